@@ -19,6 +19,7 @@ mod missing;
 mod object_acls;
 mod own_keys;
 mod repositories;
+mod roles;
 mod shares;
 mod stored;
 
@@ -63,6 +64,9 @@ pub enum Denied {
     /// The resource is the server as a whole, and the account is not the root account.
     #[error("only users of the root account may see the server's state")]
     NotRoot,
+    /// The action would give temporary credentials access that outlives them.
+    #[error("temporary keys and tokens cannot do this: use an access key, or the console")]
+    Temporary,
     /// The key lies below the prefix of a repository.
     #[error(
         "these keys belong to a repository of packages: publish and delete with the package tool or \
@@ -345,6 +349,7 @@ impl Access {
         resource: Resource<'_>,
         facts: &Facts<'_>,
     ) -> Result<(), Denied> {
+        roles::confine(principal, action)?;
         let (directory, Facts { sent, headers, .. }) = (self.glance(), facts);
         let from = (*sent, *headers);
         if let Resource::Package(repository, package) = resource {

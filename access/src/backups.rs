@@ -189,6 +189,19 @@ impl BackupBook {
 
     /// A policy knows users by their names, and a name may be somebody else's by now.
     fn check_no_heir(&self, rules: &BucketRules, saved: Timestamp) -> Result<(), BackupError> {
+        for role in self.access.snapshot().roles.values().filter(|role| role.created > saved) {
+            let number = crate::policy::AccountNumber::of(role.account.as_bytes());
+            if rules
+                .bucket_shared_with(&Principal::Role(number, role.name.as_str().into()))
+                .is_some()
+            {
+                return Err(BackupError::Store(format!(
+                    "the policy of the bucket gives access to the role {}, which is newer than the \
+                     backup: create the bucket first, and give it the policy that it should have",
+                    role.name
+                )));
+            }
+        }
         for user in self.access.snapshot().users.values().filter(|user| user.created > saved) {
             let named = Principal::User(user.account.number(), user.name.as_str().into());
             if rules.bucket_shared_with(&named).is_some() {

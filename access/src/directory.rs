@@ -5,6 +5,7 @@
 //! a closed account stay in the store, but nobody gets in with them until the configuration names
 //! the account again.
 
+mod entities;
 mod load;
 mod replicated;
 
@@ -28,12 +29,15 @@ use crate::deployment::Deployment;
 use crate::documents::DocumentStore;
 use crate::grant::{self, Grant};
 use crate::identity::{
-    EmailStatus, Group, NamedPolicy, Registration, Session, UnusedLink, User, Who,
+    BearerToken, EmailStatus, Entity, EntityDetails, EntityOf, Group, NamedPolicy, Registration,
+    Role, RoleName, Session, SigningKey, UnusedLink, User, Who,
 };
 use crate::lookup::Lookup;
+use crate::rate::{Meters, RateRules};
 use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
+use crate::session_cache::SessionCache;
 use crate::tally::Tally;
 use crate::website::Website;
 use crate::{AccessError, Principal, policy_warnings};
@@ -49,6 +53,9 @@ pub struct Access {
     today: AtomicU32,
     /// Entries of the audit that are not written yet.
     pub(crate) tally: Tally,
+    pub(crate) session_cache: SessionCache,
+    /// What callers with a rate limit have used.
+    pub(crate) meters: Meters,
     lookup: Option<Box<dyn Lookup>>,
     /// Held while a bucket gets object lock or a repository, because it must not have both.
     pub(crate) lock_or_repository: Mutex<()>,
@@ -65,7 +72,13 @@ pub(crate) struct Directory {
     pub(crate) users: Arc<BTreeMap<UserId, Arc<User>>>,
     pub(crate) groups: Arc<BTreeMap<(AccountId, GroupName), Arc<Group>>>,
     pub(crate) policies: Arc<BTreeMap<(AccountId, PolicyName), Arc<NamedPolicy>>>,
-    /// What counts for each user. It follows from users, groups and policies.
+    pub(crate) details: Arc<BTreeMap<EntityOf, Arc<EntityDetails>>>,
+    pub(crate) rate_limits: Arc<RateRules>,
+    pub(crate) roles: Arc<BTreeMap<(AccountId, RoleName), Arc<Role>>>,
+    /// Bearer tokens, by ID.
+    pub(crate) tokens: Arc<BTreeMap<String, Arc<BearerToken>>>,
+    pub(crate) signing_keys: Arc<BTreeMap<String, SigningKey>>,
+    /// What counts for each user and role. It follows from users, groups and policies.
     pub(crate) grants: Arc<BTreeMap<UserId, Arc<[Grant]>>>,
     pub(crate) sessions: Arc<BTreeMap<SessionId, Arc<Session>>>,
     pub(crate) links: Arc<BTreeMap<SessionId, UnusedLink>>,
@@ -96,6 +109,8 @@ impl Access {
             revision,
             today,
             tally,
+            session_cache: SessionCache::default(),
+            meters: Meters::default(),
             lookup,
             lock_or_repository,
             replicated: None,
@@ -206,6 +221,11 @@ impl Access {
         self.replace(directory);
     }
 
+    /// The day, counted from 1970.
+    pub(crate) fn today(&self) -> u32 {
+        self.today.load(Ordering::Relaxed)
+    }
+
     /// Sets the day, counted from 1970.
     pub(crate) fn set_today(&self, today: u32) {
         self.today.store(today, Ordering::Relaxed);
@@ -261,7 +281,27 @@ impl Directory {
             }
             all.insert(id.clone(), grants);
         }
+        all.extend(self.roles.values().map(|role| (role.id.clone(), self.grants_of_role(role))));
         self.grants = Arc::new(all);
+    }
+
+    fn grants_of_role(&self, role: &Role) -> Arc<[Grant]> {
+        let attached = role.policies.iter().map(|name| {
+            let own = || Some(&self.policies.get(&(role.account, name.clone()))?.written);
+            let written = grant::ready(name).or_else(own).unwrap_or(&grant::LOST);
+            Grant {
+                policy: name.clone(),
+                group: None,
+                is_inline: false,
+                written: Arc::clone(written),
+            }
+        });
+        attached.chain(self.inline_grants(role.account, Entity::Role(role.name.clone()))).collect()
+    }
+
+    /// The roles of an account, by name.
+    pub(crate) fn roles_in(&self, account: AccountId) -> impl Iterator<Item = &Arc<Role>> {
+        self.roles.values().filter(move |role| role.account == account)
     }
 
     /// The repository at which a user has completed a registration, if it still exists.
@@ -274,12 +314,7 @@ impl Directory {
 
     /// The registration of the caller's user.
     pub(crate) fn registration_of(&self, principal: &Principal) -> Option<&Registration> {
-        let id = match principal {
-            Principal::Anonymous => return None,
-            Principal::User(user) => &user.id,
-            Principal::Holder(key) => key.user.as_ref()?,
-        };
-        self.users.get(id)?.registration.as_ref()
+        self.users.get(principal.user_id()?)?.registration.as_ref()
     }
 
     /// The policies that count for a user.
@@ -289,14 +324,14 @@ impl Directory {
             let own = || Some(&self.policies.get(&(account, policy.clone()))?.written);
             let written = grant::ready(policy).or_else(own).unwrap_or(&grant::LOST);
             let (policy, group) = (policy.clone(), group.cloned());
-            Grant { policy, group, written: Arc::clone(written) }
+            Grant { policy, group, is_inline: false, written: Arc::clone(written) }
         };
         let own = user.policies.iter().map(|policy| grant(policy, None));
         let groups = user.groups.iter().filter_map(|group| {
             let group = self.groups.get(&(account, group.clone()))?;
             Some(group.policies.iter().map(|policy| grant(policy, Some(&group.name))))
         });
-        own.chain(groups.flatten()).collect()
+        own.chain(groups.flatten()).chain(self.inline_grants_of(user)).collect()
     }
 
     /// What the bucket of a resource says about access, if it has other rules than a new one.
@@ -338,9 +373,19 @@ impl Directory {
         let user = match principal {
             Principal::Anonymous => return None,
             Principal::User(user) => user,
-            Principal::Holder(key) => self.users.get(key.user.as_ref()?)?,
+            Principal::Holder(_) | Principal::Temporary(_) => {
+                self.users.get(principal.user_id()?)?
+            }
         };
         Some(user.name.clone())
+    }
+
+    /// The same for logs, which also name the user who assumed a role of their own account.
+    pub(crate) fn actor_name(&self, principal: &Principal) -> Option<UserName> {
+        self.name_of(principal).or_else(|| {
+            let user = self.users.get(principal.source_user()?)?;
+            (user.account.id == principal.account()?.id).then(|| user.name.clone())
+        })
     }
 
     /// The access key of this id, if it and its user get in now.

@@ -18,6 +18,9 @@ pub fn records(bytes: &[u8]) {
     let _ = record::decode_session("0123456789abcdef0123456789abcdef", bytes);
     let _ = record::decode_link(bytes);
     let _ = record::decode_group(bytes);
+    let _ = record::decode_role(bytes);
+    let _ = record::decode_token(bytes);
+    let _ = record::decode_signing_key(bytes);
     let _ = record::job::decode_job(bytes);
     let _ = record::decode_policy(bytes);
     let _ = record::decode_rules(bytes);
@@ -50,7 +53,7 @@ pub fn policies(text: &str, key: &str) {
             Value::Absent
         }
     }
-    for kind in [Kind::Identity, Kind::Bucket("photos")] {
+    for kind in [Kind::Identity, Kind::Trust, Kind::Bucket("photos")] {
         match Policy::parse(text, kind) {
             Err(error) => assert!((1..=text.split('\n').count()).contains(&error.line)),
             Ok(policy) => {

@@ -14,6 +14,8 @@ pub struct Grant {
     pub policy: PolicyName,
     /// The group that it comes from; `None` if it is attached to the user.
     pub group: Option<GroupName>,
+    /// Whether it is an inline policy, whose name says nothing about managed policies.
+    pub is_inline: bool,
     pub(crate) written: Arc<WrittenPolicy>,
 }
 
@@ -22,7 +24,7 @@ impl Grant {
     pub(crate) fn of_registration(repository: &RepositoryName) -> Self {
         let policy = PolicyName::parse(&format!("registered-at-{repository}"))
             .expect("policy names allow more than repository names");
-        Self { policy, group: None, written: publisher_policy(repository) }
+        Self { policy, group: None, is_inline: false, written: publisher_policy(repository) }
     }
 
     /// The policy document.

@@ -43,16 +43,20 @@ mod people;
 pub mod policy;
 mod policy_warnings;
 mod principal;
+mod rate;
 mod record;
 mod repository;
 mod repository_settings;
 mod resource;
 mod rules;
 mod secret;
+mod session_cache;
 pub mod share;
 mod share_state;
 mod store;
 mod tally;
+mod temporary;
+mod throttling;
 pub mod website;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
@@ -74,20 +78,24 @@ pub use ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use entry::{Actor, Entry, Properties};
 pub use grant::{Grant, publisher_policy};
 pub use identity::{
-    Attached, EmailStatus, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf,
-    PolicyOf, PolicyVersion, Registration, Server, SessionOf, User, UserOf,
+    AssumeRole, Attached, BearerToken, EmailStatus, Entity, EntityDetails, EntityKind, EntityOf,
+    Group, GroupOf, InlinePolicies, KeyOf, Labels, ListKeys, ListUsers, NewKey, NewToken, NewUser,
+    PeopleOf, PolicyOf, PolicyVersion, Registration, Role, RoleName, RoleOf, RoleSession, Server,
+    SessionOf, SigningKey, TemporaryKey, User, UserOf,
 };
 pub use lookup::Lookup;
 pub use lost_key::{Forgotten, forget_secrets};
 pub use new_bucket::NewBucket;
 pub use pace::one_by_one;
 pub use people::{
-    Applicant, BucketAccess, CreatedUser, Export, IssuedCode, KeyInfo, KeyPermissions, Link,
-    Missing, People, PeopleError, PolicyInfo, RefusedPassword, Registered, RegistrationError,
-    RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn,
-    UserChange, UserInfo, Visit, network,
+    Applicant, BucketAccess, CreatedToken, CreatedUser, EntityEdit, EntityError, EntityInfo,
+    Export, IssuedCode, KeyInfo, KeyPermissions, Link, Missing, NewEntity, NewRole, People,
+    PeopleError, PolicyInfo, PolicyState, RefusedPassword, Registered, RegistrationError,
+    RepositoryError, RoleEdit, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError,
+    SignedIn, TokenInfo, UserChange, UserInfo, VersionEdit, Visit, network,
 };
-pub use principal::Principal;
+pub use principal::{Principal, Signer};
+pub use rate::{Rate, RateScope, RateSubject, RateUsage, Throttled};
 pub use record::RecordError;
 pub use repository::{PackageOf, Repository, RepositoryTerms};
 pub use repository_settings::{RateLimits, RepositorySettings, Signatures};
@@ -98,6 +106,8 @@ pub use store::{
     FoundAcl, ObjectAclError, OwnUpload, Owners, RepositoryReader, RepositoryWriter, Store,
     UploadOwners, WriteError,
 };
+pub use temporary::{TokenError, is_jwt, is_temporary_key};
+pub use throttling::{Bandwidth, RateExceeded};
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]

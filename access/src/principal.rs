@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::engine::Asker;
-use coffer_types::{AccessKeyId, RequestId};
+use coffer_types::{AccessKeyId, RequestId, Timestamp, UserId};
 
 use crate::account::{AccessKey, Account};
-use crate::identity::{User, Who};
+use crate::identity::{RoleSession, TemporaryKey, User, Who};
+use crate::policy::WrittenPolicy;
+use crate::secret::Secret;
 
 /// Who sent a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,6 +20,17 @@ pub enum Principal {
     Holder(Arc<AccessKey>),
     /// The request belongs to a session of this user.
     User(Arc<User>),
+    /// The request is signed with a temporary key, or has a bearer token.
+    Temporary(Arc<TemporaryKey>),
+}
+
+/// What the server needs to sign a URL or a pass that ends with the caller's credentials.
+#[derive(Clone, Copy)]
+pub struct Signer<'a> {
+    /// Identifies the credentials. It may be shown, because it gives no access without the secret.
+    pub reference: &'a str,
+    /// The secret to sign with.
+    pub secret: &'a Secret,
 }
 
 impl Principal {
@@ -27,6 +40,7 @@ impl Principal {
             Self::Anonymous => None,
             Self::Holder(key) => Some(&key.account),
             Self::User(user) => Some(&user.account),
+            Self::Temporary(key) => Some(&key.account),
         }
     }
 
@@ -35,15 +49,81 @@ impl Principal {
         match self {
             Self::Anonymous | Self::User(_) => None,
             Self::Holder(key) => Some(&key.id),
+            Self::Temporary(key) => Some(&key.id),
         }
     }
 
     /// The user, if the request belongs to a session of one.
     pub fn user(&self) -> Option<&Arc<User>> {
         match self {
-            Self::Anonymous | Self::Holder(_) => None,
+            Self::Anonymous | Self::Holder(_) | Self::Temporary(_) => None,
             Self::User(user) => Some(user),
         }
+    }
+
+    /// The role as which it acts.
+    pub fn role(&self) -> Option<&RoleSession> {
+        if let Self::Temporary(key) = self { key.roles.last() } else { None }
+    }
+
+    /// The user as whom it acts; `None` for a role and for an account itself.
+    pub fn user_id(&self) -> Option<&UserId> {
+        self.source_user().filter(|_| self.role().is_none())
+    }
+
+    /// The user or role as which it acts; `None` for an account itself.
+    pub fn identity_id(&self) -> Option<&UserId> {
+        self.role().map(|role| &role.id).or(self.source_user())
+    }
+
+    /// The user behind it, even if it acts as a role.
+    pub fn source_user(&self) -> Option<&UserId> {
+        match self {
+            Self::Anonymous => None,
+            Self::Holder(key) => key.user.as_ref(),
+            Self::User(user) => Some(&user.id),
+            Self::Temporary(key) => key.source_user.as_ref(),
+        }
+    }
+
+    /// The permanent access key behind it.
+    pub fn source_key(&self) -> Option<&AccessKeyId> {
+        let Self::Temporary(key) = self else { return self.access_key() };
+        if let Who::Key(id) = &key.source.who { Some(id) } else { None }
+    }
+
+    /// `None` if it has no secret to sign with.
+    pub fn signer(&self) -> Option<Signer<'_>> {
+        match self {
+            Self::Anonymous | Self::User(_) => None,
+            Self::Holder(key) => Some(Signer { reference: key.id.as_str(), secret: &key.secret }),
+            Self::Temporary(key) => {
+                Some(Signer { reference: key.reference(), secret: &key.secret })
+            }
+        }
+    }
+
+    /// The policy of its key, session or token, which narrows its permissions.
+    pub(crate) fn limit(&self) -> Option<&Arc<WrittenPolicy>> {
+        match self {
+            Self::Anonymous | Self::User(_) => None,
+            Self::Holder(key) => key.terms.policy.as_ref(),
+            Self::Temporary(key) => key.policy.as_ref(),
+        }
+    }
+
+    /// When its key or token expires, if it does.
+    pub(crate) fn expires(&self) -> Option<Timestamp> {
+        match self {
+            Self::Anonymous | Self::User(_) => None,
+            Self::Holder(key) => key.terms.ends,
+            Self::Temporary(key) => Some(key.expires),
+        }
+    }
+
+    /// The expiry for something that must not outlive it.
+    pub(crate) fn cap_expiry(&self, wanted: Timestamp) -> Timestamp {
+        self.expires().map_or(wanted, |own| own.min(wanted))
     }
 
     /// Whether it is an account itself, which no policy of its own limits.
@@ -67,6 +147,7 @@ impl Who {
         match principal {
             Principal::Anonymous => None,
             Principal::Holder(key) => Some(Self::Key(key.id)),
+            Principal::Temporary(key) => Some(Self::Key(key.id)),
             Principal::User(user) => Some(Self::User(user.id.clone())),
         }
     }

@@ -19,8 +19,8 @@ use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, Uplo
 use crate::acl::{AclRequest, SetBucketAcl, SetObjectAcl};
 use crate::action::{Bucket, Object, Package, Service};
 use crate::identity::{
-    GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf, Server, SessionOf,
-    UserOf,
+    Entity, EntityOf, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewToken, NewUser, PeopleOf,
+    PolicyOf, RoleName, RoleOf, Server, SessionOf, UserOf,
 };
 use crate::new_bucket::NewBucket;
 use crate::repository::{PackageOf, Repository};
@@ -113,6 +113,8 @@ pub enum Identity<'a> {
     Group(&'a GroupName),
     /// A policy.
     Policy(&'a PolicyName),
+    /// A role.
+    Role(&'a RoleName),
 }
 
 impl<'a> Identity<'a> {
@@ -124,6 +126,16 @@ impl<'a> Identity<'a> {
             Self::User(name) => format!("user/{name}").into(),
             Self::Group(name) => format!("group/{name}").into(),
             Self::Policy(name) => format!("policy/{name}").into(),
+            Self::Role(name) => format!("role/{name}").into(),
+        }
+    }
+
+    fn of(entity: &'a Entity) -> Self {
+        match entity {
+            Entity::User(name) => Self::User(name),
+            Entity::Group(name) => Self::Group(name),
+            Entity::Role(name) => Self::Role(name),
+            Entity::Policy(name) => Self::Policy(name),
         }
     }
 
@@ -267,6 +279,9 @@ subjects! {
     UserOf(Service) |user| Resource::Identity(user.account, Identity::User(&user.name));
     GroupOf(Service) |group| Resource::Identity(group.account, Identity::Group(&group.name));
     PolicyOf(Service) |policy| Resource::Identity(policy.account, Identity::Policy(&policy.name));
+    EntityOf(Service) |it| Resource::Identity(it.account, Identity::of(&it.entity));
+    RoleOf(Service) |role| Resource::Identity(role.account, Identity::Role(&role.name));
+    NewToken(Service) |new| Resource::Identity(new.account, Identity::owner(new.user.as_ref()));
     ListKeys(Service) |list| Resource::Identity(list.account,
         list.user.as_ref().map_or(Identity::All, Identity::User));
     NewKey(Service) |key| Resource::Identity(key.account, Identity::owner(key.user.as_ref()));

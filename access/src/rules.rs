@@ -203,7 +203,9 @@ impl BucketRules {
 
     /// The name of the bucket, if its policy allows this principal something by name.
     pub(crate) fn bucket_shared_with(&self, who: &Principal) -> Option<&BucketName> {
-        let is_named = self.allowing().any(|statement| statement.principals().contains(who));
+        let is_named = self
+            .allowing()
+            .any(|statement| statement.principals().iter().any(|it| it.refers_to(who)));
         Some(&self.policy.as_ref().filter(|_| is_named)?.bucket)
     }
 

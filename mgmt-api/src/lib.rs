@@ -25,6 +25,7 @@ mod encryption;
 mod endpoint;
 mod hidden;
 mod job;
+mod limits;
 mod metrics;
 mod nodes;
 mod object;
@@ -37,6 +38,7 @@ mod package_usage;
 mod policy;
 mod problem;
 mod release;
+mod role;
 mod scrub;
 mod session;
 mod setting;
@@ -44,6 +46,7 @@ mod share;
 #[cfg(feature = "signature")]
 pub mod signature;
 mod table;
+mod token;
 mod user;
 
 pub use access_key::*;
@@ -59,6 +62,7 @@ pub use encryption::*;
 pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;
 pub use job::*;
+pub use limits::*;
 pub use metrics::*;
 pub use nodes::*;
 pub use object::*;
@@ -69,6 +73,7 @@ pub use package_usage::*;
 pub use policy::*;
 pub use problem::*;
 pub use release::*;
+pub use role::*;
 pub use scrub::*;
 pub use session::*;
 pub use setting::*;
@@ -76,6 +81,7 @@ pub use share::*;
 pub use table::ENDPOINTS;
 #[cfg(feature = "openapi")]
 pub use table::openapi_document;
+pub use token::*;
 pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.

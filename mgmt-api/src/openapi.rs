@@ -218,13 +218,19 @@ fn security(needs: Needs) -> Value {
     match needs {
         Needs::Nothing => json!([{ "csrfHeader": [] }]),
         Needs::Sender | Needs::Action(_) => {
-            json!([{ "sigV4": [] }, { "sessionCookie": [], "csrfHeader": [] }])
+            json!([{ "sigV4": [] }, { "bearer": [] }, { "sessionCookie": [], "csrfHeader": [] }])
         }
     }
 }
 
 fn security_schemes() -> Value {
     json!({
+        "bearer": {
+            "type": "http",
+            "scheme": "bearer",
+            "bearerFormat": "JWT",
+            "description": "A token from `POST /api/v1/tokens`.",
+        },
         "sigV4": {
             "type": "apiKey",
             "in": "header",

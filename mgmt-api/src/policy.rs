@@ -63,6 +63,9 @@ pub struct Policy {
     pub users: Vec<UserName>,
     /// The groups that it is attached to.
     pub groups: Vec<GroupName>,
+    /// The roles that it is attached to.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<UserName>,
     /// What may not work as the author of the policy expects, each with its line and column.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,

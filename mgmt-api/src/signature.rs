@@ -36,6 +36,8 @@ pub const SKEW_MAX: Duration = Duration::from_mins(15);
 pub const DATE_HEADER: &str = "x-amz-date";
 /// SHA-256 of the body, 64 lower-case hexadecimal digits.
 pub const BODY_HEADER: &str = "x-amz-content-sha256";
+/// The header with the session token of a temporary key.
+pub const TOKEN_HEADER: &str = "x-amz-security-token";
 
 const HOST_HEADER: &str = "host";
 const AUTHORIZATION_HEADER: &str = "authorization";

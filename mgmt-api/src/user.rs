@@ -53,8 +53,11 @@ pub struct User {
     pub has_password: bool,
     /// The groups that the user is in.
     pub groups: Vec<GroupName>,
-    /// All policies that count for the user, with where each comes from.
+    /// All managed policies that count for the user, with where each comes from.
     pub policies: Vec<AttachedPolicy>,
+    /// The same for inline policies, which only the IAM API changes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inline_policies: Vec<AttachedPolicy>,
     /// How many access keys the user has.
     pub keys: u64,
     /// The day (UTC) on which the user last used the console or an access key; `None` for never.
@@ -203,8 +206,20 @@ pub struct Group {
     pub changed: Timestamp,
     /// The policies that count for everybody in it.
     pub policies: Vec<PolicyName>,
+    /// The names of its inline policies, which only the IAM API changes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inline_policies: Vec<PolicyName>,
     /// How many users are in it.
     pub members: u64,
+}
+
+impl Group {
+    /// Its attached and inline policies, for display.
+    pub fn policy_list(&self) -> String {
+        let mut names: Vec<_> = self.policies.iter().map(ToString::to_string).collect();
+        names.extend(self.inline_policies.iter().map(|name| format!("{name} (inline)")));
+        names.join(", ")
+    }
 }
 
 /// Creates a group.

@@ -1,5 +1,5 @@
-//! Authentication: who sent a request. Either it is signed with an access key, or it comes from the
-//! console and has the cookie of a session.
+//! Authentication: who sent a request. It is signed with an access key, has a bearer token, or
+//! comes from the console and has the cookie of a session.
 //!
 //! A page from elsewhere can make a browser send our cookie, also with a POST: cookies know no
 //! ports, so an object on the S3 port that is shown as HTML counts as the same site. But such a
@@ -12,8 +12,8 @@
 
 use axum::body::Body;
 use bytes::Bytes;
-use coffer_access::{Access, Principal, Secret, Sent, Visit};
-use coffer_mgmt_api::signature::{Claim, Head, Refused};
+use coffer_access::{Access, Principal, Secret, Sent, Visit, is_jwt};
+use coffer_mgmt_api::signature::{Claim, Head, Refused, TOKEN_HEADER};
 use coffer_mgmt_api::{CONSOLE_HEADER, CONSOLE_POLLS, Needs};
 use coffer_types::SessionId;
 use hyper::header::{self, HeaderValue};
@@ -49,6 +49,8 @@ enum Way {
     None,
     /// With a signature.
     Signature,
+    /// With a bearer token.
+    Bearer,
     /// With the cookie of a session. `acts` says whether a person caused the request.
     Session { acts: bool },
 }
@@ -60,7 +62,11 @@ impl Way {
             return own.map(|_| Self::None).ok_or_else(Failure::foreign);
         }
         if headers.contains_key(header::AUTHORIZATION) {
-            return Ok(Self::Signature);
+            return Ok(if bearer_token(headers).is_some() {
+                Self::Bearer
+            } else {
+                Self::Signature
+            });
         }
         match own {
             Some(own) => Ok(Self::Session { acts: own != CONSOLE_POLLS }),
@@ -103,6 +109,13 @@ pub(crate) async fn identify(
                 verify(head, body, body_max, &api.access, &visit.sent).await?;
             let body = signed.body.clone();
             return Ok((Sender { principal, session: None, signed: Some(signed) }, body));
+        }
+        Way::Bearer => {
+            verify_bearer(&api.access, &head.headers, &visit.sent)?;
+            let body = body::read(body, body_max).await?;
+            // The token may have been revoked while the body was on its way.
+            let principal = verify_bearer(&api.access, &head.headers, &visit.sent)?;
+            return Ok((Sender { principal, session: None, signed: None }, body));
         }
         Way::Session { acts } => {
             let resume = |acts| {
@@ -148,8 +161,38 @@ pub(crate) fn identify_stream(
             let (principal, session) = resumed.ok_or_else(Failure::signed_out)?;
             Ok(StreamSender { principal, session: Some(session), body_hash: None })
         }
+        Way::Bearer => {
+            let principal = verify_bearer(&api.access, &head.headers, sent)?;
+            Ok(StreamSender { principal, session: None, body_hash: None })
+        }
         Way::None => Err(Refused::Anonymous.into()),
     }
+}
+
+/// The JWT in `Authorization: Bearer`.
+pub(crate) fn bearer_token(headers: &HeaderMap) -> Option<&str> {
+    let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    Some(token.trim()).filter(|token| scheme.eq_ignore_ascii_case("bearer") && is_jwt(token))
+}
+
+fn verify_bearer(access: &Access, headers: &HeaderMap, sent: &Sent) -> Result<Principal, Failure> {
+    let token = bearer_token(headers).unwrap_or_default();
+    access.authenticate_bearer(token, sent.time).map_err(|error| {
+        access.count_failed_authentication(sent, "", &error.to_string());
+        error.into()
+    })
+}
+
+/// The principal of a verified signature. A session token beside a permanent key is ignored.
+fn key_holder(
+    access: &Access,
+    id: &str,
+    head: &Head<'_>,
+    sent: &Sent,
+) -> Result<Principal, Failure> {
+    let token = head.headers.iter().find(|(name, _)| *name == TOKEN_HEADER);
+    let token = token.map(|(_, value)| *value).filter(|_| access.key(id).is_none());
+    Ok(access.authenticate(id, token, sent.time)?)
 }
 
 /// Checks the signature, then reads the body that it covers.
@@ -164,8 +207,7 @@ async fn verify(
     let (claim, _) = verify_head(&head, access, sent)?;
     let body = body::read(body, body_max).await?;
     // The key may have been locked while the body was on its way.
-    let principal = access.principal(claim.access_key(), sent.time);
-    let principal = principal.ok_or_else(Failure::wrong_key)?;
+    let principal = key_holder(access, claim.access_key(), &head, sent)?;
     if !claim.covers_body(&body) {
         return Err(Failure::other_body());
     }
@@ -179,14 +221,13 @@ fn verify_head<'h>(
     sent: &Sent,
 ) -> Result<(Claim<'h>, Principal), Failure> {
     let claim = Claim::read(head, sent.time)?;
-    let found = access.key(claim.access_key());
+    let found = access.secret_of(claim.access_key());
     let count = |_: &Failure| {
         let why = "the signature is wrong, or the access key is unknown, disabled or expired";
         access.count_failed_authentication(sent, claim.access_key(), why);
     };
-    believe(&claim, found.as_ref().map(|key| &key.secret)).inspect_err(count)?;
-    let principal = access.principal(claim.access_key(), sent.time);
-    let principal = principal.ok_or_else(Failure::wrong_key).inspect_err(count)?;
+    believe(&claim, found.as_ref()).inspect_err(count)?;
+    let principal = key_holder(access, claim.access_key(), head, sent).inspect_err(count)?;
     Ok((claim, principal))
 }
 

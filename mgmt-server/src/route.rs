@@ -197,7 +197,7 @@ async fn carry_out<E: Handled>(
 /// What conditions of policies see of an authenticated request.
 pub(crate) fn policy_headers(headers: &HeaderMap, is_session: bool) -> ApiHeaders {
     let text = |name| text_of(headers, &HeaderName::from_static(name));
-    let (signature, content_sha256) = if is_session {
+    let (signature, content_sha256) = if is_session || auth::bearer_token(headers).is_some() {
         (Signature::FRESH, UNSIGNED_PAYLOAD.into())
     } else {
         (Signature::v4(AuthType::Header, text(DATE_HEADER).as_bytes()), text(BODY_HEADER).into())

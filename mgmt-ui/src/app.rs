@@ -14,8 +14,8 @@ use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
     audit, backups, bucket, buckets, connect, drives, encryption, first, gallery, jobs, keys,
-    manual, metrics, nodes, not_found, overview, packages, people, policies, sessions, settings,
-    shares, shell, sign_in, welcome,
+    limits, manual, metrics, nodes, not_found, overview, packages, people, policies, sessions,
+    settings, shares, shell, sign_in, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -64,6 +64,7 @@ fn routes() -> Vec<Route> {
         ("/sessions", sessions::page),
         ("/traffic", metrics::page),
         ("/audit", audit::page),
+        ("/limits", limits::page),
         ("/nodes", nodes::page),
         ("/drives", drives::page),
         ("/backups", backups::page),

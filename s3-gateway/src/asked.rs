@@ -1,6 +1,7 @@
 //! Who sent a request, and whether they may do what it says: every operation begins here.
 
 mod policy_context;
+mod session_token;
 mod signing;
 
 use std::sync::Arc;
@@ -14,8 +15,9 @@ use coffer_access::{
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_storage_engine::ports::Runtime;
 use coffer_types::{AccountId, BucketName, Clock, ObjectKey};
-use hyper::header::{HeaderMap, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH};
+use hyper::header::{HeaderMap, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, RETRY_AFTER};
 use hyper::http::Extensions;
 use s3s::S3Request;
 
@@ -23,6 +25,7 @@ pub(crate) use self::policy_context::Asking;
 pub(crate) use self::signing::signature_of;
 use crate::config::{DEFAULT_REGION, Region};
 use crate::error::{Code, Failure};
+use crate::pacer::{Pacer, RateLimited};
 use crate::request::{RequestState, Visitor};
 
 /// What operations work with.
@@ -32,6 +35,7 @@ pub(crate) struct Api {
     /// Changes what buckets say about access.
     pub(crate) people: People,
     pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) region: Option<Region>,
     /// What the URLs of this store begin with; `None` for the address that each request was sent
     /// to.
@@ -73,22 +77,51 @@ impl Api {
         let sent = self.sent(&state, &request.extensions);
         let verified = || state.verified().and_then(|verified| verified.access_key.as_ref());
         let key = request.credentials.as_ref().map(|it| &it.access_key).or_else(verified);
+        let token = session_token::find(request);
         let principal = match (&state.visitor, key) {
+            (Some(_), _) | (_, None) if token.is_some() => {
+                return Err(Failure::of(Code::InvalidToken));
+            }
             (Some(Visitor(visitor, _)), _) => visitor.clone(),
             (None, None) => Principal::Anonymous,
-            (None, Some(key)) => self.access.principal(key, sent.time).ok_or_else(|| {
-                let why = "the access key or its user is locked, or the key has expired";
-                self.access.count_failed_authentication(&sent, key, why);
-                Failure::of(Code::InvalidAccessKeyId)
-            })?,
+            (None, Some(key)) => {
+                self.access.authenticate(key, token.as_deref(), sent.time).inspect_err(|error| {
+                    self.access.count_failed_authentication(&sent, key, &error.to_string());
+                })?
+            }
         };
-        state.set_principal(&principal);
+        if state.principal().is_none() {
+            state.set_principal(&principal);
+            self.apply_rate_limits(&state, &principal, &sent)?;
+        }
         let [expected_owner, expected_source_owner] = [EXPECTED_OWNER, EXPECTED_SOURCE_OWNER]
             .map(|header| ExpectedOwner { named: request.headers.get(&header).cloned(), header });
         let access = Arc::clone(&self.access);
         let headers =
             Asking::of(&access, &principal, &request.headers).with_request(&request.uri, &state);
         Ok(Asked { state, sent, access, headers, principal, expected_owner, expected_source_owner })
+    }
+
+    fn apply_rate_limits(
+        &self,
+        state: &RequestState,
+        principal: &Principal,
+        sent: &Sent,
+    ) -> Result<(), Failure> {
+        let bandwidth = self.access.count_request(principal, sent).map_err(|exceeded| {
+            state.rate_limited.get_or_init(|| RateLimited);
+            Failure::new(Code::SlowDown, format!("Please reduce your request rate: {exceeded}."))
+                .header(RETRY_AFTER, HeaderValue::from_static("1"))
+        })?;
+        if let Some(bandwidth) = bandwidth {
+            state.pacer.get_or_init(|| Pacer {
+                bandwidth,
+                access: Arc::clone(&self.access),
+                clock: Arc::clone(&self.clock),
+                runtime: Arc::clone(&self.runtime),
+            });
+        }
+        Ok(())
     }
 
     /// The origin of a request. The client is unknown if the request's extensions contain no

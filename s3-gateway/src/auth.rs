@@ -27,8 +27,8 @@ pub(crate) struct Secrets(pub(crate) Arc<Access>);
 #[async_trait::async_trait]
 impl S3Auth for Secrets {
     async fn get_secret_key(&self, access_key: &str) -> S3Result<SecretKey> {
-        match self.0.key(access_key) {
-            Some(key) => Ok(SecretKey::from(key.secret.expose())),
+        match self.0.secret_of(access_key) {
+            Some(secret) => Ok(SecretKey::from(secret.expose())),
             None => Err(s3s::s3_error!(InvalidAccessKeyId)),
         }
     }

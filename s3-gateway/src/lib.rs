@@ -36,7 +36,10 @@ mod location;
 mod object_lock;
 mod operation;
 mod ops;
+mod paced;
+mod pacer;
 mod parts;
+mod query;
 mod read;
 mod request;
 mod route;
@@ -57,6 +60,7 @@ pub use config::{
     InvalidRegion, Region,
 };
 pub use operation::OperationName;
+pub use pacer::RateLimited;
 pub use request::Visitor;
 /// The body of an answer.
 pub use s3s::Body as ResponseBody;

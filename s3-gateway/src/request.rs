@@ -16,6 +16,7 @@ use s3s::S3Request;
 
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
+use crate::pacer::{Pacer, RateLimited};
 use coffer_http_common::budget::{Budget, Claim};
 
 /// Somebody who is signed in to the console, in the extensions of a request. The server has checked
@@ -33,6 +34,10 @@ pub(crate) struct RequestState {
     pub(crate) budget: Arc<Budget>,
     /// Who sent it, if that is known without a signature.
     pub(crate) visitor: Option<Visitor>,
+    /// Set if its caller has a bandwidth limit.
+    pub(crate) pacer: OnceLock<Pacer>,
+    /// Set if it was rejected for a rate limit.
+    pub(crate) rate_limited: OnceLock<RateLimited>,
     operation: OnceLock<usize>,
     verified: OnceLock<Verified>,
     signature: OnceLock<Signature>,
@@ -85,6 +90,8 @@ impl RequestState {
             id,
             budget,
             visitor,
+            pacer: OnceLock::new(),
+            rate_limited: OnceLock::new(),
             operation,
             verified,
             signature,

@@ -27,6 +27,8 @@ use crate::error::{Code, Failure};
 use crate::form::{self, FormRequest};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
+use crate::paced::Paced;
+use crate::query;
 use crate::read::Target;
 use crate::request::{RequestState, Visitor};
 use crate::route::ReadRoute;
@@ -74,7 +76,16 @@ impl S3Gateway {
         let (region, url) = (config.region.clone(), config.url.clone());
         let clock = Arc::clone(&config.clock);
         let allow_insecure_customer_keys = config.allow_insecure_customer_keys;
-        let api = Api { store, access, people, clock, region, url, allow_insecure_customer_keys };
+        let api = Api {
+            store,
+            access,
+            people,
+            clock,
+            runtime: Arc::clone(&config.runtime),
+            region,
+            url,
+            allow_insecure_customer_keys,
+        };
         let api = Arc::new(api);
         api.access.set_region(api.region());
         let s3 = verifying(&config, &api, &hosts, &[]);
@@ -110,7 +121,15 @@ impl S3Gateway {
         let budget = Arc::clone(&self.shared.budget);
         let visitor = request.extensions_mut().remove::<Visitor>();
         let state = RequestState::new(id, !request.body().is_end_stream(), budget, visitor);
+        let request = request.map(|body| Paced::new(body, Arc::clone(&state)));
         let mut response = self.answer(request, &state).await;
+        if state.pacer.get().is_some() && !hyper::body::Body::is_end_stream(response.body()) {
+            response =
+                response.map(|body| Body::http_body_unsync(Paced::new(body, Arc::clone(&state))));
+        }
+        if let Some(mark) = state.rate_limited.get() {
+            response.extensions_mut().insert(*mark);
+        }
         if let Some(operation) = state.operation() {
             response.extensions_mut().insert(OperationName(OPERATIONS[operation].name));
         }
@@ -126,8 +145,12 @@ impl S3Gateway {
         self.shared.host_bucket(headers).is_some()
     }
 
-    /// Whether a request must run on the leader of a cluster: it creates, changes or deletes a bucket.
+    /// Whether a request must run on the leader of a cluster: it is a call of IAM or STS, or it
+    /// creates, changes or deletes a bucket.
     pub fn needs_leader<B>(&self, request: &Request<B>) -> bool {
+        if query::is_call(request.method(), request.uri(), request.headers()) {
+            return !self.host_names_bucket(request.headers());
+        }
         // A POST to a bucket uploads or deletes objects.
         matches!(*request.method(), Method::PUT | Method::DELETE)
             && Target::parse(request.uri().path(), self.shared.host_bucket(request.headers()))
@@ -159,6 +182,12 @@ impl S3Gateway {
         } else if let Some(bucket) = &site {
             let site = SiteRequest { api: &shared.api, about: &about, state, head: &head, bucket };
             named(Box::pin(site.respond()).await, website::operation_name(&method))
+        } else if query::is_call(&method, &uri, &head.headers)
+            && !is_console
+            && !self.host_names_bucket(&head.headers)
+        {
+            let body = Inbound::new(body, Arc::clone(state), Arc::clone(&shared.runtime));
+            Box::pin(query::respond(&shared.api, state, &head, Body::http_body_unsync(body))).await
         } else if let Some(bucket) = shared.form_bucket(&head) {
             let stored = Box::pin(shared.post_form(&head, &bucket, body, state)).await;
             stored.unwrap_or_else(|failure| {

@@ -448,7 +448,12 @@ impl OpenStore {
             audit: Arc::clone(&self.audit),
             clock,
             cluster: self.member.as_ref().map(|Member { node, network, .. }| {
-                ClusterAdmin::start(node.clone(), Arc::clone(network), Arc::clone(&process))
+                ClusterAdmin::start(
+                    node.clone(),
+                    Arc::clone(network),
+                    Arc::clone(&process),
+                    Arc::clone(&self.access),
+                )
             }),
             process,
             backups: Arc::new(self.backups.clone()),
@@ -469,12 +474,14 @@ impl OpenStore {
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
         let declarative = registries.clone();
+        let limiter = Arc::clone(&self.access);
         Vitals {
             registries: Box::new(move || registries.metrics()),
             declarative: Box::new(move || declarative.declarative_stats()),
             bucket_activity: Box::new(move || BucketActivity {
                 lifecycle: counting.lifecycle_counters(),
                 encryption: counting.encryption_counters(),
+                throttled_requests: limiter.throttled_requests(),
             }),
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),

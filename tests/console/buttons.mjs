@@ -19,6 +19,8 @@ const VIEWS = [
   { path: "/buckets/logs?key=notes.txt", title: "notes.txt" },
   { path: "/buckets/photos?tab=settings", title: "photos" },
   { path: "/users?tab=groups", title: "Users" },
+  { path: "/users?tab=roles", title: "Users" },
+  { path: "/keys?tab=tokens", title: "Access keys" },
   { path: "/users?user=reader", title: "reader" },
   { path: "/policies?new=yes", title: "Create policy" },
 ];

@@ -18,6 +18,7 @@ export const ROUTES = [
   ["sessions", "/sessions", "Sessions"],
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit log"],
+  ["limits", "/limits", "Limits"],
   ["nodes", "/nodes", "Nodes"],
   ["drives", "/drives", "Drives"],
   ["backups", "/backups", "Backups"],

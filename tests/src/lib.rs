@@ -32,8 +32,8 @@ pub use dates::{http_date, iso_date, parse_http_date, parse_iso_date};
 pub use drive::{Segment, SegmentUse, bytes_in, files_in, flip_a_byte, offline, segments};
 pub use payload::{base64, crc32_header, pattern};
 pub use python::{
-    Script, Talk, client_if_any, client_program, client_script, cluster_script, installed,
-    package_script, skip, tests_in, with_client, with_server,
+    Script, Talk, client_if_any, client_program, client_script, cluster_script, iam_script,
+    installed, package_script, skip, tests_in, with_client, with_server,
 };
 pub use server::{Keys, Launch, Server, free_port, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};

@@ -34,6 +34,11 @@ pub fn cluster_script(name: &str) -> Script {
     script_with_binary(&format!("cluster/{name}"))
 }
 
+/// A script of `tests/clients/iam/`, which starts its own servers.
+pub fn iam_script(name: &str) -> Script {
+    script_with_binary(&format!("iam/{name}"))
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

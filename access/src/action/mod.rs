@@ -3,10 +3,12 @@
 //!
 //! To add one, add a line to the table, and a method to [`crate::Store`] that requires its proof.
 
+mod iam;
 mod setting;
 
 use std::fmt;
 
+pub use iam::IamAction;
 pub use setting::{BucketSetting, ObjectSetting};
 
 /// Marks actions on the store as a whole, on the list of an account's buckets, and on its people.
@@ -108,6 +110,10 @@ actions! {
     DrainNode(Service): "coffer:DrainNode";
     CancelNodeDrain(Service): "coffer:CancelNodeDrain";
     RemoveNode(Service): "coffer:RemoveNode";
+    ListLimits(Service): "coffer:ListLimits";
+    // Of any account's bucket. It is an action on the server, so that no tenant lifts its own quota.
+    SetBucketQuota(Service): "coffer:SetBucketQuota";
+    SetRateLimit(Service): "coffer:SetRateLimit";
     SetPace(Service): "coffer:SetPace";
     BeginScrub(Service): "coffer:BeginScrub";
     CancelScrub(Service): "coffer:CancelScrub";
@@ -169,6 +175,23 @@ actions! {
     CreateAccessKey(Service): "iam:CreateAccessKey";
     UpdateAccessKey(Service): "iam:UpdateAccessKey";
     DeleteAccessKey(Service): "iam:DeleteAccessKey";
+    ListRoles(Service): "iam:ListRoles";
+    GetRole(Service): "iam:GetRole";
+    CreateRole(Service): "iam:CreateRole";
+    UpdateRole(Service): "iam:UpdateRole";
+    UpdateAssumeRolePolicy(Service): "iam:UpdateAssumeRolePolicy";
+    DeleteRole(Service): "iam:DeleteRole";
+    AttachRolePolicy(Service): "iam:AttachRolePolicy";
+    DetachRolePolicy(Service): "iam:DetachRolePolicy";
+    PutRolePolicy(Service): "iam:PutRolePolicy";
+    DeleteRolePolicy(Service): "iam:DeleteRolePolicy";
+    GetRolePolicy(Service): "iam:GetRolePolicy";
+    ListRolePolicies(Service): "iam:ListRolePolicies";
+    ListAttachedRolePolicies(Service): "iam:ListAttachedRolePolicies";
+    // The trust policy of the role has to allow it too.
+    AssumeRole(Service): "sts:AssumeRole";
+    ListSigningKeys(Service): "coffer:ListSigningKeys";
+    RotateSigningKey(Service): "coffer:RotateSigningKey";
 }
 
 /// The names of the actions on a [`Package`].
@@ -199,7 +222,7 @@ mod tests {
         names.sort_unstable();
         names.dedup();
         assert_eq!(names.len(), NAMES.len());
-        let services = ["s3:", "coffer:", "iam:"];
+        let services = ["s3:", "coffer:", "iam:", "sts:"];
         assert!(names.iter().all(|name| services.iter().any(|of| name.starts_with(of))));
     }
 

@@ -4,7 +4,7 @@ use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use coffer_types::UserId;
+use coffer_types::{Timestamp, UserId};
 
 use super::facts::Facts;
 use super::grants::Grants;
@@ -14,7 +14,7 @@ use crate::account::Account;
 use crate::action::{self, Action};
 use crate::directory::Directory;
 use crate::grant::Grant;
-use crate::identity::User;
+use crate::identity::{Role, User};
 use crate::policy::{
     self, AccountRef, ActionName, Area, Caller, Context, Extent, Policies, Policy, Request,
     Statement, Target, Verdict,
@@ -37,6 +37,8 @@ pub(super) struct Decision<'a> {
     policies: Policies<'a, Grant>,
     /// The access control lists, if the bucket has them enabled.
     grants: Option<Grants<'a>>,
+    /// When the caller's temporary credentials were issued.
+    issued: Option<Timestamp>,
 }
 
 impl<'a> Decision<'a> {
@@ -47,14 +49,12 @@ impl<'a> Decision<'a> {
         resource: Resource<'_>,
         rules: Option<&'a BucketRules>,
     ) -> Self {
-        let (user, key) = match principal {
-            Principal::Anonymous => (None, None),
-            Principal::User(user) => (Some(&user.id), None),
-            Principal::Holder(key) => (key.user.as_ref(), key.terms.policy.as_deref()),
-        };
-        let identity = user.and_then(|id| directory.grants.get(id)).map_or(&[][..], |all| all);
+        let key = principal.limit().map(|policy| &**policy);
+        let identity = principal.identity_id().and_then(|id| directory.grants.get(id));
+        let identity = identity.map_or(&[][..], |all| all);
         Self {
             directory,
+            issued: if let Principal::Temporary(key) = principal { Some(key.issued) } else { None },
             caller: caller(principal, &directory.users),
             owner: directory.owner_of(resource, principal).map(|owner| account(owner)),
             policies: Policies {
@@ -79,7 +79,7 @@ impl<'a> Decision<'a> {
         facts: &Facts<'_>,
     ) -> Option<Verdict<'a>> {
         const NOTHING: Verdict<'_> = Verdict::Missing { identity: true, key: false, bucket: false };
-        let values = KeyValues::new(facts, self.directory, action, resource);
+        let values = KeyValues::new(facts, self.directory, action, resource, self.issued);
         let context = self.context(&values);
         let name = resource.bucket().map_or("", |bucket| bucket.name().as_str());
         let area = match resource {
@@ -113,6 +113,21 @@ impl<'a> Decision<'a> {
         Some(grants.verdict(action, facts, by_policies, by_own))
     }
 
+    /// What the caller's policies and a role's trust policy say about assuming it.
+    pub(super) fn trust_verdict(&self, role: &'a Role, facts: &Facts<'_>) -> Verdict<'a> {
+        let action = ActionName::find(action::AssumeRole.name()).expect("it is in the table");
+        let values = self.general_values(facts);
+        let name = format!("role/{}", role.name);
+        let context = self.context(&values);
+        role.trust
+            .decide(&self.policies, &Request { action, target: Target::Identity(&name), context })
+    }
+
+    /// For questions about no particular action or resource.
+    fn general_values<'b>(&'b self, facts: &'b Facts<'b>) -> KeyValues<'b> {
+        KeyValues::new(facts, self.directory, "", Resource::Service, self.issued)
+    }
+
     fn granted_actions(&self) -> Vec<ActionName> {
         self.grants.map(Grants::bucket_actions).unwrap_or_default()
     }
@@ -120,7 +135,7 @@ impl<'a> Decision<'a> {
     /// Whether the policy of a bucket lets the caller write to this key of a repository.
     pub(super) fn may_bypass(&self, bucket: &str, key: &str, facts: &Facts<'_>) -> bool {
         let action = ActionName::find(action::BypassRepository.name()).expect("it is in the table");
-        let values = KeyValues::general(facts, self.directory);
+        let values = self.general_values(facts);
         let context = self.context(&values);
         let request = Request { action, target: Target::Object(bucket, key), context };
         let said = self.policies.bucket.map(|policy| policy.evaluate(&request));
@@ -149,7 +164,7 @@ impl<'a> Decision<'a> {
         facts: &Facts<'_>,
     ) -> bool {
         let resource = Resource::Package(repository, None);
-        let values = KeyValues::new(facts, self.directory, action, resource);
+        let values = KeyValues::new(facts, self.directory, action, resource, self.issued);
         let action = ActionName::find(action).expect("it is in the table");
         let (context, name) = (self.context(&values), repository.name.as_str());
         policy::allows_packages(&self.policies, &context, action, name, extent)
@@ -157,7 +172,7 @@ impl<'a> Decision<'a> {
 
     /// The first folders of a bucket that the policies name for the caller.
     pub(super) fn folders(&self, name: &str, facts: &Facts<'_>) -> Vec<String> {
-        let values = KeyValues::general(facts, self.directory);
+        let values = self.general_values(facts);
         let context = self.context(&values);
         let mut seen = BTreeSet::new();
         let named = self.statements().flat_map(|statement| statement.folders(name, &context));
@@ -171,14 +186,14 @@ impl<'a> Decision<'a> {
         prefix: &str,
         facts: &Facts<'_>,
     ) -> Vec<ActionName> {
-        let values = KeyValues::general(facts, self.directory);
+        let values = self.general_values(facts);
         let (context, granted) = (self.context(&values), self.granted_actions());
         policy::possible_actions(&self.policies, &context, bucket, prefix, &granted)
     }
 
     /// The listing prefixes that conditions of the policies name for the caller.
     pub(super) fn prefixes(&self, facts: &Facts<'_>) -> Vec<String> {
-        let values = KeyValues::general(facts, self.directory);
+        let values = self.general_values(facts);
         let context = self.context(&values);
         self.statements().flat_map(|statement| statement.prefixes(&context)).collect()
     }
@@ -235,20 +250,27 @@ fn account(account: &Account) -> AccountRef<'_> {
     AccountRef { number: account.number(), canonical: account.id.as_bytes() }
 }
 
-/// A key of a user is worth what the user is. All others are those of their account.
+/// A key or token acts as its role, or else as its user, or else as its account.
 fn caller<'a>(principal: &'a Principal, users: &'a BTreeMap<UserId, Arc<User>>) -> Caller<'a> {
     let user = |user: &'a User| Caller::User {
         account: account(&user.account),
         name: user.name.as_str(),
         id: user.id.as_str(),
     };
-    match principal {
-        Principal::Anonymous => Caller::Anonymous,
-        Principal::User(one) => user(one),
-        Principal::Holder(key) => match &key.user {
-            None => Caller::Root(account(&key.account)),
-            // The user may be gone.
-            Some(id) => users.get(id).map_or(Caller::Anonymous, |one| user(one)),
-        },
+    let Some(own) = principal.account() else { return Caller::Anonymous };
+    if let Some(role) = principal.role() {
+        return Caller::Role {
+            account: account(own),
+            name: role.name.as_str(),
+            id: role.id.as_str(),
+            session: &role.session_name,
+        };
+    }
+    match principal.user_id() {
+        None => Caller::Root(account(own)),
+        // The user of a key may be gone.
+        Some(id) => {
+            principal.user().or_else(|| users.get(id)).map_or(Caller::Anonymous, |one| user(one))
+        }
     }
 }

@@ -36,7 +36,7 @@ impl Access {
         let owner = resource.owner().or(fallback).unwrap_or(AccountId::from_bytes([0; 32]));
         let actor = Actor {
             account: principal.account().map(|account| account.name.clone()),
-            user: directory.name_of(principal),
+            user: directory.actor_name(principal),
             key: principal.access_key().copied(),
             session: sent.session.clone(),
             address: Some(sent.client.address).filter(|it| *it != Client::UNKNOWN.address),

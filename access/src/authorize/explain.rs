@@ -185,12 +185,18 @@ impl Access {
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.
     pub fn could(&self, principal: &Principal, action: &str) -> bool {
+        if super::roles::confine(principal, action).is_err() {
+            return false;
+        }
         if action == action::CreateShare.name() {
             return self.could_share(principal);
         }
         let only_root = [
             action::GetOverview.name(),
             action::ListMetrics.name(),
+            action::ListLimits.name(),
+            action::SetBucketQuota.name(),
+            action::SetRateLimit.name(),
             action::ListSettings.name(),
             action::AddDrive.name(),
             action::DrainDrive.name(),
@@ -208,6 +214,8 @@ impl Access {
             action::CancelBackupJob.name(),
             action::SetBackupRemote.name(),
             action::ApproveUpstream.name(),
+            action::ListSigningKeys.name(),
+            action::RotateSigningKey.name(),
         ]
         .contains(&action);
         if only_root && !principal.account().is_some_and(|account| account.root) {

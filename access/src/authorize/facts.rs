@@ -6,6 +6,7 @@ use super::headers::Headers;
 use super::stored::Stored;
 use crate::client::Sent;
 use crate::directory::Access;
+use crate::identity::AssumeRole;
 use crate::policy::Value;
 use crate::resource::Details;
 
@@ -28,11 +29,20 @@ pub(super) struct Facts<'a> {
     /// An upload does not record whether it asked for a private list or for its encryption, or got
     /// them by default. This says which to assume.
     pub(super) defaults_were_requested: bool,
+    /// Present if the request is for a session of a role.
+    pub(super) assume_role: Option<&'a AssumeRole>,
 }
 
 impl<'a> Facts<'a> {
     pub(super) fn new(sent: &'a Sent, headers: &'a dyn Headers, details: Details<'a>) -> Self {
-        Self { sent, headers, details, stored: None, defaults_were_requested: false }
+        Self {
+            sent,
+            headers,
+            details,
+            stored: None,
+            defaults_were_requested: false,
+            assume_role: None,
+        }
     }
 }
 

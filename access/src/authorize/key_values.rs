@@ -1,6 +1,7 @@
 //! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
 
 use coffer_storage_engine::object::{TagCondition, VersionId};
+use coffer_types::Timestamp;
 
 use super::attribute_keys::AttributeKeys;
 use super::facts::{Facts, time};
@@ -16,6 +17,8 @@ pub(super) struct KeyValues<'a> {
     directory: &'a Directory,
     version: Option<VersionId>,
     attributes: AttributeKeys<'a>,
+    /// When the caller's temporary credentials were issued.
+    issued: Option<Timestamp>,
 }
 
 impl<'a> KeyValues<'a> {
@@ -25,22 +28,18 @@ impl<'a> KeyValues<'a> {
         directory: &'a Directory,
         action: &'a str,
         resource: Resource<'_>,
+        issued: Option<Timestamp>,
     ) -> Self {
         let version = if let Resource::Object(_, _, version) = resource { version } else { None };
         let region = directory.deployment.region.get().map_or("", |region| region);
         let attributes = AttributeKeys::new(facts, action, resource.owner(), region);
-        Self { facts, directory, version, attributes }
-    }
-
-    /// For questions about no particular action or resource.
-    pub(super) fn general(facts: &'a Facts<'a>, directory: &'a Directory) -> Self {
-        Self::new(facts, directory, "", Resource::Service)
+        Self { facts, directory, version, attributes, issued }
     }
 }
 
 impl policy::Facts for KeyValues<'_> {
     fn value(&self, key: Key, tag: &str) -> Value<'_> {
-        let Facts { sent, headers, details, .. } = self.facts;
+        let Facts { sent, headers, details, assume_role, .. } = self.facts;
         let text = |text| Value::optional(Some(text));
         match key {
             Key::CurrentTime => time(sent.time),
@@ -69,12 +68,17 @@ impl policy::Facts for KeyValues<'_> {
                 .map_or(Value::Absent, |signature| Value::Number(signature.age(sent.time))),
             // On AWS, the console has temporary credentials, and only those have these two keys.
             Key::MultiFactorAuthPresent => {
-                sent.session.as_ref().map_or(Value::Absent, |_| Value::Flag(false))
+                let is_temporary = sent.session.is_some() || self.issued.is_some();
+                if is_temporary { Value::Flag(false) } else { Value::Absent }
             }
             Key::TokenIssueTime => {
                 let session = sent.session.as_ref().and_then(|id| self.directory.sessions.get(id));
-                session.map_or(Value::Absent, |session| time(session.began))
+                session.map(|session| session.began).or(self.issued).map_or(Value::Absent, time)
             }
+            Key::ExternalId => {
+                Value::optional(assume_role.and_then(|it| it.external_id.as_deref()))
+            }
+            Key::RoleSessionName => Value::optional(assume_role.map(|it| it.session_name.as_str())),
             Key::Prefix => Value::optional(details.prefix),
             Key::Delimiter => Value::optional(details.delimiter),
             Key::MaxKeys => details.max_keys.map_or(Value::Absent, Value::Number),

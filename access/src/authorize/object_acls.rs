@@ -139,7 +139,8 @@ impl Access {
     pub(crate) fn display_name(&self, principal: &Principal) -> String {
         let user = self.glance().name_of(principal).map(|name| name.to_string());
         let account = || principal.account().map(|account| account.name.to_string());
-        user.or_else(account).unwrap_or_else(|| "an anonymous user".to_owned())
+        let role = || principal.role().map(|role| format!("role:{}", role.name));
+        user.or_else(role).or_else(account).unwrap_or_else(|| "an anonymous user".to_owned())
     }
 
     /// Whether access control lists count in a bucket.

@@ -60,12 +60,7 @@ pub(super) fn is_own(
 
 /// Whether the caller is a user or a user's key, and the action is one on access keys.
 pub(super) fn is_offered(principal: &Principal, action: &str) -> bool {
-    let has_user = match principal {
-        Principal::Anonymous => false,
-        Principal::User(_) => true,
-        Principal::Holder(key) => key.user.is_some(),
-    };
-    has_user && is_key_action(action)
+    principal.user_id().is_some() && is_key_action(action)
 }
 
 fn is_key_action(action: &str) -> bool {

@@ -12,7 +12,7 @@ use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::identity::{KeyOf, Who};
+use crate::identity::KeyOf;
 use crate::policy::Verdict;
 use crate::principal::Principal;
 use crate::repository::{PackageOf, Repository};
@@ -180,13 +180,10 @@ impl Access {
         (principal, action, of): (&Principal, &str, &PackageOf),
         (sent, headers): (&Sent, &dyn Headers),
     ) -> Result<(), Denied> {
-        let who = match principal {
-            Principal::Anonymous if self.accepts_anonymous(action, of) => return Ok(()),
-            Principal::Anonymous => return Err(Denied::Anonymous),
-            Principal::Holder(key) => Who::Key(key.id),
-            Principal::User(user) => Who::User(user.id.clone()),
-        };
-        let now = self.glance().principal(&who, sent.time).ok_or(Denied::Anonymous)?;
+        if *principal == Principal::Anonymous && self.accepts_anonymous(action, of) {
+            return Ok(());
+        }
+        let now = self.current(principal, sent.time).ok_or(Denied::Anonymous)?;
         let facts = Facts::new(sent, headers, Details::default());
         self.decide(&now, action, of.resource(), &facts)
     }

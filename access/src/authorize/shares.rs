@@ -22,6 +22,7 @@ impl Access {
         (sent, headers): (&Sent, &dyn Headers),
         resource: Resource<'_>,
     ) -> Result<(), Denied> {
+        super::roles::confine(principal, action::CreateShare.name())?;
         let directory = self.glance();
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
         let is_denied = |resource| {

@@ -11,9 +11,11 @@ use crate::AccessError;
 use crate::account::{AccessKey, Account, KeyOrigin};
 use crate::connections::RepositoryConnections;
 use crate::documents::DocumentStore;
+use crate::rate::RateRules;
 use crate::record::{
-    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP,
-    POLICY, PUBLIC_ACCESS, REPOSITORY, RecordError, SESSION, USER,
+    self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT,
+    ENTITY_DETAILS, GROUP, LINK, OWNERSHIP, POLICY, PUBLIC_ACCESS, RATE_LIMITS, REPOSITORY, ROLE,
+    RecordError, SESSION, SIGNING_KEY, USER, decode_details,
 };
 use crate::rules::{AllRules, BucketRules};
 
@@ -61,6 +63,7 @@ impl Directory {
         if is_stale(&[ACCOUNT, USER]) {
             self.read_users(store)?;
         }
+        self.update_temporary(store, &mut is_stale)?;
         if is_stale(&[SESSION]) {
             self.read_sessions(store)?;
         }
@@ -81,6 +84,12 @@ impl Directory {
                 Ok(((policy.account, policy.name.clone()), Arc::new(policy)))
             })?);
         }
+        if is_stale(&[ENTITY_DETAILS]) {
+            self.details = Arc::new(each(store, ENTITY_DETAILS, |it| decode_details(&it.bytes))?);
+        }
+        if is_stale(&[RATE_LIMITS]) {
+            self.rate_limits = read_rate_limits(store)?;
+        }
         if is_stale(&[BUCKET_RULES, DELETED_DEFAULT]) {
             self.rules = Arc::new(read_rules(store)?);
         }
@@ -92,10 +101,40 @@ impl Directory {
         if is_stale(&[CONNECTIONS]) {
             self.connections = Arc::new(read_connections(store)?);
         }
-        if is_stale(&[USER, GROUP, POLICY, REPOSITORY]) {
+        if is_stale(&[USER, GROUP, ROLE, POLICY, ENTITY_DETAILS, REPOSITORY]) {
             self.grant();
         }
         Ok(is_updated)
+    }
+
+    /// The part of [`Self::update`] for roles and tokens.
+    fn update_temporary(
+        &mut self,
+        store: &impl DocumentSource,
+        mut is_stale: impl FnMut(&[&str]) -> bool,
+    ) -> Result<(), AccessError> {
+        if is_stale(&[ROLE]) {
+            self.roles = Arc::new(each(store, ROLE, |document| {
+                let role = record::decode_role(&document.bytes)?;
+                Ok(((role.account, role.name.clone()), Arc::new(role)))
+            })?);
+        }
+        if is_stale(&[BEARER_TOKEN]) {
+            self.tokens = Arc::new(each(store, BEARER_TOKEN, |document| {
+                // Tokens never change, so known ones keep their compiled policy.
+                let token = match self.tokens.get(&document.name) {
+                    Some(known) => Arc::clone(known),
+                    None => Arc::new(record::decode_token(&document.bytes)?),
+                };
+                Ok((document.name.clone(), token))
+            })?);
+        }
+        if is_stale(&[SIGNING_KEY]) {
+            self.signing_keys = Arc::new(each(store, SIGNING_KEY, |document| {
+                Ok((document.name.clone(), record::decode_signing_key(&document.bytes)?))
+            })?);
+        }
+        Ok(())
     }
 
     fn read_keys(&mut self, store: &impl DocumentSource) -> Result<(), AccessError> {
@@ -179,6 +218,11 @@ fn read_rules(store: &impl DocumentSource) -> Result<AllRules, AccessError> {
         all.insert(id, Arc::new(rules));
     }
     Ok(all)
+}
+
+fn read_rate_limits(store: &impl DocumentSource) -> Result<Arc<RateRules>, AccessError> {
+    let mut stored: Vec<_> = each(store, RATE_LIMITS, |it| record::decode_rate_limits(&it.bytes))?;
+    Ok(Arc::new(stored.pop().unwrap_or_default()))
 }
 
 fn read_connections(

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, SessionId, UserName};
+use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, SessionId, Timestamp, UserName};
 
 use crate::account::KeyTerms;
 use crate::policy::WrittenPolicy;
@@ -104,6 +104,23 @@ pub struct NewKey {
     pub terms: KeyTerms,
     /// Keys that are deleted in the same step.
     pub replaces: Vec<AccessKeyId>,
+}
+
+/// A bearer token to be created for the caller.
+#[derive(Clone, Debug)]
+pub struct NewToken {
+    /// The caller's account.
+    pub account: AccountId,
+    /// The caller's user; `None` for a key of the account itself.
+    pub user: Option<UserName>,
+    /// What it is for.
+    pub description: String,
+    /// A short description of `policy`.
+    pub scope: String,
+    /// Narrows the caller's permissions.
+    pub policy: Arc<WrittenPolicy>,
+    /// After 30 days by default.
+    pub expires: Option<Timestamp>,
 }
 
 /// An access key of an account.

@@ -19,11 +19,55 @@ pub(crate) struct NamedPolicy {
     pub(crate) written: Arc<WrittenPolicy>,
 }
 
-/// An earlier version of a policy.
+/// A version of a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyVersion {
+    /// Counts from 1, and is never reused for this policy.
+    pub number: u64,
     /// When it was saved.
     pub created: Timestamp,
     /// The policy document.
     pub text: String,
+}
+
+/// The versions of a policy other than the one in effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PolicyHistory {
+    /// The number of the version in effect.
+    pub(crate) current: u64,
+    /// The highest number that a version has had.
+    pub(crate) highest: u64,
+    /// Newest first.
+    pub(crate) others: Vec<PolicyVersion>,
+}
+
+impl Default for PolicyHistory {
+    fn default() -> Self {
+        Self { current: 1, highest: 1, others: Vec::new() }
+    }
+}
+
+impl PolicyHistory {
+    /// The number for a new version.
+    pub(crate) fn next_number(&mut self) -> u64 {
+        self.highest += 1;
+        self.highest
+    }
+
+    /// The version in effect.
+    pub(crate) fn current_of(&self, policy: &NamedPolicy) -> PolicyVersion {
+        PolicyVersion {
+            number: self.current,
+            created: policy.changed,
+            text: policy.written.text().to_owned(),
+        }
+    }
+
+    /// Notes that version `number` takes effect in place of `replaced`.
+    pub(crate) fn switch_to(&mut self, number: u64, replaced: &NamedPolicy) {
+        self.others.push(self.current_of(replaced));
+        self.others.retain(|version| version.number != number);
+        self.others.sort_by_key(|version| std::cmp::Reverse(version.number));
+        self.current = number;
+    }
 }

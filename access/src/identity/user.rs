@@ -36,11 +36,6 @@ pub struct User {
 }
 
 impl User {
-    /// Whether an administrator has given the user a policy or a group.
-    pub(crate) fn has_attachments(&self) -> bool {
-        !self.policies.is_empty() || !self.groups.is_empty()
-    }
-
     /// Whether there is a password.
     pub fn has_password(&self) -> bool {
         self.password.is_some()

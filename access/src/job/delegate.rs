@@ -21,8 +21,9 @@ use crate::{
 pub struct Delegate {
     access: Arc<Access>,
     clock: Arc<dyn Clock>,
+    principal: Principal,
     pub(super) who: Who,
-    /// The user, also if `who` is one of the user's keys. Otherwise the same as `who`.
+    /// The user or role as which `who` acts, or else the permanent key of the account.
     owner: Who,
     is_limited_key: bool,
     account: AccountId,
@@ -52,13 +53,12 @@ impl Delegate {
     ) -> Result<Self, Denied> {
         let who = Who::of(principal).ok_or(Denied::Anonymous)?;
         let account = principal.account().ok_or(Denied::Anonymous)?.id;
-        let owner = match principal {
-            Principal::Holder(key) => key.user.clone().map_or(Who::Key(key.id), Who::User),
-            Principal::User(_) | Principal::Anonymous => who.clone(),
-        };
-        let is_limited_key =
-            matches!(principal, Principal::Holder(key) if key.terms.policy.is_some());
-        Ok(Self { access, clock, who, owner, is_limited_key, account, sent, headers })
+        let owner = principal.identity_id().cloned().map(Who::User);
+        let owner =
+            owner.or(principal.source_key().copied().map(Who::Key)).ok_or(Denied::Anonymous)?;
+        let is_limited_key = principal.limit().is_some();
+        let principal = principal.clone();
+        Ok(Self { access, clock, principal, who, owner, is_limited_key, account, sent, headers })
     }
 
     /// Stops the signature from aging, so that a limit on `s3:signatureAge` that the request met
@@ -168,7 +168,7 @@ impl Delegate {
     /// The sender and the request as they are now.
     pub(super) fn now(&self) -> Result<(Principal, Sent), DelegateError> {
         let time = self.clock.wall();
-        let principal = self.access.glance().principal(&self.who, time);
+        let principal = self.access.current(&self.principal, time);
         Ok((principal.ok_or(DelegateError::Revoked)?, Sent { time, ..self.sent.clone() }))
     }
 }

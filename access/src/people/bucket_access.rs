@@ -87,4 +87,5 @@ fn is_attached_elsewhere(directory: &Directory, owner: &UserOf, policy: &PolicyN
     let mut groups = directory.groups.values().filter(|group| group.account == owner.account);
     users.any(|user| user.name != owner.name && user.policies.contains(policy))
         || groups.any(|group| group.policies.contains(policy))
+        || directory.roles_in(owner.account).any(|role| role.policies.contains(policy))
 }

@@ -13,9 +13,15 @@ use super::{Inner, PeopleError};
 use crate::action::{Action, ChangePassword};
 use crate::directory::Directory;
 use crate::grant::Grant;
-use crate::identity::{Group, NamedPolicy, PolicyVersion, User, Who};
+use crate::identity::{
+    BearerToken, Entity, EntityDetails, EntityOf, Group, NamedPolicy, PolicyHistory, Role,
+    SigningKey, User, Who,
+};
 use crate::policy::{ActionName, Policy, ready};
-use crate::record::{self, ACCESS_KEY, GROUP, LINK, POLICY, POLICY_HISTORY, SESSION, USER};
+use crate::record::{
+    self, ACCESS_KEY, BEARER_TOKEN, ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, ROLE,
+    SESSION, SIGNING_KEY, USER,
+};
 use crate::{AccessKey, Authorized, DocumentStore, Subject, documents};
 
 /// What memory shall be, and the documents that say the same.
@@ -36,6 +42,10 @@ impl Draft {
 
     pub(super) fn put_user(&mut self, user: User) -> Arc<User> {
         let user = Arc::new(user);
+        if !self.directory.users.contains_key(&user.id) {
+            // A namesake who was lost with the store key may have left inline policies.
+            self.remove_details(&Entity::User(user.name.clone()).of(user.account.id));
+        }
         self.puts.push(documents::write(USER, &user.id, record::encode_user(&user)));
         Arc::make_mut(&mut self.directory.users).insert(user.id.clone(), Arc::clone(&user));
         self.grants = true;
@@ -45,13 +55,16 @@ impl Draft {
     /// Removes a user, with all keys, sessions and links.
     pub(super) fn remove_user(&mut self, id: &UserId) {
         self.puts.push(documents::remove(USER, id));
-        Arc::make_mut(&mut self.directory.users).remove(id);
+        if let Some(user) = Arc::make_mut(&mut self.directory.users).remove(id) {
+            self.remove_details(&Entity::User(user.name.clone()).of(user.account.id));
+        }
         self.grants = true;
         self.revoke_credentials(id);
     }
 
-    /// Removes all keys, sessions and links of a user.
+    /// Removes all keys, tokens, sessions and links of a user.
     pub(super) fn revoke_credentials(&mut self, id: &UserId) {
+        self.remove_tokens(|token| token.user.as_ref() == Some(id));
         self.end_sessions(&Who::User(id.clone()), None);
         let keys = self.directory.keys.values().filter(|key| key.user.as_ref() == Some(id));
         for key in keys.cloned().collect::<Vec<_>>() {
@@ -76,6 +89,7 @@ impl Draft {
     }
 
     pub(super) fn remove_key(&mut self, key: &AccessKey) {
+        self.remove_tokens(|token| token.source.who == Who::Key(key.id));
         self.puts.push(documents::remove(ACCESS_KEY, key.id));
         Arc::make_mut(&mut self.directory.keys).remove(key.id.as_str());
         self.end_sessions(&Who::Key(key.id), None);
@@ -97,6 +111,45 @@ impl Draft {
         }
     }
 
+    pub(super) fn put_role(&mut self, role: Role) -> Arc<Role> {
+        let role = Arc::new(role);
+        let name = record::name_in(role.account, &role.name);
+        self.puts.push(documents::write(ROLE, name, record::encode_role(&role)));
+        let at = (role.account, role.name.clone());
+        Arc::make_mut(&mut self.directory.roles).insert(at, Arc::clone(&role));
+        self.grants = true;
+        role
+    }
+
+    pub(super) fn remove_role(&mut self, role: &Role) {
+        self.remove_details(&Entity::Role(role.name.clone()).of(role.account));
+        self.puts.push(documents::remove(ROLE, record::name_in(role.account, &role.name)));
+        Arc::make_mut(&mut self.directory.roles).remove(&(role.account, role.name.clone()));
+        self.grants = true;
+    }
+
+    pub(super) fn put_token(&mut self, token: Arc<BearerToken>) {
+        self.puts.push(documents::write(BEARER_TOKEN, token.id, record::encode_token(&token)));
+        Arc::make_mut(&mut self.directory.tokens).insert(token.id.to_string(), token);
+    }
+
+    pub(super) fn remove_tokens(&mut self, matches: impl Fn(&BearerToken) -> bool) {
+        for token in Arc::clone(&self.directory.tokens).values().filter(|token| matches(token)) {
+            self.puts.push(documents::remove(BEARER_TOKEN, token.id));
+            Arc::make_mut(&mut self.directory.tokens).remove(token.id.as_str());
+        }
+    }
+
+    pub(super) fn put_signing_key(&mut self, key: SigningKey) {
+        self.puts.push(documents::write(SIGNING_KEY, &key.id, record::encode_signing_key(&key)));
+        Arc::make_mut(&mut self.directory.signing_keys).insert(key.id.clone(), key);
+    }
+
+    pub(super) fn remove_signing_key(&mut self, id: &str) {
+        self.puts.push(documents::remove(SIGNING_KEY, id));
+        Arc::make_mut(&mut self.directory.signing_keys).remove(id);
+    }
+
     pub(super) fn put_group(&mut self, group: Group) -> Arc<Group> {
         let group = Arc::new(group);
         let name = record::name_in(group.account, &group.name);
@@ -108,6 +161,7 @@ impl Draft {
     }
 
     pub(super) fn remove_group(&mut self, group: &Group) {
+        self.remove_details(&Entity::Group(group.name.clone()).of(group.account));
         self.puts.push(documents::remove(GROUP, record::name_in(group.account, &group.name)));
         let at = (group.account, group.name.clone());
         Arc::make_mut(&mut self.directory.groups).remove(&at);
@@ -124,13 +178,40 @@ impl Draft {
         policy
     }
 
-    pub(super) fn put_history(&mut self, policy: &NamedPolicy, versions: Vec<PolicyVersion>) {
+    /// Empty details are not stored.
+    pub(super) fn put_details(&mut self, of: &EntityOf, details: EntityDetails) {
+        if *self.directory.details_of(of) == details {
+            return;
+        }
+        let name = record::name_in(of.account, &of.entity);
+        self.puts.retain(|put| put.kind != ENTITY_DETAILS || put.name != name);
+        let all = Arc::make_mut(&mut self.directory.details);
+        if details == EntityDetails::default() {
+            self.puts.push(documents::remove(ENTITY_DETAILS, name));
+            all.remove(of);
+        } else {
+            self.puts.push(documents::write(
+                ENTITY_DETAILS,
+                name,
+                record::encode_details(of, &details),
+            ));
+            all.insert(of.clone(), Arc::new(details));
+        }
+        self.grants = true;
+    }
+
+    pub(super) fn remove_details(&mut self, of: &EntityOf) {
+        self.put_details(of, EntityDetails::default());
+    }
+
+    pub(super) fn put_history(&mut self, policy: &NamedPolicy, versions: PolicyHistory) {
         let name = record::name_in(policy.account, &policy.name);
         self.puts.push(documents::write(POLICY_HISTORY, name, record::encode_history(versions)));
     }
 
     /// Removes a policy with its history.
     pub(super) fn remove_policy(&mut self, policy: &NamedPolicy) {
+        self.remove_details(&Entity::Policy(policy.name.clone()).of(policy.account));
         let name = record::name_in(policy.account, &policy.name);
         self.puts.extend([POLICY, POLICY_HISTORY].map(|kind| documents::remove(kind, &name)));
         let at = (policy.account, policy.name.clone());
@@ -168,6 +249,8 @@ impl<S: DocumentStore> Inner<S> {
         // Policies know a key by its user.
         if let Target::Key(id, _) | Target::Rotation { new: &id, .. } = target {
             entry.target = format!("key/{id}");
+        } else if let Target::Token(id) = target {
+            entry.target = format!("token/{id}");
         }
         let store = self.store.asked_by(proof.asker());
         let store = if is_urgent { store.urgent() } else { store };
@@ -193,7 +276,9 @@ fn with_administrator(directory: &Directory) -> BTreeSet<AccountId> {
     let repairs: Vec<_> = REPAIRS.iter().filter_map(|name| ActionName::find(name)).collect();
     let is_administrator = |user: &&Arc<User>| {
         let grants = directory.grants.get(&user.id).map_or(&[][..], |all| all);
-        let may_all = grants.iter().any(|it| it.policy.as_str() == ready::ADMINISTRATOR.name);
+        let may_all = grants
+            .iter()
+            .any(|it| !it.is_inline && it.policy.as_str() == ready::ADMINISTRATOR.name);
         let denied = |grant: &Grant| Borrow::<Policy>::borrow(grant).may_deny(&repairs);
         user.active && user.password.is_some() && may_all && !grants.iter().any(denied)
     };

@@ -62,6 +62,12 @@ pub enum PeopleError {
          first, or choose another"
     )]
     NameGranted(BucketName),
+    /// A value is malformed or out of range.
+    #[error("{0}")]
+    Invalid(String),
+    /// A trust policy names a user or role that does not exist.
+    #[error("the trust policy names {0}, which does not exist: create it first")]
+    UnknownPrincipal(String),
     /// The name cannot stand in a path.
     #[error("a name cannot be . or ..")]
     Dots,
@@ -81,7 +87,7 @@ pub enum PeopleError {
     #[error("the user or access key is disabled or expired, so all requests are denied")]
     LockedOut,
     /// The policy is attached to somebody.
-    #[error("the policy is attached to a user or a group: detach it first")]
+    #[error("the policy is attached to a user, a group or a role: detach it first")]
     InUse,
     /// It cannot be changed here.
     #[error("{0}")]
@@ -166,6 +172,10 @@ pub enum Missing {
     AccessKey,
     /// A session.
     Session,
+    /// A role.
+    Role,
+    /// A bearer token.
+    Token,
 }
 
 impl fmt::Display for Missing {
@@ -176,6 +186,8 @@ impl fmt::Display for Missing {
             Self::Policy => "policy",
             Self::AccessKey => "access key",
             Self::Session => "session",
+            Self::Role => "role",
+            Self::Token => "token",
         })
     }
 }

@@ -11,7 +11,7 @@ use super::user::{check_policies, has_more};
 use super::{Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::directory::Directory;
-use crate::identity::{Group, GroupOf, PeopleOf, User};
+use crate::identity::{Entity, Group, GroupOf, Labels, PeopleOf, User};
 use crate::{Authorized, DocumentStore, action};
 
 /// Groups that an account may have.
@@ -41,7 +41,7 @@ impl<S: DocumentStore> People<S> {
         create: Authorized<action::CreateGroup, GroupOf>,
         policies: Vec<PolicyName>,
     ) -> Result<Arc<Group>, PeopleError> {
-        self.0.in_order(move |people| people.store_group(create, policies)).await
+        self.0.in_order(move |people| people.store_group(create, policies, None)).await
     }
 
     /// Sets the policies of a group. `seen` is the time of the last change that the caller knows.
@@ -64,10 +64,11 @@ impl<S: DocumentStore> People<S> {
 }
 
 impl<S: DocumentStore> Inner<S> {
-    async fn store_group(
+    pub(super) async fn store_group(
         self: Arc<Self>,
         create: Authorized<action::CreateGroup, GroupOf>,
         policies: Vec<PolicyName>,
+        labels: Option<Labels>,
     ) -> Result<Arc<Group>, PeopleError> {
         let mut draft = self.draft();
         let GroupOf { account, name } = create.input().clone();
@@ -85,6 +86,7 @@ impl<S: DocumentStore> Inner<S> {
         check_policies(&draft.directory, account, &policies)?;
         self.may_give(&create, create.input(), &[], &policies)?;
         let group = draft.put_group(Group { account, name, changed: self.now(), policies });
+        self.label_new(&create, &mut draft, Entity::Group(group.name.clone()), labels)?;
         self.commit(&create, draft, Target::Group(&group.name)).await?;
         Ok(group)
     }

@@ -64,7 +64,7 @@ impl<S: DocumentStore> People<S> {
     pub fn actor(&self, principal: &Principal) -> crate::Actor {
         crate::Actor {
             account: principal.account().map(|account| account.name.clone()),
-            user: self.own_name(principal),
+            user: self.0.access.glance().actor_name(principal),
             key: principal.access_key().copied(),
             ..crate::Actor::default()
         }
@@ -117,6 +117,17 @@ impl<S: DocumentStore> People<S> {
     /// Looks up whose key this is. That needs no proof: the decision about the key depends on it.
     pub fn find_key(&self, account: AccountId, id: AccessKeyId) -> KeyOf {
         key_of(&self.0.access.snapshot(), account, id)
+    }
+
+    /// The access key that a call is about.
+    pub fn key_info<A: Action>(
+        &self,
+        proof: &Authorized<A, KeyOf>,
+    ) -> Result<KeyInfo, PeopleError> {
+        let directory = self.0.access.snapshot();
+        let KeyOf { account, id, .. } = proof.input();
+        let key = directory.keys.get(id.as_str()).filter(|key| key.account.id == *account);
+        Ok(KeyInfo::of(&directory, key.ok_or(PeopleError::Missing(Missing::AccessKey))?))
     }
 
     /// Access keys, by id.

@@ -139,7 +139,9 @@ impl<S: DocumentStore> Inner<S> {
                 && now < code.issued.plus(purpose.lifetime())
         };
         for user in directory.users.values() {
-            let Some(registration) = eligible(user, repository, purpose) else { continue };
+            let Some(registration) = eligible(&directory, user, repository, purpose) else {
+                continue;
+            };
             if !registration.code.as_ref().is_some_and(is_valid) {
                 continue;
             }
@@ -173,7 +175,8 @@ impl<S: DocumentStore> Inner<S> {
         };
         let mut codes = Vec::new();
         for user in directory.users.values() {
-            let Some(registration) = eligible(user, &repository, CodePurpose::Reset) else {
+            let Some(registration) = eligible(&directory, user, &repository, CodePurpose::Reset)
+            else {
                 continue;
             };
             let is_meant = name_or_email.eq_ignore_ascii_case(user.name.as_str())
@@ -198,6 +201,7 @@ impl<S: DocumentStore> Inner<S> {
 /// The registration of a user who may use such codes here. A mailbox must not be enough to take
 /// over permissions that an administrator has added.
 fn eligible<'u>(
+    directory: &Directory,
     user: &'u User,
     repository: &Repository,
     purpose: CodePurpose,
@@ -206,7 +210,7 @@ fn eligible<'u>(
         user.active
             && registration.is_at(repository)
             && registration.status != EmailStatus::Unchecked
-            && (purpose == CodePurpose::Verify || !user.has_attachments())
+            && (purpose == CodePurpose::Verify || !directory.has_attachments(user))
     })
 }
 

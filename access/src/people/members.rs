@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use coffer_types::UserName;
+use coffer_types::{GroupName, UserName};
 
-use super::draft::next;
+use super::draft::{Draft, next};
 use super::target::Target;
 use super::user::ATTACHED_MAX;
 use super::{Inner, People, PeopleError, group, user};
@@ -51,23 +51,35 @@ impl<S: DocumentStore> Inner<S> {
             // The same permissions as for changing each user separately.
             let named = UserOf { account: group.account, name: name.clone() };
             self.also(&change, action::UpdateUser, &named)?;
-            let mut user = User::clone(user::find(&draft.directory, &named)?);
-            if user.groups.contains(&group.name) == is_member {
-                continue;
-            }
-            if !is_member {
-                user.groups.retain(|name| *name != group.name);
-                draft.use_reserve();
-            } else if user.groups.len() < ATTACHED_MAX {
-                user.groups.push(group.name.clone());
-            } else {
-                return Err(PeopleError::TooMany("groups per user", ATTACHED_MAX));
-            }
-            user.changed = next(user.changed, self.now());
-            draft.put_user(user);
+            self.set_member(&mut draft, &group.name, &named, is_member)?;
         }
         self.commit(&change, draft, Target::Members(&group.name, &users)).await?;
         let members = group::members(&self.access.snapshot(), &group).len() as u64;
         Ok((group, members))
+    }
+
+    /// Adds a change of membership to a draft. The caller has authorized it.
+    pub(super) fn set_member(
+        &self,
+        draft: &mut Draft,
+        group: &GroupName,
+        named: &UserOf,
+        is_member: bool,
+    ) -> Result<(), PeopleError> {
+        let mut user = User::clone(user::find(&draft.directory, named)?);
+        if user.groups.contains(group) == is_member {
+            return Ok(());
+        }
+        if !is_member {
+            user.groups.retain(|name| name != group);
+            draft.use_reserve();
+        } else if user.groups.len() < ATTACHED_MAX {
+            user.groups.push(group.clone());
+        } else {
+            return Err(PeopleError::TooMany("groups per user", ATTACHED_MAX));
+        }
+        user.changed = next(user.changed, self.now());
+        draft.put_user(user);
+        Ok(())
     }
 }

@@ -10,11 +10,13 @@
 //! the documents have, and a change whose client has left is not cut off between the two.
 //! In a cluster, changes run on the leader, and fail once the term of their request has ended.
 
+mod bearer_tokens;
 mod bucket_access;
 mod bucket_settings;
 mod connections;
 mod cookie;
 mod draft;
+mod entity;
 mod error;
 mod expired_shares;
 mod export;
@@ -32,13 +34,17 @@ mod new_password;
 mod password;
 mod places;
 mod policy;
+mod rate_limits;
 mod registration;
 mod repositories;
+mod role;
 mod rotation;
 mod rules;
 mod sessions;
 mod shares;
 mod sign_in;
+mod signing_keys;
+mod sts;
 mod target;
 mod throttle;
 mod token;
@@ -55,8 +61,10 @@ use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{AccountId, Timestamp};
 use tokio::sync::{Mutex, OwnedMutexGuard, oneshot};
 
+pub use self::bearer_tokens::{CreatedToken, TokenInfo};
 pub use self::bucket_access::BucketAccess;
 pub(crate) use self::cookie::Cookie;
+pub use self::entity::{EntityEdit, EntityError, EntityInfo, NewEntity, PolicyState, VersionEdit};
 pub use self::error::{Missing, PeopleError, RefusedPassword, RegistrationError, SignInError};
 pub use self::export::Export;
 pub use self::key::KeyInfo;
@@ -66,6 +74,7 @@ pub use self::mailed_codes::IssuedCode;
 pub use self::policy::PolicyInfo;
 pub use self::registration::{Applicant, Registered};
 pub use self::repositories::RepositoryError;
+pub use self::role::{NewRole, RoleEdit};
 pub use self::rotation::Rotation;
 pub use self::rules::{RulesError, SeenPolicy};
 pub use self::sessions::SessionInfo;

@@ -10,7 +10,9 @@ use super::target::Target;
 use super::{Inner, Missing, People, PeopleError, generated_name};
 use crate::directory::Directory;
 use crate::grant;
-use crate::identity::{NamedPolicy, PeopleOf, PolicyOf, PolicyVersion, User};
+use crate::identity::{
+    Entity, Labels, NamedPolicy, PeopleOf, PolicyHistory, PolicyOf, PolicyVersion, RoleName, User,
+};
 use crate::policy::{WrittenPolicy, ready};
 use crate::record::{self, POLICY_HISTORY};
 use crate::{Authorized, DocumentStore, action};
@@ -18,7 +20,7 @@ use crate::{Authorized, DocumentStore, action};
 /// Policies that an account may have.
 const POLICIES_MAX: usize = 1_500;
 /// Earlier versions that are kept of each policy.
-const VERSIONS_MAX: usize = 5;
+pub(super) const VERSIONS_MAX: usize = 5;
 
 /// A policy, and whom it is attached to.
 #[derive(Clone, Debug)]
@@ -35,6 +37,8 @@ pub struct PolicyInfo {
     pub users: Vec<UserName>,
     /// The groups that it is attached to, by name.
     pub groups: Vec<GroupName>,
+    /// The roles that it is attached to, by name.
+    pub roles: Vec<RoleName>,
 }
 
 impl<S: DocumentStore> People<S> {
@@ -66,7 +70,7 @@ impl<S: DocumentStore> People<S> {
         if grant::ready(&get.input().name).is_some() {
             return Ok(Vec::new());
         }
-        self.0.history(find(&self.0.access.snapshot(), get.input())?)
+        Ok(self.0.history(find(&self.0.access.snapshot(), get.input())?)?.others)
     }
 
     /// Creates a policy.
@@ -76,7 +80,7 @@ impl<S: DocumentStore> People<S> {
         text: &str,
     ) -> Result<PolicyInfo, PeopleError> {
         let written = Arc::new(WrittenPolicy::parse(text)?);
-        self.0.in_order(move |people| people.store_policy(create, written)).await
+        self.0.in_order(move |people| people.store_policy(create, written, None)).await
     }
 
     /// Replaces the text of a policy. `seen` is the time of the last change that the caller knows.
@@ -100,13 +104,15 @@ impl<S: DocumentStore> People<S> {
 }
 
 impl<S: DocumentStore> Inner<S> {
-    async fn store_policy(
+    pub(super) async fn store_policy(
         self: Arc<Self>,
         create: Authorized<action::CreatePolicy, PolicyOf>,
         written: Arc<WrittenPolicy>,
+        labels: Option<Labels>,
     ) -> Result<PolicyInfo, PeopleError> {
         let mut draft = self.draft();
         let policy = self.add_policy(&mut draft, create.input().clone(), written)?;
+        self.label_new(&create, &mut draft, Entity::Policy(policy.name.clone()), labels)?;
         self.commit(&create, draft, Target::Policy(&policy.name)).await?;
         Ok(of_account(&policy))
     }
@@ -144,13 +150,13 @@ impl<S: DocumentStore> Inner<S> {
                 // An unreadable history must not prevent revoking a permission.
                 Err(PeopleError::History(error)) => {
                     tracing::warn!(%error, "discarding the unreadable history of a policy");
-                    Vec::new()
+                    PolicyHistory::default()
                 }
                 read => read?,
             };
-            let text = current.written.text().to_owned();
-            versions.insert(0, PolicyVersion { created: current.changed, text });
-            versions.truncate(VERSIONS_MAX);
+            let number = versions.next_number();
+            versions.switch_to(number, current);
+            versions.others.truncate(VERSIONS_MAX);
             draft.put_history(current, versions);
         }
         let changed = next(current.changed, self.now());
@@ -158,10 +164,10 @@ impl<S: DocumentStore> Inner<S> {
     }
 
     /// Histories are read on demand: in memory they would multiply the size of the directory.
-    fn history(&self, policy: &NamedPolicy) -> Result<Vec<PolicyVersion>, PeopleError> {
+    pub(super) fn history(&self, policy: &NamedPolicy) -> Result<PolicyHistory, PeopleError> {
         let name = record::name_in(policy.account, &policy.name);
         let Some(document) = self.store.document(POLICY_HISTORY, &name)? else {
-            return Ok(Vec::new());
+            return Ok(PolicyHistory::default());
         };
         record::decode_history(&document.bytes).map_err(PeopleError::History)
     }
@@ -177,14 +183,19 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(current.changed, seen)?;
         let policy = self.revise_policy(&mut draft, &current, written)?;
         let account = policy.account;
-        // Grants are edited with their user. A form opened earlier must not undo this edit.
+        self.touch_grant_owner(&mut draft, &policy);
+        self.commit(&change, draft, Target::Policy(&policy.name)).await?;
+        Ok(with_attached(&self.access.snapshot(), account, vec![of_account(&policy)]).remove(0))
+    }
+
+    /// Grants are edited with their user. A form opened earlier must not undo an edit of their policy.
+    pub(super) fn touch_grant_owner(&self, draft: &mut Draft, policy: &NamedPolicy) {
         let owner = generated_name::user_name(&policy.name);
-        if let Some(user) = owner.and_then(|name| draft.directory.user_in(account, &name).cloned())
+        if let Some(user) =
+            owner.and_then(|name| draft.directory.user_in(policy.account, &name).cloned())
         {
             draft.put_user(User { changed: next(user.changed, self.now()), ..User::clone(&user) });
         }
-        self.commit(&change, draft, Target::Policy(&policy.name)).await?;
-        Ok(with_attached(&self.access.snapshot(), account, vec![of_account(&policy)]).remove(0))
     }
 
     async fn remove_policy(
@@ -194,7 +205,10 @@ impl<S: DocumentStore> Inner<S> {
         let mut draft = self.draft();
         let policy = Arc::clone(find(&draft.directory, delete.input())?);
         let info = with_attached(&draft.directory, policy.account, vec![of_account(&policy)]);
-        if info.iter().any(|info| !info.users.is_empty() || !info.groups.is_empty()) {
+        if info
+            .iter()
+            .any(|info| !info.users.is_empty() || !info.groups.is_empty() || !info.roles.is_empty())
+        {
             return Err(PeopleError::InUse);
         }
         draft.remove_policy(&policy);
@@ -202,7 +216,7 @@ impl<S: DocumentStore> Inner<S> {
     }
 }
 
-fn find<'a>(
+pub(super) fn find<'a>(
     directory: &'a Directory,
     wanted: &PolicyOf,
 ) -> Result<&'a Arc<NamedPolicy>, PeopleError> {
@@ -224,12 +238,21 @@ fn all_ready() -> impl Iterator<Item = PolicyInfo> {
         written: Arc::clone(written),
         users: Vec::new(),
         groups: Vec::new(),
+        roles: Vec::new(),
     })
 }
 
 pub(super) fn of_account(policy: &NamedPolicy) -> PolicyInfo {
     let NamedPolicy { name, changed, written, .. } = policy.clone();
-    PolicyInfo { name, about: None, changed, written, users: Vec::new(), groups: Vec::new() }
+    PolicyInfo {
+        name,
+        about: None,
+        changed,
+        written,
+        users: Vec::new(),
+        groups: Vec::new(),
+        roles: Vec::new(),
+    }
 }
 
 /// The same policies, with those whom they are attached to.
@@ -248,6 +271,11 @@ fn with_attached(
     for group in directory.groups.values().filter(|group| group.account == account) {
         for at in group.policies.iter().filter_map(|name| at.get(name)) {
             policies[*at].groups.push(group.name.clone());
+        }
+    }
+    for role in directory.roles_in(account) {
+        for at in role.policies.iter().filter_map(|name| at.get(name)) {
+            policies[*at].roles.push(role.name.clone());
         }
     }
     for policy in &mut policies {

@@ -117,7 +117,7 @@ impl<S: DocumentStore> Inner<S> {
                 && user.registration.as_ref().is_some_and(|it| it.status == EmailStatus::Pending)
                 && user.created.plus(VERIFY_WITHIN) <= now
                 && user.active
-                && !user.has_attachments()
+                && !draft.directory.has_attachments(user)
         };
         let mut abandoned: Vec<_> =
             draft.directory.users.values().filter(is_abandoned).cloned().collect();

@@ -13,7 +13,7 @@ use crate::identity::{KeyOf, Who};
 use crate::{AccessKey, Authorized, DocumentStore, KeyTerms, action};
 
 /// The longest time for which both keys work.
-const OVERLAP_MAX: Duration = Duration::from_hours(90 * 24);
+pub(super) const OVERLAP_MAX: Duration = Duration::from_hours(90 * 24);
 
 /// The result of a rotation.
 #[derive(Debug)]

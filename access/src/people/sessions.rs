@@ -125,7 +125,7 @@ impl<S: DocumentStore> Inner<S> {
     /// Records that a session of this user or key was used today.
     fn note_use(&self, principal: &Principal) {
         match principal {
-            Principal::Anonymous => {}
+            Principal::Anonymous | Principal::Temporary(_) => {}
             Principal::User(user) => user.used.note(self.today()),
             Principal::Holder(key) => key.used.note(self.today()),
         }
@@ -291,7 +291,7 @@ impl<S: DocumentStore> Inner<S> {
 /// What the audit calls somebody who is signed in.
 fn target(principal: &Principal) -> String {
     match principal {
-        Principal::Anonymous => String::new(),
+        Principal::Anonymous | Principal::Temporary(_) => String::new(),
         Principal::Holder(key) => format!("key/{}", key.id),
         Principal::User(user) => format!("user/{}", user.name),
     }

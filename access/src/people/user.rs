@@ -13,7 +13,7 @@ use crate::action::Action;
 use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::grant::{self, Grant};
-use crate::identity::{Attached, GroupOf, ListUsers, NewUser, User, UserOf};
+use crate::identity::{Attached, Entity, GroupOf, Labels, ListUsers, NewUser, User, UserOf};
 use crate::policy::Principal;
 use crate::{AccessKey, Account, Authorized, DocumentStore, KeyTerms, Secret, Subject, action};
 
@@ -105,7 +105,7 @@ impl<S: DocumentStore> People<S> {
             None => None,
             Some(password) => Some(people.hash_new(by, name, password).await?),
         };
-        people.in_order(move |people| people.store_user(create, password)).await
+        people.in_order(move |people| people.store_user(create, password, None)).await
     }
 
     /// Changes a user's status and permissions.
@@ -127,10 +127,11 @@ impl<S: DocumentStore> People<S> {
 }
 
 impl<S: DocumentStore> Inner<S> {
-    async fn store_user(
+    pub(super) async fn store_user(
         self: Arc<Self>,
         create: Authorized<action::CreateUser, NewUser>,
         password: Option<Secret>,
+        labels: Option<Labels>,
     ) -> Result<CreatedUser, PeopleError> {
         let NewUser { account, name, attached, bucket_access, with_key, .. } = create.input();
         self.check_name_free(name)?;
@@ -171,6 +172,7 @@ impl<S: DocumentStore> Inner<S> {
             self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
         });
         let key = key.transpose()?;
+        self.label_new(&create, &mut draft, Entity::User(name.clone()), labels)?;
         self.commit(&create, draft, Target::User(name)).await?;
         Ok(CreatedUser { info: with_details(&self.access.snapshot(), &[user]).remove(0), key })
     }

@@ -102,7 +102,7 @@ impl<'a> Said<'a> {
         match request.context.caller {
             Caller::Anonymous => return Self::Nothing,
             Caller::Root(_) => return Self::Allowed(None),
-            Caller::User { .. } => {}
+            Caller::User { .. } | Caller::Role { .. } => {}
         }
         let mut said = Self::Nothing;
         for (index, policy) in policies.iter().enumerate() {

@@ -11,8 +11,7 @@
 //! widen a user's access are accepted, with a [`Warning`]. `cases/` has decisions as data, each
 //! with the page of AWS's documentation that it follows.
 //!
-//! There are no roles and no sessions. Nothing here knows where policies are stored, or to whom
-//! they are attached.
+//! Nothing here knows where policies are stored, or to whom they are attached.
 
 mod condition;
 mod decide;
@@ -30,6 +29,7 @@ pub mod ready;
 mod request;
 mod resource;
 mod statement;
+mod trust;
 mod warning;
 mod written;
 
@@ -48,6 +48,7 @@ pub use request::{AccountNumber, AccountRef, Caller, Context, Facts, Request, Ta
 pub use resource::Area;
 pub(crate) use resource::Extent;
 pub use statement::Statement;
+pub use trust::TrustPolicy;
 pub use warning::Warning;
 pub use written::WrittenPolicy;
 
@@ -64,6 +65,8 @@ pub enum Kind<'a> {
     Identity,
     /// The bucket with this name.
     Bucket(&'a str),
+    /// A role, to say who may assume it.
+    Trust,
 }
 
 /// A compiled policy.

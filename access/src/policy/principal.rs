@@ -21,7 +21,18 @@ pub enum Principal {
     Canonical([u8; 32]),
     /// A user of an account.
     User(AccountNumber, Box<str>),
-    /// A role or a service of AWS. This store has none, so they never send requests to it.
+    /// All sessions of a role of an account.
+    Role(AccountNumber, Box<str>),
+    /// The sessions of a role that have one name.
+    RoleSession {
+        /// The account.
+        number: AccountNumber,
+        /// The name of the role.
+        role: Box<str>,
+        /// The name of the session.
+        session: Box<str>,
+    },
+    /// A service or a federated user of AWS. They never send requests to this store.
     Foreign(Box<str>),
     /// The users of another provider, who never do either.
     Federated(Box<str>),
@@ -47,6 +58,16 @@ impl Principal {
         })
     }
 
+    /// Whether it is `other`, or a session of that role.
+    pub(crate) fn refers_to(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::RoleSession { number, role, .. }, Self::Role(account, name)) => {
+                number == account && role == name
+            }
+            _ => self == other,
+        }
+    }
+
     fn is_account(&self) -> bool {
         matches!(self, Self::Account(_) | Self::Canonical(_))
     }
@@ -67,6 +88,15 @@ impl Principal {
                     matches!(context.caller, Caller::User { name, .. } if *name == **user);
                 is_user && *number == caller.number
             }
+            Self::Role(number, role) => {
+                *number == caller.number
+                    && matches!(context.caller, Caller::Role { name, .. } if *name == **role)
+            }
+            Self::RoleSession { number, role, session: named } => {
+                *number == caller.number
+                    && matches!(context.caller, Caller::Role { name, session, .. }
+                        if *name == **role && *session == **named)
+            }
             Self::Foreign(_) | Self::Federated(_) => false,
         }
     }
@@ -79,6 +109,10 @@ impl fmt::Display for Principal {
             Self::Account(number) => number.fmt(f),
             Self::Canonical(id) => AccountId::from_bytes(*id).fmt(f),
             Self::User(number, name) => write!(f, "{number}/{name}"),
+            Self::Role(number, name) => write!(f, "arn:aws:iam::{number}:role/{name}"),
+            Self::RoleSession { number, role, session } => {
+                write!(f, "arn:aws:sts::{number}:assumed-role/{role}/{session}")
+            }
             Self::Foreign(name) | Self::Federated(name) => f.write_str(name),
         }
     }
@@ -87,7 +121,7 @@ impl fmt::Display for Principal {
 /// Allowing an account means that the account decides which of its users may. Its own policies do
 /// that; for a bucket of the same account, the statement adds nothing to them.
 fn leaves_it_to_the_account(context: &Context<'_>, effect: Effect) -> bool {
-    effect == Effect::Allow && matches!(context.caller, Caller::User { .. }) && context.is_own()
+    effect == Effect::Allow && context.caller.has_policies() && context.is_own()
 }
 
 /// Canonical ids are 64 hexadecimal digits; here the case does not matter.
@@ -108,9 +142,12 @@ fn arn(text: &str) -> Option<Principal> {
         ("iam", Some(("user", user))) if !user.is_empty() => {
             Some(Principal::User(number, user.into()))
         }
-        ("iam", Some(("role", _))) | ("sts", Some(("assumed-role" | "federated-user", _))) => {
-            Some(Principal::Foreign(text.into()))
+        ("iam", Some(("role", role))) => Some(Principal::Role(number, role.into())),
+        ("sts", Some(("assumed-role", rest))) => {
+            let (role, session) = rest.split_once('/').unwrap_or((rest, ""));
+            Some(Principal::RoleSession { number, role: role.into(), session: session.into() })
         }
+        ("sts", Some(("federated-user", _))) => Some(Principal::Foreign(text.into())),
         _ => None,
     }
 }
@@ -167,7 +204,7 @@ impl Principals {
         }
         // AWS checks the account and the user separately, so a user escapes a Deny only by name. An
         // account that is excluded from an Allow takes its users with it.
-        let by_name_only = effect == Effect::Deny && matches!(context.caller, Caller::User { .. });
+        let by_name_only = effect == Effect::Deny && context.caller.has_policies();
         !self.named.iter().any(|principal| {
             !(by_name_only && principal.is_account()) && principal.is(context, Effect::Deny)
         })

@@ -51,7 +51,7 @@ fn possible<P: Borrow<Policy>>(
     let identity = match context.caller {
         Caller::Anonymous => Reach::default(),
         Caller::Root(_) => everything,
-        Caller::User { .. } => {
+        Caller::User { .. } | Caller::Role { .. } => {
             let each = policies.identity.iter().map(|policy| reach(policy.borrow()));
             each.fold(Reach::default(), Reach::joined)
         }

@@ -65,6 +65,17 @@ pub enum Caller<'a> {
         /// The user's id, which never is.
         id: &'a str,
     },
+    /// A session of a role.
+    Role {
+        /// The account of the role.
+        account: AccountRef<'a>,
+        /// The role's name.
+        name: &'a str,
+        /// The role's ID.
+        id: &'a str,
+        /// The session's name.
+        session: &'a str,
+    },
 }
 
 impl<'a> Caller<'a> {
@@ -72,8 +83,15 @@ impl<'a> Caller<'a> {
     pub fn account(self) -> Option<AccountRef<'a>> {
         match self {
             Self::Anonymous => None,
-            Self::Root(account) | Self::User { account, .. } => Some(account),
+            Self::Root(account) | Self::User { account, .. } | Self::Role { account, .. } => {
+                Some(account)
+            }
         }
+    }
+
+    /// Whether it is a user or a role, which may do only what a policy allows.
+    pub(super) fn has_policies(self) -> bool {
+        matches!(self, Self::User { .. } | Self::Role { .. })
     }
 }
 
@@ -176,7 +194,7 @@ impl Context<'_> {
         match (key, self.caller) {
             (Key::Absent(_), _)
             | (Key::Username | Key::PrincipalArn | Key::PrincipalIsAwsService, Caller::Anonymous)
-            | (Key::Username, Caller::Root(_)) => Value::Absent,
+            | (Key::Username, Caller::Root(_) | Caller::Role { .. }) => Value::Absent,
             (Key::EpochTime, _) => match self.facts.value(Key::CurrentTime, "") {
                 Value::Time(seconds) => Value::Text(seconds.to_string().into()),
                 other => other,
@@ -186,7 +204,10 @@ impl Context<'_> {
             (Key::PrincipalAccount | Key::UserId, Caller::Anonymous) => {
                 Value::optional(Some(ANONYMOUS))
             }
-            (Key::PrincipalAccount, Caller::Root(account) | Caller::User { account, .. })
+            (
+                Key::PrincipalAccount,
+                Caller::Root(account) | Caller::User { account, .. } | Caller::Role { account, .. },
+            )
             | (Key::UserId, Caller::Root(account)) => number(account),
             (Key::PrincipalType, Caller::Anonymous) => Value::optional(Some("Anonymous")),
             (Key::PrincipalType, Caller::Root(_)) => Value::optional(Some("Account")),
@@ -198,6 +219,13 @@ impl Context<'_> {
             }
             (Key::PrincipalArn, Caller::User { account, name, .. }) => {
                 Value::Text(format!("arn:aws:iam::{}:user/{name}", account.number).into())
+            }
+            (Key::PrincipalType, Caller::Role { .. }) => Value::optional(Some("AssumedRole")),
+            (Key::UserId, Caller::Role { id, session, .. }) => {
+                Value::Text(format!("{id}:{session}").into())
+            }
+            (Key::PrincipalArn, Caller::Role { account, name, .. }) => {
+                Value::Text(format!("arn:aws:iam::{}:role/{name}", account.number).into())
             }
             _ => self.facts.value(key, tag),
         }

@@ -126,8 +126,14 @@ impl Statement {
         let find = |name: &str| fields.iter().find(|field| field.name == name);
         let effect = find("Effect").ok_or_else(|| node.error(Problem::Missing("Effect")))?;
         let (action, except_actions) = either(node, find("Action"), find("NotAction"), "Action")?;
-        let (resource, except_resources) =
-            either(node, find("Resource"), find("NotResource"), "Resource")?;
+        let resource = if kind == Kind::Trust {
+            check_trust(&fields, action)?;
+            None
+        } else {
+            Some(either(node, find("Resource"), find("NotResource"), "Resource")?)
+        };
+        // A trust policy is about its own role, so it excludes no resource.
+        let except_resources = resource.is_none_or(|(_, except)| except);
         let effect = effect_of(effect.value)?;
         let mut statement = Self {
             index,
@@ -152,7 +158,9 @@ impl Statement {
         if named.is_empty() && !except_actions {
             return Ok(statement);
         }
-        statement.resources = resources(resource, except_resources, kind, variables, warnings)?;
+        if let Some((node, except)) = resource {
+            statement.resources = resources(node, except, kind, variables, warnings)?;
+        }
         if let Some(field) = find("Condition") {
             statement.conditions =
                 Condition::parse_all(field.value, statement.actions, variables, warnings)?;
@@ -166,6 +174,16 @@ impl Statement {
         self.actions.has(request.action)
             && self.resources.iter().any(|one| one.matches(request)) != self.except_resources
             && self.includes(context)
+            && self.conditions.iter().all(|condition| condition.holds(context))
+    }
+
+    /// Whether it allows the request of this caller, or of the caller's whole account.
+    pub(super) fn trusts(&self, request: &Request<'_>) -> bool {
+        let context = &request.context;
+        self.effect == Effect::Allow
+            && self.actions.has(request.action)
+            // Matched as for a Deny, in which an account includes its users and roles.
+            && self.principals.as_ref().is_some_and(|named| named.include(context, Effect::Deny))
             && self.conditions.iter().all(|condition| condition.holds(context))
     }
 
@@ -213,6 +231,25 @@ impl Statement {
             && anybody
             && !self.conditions.iter().any(Condition::names_a_known_group)
     }
+}
+
+/// Rejects what a trust policy cannot have.
+fn check_trust(fields: &[Field<'_>], action: Node<'_>) -> Result<(), PolicyError> {
+    if let Some(field) =
+        fields.iter().find(|it| it.name == "Resource" || it.name.starts_with("Not"))
+    {
+        let why = format!("a trust policy cannot have {}; remove it", field.name);
+        return Err(field.key.error(Problem::Refused(why)));
+    }
+    for item in action.items()? {
+        let name = item.string()?.to_ascii_lowercase();
+        if !name.starts_with("sts:") || name.starts_with("sts:assumerolewith") {
+            let why =
+                "a trust policy is about sts:AssumeRole; web identity and SAML are not supported";
+            return Err(item.error(Problem::refused(why)));
+        }
+    }
+    Ok(())
 }
 
 /// The element or its `Not…` form, of which exactly one must be there.

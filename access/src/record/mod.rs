@@ -11,7 +11,12 @@
 //! | `user`, its id | 4 | yes |
 //! | `group`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
-//! | `policy_history`, named like its policy | 1 | no |
+//! | `policy_history`, named like its policy | 2 | no |
+//! | `entity_details`, the canonical id of its account, `/`, its kind, `/` and its name | 1 | no |
+//! | `rate_limits`, `all` | 1 | no |
+//! | `role`, the canonical id of its account, `/` and its name | 1 | no |
+//! | `bearer_token`, its id | 1 | yes |
+//! | `signing_key`, its id | 1 | yes |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 2 | no |
 //! | `repository`, its name | 2 | no |
@@ -28,6 +33,7 @@ mod account;
 mod backup;
 mod bucket_rules;
 mod connections;
+mod entity_details;
 mod entry;
 mod group;
 pub(crate) mod job;
@@ -35,10 +41,13 @@ mod link;
 mod object_access;
 mod policy;
 mod policy_history;
+mod rate_limits;
 mod repository;
+mod role;
 mod session;
 mod settings;
 pub(crate) mod share;
+mod token;
 mod user;
 
 use std::fmt::Display;
@@ -56,15 +65,19 @@ pub(crate) use self::bucket_rules::{
     bucket_of, decode_rules, deleted_default, encode_rules, name_of,
 };
 pub(crate) use self::connections::{decode_connections, encode_connections};
+pub(crate) use self::entity_details::{ENTITY_DETAILS, decode_details, encode_details};
 pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
 pub(crate) use self::object_access::{access_of, encode_access};
 pub(crate) use self::policy::{decode_policy, encode_policy};
 pub(crate) use self::policy_history::{decode_history, encode_history};
+pub(crate) use self::rate_limits::{RATE_LIMITS, decode_rate_limits, encode_rate_limits};
 pub(crate) use self::repository::{decode_repository, encode_repository};
+pub(crate) use self::role::{decode_role, encode_role};
 pub(crate) use self::session::{decode_session, encode_session};
 pub(crate) use self::settings::{decode_settings, encode_settings};
+pub(crate) use self::token::{decode_signing_key, decode_token, encode_signing_key, encode_token};
 pub(crate) use self::user::{decode_user, encode_user};
 
 /// Document kind of accounts.
@@ -79,6 +92,12 @@ pub(crate) const GROUP: &str = "group";
 pub(crate) const POLICY: &str = "policy";
 /// Document kind of the earlier versions of those policies.
 pub(crate) const POLICY_HISTORY: &str = "policy_history";
+/// Document kind of roles.
+pub(crate) const ROLE: &str = "role";
+/// Document kind of bearer tokens.
+pub(crate) const BEARER_TOKEN: &str = "bearer_token";
+/// Document kind of the keys that sign tokens.
+pub(crate) const SIGNING_KEY: &str = "signing_key";
 /// Document kind of sessions.
 pub(crate) const SESSION: &str = "session";
 /// Document kind of links that sign in.
@@ -105,7 +124,8 @@ pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 pub(crate) const OWNERSHIP: &str = "ownershipControls";
 
 /// The kinds that hold secrets.
-pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE, CONNECTIONS, share::SHARE];
+pub(crate) const SEALED: &[&str] =
+    &[ACCESS_KEY, USER, BACKUP_REMOTE, CONNECTIONS, share::SHARE, BEARER_TOKEN, SIGNING_KEY];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {

@@ -15,11 +15,13 @@ impl Creator {
             Principal::Anonymous => return None,
             Principal::User(user) => (Some(user.id.clone()), None),
             Principal::Holder(key) => (key.user.clone(), Some(key)),
+            // It can list and revoke shares, but `check_sharing` lets it create none.
+            Principal::Temporary(_) => (principal.user_id().cloned(), None),
         };
         let user_name = directory.name_of(principal).map(|name| name.to_string());
         Some(Self {
             who: Who::of(principal)?,
-            name: user_name.or_else(|| Some(key?.id.to_string()))?,
+            name: user_name.or_else(|| Some(principal.access_key()?.to_string()))?,
             account: principal.account()?.id,
             user,
             key_fingerprint: key.map(|key| fingerprint(key)),
@@ -33,6 +35,7 @@ impl Creator {
                 key.account.id == self.account && Some(fingerprint(key)) == self.key_fingerprint
             }
             Principal::User(_) | Principal::Anonymous => true,
+            Principal::Temporary(_) => false,
         })
     }
 

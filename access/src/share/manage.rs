@@ -110,10 +110,7 @@ impl Shares {
         };
         let secret = draw_secret(&*inner.world.rand, SECRET_LEN);
         let wanted_end = by.sent.time.plus(new.lifetime);
-        let key_end = match by.principal {
-            Principal::Holder(key) => key.terms.ends,
-            Principal::User(_) | Principal::Anonymous => None,
-        };
+        let key_end = by.principal.expires();
         let share = Share {
             link_hash: Sha256::digest(secret.expose()).into(),
             creator,
@@ -184,7 +181,7 @@ impl Shares {
 /// Whether a share is the caller's own. A key with its own policy owns only the shares that it
 /// created, not all of its user's.
 fn is_own(share: &Share, principal: &Principal, caller: &Creator) -> bool {
-    let is_limited_key = matches!(principal, Principal::Holder(key) if key.terms.policy.is_some());
+    let is_limited_key = principal.limit().is_some();
     share.creator.is_same_owner(caller) && (!is_limited_key || share.creator.who == caller.who)
 }
 

@@ -52,7 +52,7 @@ impl Shares {
 
         let object = Resource::Object(&bucket, &presign.key, presign.version);
         let mut keys = match by.principal {
-            Principal::Anonymous => Vec::new(),
+            Principal::Anonymous | Principal::Temporary(_) => Vec::new(),
             Principal::Holder(key) => vec![Arc::clone(key)],
             Principal::User(user) => {
                 let directory = access.glance();

@@ -17,6 +17,7 @@ mod lifecycle;
 mod objects;
 mod owners;
 mod protection;
+mod quotas;
 mod repositories;
 mod scrub;
 mod uploads;

@@ -113,9 +113,11 @@ struct Arguments {
 impl Arguments {
     fn endpoint(&self) -> anyhow::Result<Endpoint> {
         let credentials = match (&self.access_key, &self.secret_key) {
-            (Some(access_key), Some(secret_key)) => {
-                Some(Credentials { access_key: access_key.clone(), secret_key: secret_key.clone() })
-            }
+            (Some(access_key), Some(secret_key)) => Some(Credentials {
+                access_key: access_key.clone(),
+                secret_key: secret_key.clone(),
+                session_token: None,
+            }),
             (None, None) => None,
             _ => anyhow::bail!("give both the access key and the secret key, or neither"),
         };

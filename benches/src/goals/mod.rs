@@ -18,6 +18,7 @@ mod engine_section;
 mod large_gets_section;
 mod large_puts_section;
 mod lifecycle_section;
+mod limits_section;
 mod million_section;
 mod object_section;
 mod packages_section;
@@ -27,6 +28,7 @@ mod rebuild_section;
 mod report;
 mod rounds;
 mod server;
+mod sessions_section;
 mod uploads_section;
 
 pub use report::{Reading, Report};
@@ -167,6 +169,12 @@ pub const GOALS: &[Goal] = &[
         "us",
     ),
     goal(
+        "limits-put",
+        "S3 PUT 4 KiB with a quota and a rate limit: server CPU against neither",
+        AtMost(1.05),
+        "x",
+    ),
+    goal(
         "policies-put",
         "S3 PUT 4 KiB by a user with ten policies: more server CPU than by the account",
         AtMost(3.0),
@@ -177,6 +185,12 @@ pub const GOALS: &[Goal] = &[
         "S3 GET 4 KiB by a user with ten policies: more server CPU than by the account",
         AtMost(3.0),
         "us",
+    ),
+    goal(
+        "sessions-get",
+        "GET 4 KiB with a temporary key: times the CPU with a user's key",
+        AtMost(1.1),
+        "x",
     ),
     goal("encrypted-put-4k", "PUT 4 KiB with SSE-S3: times the server CPU", AtMost(1.15), "x"),
     goal("encrypted-get-4k", "GET 4 KiB with SSE-S3: times the server CPU", AtMost(1.15), "x"),
@@ -392,7 +406,9 @@ impl Bench {
             ("uploads", uploads_section::NAMES, uploads_section::measure),
             ("parts and copies", parts_section::NAMES, parts_section::measure),
             ("checksums", checksums_section::NAMES, checksums_section::measure),
+            ("limits", limits_section::NAMES, limits_section::measure),
             ("policies", policies_section::NAMES, policies_section::measure),
+            ("sessions", sessions_section::NAMES, sessions_section::measure),
             ("encryption", encryption_section::NAMES, encryption_section::measure),
             ("the console", console_section::NAMES, console_section::measure),
             ("the object browser", browser_section::NAMES, browser_section::measure),
@@ -440,7 +456,9 @@ mod tests {
             object_section::NAMES,
             uploads_section::NAMES,
             parts_section::NAMES,
+            limits_section::NAMES,
             policies_section::NAMES,
+            sessions_section::NAMES,
             checksums_section::NAMES,
             encryption_section::NAMES,
             console_section::NAMES,

@@ -105,7 +105,11 @@ pub(super) fn user_with(server: &Server, statements: &[Value]) -> anyhow::Result
     post("/api/v1/users", &json!({ "name": "measured", "policies": names }))?;
     let made = post("/api/v1/access-keys", &json!({ "user": "measured" }))?;
     let text = |name: &str| made[name].as_str().map(str::to_owned).context("no key was made");
-    Ok(Credentials { access_key: text("accessKey")?, secret_key: text("secretKey")? })
+    Ok(Credentials {
+        access_key: text("accessKey")?,
+        secret_key: text("secretKey")?,
+        session_token: None,
+    })
 }
 
 /// Makes one request. What is not JSON is an empty answer.

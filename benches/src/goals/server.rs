@@ -47,7 +47,11 @@ impl Drive {
             let _ = write!(text, "{byte:02x}");
             text
         });
-        let credentials = Credentials { access_key: "COFFERBENCHMEASURES1".to_owned(), secret_key };
+        let credentials = Credentials {
+            access_key: "COFFERBENCHMEASURES1".to_owned(),
+            secret_key,
+            session_token: None,
+        };
         Ok(Self { folder, credentials, settings: BTreeMap::new() })
     }
 

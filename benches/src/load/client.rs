@@ -19,6 +19,8 @@ pub struct Credentials {
     pub access_key: String,
     /// Secret key.
     pub secret_key: String,
+    /// Present for a temporary key.
+    pub session_token: Option<String>,
 }
 
 /// A server on this machine.
@@ -127,8 +129,9 @@ impl Client {
     /// For another service at this endpoint.
     pub fn of_service(endpoint: &Endpoint, signing: PayloadSigning, service: &'static str) -> Self {
         let signer = endpoint.credentials.as_ref().map(|credentials| {
-            let Credentials { access_key, secret_key } = credentials;
+            let Credentials { access_key, secret_key, session_token } = credentials;
             Signer::new(access_key, secret_key, &endpoint.region, service)
+                .with_session_token(session_token.as_deref())
         });
         Self {
             inner: Rc::new(Inner {
@@ -172,7 +175,8 @@ impl Client {
             let unsigned = Unsigned { method, target, host, headers, body };
             let signed =
                 signer.sign(unsigned, SystemClock::new().wall()).expect("a request of ours");
-            for (name, value) in signed.into_pairs() {
+            let token = signer.session_token().map(|it| (signature::TOKEN_HEADER, it.to_owned()));
+            for (name, value) in signed.into_pairs().into_iter().chain(token) {
                 for part in [name, ": ", &value, "\r\n"] {
                     out.extend_from_slice(part.as_bytes());
                 }
@@ -268,6 +272,7 @@ mod tests {
             credentials: Some(Credentials {
                 access_key: "key".to_owned(),
                 secret_key: "secret".to_owned(),
+                session_token: None,
             }),
             region: "us-east-1".to_owned(),
         };

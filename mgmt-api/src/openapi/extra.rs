@@ -26,7 +26,7 @@ pub(super) fn describe(builder: &mut Builder) {
         "operationId": "DownloadZip",
         "summary": "Download a prepared selection of objects as a zip archive",
         "tags": ["Objects"],
-        "security": [{ "sigV4": [] }, { "sessionCookie": [] }],
+        "security": [{ "sigV4": [] }, { "bearer": [] }, { "sessionCookie": [] }],
         "parameters": [path_parameter(DOWNLOAD_PATH)],
         "responses": {
             "200": {

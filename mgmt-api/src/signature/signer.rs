@@ -63,6 +63,19 @@ impl Signer {
         Self { key, region: region.to_owned(), service }
     }
 
+    /// For a temporary key. Each request also has to send the token as
+    /// [`TOKEN_HEADER`](super::TOKEN_HEADER).
+    #[must_use]
+    pub fn with_session_token(self, token: Option<&str>) -> Self {
+        let (id, secret) = (self.key.access_key_id(), self.key.secret_access_key());
+        Self { key: Credentials::new(id, secret, token.map(str::to_owned), None, "coffer"), ..self }
+    }
+
+    /// The session token, if the key is a temporary one.
+    pub fn session_token(&self) -> Option<&str> {
+        self.key.session_token()
+    }
+
     /// `None` if the target or a header cannot be part of a request.
     pub fn sign(&self, unsigned: Unsigned<'_>, now: Timestamp) -> Option<SignedHeaders> {
         let Unsigned { method, target, host, headers, body } = unsigned;

@@ -1,16 +1,19 @@
-//! The endpoints for sessions, users, groups, policies and access keys.
+//! The endpoints for sessions, users, groups, roles, policies, access keys and tokens.
 
 use coffer_types::{AccessKeyId, GroupName, PolicyName, SessionId, UserName};
 
 use crate::{
-    AccessKey, AccessKeys, Actions, AddGroupMembers, ChangeAccessKey, ChangeGroup, ChangePassword,
-    ChangePolicy, ChangeUser, CheckPolicy, CheckedPolicy, CreateAccessKey, CreateGroup,
-    CreatePolicy, CreateSignInLink, CreateUser, CreatedUser, DeleteAccessKey, DeleteGroup,
-    DeletePolicy, DeleteUser, ExportIam, GetMe, GetPolicy, GetUser, Group, Groups, IamExport,
-    ListAccessKeys, ListActions, ListGroups, ListPolicies, ListPolicyVersions, ListSessions,
-    ListUsers, Me, Needs, NewAccessKey, Policies, Policy, PolicyVersions, RemoveGroupMembers,
-    RevokeSession, RotateAccessKey, RotatedAccessKey, Sessions, SetPassword, SignIn, SignInByLink,
-    SignInLink, SignOut, TriedAccess, TryAccess, User, Users,
+    AccessKey, AccessKeys, Actions, AddGroupMembers, AssumeRole, ChangeAccessKey, ChangeGroup,
+    ChangePassword, ChangePolicy, ChangeRole, ChangeUser, CheckPolicy, CheckedPolicy,
+    CreateAccessKey, CreateGroup, CreatePolicy, CreateRole, CreateSignInLink, CreateToken,
+    CreateUser, CreatedUser, DeleteAccessKey, DeleteGroup, DeletePolicy, DeleteRole, DeleteUser,
+    ExportIam, GetMe, GetPolicy, GetRole, GetUser, Group, Groups, IamExport, ListAccessKeys,
+    ListActions, ListGroups, ListPolicies, ListPolicyVersions, ListRoles, ListSessions,
+    ListSigningKeys, ListTokens, ListUsers, Me, Needs, NewAccessKey, NewToken, Policies, Policy,
+    PolicyVersions, RemoveGroupMembers, RevokeRoleSessions, RevokeSession, RevokeToken, Role,
+    Roles, RotateAccessKey, RotateSigningKey, RotatedAccessKey, Sessions, SetPassword, SignIn,
+    SignInByLink, SignInLink, SignOut, SigningKeys, TemporaryCredentials, Tokens, TriedAccess,
+    TryAccess, User, Users,
 };
 
 endpoints! {
@@ -84,4 +87,28 @@ endpoints! {
         Needs::Action("iam:CreateAccessKey"), "Replaces an access key, with an overlap";
     DeleteAccessKey: Delete "/api/v1/access-keys/{key}", AccessKeyId => 204 (),
         Needs::Action("iam:DeleteAccessKey"), "Deletes an access key";
+    ListRoles: Get "/api/v1/roles", () => 200 Roles,
+        Needs::Action("iam:ListRoles"), "Lists roles";
+    CreateRole: Post "/api/v1/roles", () => 201 Role,
+        Needs::Action("iam:CreateRole"), "Creates a role";
+    GetRole: Get "/api/v1/roles/{role}", UserName => 200 Role,
+        Needs::Action("iam:GetRole"), "Returns a role with its trust policy";
+    ChangeRole: Put "/api/v1/roles/{role}", UserName => 200 Role,
+        Needs::Action("iam:UpdateRole"), "Changes a role's trust policy, policies or settings";
+    DeleteRole: Delete "/api/v1/roles/{role}", UserName => 204 (),
+        Needs::Action("iam:DeleteRole"), "Deletes a role, which ends its sessions";
+    RevokeRoleSessions: Delete "/api/v1/roles/{role}/sessions", UserName => 204 (),
+        Needs::Action("iam:UpdateRole"), "Ends all current sessions of a role";
+    AssumeRole: Post "/api/v1/role-sessions", () => 201 TemporaryCredentials,
+        Needs::Action("sts:AssumeRole"), "Returns a temporary access key that acts as a role";
+    ListTokens: Get "/api/v1/tokens", () => 200 Tokens,
+        Needs::Action("iam:ListAccessKeys"), "Lists bearer tokens";
+    CreateToken: Post "/api/v1/tokens", () => 201 NewToken,
+        Needs::Action("iam:CreateAccessKey"), "Creates a bearer token, and returns it once";
+    RevokeToken: Delete "/api/v1/tokens/{token}", AccessKeyId => 204 (),
+        Needs::Action("iam:DeleteAccessKey"), "Revokes a bearer token";
+    ListSigningKeys: Get "/api/v1/signing-keys", () => 200 SigningKeys,
+        Needs::Action("coffer:ListSigningKeys"), "Lists the keys that sign tokens";
+    RotateSigningKey: Post "/api/v1/signing-keys", () => 201 SigningKeys,
+        Needs::Action("coffer:RotateSigningKey"), "Replaces the signing key, with an overlap";
 }

@@ -34,17 +34,19 @@ mod community;
 mod declarative;
 mod identity;
 mod keys;
+mod limits;
 mod objects;
 mod packages;
 mod server;
 mod shares;
 
-const AREAS: [&[Line]; 10] = [
+const AREAS: [&[Line]; 11] = [
     server::LINES,
     identity::LINES,
     buckets::LINES,
     bucket_settings::LINES,
     keys::LINES,
+    limits::LINES,
     objects::LINES,
     shares::LINES,
     packages::LINES,
@@ -74,6 +76,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
             bucket_settings::OPERATIONS,
         ),
         ("Keys", "Named encryption keys", keys::OPERATIONS),
+        ("Limits", "Bucket quotas and rate limits", limits::OPERATIONS),
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),

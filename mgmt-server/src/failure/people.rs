@@ -5,6 +5,7 @@ use std::time::Duration;
 use coffer_access::policy::PolicyError;
 use coffer_access::{
     ActionDenied, Denied, Missing, PeopleError, RefusedPassword, RulesError, SignInError,
+    TokenError,
 };
 use coffer_mgmt_api::signature::Refused;
 use hyper::StatusCode;
@@ -63,6 +64,13 @@ impl From<PeopleError> for Failure {
             PeopleError::NameTaken(..) | PeopleError::NameGranted(_) => {
                 Self::name_taken(&error.to_string()).at(Some("name".to_owned()))
             }
+            PeopleError::Invalid(detail) => {
+                Self::bad_request("invalid-value", "Invalid value", detail)
+            }
+            PeopleError::UnknownPrincipal(_) => {
+                Self::bad_request("refused-policy", "Invalid policy", error.to_string())
+                    .code("MalformedPolicy")
+            }
             PeopleError::Missing(what) => missing(what, &error),
             PeopleError::Changed => conflict("changed-meanwhile", "Modified by another user")
                 .code("ConcurrentModification")
@@ -120,9 +128,25 @@ fn missing(what: Missing, error: &PeopleError) -> Failure {
         Missing::Policy => ("no-such-policy", "Policy not found"),
         Missing::AccessKey => ("no-such-access-key", "Access key not found"),
         Missing::Session => ("no-such-session", "Session not found"),
+        Missing::Role => ("no-such-role", "Role not found"),
+        Missing::Token => ("no-such-token", "Token not found"),
     };
     let detail = format!("{error}: it may have been deleted");
     Failure::new(StatusCode::NOT_FOUND, kind, title, detail)
+}
+
+impl From<TokenError> for Failure {
+    fn from(error: TokenError) -> Self {
+        match error {
+            TokenError::UnknownKey => Self::wrong_key(),
+            TokenError::Expired => {
+                Self::unauthorized("expired-token", "Token expired", error.to_string())
+            }
+            TokenError::Missing | TokenError::Invalid | TokenError::Revoked => {
+                Self::unauthorized("invalid-token", "Invalid token", error.to_string())
+            }
+        }
+    }
 }
 
 impl From<PolicyError> for Failure {
@@ -183,6 +207,10 @@ impl From<Denied> for Failure {
             Denied::Repository => {
                 let title = "These objects belong to a repository";
                 return Self::new(StatusCode::FORBIDDEN, "repository", title, denied.to_string());
+            }
+            Denied::Temporary => {
+                let kind = "temporary-credentials";
+                return Self::new(StatusCode::FORBIDDEN, kind, "Access denied", denied.to_string());
             }
             Denied::NotRoot => ("not-root", "Root account required"),
         };

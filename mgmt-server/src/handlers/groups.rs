@@ -1,6 +1,6 @@
 //! `/api/v1/groups`: the groups of an account.
 
-use coffer_access::{self as access, GroupOf, PeopleOf, action};
+use coffer_access::{self as access, Entity, GroupOf, PeopleOf, action};
 use coffer_mgmt_api::{
     AddGroupMembers, ChangeGroup, CreateGroup, DeleteGroup, Group, Groups, ListGroups,
     RemoveGroupMembers,
@@ -15,7 +15,7 @@ impl Handled for ListGroups {
         let list = asked.may(action::ListGroups, PeopleOf(asked.account()?))?;
         let groups = api.people.groups(&list).into_iter();
         Ok(Reply::new(Groups {
-            groups: groups.map(|(group, members)| shown(&group, members)).collect(),
+            groups: groups.map(|(group, members)| shown(api, &group, members)).collect(),
         }))
     }
 }
@@ -25,7 +25,7 @@ impl Handled for CreateGroup {
         let Self { name, policies } = asked.what.clone();
         let group = GroupOf { account: asked.account()?, name };
         let create = asked.may(action::CreateGroup, group)?;
-        Ok(Reply::new(shown(&*api.people.create_group(create, policies).await?, 0)))
+        Ok(Reply::new(shown(api, &*api.people.create_group(create, policies).await?, 0)))
     }
 }
 
@@ -35,7 +35,7 @@ impl Handled for ChangeGroup {
         let change = asked.may(action::UpdateGroup, group)?;
         let Self { policies, seen } = asked.what;
         let (group, members) = api.people.change_group(change, policies, seen).await?;
-        Ok(Reply::new(shown(&group, members)))
+        Ok(Reply::new(shown(api, &group, members)))
     }
 }
 
@@ -44,7 +44,7 @@ impl Handled for AddGroupMembers {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
         let change = asked.may(action::AddUserToGroup, group)?;
         let (group, members) = api.people.add_members(change, asked.what.users).await?;
-        Ok(Reply::new(shown(&group, members)))
+        Ok(Reply::new(shown(api, &group, members)))
     }
 }
 
@@ -53,7 +53,7 @@ impl Handled for RemoveGroupMembers {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
         let change = asked.may(action::RemoveUserFromGroup, group)?;
         let (group, members) = api.people.remove_members(change, asked.what.users).await?;
-        Ok(Reply::new(shown(&group, members)))
+        Ok(Reply::new(shown(api, &group, members)))
     }
 }
 
@@ -66,7 +66,9 @@ impl Handled for DeleteGroup {
 }
 
 /// Converts a group to the API's type.
-fn shown(group: &access::Group, members: u64) -> Group {
+fn shown(api: &Api, group: &access::Group, members: u64) -> Group {
     let access::Group { name, changed, policies, .. } = group.clone();
-    Group { name, changed, policies, members }
+    let inline_policies =
+        api.people.inline_policy_names(&Entity::Group(name.clone()).of(group.account));
+    Group { name, changed, policies, inline_policies, members }
 }

@@ -65,6 +65,7 @@ pub(super) fn name_of(principal: &Principal) -> Option<(String, PersonKind)> {
     match principal {
         Principal::Anonymous => None,
         Principal::Holder(key) => Some((key.id.to_string(), PersonKind::AccessKey)),
+        Principal::Temporary(key) => Some((key.id.to_string(), PersonKind::AccessKey)),
         Principal::User(user) => Some((user.name.to_string(), PersonKind::User)),
     }
 }

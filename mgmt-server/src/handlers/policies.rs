@@ -143,10 +143,10 @@ fn in_text(error: PeopleError) -> Failure {
 
 /// Converts a policy to the API's type. Of many users, it has only the first ones.
 fn shown(policy: PolicyInfo) -> Policy {
-    let PolicyInfo { name, about, changed, written, mut users, groups } = policy;
+    let PolicyInfo { name, about, changed, written, mut users, groups, roles } = policy;
     users.truncate(PAGE);
     let (about, text) = (about.map(str::to_owned), written.text().to_owned());
-    Policy { name, about, text, changed, users, groups, warnings: texts(written.warnings()) }
+    Policy { name, about, text, changed, users, groups, roles, warnings: texts(written.warnings()) }
 }
 
 /// Converts the warnings of a policy to the API's form.

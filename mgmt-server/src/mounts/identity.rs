@@ -1,4 +1,4 @@
-//! Mounts the endpoints for sessions, users, groups, policies and access keys.
+//! Mounts the endpoints for sessions, users, groups, roles, policies, access keys and tokens.
 
 use coffer_mgmt_api as api;
 
@@ -40,4 +40,16 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::ChangeAccessKey>();
     routes.mount::<api::RotateAccessKey>();
     routes.mount::<api::DeleteAccessKey>();
+    routes.mount::<api::ListRoles>();
+    routes.mount::<api::CreateRole>();
+    routes.mount::<api::GetRole>();
+    routes.mount::<api::ChangeRole>();
+    routes.mount::<api::DeleteRole>();
+    routes.mount::<api::RevokeRoleSessions>();
+    routes.mount::<api::AssumeRole>();
+    routes.mount::<api::ListTokens>();
+    routes.mount::<api::CreateToken>();
+    routes.mount::<api::RevokeToken>();
+    routes.mount::<api::ListSigningKeys>();
+    routes.mount::<api::RotateSigningKey>();
 }

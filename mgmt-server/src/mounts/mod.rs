@@ -6,6 +6,7 @@ mod community;
 mod declarative;
 mod identity;
 mod keys;
+mod limits;
 mod objects;
 mod openapi;
 mod packages;
@@ -36,6 +37,7 @@ impl Routes {
         buckets::mount(&mut routes);
         bucket_settings::mount(&mut routes);
         keys::mount(&mut routes);
+        limits::mount(&mut routes);
         objects::mount(&mut routes);
         shares::mount(&mut routes);
         packages::mount(&mut routes);

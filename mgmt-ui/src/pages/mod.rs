@@ -13,6 +13,7 @@ pub(crate) mod gallery;
 pub(crate) mod jobs;
 pub(crate) mod keyboard;
 pub(crate) mod keys;
+pub(crate) mod limits;
 pub(crate) mod manual;
 pub(crate) mod metrics;
 pub(crate) mod nodes;

@@ -2,13 +2,13 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListDrives, ListKmsKeys, ListMetrics, ListNodes, ListPolicies, ListSessions, ListSettings,
-    ListUsers, Needs,
+    ListDrives, ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListSessions,
+    ListSettings, ListUsers, Needs,
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, encryption, jobs, keys, metrics, nodes, packages,
-    people, policies, settings, shares,
+    audit, backups, buckets, connect, drives, encryption, jobs, keys, limits, metrics, nodes,
+    packages, people, policies, settings, shares,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -54,6 +54,7 @@ pub(crate) const SERVER: &[Section] = &[
     of::<ListNodes>(nodes::PATH, icon::NODES, text::nodes, "v"),
     of::<ListDrives>(drives::PATH, icon::DRIVE, text::drives, "d"),
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
+    of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits, "q"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
 ];
 pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];

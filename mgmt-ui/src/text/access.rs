@@ -5,6 +5,33 @@ texts! {
     package_key_why = "The key can read and publish this package, within your own permissions.";
     token = "Token for package tools";
 
+    // Roles.
+    iam_roles = "Roles";
+    iam_no_roles = "No roles yet. A role gives jobs and other accounts temporary access keys.";
+    iam_role_create = "Create role";
+    iam_role_arn = "ARN";
+    iam_role_trust = "Trust policy (who can assume the role)";
+    iam_role_longest = "Longest session";
+    iam_role_revoke = "End sessions";
+    iam_role_revoke_named(name) = "End sessions of {name}";
+    iam_role_sessions_end = "All temporary keys of this role stop working immediately.";
+
+    // Bearer tokens.
+    bearer_keys_tab = "Keys";
+    bearer_tokens = "Tokens";
+    bearer_about = "Tokens are for package tools and the management API, within your own permissions.";
+    bearer_none = "No tokens yet.";
+    bearer_create = "Create token";
+    bearer_created = "Save this token now: it cannot be shown again";
+    bearer_scope = "Scope";
+    bearer_read = "Read";
+    bearer_write = "Read and write";
+    bearer_admin = "Administer";
+    bearer_repository_help = "Leave empty for all repositories and buckets.";
+    bearer_inactive = "Inactive";
+    bearer_revoke(id) = "Revoke {id}";
+    bearer_revoke_effect = "The token stops working immediately.";
+
     // Users.
     user_name = "Username";
     console_access = "Console password";
@@ -62,6 +89,7 @@ texts! {
     // Bucket access.
     bucket_access = "Bucket access";
     grants_help = "Write includes overwriting and deleting objects, but not deleting versions.";
+    policy_inline(name) = "{name} (inline)";
     grant_number(number) = "Grant {number}";
     grant_prefix = "Prefix (optional)";
     grant_prefix_column = "Prefix";

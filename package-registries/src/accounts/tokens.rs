@@ -57,7 +57,7 @@ pub(crate) async fn log_in(
     match &caller.principal {
         Principal::User(user) => create_token(&caller, user).await,
         Principal::Holder(key) => Ok(Token::of(caller.name(), key)),
-        Principal::Anonymous => Err(Denied::Anonymous.into()),
+        Principal::Anonymous | Principal::Temporary(_) => Err(Denied::Anonymous.into()),
     }
 }
 
@@ -102,7 +102,11 @@ fn surplus_tokens(caller: &Asker, user: &User) -> Vec<AccessKeyId> {
 /// Revokes the caller's token if a login created it; any other key has other uses. Returns whether
 /// it did.
 pub(crate) async fn log_out(caller: &Asker) -> Result<bool, Failure> {
-    let Principal::Holder(key) = &caller.principal else { return Err(Denied::Anonymous.into()) };
+    let key = match &caller.principal {
+        Principal::Holder(key) => key,
+        Principal::Temporary(_) => return Ok(false),
+        Principal::Anonymous | Principal::User(_) => return Err(Denied::Anonymous.into()),
+    };
     let is_token = key.user.is_some() && key.terms.about == description(caller);
     if is_token {
         revoke(caller, key.id).await?;

@@ -62,8 +62,13 @@ impl Owner {
     }
 
     /// The user of the repository's account with this name in any case, or else the account itself.
+    /// `role:NAME` is an IAM role.
     pub(super) fn find(caller: &Asker, name: &str) -> Option<Self> {
         let account = caller.repository.owner;
+        if let Some(role) = name.strip_prefix("role:") {
+            let id = caller.shared.people.role_id(account, role)?;
+            return Some(Self { name: name.to_owned(), user: Some(id) });
+        }
         if let Some((name, id)) = caller.shared.people.user_ignoring_case(account, name) {
             return Some(Self { name: name.into(), user: Some(id) });
         }

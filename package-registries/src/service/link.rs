@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
-use coffer_access::{AccessKey, Principal, Repository};
+use coffer_access::{Principal, Repository, Signer};
 use subtle::ConstantTimeEq;
 
 use super::Call;
@@ -27,7 +27,7 @@ pub(crate) fn signed_query(
     version: &str,
     lifetime: Duration,
 ) -> String {
-    let Principal::Holder(key) = &caller.principal else { return String::new() };
+    let Some(key) = caller.principal.signer() else { return String::new() };
     let expires = caller.sent.time.plus(lifetime).as_secs();
     let token = Claim { repository: &caller.repository, package, version, expires }.sign(key);
     std::iter::once(LINK_MARKER).chain(form_urlencoded::byte_serialize(token.as_bytes())).collect()
@@ -48,11 +48,12 @@ pub(crate) fn link_issuer(
     let key_id = fields.next().unwrap_or_default();
     let claim = Claim { repository: &caller.repository, package, version, expires };
     let access = &caller.shared.access;
-    let is_valid = caller.sent.time.as_secs() < expires
-        && access
-            .key(key_id)
-            .is_some_and(|key| claim.sign(&key).as_bytes().ct_eq(token.as_bytes()).into());
-    if is_valid && let Some(principal) = access.principal(key_id, caller.sent.time) {
+    let issuer = access.authenticate_signer(key_id, caller.sent.time, |secret| {
+        let expected = claim.sign(Signer { reference: key_id, secret });
+        caller.sent.time.as_secs() < expires
+            && bool::from(expected.as_bytes().ct_eq(token.as_bytes()))
+    });
+    if let Some(principal) = issuer {
         return Ok(Some(Asker { principal, ..caller.clone() }));
     }
     // Manifests keep the URLs from when the repository was private.
@@ -75,15 +76,19 @@ struct Claim<'a> {
 }
 
 impl Claim<'_> {
-    fn sign(&self, key: &AccessKey) -> String {
+    fn sign(&self, key: Signer<'_>) -> String {
         let Self { repository, package, version, expires } = self;
         // The creation time distinguishes it from a later repository of the same name.
         let created = repository.created.as_millis();
         let message = format!(
             "download {} {created} {package} {version} {expires} {}",
-            repository.name, key.id
+            repository.name, key.reference
         );
         let secret = hmac::Key::new(hmac::HMAC_SHA256, key.secret.expose().as_bytes());
-        format!("{}.{expires}.{}", hex(hmac::sign(&secret, message.as_bytes()).as_ref()), key.id)
+        format!(
+            "{}.{expires}.{}",
+            hex(hmac::sign(&secret, message.as_bytes()).as_ref()),
+            key.reference
+        )
     }
 }

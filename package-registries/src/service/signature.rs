@@ -59,9 +59,8 @@ pub(super) fn verify(
     let (region, service) = (claim.credential.aws_region, claim.credential.aws_service);
     let text = s3s_sigv4::create_string_to_sign(&canonical, &date, region, service);
     let id = claim.credential.access_key_id.to_owned();
-    let is_right = shared.access.key(&id).is_some_and(|key| {
-        let own =
-            s3s_sigv4::calculate_signature(&text, key.secret.expose(), &date, region, service);
+    let is_right = shared.access.secret_of(&id).is_some_and(|secret| {
+        let own = s3s_sigv4::calculate_signature(&text, secret.expose(), &date, region, service);
         own.as_bytes().ct_eq(claim.signature.as_bytes()).into()
     });
     Ok(Signed { key: if is_right { Ok(id) } else { Err(id) }, body_sha256 })

@@ -1,4 +1,5 @@
-//! Who sent a request. A *token* is both halves of an access key, as `KEY:SECRET`.
+//! Who sent a request. A *token* is both halves of an access key, as `KEY:SECRET`; a temporary key,
+//! as `KEY:SECRET:SESSION-TOKEN`; or the JWT of a bearer token.
 //!
 //! | `Authorization` | sent by |
 //! |---|---|
@@ -12,7 +13,7 @@
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
-use coffer_access::{AccessKey, Principal, Secret, Sent};
+use coffer_access::{Principal, Secret, Sent, Signer, TokenError, is_jwt};
 use coffer_types::Timestamp;
 use hyper::header;
 use hyper::http::request::Parts;
@@ -48,34 +49,44 @@ pub(crate) fn identify(
     let Some(value) = head.headers.get(header::AUTHORIZATION) else { return Ok(nobody) };
     let value = value.to_str().unwrap_or_default().trim();
     let (scheme, rest) = value.split_once(' ').map_or(("", value), |(a, b)| (a, b.trim_start()));
-    let has_pass = takes_pass && scheme.eq_ignore_ascii_case("bearer") && !rest.contains(':');
+    let has_pass =
+        takes_pass && scheme.eq_ignore_ascii_case("bearer") && !rest.contains(':') && !is_jwt(rest);
     let mut body_sha256 = None;
-    let key = if scheme.eq_ignore_ascii_case("basic") {
+    let principal = if scheme.eq_ignore_ascii_case("basic") {
         refuse_forms(head)?;
         let decoded = base64_simd::STANDARD.decode_to_vec(rest).unwrap_or_default();
         let text = String::from_utf8(decoded).unwrap_or_default();
         let password = text.split_once(':').map_or("", |(_, password)| password);
-        by_token(shared, &text).or_else(|claimed| by_token(shared, password).map_err(|_| claimed))
+        by_token(shared, &text, sent.time).or_else(|first| {
+            by_token(shared, password, sent.time).map_err(|second| {
+                if second.cause == TokenError::UnknownKey { first } else { second }
+            })
+        })
     } else if scheme == signature::ALGORITHM {
         let signed = signature::verify(shared, head, value, sent.time)?;
         body_sha256 = signed.body_sha256;
-        signed.key
+        let token = head.headers.get("x-amz-security-token").and_then(|value| value.to_str().ok());
+        signed
+            .key
+            .map_err(|id| Rejected::unknown(&id))
+            .and_then(|id| by_key(shared, &id, token, sent.time))
     } else if has_pass && rest == NOBODY {
         return Ok(Credentials { has_pass, ..nobody });
     } else if has_pass {
         by_pass(shared, rest, sent.time)
     } else {
-        by_token(shared, rest)
+        by_token(shared, rest, sent.time)
     };
-    let principal = key.and_then(|key| shared.access.principal(&key, sent.time).ok_or(key));
-    let principal = principal.map_err(|claimed| {
+    let principal = principal.map_err(|Rejected { claimed, cause }| {
         shared.access.count_failed_authentication(sent, &claimed, "the key is wrong or has ended");
         let message = "the access key is unknown, locked or has ended, or its secret is wrong: a \
                        token is ACCESS-KEY:SECRET";
         let message = if has_pass {
-            "the token has expired or is not valid: request a new one"
+            "the token has expired or is not valid: request a new one".to_owned()
+        } else if cause == TokenError::UnknownKey {
+            message.to_owned()
         } else {
-            message
+            cause.to_string()
         };
         let is_token_invalid = takes_pass && scheme.eq_ignore_ascii_case("bearer");
         Failure { is_token_invalid, ..Failure::new(Kind::Unauthenticated, message) }
@@ -93,34 +104,69 @@ fn refuse_forms(head: &Parts) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The id of the key; as an error, the one that was claimed.
-fn by_token(shared: &Shared, token: &str) -> Result<String, String> {
-    let (id, secret) = token.split_once(':').unwrap_or_default();
-    let is_right = shared.access.key(id).is_some_and(|key| key.secret == Secret::new(secret));
-    if is_right { Ok(id.to_owned()) } else { Err(id.to_owned()) }
+/// Credentials that do not work.
+struct Rejected {
+    /// The access key that they name, if any.
+    claimed: String,
+    cause: TokenError,
 }
 
-fn by_pass(shared: &Shared, pass: &str, now: Timestamp) -> Result<String, String> {
+impl Rejected {
+    fn unknown(id: &str) -> Self {
+        Self { claimed: id.to_owned(), cause: TokenError::UnknownKey }
+    }
+}
+
+fn by_token(shared: &Shared, token: &str, now: Timestamp) -> Result<Principal, Rejected> {
+    if is_jwt(token) {
+        let principal = shared.access.authenticate_bearer(token, now);
+        return principal.map_err(|cause| Rejected { claimed: String::new(), cause });
+    }
+    let (id, rest) = token.split_once(':').unwrap_or_default();
+    // The secret of a permanent key may contain a colon.
+    let temporary = rest.split_once(':').filter(|_| shared.access.key(id).is_none());
+    let (secret, session_token) = temporary.unwrap_or((rest, ""));
+    if shared.access.secret_of(id) != Some(Secret::new(secret)) {
+        return Err(Rejected::unknown(id));
+    }
+    by_key(shared, id, Some(session_token), now)
+}
+
+/// For a key whose secret was verified. A session token beside a permanent key is ignored.
+fn by_key(
+    shared: &Shared,
+    id: &str,
+    token: Option<&str>,
+    now: Timestamp,
+) -> Result<Principal, Rejected> {
+    let token = token.filter(|token| !token.is_empty() && shared.access.key(id).is_none());
+    let principal = shared.access.authenticate(id, token, now);
+    principal.map_err(|cause| Rejected { claimed: id.to_owned(), cause })
+}
+
+fn by_pass(shared: &Shared, pass: &str, now: Timestamp) -> Result<Principal, Rejected> {
     let mut fields = pass.splitn(3, '.').skip(1);
     let until = fields.next().and_then(|until| until.parse().ok()).unwrap_or(0);
-    let id = fields.next().unwrap_or_default().to_owned();
-    let matches = |key: &AccessKey| sign(key, until).as_bytes().ct_eq(pass.as_bytes()).into();
-    let is_right = now.as_secs() < until && shared.access.key(&id).is_some_and(|key| matches(&key));
-    if is_right { Ok(id) } else { Err(id) }
+    let reference = fields.next().unwrap_or_default();
+    let principal = shared.access.authenticate_signer(reference, now, |secret| {
+        let expected = sign(Signer { reference, secret }, until);
+        now.as_secs() < until && bool::from(expected.as_bytes().ct_eq(pass.as_bytes()))
+    });
+    principal.ok_or_else(|| Rejected::unknown(reference))
 }
 
 /// A pass for this sender, and for how many seconds it is valid. It says only who that is: what they
 /// may do is decided for each request.
 pub(crate) fn pass(principal: &Principal, now: Timestamp) -> (String, u64) {
-    let pass = match principal {
-        Principal::Holder(key) => sign(key, now.plus(PASS_LIFE).as_secs()),
-        Principal::Anonymous | Principal::User(_) => NOBODY.to_owned(),
+    let pass = match principal.signer() {
+        Some(key) => sign(key, now.plus(PASS_LIFE).as_secs()),
+        None => NOBODY.to_owned(),
     };
     (pass, PASS_LIFE.as_secs())
 }
 
-fn sign(key: &AccessKey, until: u64) -> String {
-    let (claim, secret) = (format!("{until}.{}", key.id), key.secret.expose().as_bytes());
+fn sign(key: Signer<'_>, until: u64) -> String {
+    let (claim, secret) = (format!("{until}.{}", key.reference), key.secret.expose().as_bytes());
     let tag =
         hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), format!("pass {claim}").as_bytes());
     format!("{}.{claim}", hex(tag.as_ref()))

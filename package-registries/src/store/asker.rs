@@ -53,20 +53,17 @@ impl Asker {
         self.shared.conventions(self.repository.format)
     }
 
-    /// The name of the user, or of the account whose own key it is.
+    /// The name of the user, `role:NAME` for an IAM role, or else the name of the account.
     pub(crate) fn name(&self) -> String {
         let user = self.shared.people.own_name(&self.principal).map(String::from);
         let account = || self.principal.account().map(|account| account.name.to_string());
-        user.or_else(account).unwrap_or_default()
+        let role = || self.principal.role().map(|role| format!("role:{}", role.name));
+        user.or_else(role).or_else(account).unwrap_or_default()
     }
 
-    /// The user who asks, or whose key does; `None` for a key of the account.
+    /// The user or IAM role as which the caller acts; `None` for a key of the account.
     pub(crate) fn user_id(&self) -> Option<&UserId> {
-        match &self.principal {
-            Principal::Holder(key) => key.user.as_ref(),
-            Principal::User(user) => Some(&user.id),
-            Principal::Anonymous => None,
-        }
+        self.principal.identity_id()
     }
 
     fn of(&self, package: Option<&str>) -> PackageOf {

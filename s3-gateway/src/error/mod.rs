@@ -134,7 +134,7 @@ impl From<Denied> for Failure {
             | Denied::NotRoot
             | Denied::ByPolicy
             | Denied::NotAllowed => Self::of(Code::AccessDenied),
-            Denied::Repository => {
+            Denied::Repository | Denied::Temporary => {
                 Self::new(Code::AccessDenied, format!("Access Denied: {denied}."))
             }
         }

@@ -82,8 +82,8 @@ impl<'a> Claim<'a> {
 
     /// Verifies the signature, and counts a failure.
     pub(super) fn verify(&self, access: &Access, sent: &Sent) -> Result<(), Failure> {
-        let code = match access.key(self.access_key) {
-            Some(key) if self.is_signed_with(key.secret.expose()) => return Ok(()),
+        let code = match access.secret_of(self.access_key) {
+            Some(secret) if self.is_signed_with(secret.expose()) => return Ok(()),
             Some(_) => Code::SignatureDoesNotMatch,
             None => Code::InvalidAccessKeyId,
         };

@@ -108,11 +108,8 @@ fn check_header(
     value: &HeaderValue,
 ) -> Result<(), Failure> {
     // What nearly every request carries, first.
-    if rest.starts_with("meta-") || matches!(rest, "date" | "content-sha256") {
+    if rest.starts_with("meta-") || matches!(rest, "date" | "content-sha256" | "security-token") {
         return Ok(());
-    }
-    if rest == "security-token" {
-        return Err(no_tokens());
     }
     scope::check_header(operation.name, name, value)?;
     let Some((_, refusal, what)) = HEADERS.iter().find(|(known, _, _)| *known == name) else {
@@ -195,10 +192,6 @@ fn is_one_of(value: &HeaderValue, values: &[&str]) -> bool {
     values.iter().any(|one| value.as_bytes().eq_ignore_ascii_case(one.as_bytes()))
 }
 
-fn no_tokens() -> Failure {
-    Failure::of(Code::InvalidToken)
-}
-
 /// Whether an operation that changes something understands a parameter. Names that begin with `x-`
 /// are always accepted: they are for the client's own use, or say how the request is signed.
 fn understands(operation: &Operation, parameter: &str) -> bool {
@@ -247,9 +240,6 @@ fn check_query(operation: &Operation, query: &str, covers_query: bool) -> Result
     let parameters = query.split('&').filter(|parameter| !parameter.is_empty());
     for parameter in parameters {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
-        if name.eq_ignore_ascii_case("x-amz-security-token") && !value.is_empty() {
-            return Err(no_tokens());
-        }
         scope::check_parameter(name, value)?;
         let changes = CHANGING.iter().any(|verb| operation.name.starts_with(verb));
         let is_own = covers_query && is_upload && !value.is_empty() && !WITH_VALUES.contains(&name);

@@ -42,7 +42,7 @@ fn wishes_that_are_not_built_are_refused_and_the_others_are_not() {
         assert_eq!(ask("PutObject", header, ""), None, "{header:?}");
     }
     let token = ("x-amz-security-token", "t");
-    assert_eq!(ask("GetObject", token, ""), Some(Code::InvalidToken));
+    assert_eq!(ask("GetObject", token, ""), None);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn unknown_subresources_do_not_turn_into_something_else() {
     assert_eq!(ask("PutObject", header, "é"), Some(Code::NotImplemented));
     assert_eq!(ask("GetObject", header, "anything=1"), None);
     let token = "X-Amz-Security-Token=t";
-    assert_eq!(ask("GetObject", header, token), Some(Code::InvalidToken));
+    assert_eq!(ask("GetObject", header, token), None);
     assert_eq!(ask("PutBucketPolicy", header, "policy"), None);
     assert_eq!(ask("PutBucketAcl", header, "acl&x-id=PutBucketAcl"), None);
     assert_eq!(ask("PutBucketAcl", header, "acl&policy"), Some(Code::NotImplemented));

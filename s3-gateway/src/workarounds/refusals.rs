@@ -23,6 +23,9 @@ use crate::request::RequestState;
 impl Failure {
     /// Logs the failure with its cause, if the server is at fault.
     pub(crate) fn log(&self, state: &RequestState) {
+        if state.rate_limited.get().is_some() {
+            return;
+        }
         if self.code.status().is_server_error() && self.code != Code::NotImplemented {
             let cause = self.source.as_deref().map(|error| error as &dyn Error);
             tracing::error!(

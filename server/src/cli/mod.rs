@@ -24,8 +24,8 @@ use coffer_mgmt_api::Setting;
 use self::output::print;
 use self::remote::{
     ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
-    GroupCommand, JobCommand, KeyCommand, KmsCommand, ObjectCommand, PolicyCommand, RestoreArgs,
-    ScrubArgs, ShareCommand, StatusArgs, UserCommand,
+    GroupCommand, JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, PolicyCommand,
+    RestoreArgs, RoleCommand, ScrubArgs, ShareCommand, StatusArgs, TokenCommand, UserCommand,
 };
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
@@ -67,8 +67,14 @@ enum Command {
     Policy(Box<CommandGroup<PolicyCommand>>),
     /// Create, rotate and delete access keys
     Key(Box<CommandGroup<KeyCommand>>),
+    /// Manage roles, and get temporary access keys
+    Role(Box<CommandGroup<RoleCommand>>),
+    /// Create and revoke bearer tokens, and rotate their signing key
+    Token(Box<CommandGroup<TokenCommand>>),
     /// Create, rotate, disable and delete the keys that encrypt objects
     Kms(Box<CommandGroup<KmsCommand>>),
+    /// Limit requests and bandwidth, and see quotas and who is throttled
+    Limit(Box<CommandGroup<LimitCommand>>),
     /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
     /// prefix
     Empty(Box<EmptyArgs>),
@@ -329,6 +335,9 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Group(group) => group.run(),
         Command::Policy(group) => group.run(),
         Command::Key(group) => group.run(),
+        Command::Role(group) => group.run(),
+        Command::Token(group) => group.run(),
+        Command::Limit(group) => group.run(),
         Command::Kms(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
@@ -356,9 +365,8 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         }
         Command::ResetStoreKey { drive, yes, discard_encrypted, accept_degraded } => {
             let mut flags = drive.flags().without_root_key();
-            flags
-                .values
-                .extend(accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()])));
+            let degraded = accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()]));
+            flags.values.extend(degraded);
             let settings = load_for_drive(&flags, log)?.0.settings;
             offline::reset_store_key(&settings, yes, discard_encrypted)
         }

@@ -2,12 +2,13 @@
 
 mod explain;
 mod merge;
+mod rate_usage;
 mod reports;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use coffer_access::{Authorized, Server, action};
+use coffer_access::{Access, Authorized, Server, action};
 use coffer_cluster::{ChangeError, Node, NodeStatus};
 use coffer_mgmt_api::{
     ListMetrics, Metrics, NodeDrain, NodeInfo, NodeRole, NodeState, Nodes, Overview,
@@ -28,7 +29,7 @@ const RATE_SAMPLE_MIN: u128 = 8 << 20;
 /// Connects the management API to this node and its peers.
 pub(crate) struct ClusterAdmin {
     node: Node,
-    reports: Reports,
+    reports: Arc<Reports>,
 }
 
 impl ClusterAdmin {
@@ -37,8 +38,11 @@ impl ClusterAdmin {
         node: Node,
         network: Arc<dyn Network>,
         process: Arc<ServerProcess>,
+        access: Arc<Access>,
     ) -> Arc<dyn ClusterService> {
-        Arc::new(Self { reports: Reports::start(node.clone(), network, process), node })
+        let reports = Arc::new(Reports::start(node.clone(), network, process, access));
+        tokio::spawn(rate_usage::share(Arc::downgrade(&reports)));
+        Arc::new(Self { node, reports })
     }
 }
 

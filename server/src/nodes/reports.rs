@@ -6,11 +6,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use coffer_access::{Access, RateUsage};
 use coffer_cluster::{ClusterStatus, Node};
 use coffer_mgmt_api::{DriveInfo, ListMetrics};
 use coffer_mgmt_server::shown_drives;
+use coffer_runtime::SystemClock;
 use coffer_storage_engine::ports::network::{Channel, Network, NetworkError, Peer, Service};
-use coffer_types::NodeId;
+use coffer_types::{Clock, NodeId};
 use futures::StreamExt;
 use futures::future::join_all;
 use serde::de::DeserializeOwned;
@@ -29,6 +31,8 @@ pub(super) enum Query {
     Overview,
     Drives,
     Metrics(ListMetrics),
+    /// Not a question: what the sender has admitted under rate limits.
+    RateUsage(Vec<RateUsage>),
 }
 
 /// The response of another node.
@@ -41,7 +45,8 @@ pub(super) struct Report<T> {
 
 /// Both ends of the service.
 pub(super) struct Reports {
-    node: Node,
+    pub(super) node: Node,
+    pub(super) access: Arc<Access>,
     network: Arc<dyn Network>,
     server: JoinHandle<()>,
 }
@@ -51,22 +56,25 @@ impl Reports {
         node: Node,
         network: Arc<dyn Network>,
         process: Arc<ServerProcess>,
+        access: Arc<Access>,
     ) -> Self {
         let channels = network.listen(Service::Reports);
         let local = node.clone();
+        let local_access = Arc::clone(&access);
         let server =
             tokio::spawn(channels.for_each_concurrent(CONCURRENT_QUERIES, move |channel| {
                 let node = local.clone();
+                let access = Arc::clone(&local_access);
                 let process = Arc::clone(&process);
                 async move {
                     if let Ok(Err(error)) =
-                        timeout(TIMEOUT, respond(channel, &node, &process)).await
+                        timeout(TIMEOUT, respond(channel, &node, &process, &access)).await
                     {
                         tracing::debug!(%error, "cannot send a report");
                     }
                 }
             }));
-        Self { node, network, server }
+        Self { node, access, network, server }
     }
 
     /// The reports of the other nodes that respond in time.
@@ -117,9 +125,14 @@ async fn respond(
     mut channel: Channel,
     node: &Node,
     process: &ServerProcess,
+    access: &Access,
 ) -> Result<(), NetworkError> {
     match receive(&mut channel).await? {
         Query::Overview => send(&mut channel, &process.local_overview()).await,
+        Query::RateUsage(usage) => {
+            access.add_rate_usage(&usage, SystemClock::new().wall());
+            send(&mut channel, &()).await
+        }
         Query::Drives => send(&mut channel, &local_drives(node)).await,
         Query::Metrics(list) => send(&mut channel, &process.local_metrics(&list)).await,
     }

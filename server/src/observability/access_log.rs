@@ -7,7 +7,7 @@ use std::time::Instant;
 use coffer_access::share::SECRET_LEN;
 use coffer_access::{Actor, Client};
 use coffer_mgmt_api::{Line, Problem};
-use coffer_s3_gateway::ErrorName;
+use coffer_s3_gateway::{ErrorName, RateLimited};
 use coffer_types::RequestId;
 use hyper::{Method, Request, Response, StatusCode, Uri};
 use percent_encoding::percent_decode_str;
@@ -59,6 +59,7 @@ pub(crate) struct Exchange {
     sent: u64,
     error: Option<String>,
     is_served_elsewhere: bool,
+    is_rate_limited: bool,
 }
 
 impl Exchange {
@@ -96,6 +97,7 @@ impl Exchange {
             sent: 0,
             error: None,
             is_served_elsewhere: false,
+            is_rate_limited: false,
         }
     }
 
@@ -110,6 +112,7 @@ impl Exchange {
         self.status = Some(response.status());
         let extensions = response.extensions_mut();
         self.is_served_elsewhere = extensions.get::<ServedElsewhere>().is_some();
+        self.is_rate_limited = extensions.get::<RateLimited>().is_some();
         let op = extensions.get::<Operation>().map(|op| op.0);
         self.op = op.or_else(|| extensions.get::<Line>().map(|line| line.name)).unwrap_or(self.op);
         self.registry_code = extensions.get::<ErrorCode>().map(|code| code.0);
@@ -137,7 +140,7 @@ impl Exchange {
                 access_key, %method, path, target, op, status, code, received, sent,
                 micros, error, "the response was cut off"
             );
-        } else if (500..600).contains(&status) {
+        } else if (500..600).contains(&status) && !self.is_rate_limited {
             tracing::info!(
                 target: TARGET, %request_id, api, %client, peer = %client, account, user,
                 access_key, %method, path, target, op, status, code, received, sent,
@@ -166,6 +169,9 @@ impl Drop for Exchange {
             return;
         }
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
+        // S3 has only 503 for this, but a throttled tenant must not raise alerts about server errors.
+        let status =
+            if self.is_rate_limited { StatusCode::TOO_MANY_REQUESTS.as_u16() } else { status };
         let (took, received) = (self.begun.elapsed(), self.progress.received());
         let ended = FinishedRequest { operation: self.op, status, took, received, sent: self.sent };
         if let Some(metrics) = &self.metrics {

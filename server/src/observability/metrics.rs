@@ -199,6 +199,8 @@ impl Collector for EngineCollector {
         if let Some(activity) = self.0.bucket_activity() {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
+            let help = "S3, IAM and STS requests that a rate limit rejected";
+            writer.counter("throttled_requests", help, activity.throttled_requests)?;
         }
         if let Some(values) = self.0.registries() {
             writer.registries(&values)?;

@@ -13,6 +13,11 @@ fn access_keys() {
 }
 
 #[test]
+fn roles_and_tokens() {
+    plays("roles", 2);
+}
+
+#[test]
 fn policies() {
     plays("policies", 3);
 }

@@ -146,6 +146,11 @@ fn public_package_pages() {
 }
 
 #[test]
+fn limits() {
+    plays("limits", 1);
+}
+
+#[test]
 fn what_happened() {
     plays("happened", HAPPENED_TESTS);
 }

@@ -6,6 +6,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use coffer_tests::{Keys, Server, Visitor, manage};
 use serde_json::{Value, json};
 
+use crate::matrix::temporary::Temporary;
+
 /// Somebody who calls an endpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Caller {
@@ -37,9 +39,17 @@ pub(crate) enum Caller {
     ExpiredKey,
     /// An administrator's key that is limited to a bucket that does not exist.
     LimitedKey,
+    /// A session of a role that has the administrator policy.
+    RoleSession,
+    /// The same with a session policy for a bucket that does not exist.
+    LimitedSession,
+    /// A session of that role that was revoked.
+    RevokedSession,
+    /// The root account's bearer token with the widest scope.
+    BearerToken,
 }
 
-pub(crate) const CALLERS: [Caller; 14] = [
+pub(crate) const CALLERS: [Caller; 18] = [
     Caller::Nobody,
     Caller::SignedOut,
     Caller::OtherAccount,
@@ -54,6 +64,10 @@ pub(crate) const CALLERS: [Caller; 14] = [
     Caller::DeletedKey,
     Caller::ExpiredKey,
     Caller::LimitedKey,
+    Caller::RoleSession,
+    Caller::LimitedSession,
+    Caller::RevokedSession,
+    Caller::BearerToken,
 ];
 
 pub(crate) const PASSWORD: &str = "correct horse battery";
@@ -69,6 +83,7 @@ pub(crate) struct Others {
     deleted: Keys,
     expired: Keys,
     limited: Keys,
+    pub(crate) temporary: Temporary,
 }
 
 impl Others {
@@ -106,6 +121,7 @@ impl Others {
             deleted: key(json!({ "user": ANNA })),
             expired: key(json!({ "user": ANNA, "ends": soon })),
             limited: key(json!({ "user": ANNA, "policy": limit })),
+            temporary: Temporary::create(server, &limit),
         };
         let lock = json!({ "active": false, "groups": [], "policies": ["administrator"] });
         let locked = ("PUT", "/api/v1/users/locked-out", lock.to_string());

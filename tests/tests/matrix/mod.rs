@@ -10,6 +10,7 @@ mod objects;
 mod repositories;
 mod s3;
 mod settings;
+mod temporary;
 
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
@@ -170,7 +171,10 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     }
 }
 
+/// The endpoints for one's own access keys and tokens.
+const OWN: [&str; 4] = ["ListAccessKeys", "CreateAccessKey", "ListTokens", "CreateToken"];
 const DRIVES: &str = "/api/v1/drives";
+const LIMITS: &str = "/api/v1/limits";
 const NODES: &str = "/api/v1/nodes";
 const SCRUB: &str = "/api/v1/scrub";
 const BACKUPS: &str = "/api/v1/backups";
@@ -220,9 +224,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         _ if needs_nothing => 403,
         Caller::LockedOut | Caller::DeletedKey | Caller::ExpiredKey => 401,
         // Users manage their own access keys without a policy.
-        Caller::WithoutPolicy | Caller::SessionWithoutPolicy
-            if matches!(&*line.name, "ListAccessKeys" | "CreateAccessKey") =>
-        {
+        Caller::WithoutPolicy | Caller::SessionWithoutPolicy if OWN.contains(&&*line.name) => {
             line.status
         }
         Caller::WithoutPolicy
@@ -245,7 +247,10 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket or repository of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-            None if [NODES, DRIVES, SCRUB, BACKUPS].iter().any(|it| line.path.starts_with(it)) => {
+            None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS]
+                .iter()
+                .any(|it| line.path.starts_with(it)) =>
+            {
                 403
             }
             Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
@@ -268,7 +273,8 @@ fn expected(line: &Line, caller: Caller) -> u16 {
 }
 
 fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: usize) -> Response {
-    let request = community::valid(server, line, caller);
+    let request =
+        community::valid(server, line, caller).or_else(|| temporary::valid(server, line, number));
     let (at, body) = request.unwrap_or_else(|| valid(server, line, number));
     let (at, query) = at
         .split_once('?')
@@ -276,6 +282,9 @@ fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: u
     let (before, rest) = line.path.split_once('{').unwrap_or((line.path.as_str(), "}"));
     let (_, after) = rest.split_once('}').expect("a placeholder ends");
     let (method, path) = (line.method.as_str(), format!("{before}{at}{after}{query}"));
+    if let Some(response) = others.temporary.call(server, caller, method, &path, &body) {
+        return response;
+    }
     let signed_in = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
     match caller {
         Caller::Nobody => Visitor::console(server).ask(method, &path, &body),
@@ -325,7 +334,7 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
     let mut count = 0;
     for (number, (line, caller)) in cases.enumerate() {
         let answer = call(&server, &others, line, caller, number);
-        let expected = expected(line, caller);
+        let expected = expected(line, temporary::equivalent(line, caller));
         if answer.status != expected {
             let (name, status, text) = (&line.name, answer.status, answer.text());
             wrong.push(format!("{name} as {caller:?}: {status} instead of {expected}: {text}"));

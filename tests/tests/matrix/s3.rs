@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use sha1::Sha1;
 
 use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::matrix::temporary::{Session, TOKEN_HEADER};
 
 const OPERATIONS: &str = include_str!("operations.txt");
 const DOCUMENTED: &str = include_str!("../../../docs/s3-compatibility.md");
@@ -17,6 +18,7 @@ const DOCUMENTED: &str = include_str!("../../../docs/s3-compatibility.md");
 enum Door {
     Unsigned,
     Key(Keys),
+    Temporary(Session),
     Console(Visitor),
 }
 
@@ -27,7 +29,9 @@ pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
     let names: Vec<&str> =
         lines.iter().map(|line| line[0]).filter(|it| !it.contains('+')).collect();
     assert_eq!(names, documented(), "each operation needs a line in operations.txt");
-    let doors = CALLERS.map(|caller| door(server, others, caller));
+    // S3 has no bearer tokens.
+    let callers = CALLERS.into_iter().filter(|caller| *caller != Caller::BearerToken);
+    let doors: Vec<_> = callers.map(|caller| (caller, door(server, others, caller))).collect();
     let (mut count, mut wrong) = (0, Vec::new());
     for line in &lines {
         let mut ask = |door: &Door| {
@@ -44,7 +48,7 @@ pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
         let is_answered =
             if line[3] == "-" { allowed == 501 } else { allowed != 403 && allowed < 500 };
         check(&"the owner", allowed, if is_answered { allowed } else { 200 });
-        for (caller, door) in CALLERS.iter().zip(&doors) {
+        for (caller, door) in &doors {
             check(caller, ask(door), expected(line, *caller, allowed));
         }
         let actions = line[3].split(',').filter(|action| *action != "-");
@@ -68,6 +72,9 @@ fn documented() -> Vec<&'static str> {
 }
 
 fn door(server: &Server, others: &Others, caller: Caller) -> Door {
+    if let Some(session) = others.temporary.session(caller) {
+        return Door::Temporary(session.clone());
+    }
     let root = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
     match caller {
         Caller::Nobody => Door::Unsigned,
@@ -86,7 +93,9 @@ fn door(server: &Server, others: &Others, caller: Caller) -> Door {
 
 fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
     match caller {
-        Caller::RootKey | Caller::RootSession | Caller::Administrator => allowed,
+        Caller::RootKey | Caller::RootSession | Caller::Administrator | Caller::RoleSession => {
+            allowed
+        }
         // A plain download, of which the page learns nothing.
         Caller::ForeignPage if matches!(line[1], "GET" | "HEAD") => allowed,
         // In its own account.
@@ -164,7 +173,12 @@ fn send(server: &Server, door: &Door, line: &[&str], bucket: &str) -> Response {
         Door::Key(keys) if form.is_none() => {
             Signer::new(keys, &server.s3.to_string()).head(&request)
         }
-        Door::Unsigned | Door::Key(_) => server.signer().unsigned_head(&request),
+        Door::Temporary(Session { keys, token }) if form.is_none() => {
+            Signer::new(keys, &server.s3.to_string()).head(&request.header(TOKEN_HEADER, token))
+        }
+        Door::Unsigned | Door::Key(_) | Door::Temporary(_) => {
+            server.signer().unsigned_head(&request)
+        }
         Door::Console(visitor) => {
             let with =
                 |visitor: Visitor, (name, value): &(String, String)| visitor.with(name, value);
@@ -180,8 +194,12 @@ fn send(server: &Server, door: &Door, line: &[&str], bucket: &str) -> Response {
 /// A form that uploads one file. A key signs it in its fields, with version 2.
 fn form(door: &Door, bucket: &str) -> String {
     let mut fields = vec![("key", "key".to_owned())];
-    if let Door::Key(keys) = door {
-        let conditions = json!([{"bucket": bucket}, {"key": "key"}]);
+    let mut conditions = vec![json!({"bucket": bucket}), json!({"key": "key"})];
+    if let Door::Temporary(Session { token, .. }) = door {
+        conditions.push(json!({ TOKEN_HEADER: token }));
+        fields.push((TOKEN_HEADER, token.clone()));
+    }
+    if let Door::Key(keys) | Door::Temporary(Session { keys, .. }) = door {
         let policy = json!({"expiration": "2100-01-01T00:00:00Z", "conditions": conditions});
         let policy = base64(policy.to_string().as_bytes());
         let mut mac = Hmac::<Sha1>::new_from_slice(keys.secret.as_bytes()).expect("any length");

@@ -28,6 +28,8 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
     Some(match line.name.as_str() {
         "GetBucketSettings"
         | "DeleteBucketTags"
+        | "GetBucketQuota"
+        | "DeleteBucketQuota"
         | "DeleteCors"
         | "DeleteWebsite"
         | "DeleteOwnership"
@@ -35,6 +37,13 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         | "DeleteLifecycle"
         | "GetLifecycleStatus"
         | "DeleteBucketEncryption" => (CONFIGURED.to_owned(), String::new()),
+        "SetBucketQuota" => configured(json!({ "bytes": 1 << 30 })),
+        "ListLimits" => (String::new(), String::new()),
+        "SetRateLimit" => {
+            let limit = json!({ "subject": "key:*", "requestsPerSecond": 0, "bytesPerSecond": 0 });
+            (String::new(), limit.to_string())
+        }
+        "DeleteRateLimit" => ("?subject=key%3A%2A".to_owned(), String::new()),
         "SetBucketTags" => configured(json!({ "tags": tags })),
         "SetCors" => {
             configured(json!({ "rules": [{ "allowedOrigins": ["*"], "allowedMethods": ["GET"] }] }))

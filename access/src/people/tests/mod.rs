@@ -6,4 +6,5 @@ mod policies;
 mod registration;
 mod rules;
 mod sign_in;
+mod temporary;
 pub(crate) mod world;

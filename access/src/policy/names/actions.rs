@@ -107,6 +107,22 @@ actions! {
     "coffer" on Other: CreateEncryptionKey DeleteEncryptionKey ListEncryptionKeys
         RotateEncryptionKey UpdateEncryptionKey;
     "coffer" on Other: ApproveUpstream;
+    "coffer" on Other: ListSigningKeys RotateSigningKey;
+    // No request needs any but the first. Tools write the others into policies.
+    "sts" on Other: AssumeRole GetCallerIdentity GetSessionToken SetSourceIdentity TagSession;
+    "iam" on Other:
+        AttachRolePolicy CreateRole DeleteRole DeleteRolePolicy DetachRolePolicy GetRole
+        GetRolePolicy ListAttachedRolePolicies ListRolePolicies ListRoles PutRolePolicy
+        UpdateAssumeRolePolicy UpdateRole;
+    "coffer" on Other: ListLimits SetBucketQuota SetRateLimit;
+    // Only the IAM API has these.
+    "iam" on Other:
+        DeleteGroupPolicy DeletePolicyVersion DeleteUserPolicy GetGroupPolicy GetLoginProfile
+        GetUserPolicy ListGroupPolicies ListInstanceProfilesForRole ListMFADevices ListPolicyTags
+        ListPolicyVersions ListRoleTags ListSSHPublicKeys ListServiceSpecificCredentials
+        ListSigningCertificates ListUserPolicies ListUserTags ListVirtualMFADevices PutGroupPolicy
+        PutUserPolicy SetDefaultPolicyVersion TagPolicy TagRole TagUser UntagPolicy UntagRole
+        UntagUser UpdateRoleDescription;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

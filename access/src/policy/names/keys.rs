@@ -43,8 +43,12 @@ pub enum Key {
     PrincipalIsAwsService,
     /// `aws:MultiFactorAuthPresent`: false in a console session; access keys have no value.
     MultiFactorAuthPresent,
-    /// `aws:TokenIssueTime`: when the console session started.
+    /// `aws:TokenIssueTime`: when the console session or the temporary credential started.
     TokenIssueTime,
+    /// `sts:ExternalId` of a request to assume a role.
+    ExternalId,
+    /// `sts:RoleSessionName` of such a request.
+    RoleSessionName,
     /// `s3:prefix` of a listing.
     Prefix,
     /// `s3:delimiter` of a listing.
@@ -211,6 +215,8 @@ const KEYS: &[(&str, Key)] = &[
     ("aws:PrincipalIsAWSService", Key::PrincipalIsAwsService),
     ("aws:MultiFactorAuthPresent", Key::MultiFactorAuthPresent),
     ("aws:TokenIssueTime", Key::TokenIssueTime),
+    ("sts:ExternalId", Key::ExternalId),
+    ("sts:RoleSessionName", Key::RoleSessionName),
     ("s3:ResourceAccount", Key::ResourceAccount),
     ("s3:prefix", Key::Prefix),
     ("s3:delimiter", Key::Delimiter),

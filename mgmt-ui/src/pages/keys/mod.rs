@@ -8,6 +8,7 @@ mod new;
 mod rotate;
 mod secret;
 mod table;
+mod tokens;
 
 use std::rc::Rc;
 
@@ -33,6 +34,24 @@ pub(crate) fn path_of_new() -> String {
 /// The page.
 pub(crate) fn page() -> AnyView {
     let address = Address::get();
+    let shows_tokens = Memo::new(move |_| address.value("tab").as_deref() == Some("tokens"));
+    parts::anew(move || {
+        let shows_tokens = shows_tokens.get();
+        let to = address::to(PATH, &[("tab", "tokens")]);
+        let tabs = vec![
+            parts::Tab {
+                to: PATH.to_owned(),
+                label: text::bearer_keys_tab(),
+                is_current: !shows_tokens,
+            },
+            parts::Tab { to, label: text::bearer_tokens(), is_current: shows_tokens },
+        ];
+        let tabs = parts::tabs(text::access_keys(), tabs);
+        untrack(|| if shows_tokens { tokens::page(address, tabs) } else { keys(address, tabs) })
+    })
+}
+
+fn keys(address: Address, tabs: AnyView) -> AnyView {
     let user = move || address.value("user").and_then(|user| UserName::parse(&user).ok());
     let question = move || ListAccessKeys { user: user(), after: address.value("after") };
     let live = live::follow::<ListAccessKeys>(move || ((), question()));
@@ -67,6 +86,7 @@ pub(crate) fn page() -> AnyView {
     let shown = move |keys| table(keys, untrack(user).as_ref(), acts);
     view! {
         {parts::head(text::access_keys(), text::keys_why(), beside)}
+        {tabs}
         {parts::alert(acts.failed)}
         {secret.view()}
         <section class="card">{parts::anew(only)}{parts::loaded(live, shown)}</section>

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use coffer_mgmt_api::{Group, User};
+use coffer_mgmt_api::{Group, Role, User};
 use coffer_types::UserName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -42,6 +42,12 @@ pub(super) enum Open {
     ChangeGroup(Group, Choices),
     /// The question about deleting this group.
     DeleteGroup(Group),
+    /// The form for this role, or for a new one.
+    Role(Option<Role>, Choices),
+    /// The question about ending the sessions of this role.
+    EndSessions(UserName),
+    /// The question about deleting this role.
+    DeleteRole(UserName),
 }
 
 /// What all parts of the page share.

@@ -95,11 +95,19 @@ fn effective_policies(user: &User) -> AnyView {
             parts::cell("wrap dim", origin.into_any()),
         ])
     };
-    let inside = if user.policies.is_empty() {
+    let mut rows: Vec<_> = user.policies.iter().map(row).collect();
+    for AttachedPolicy { name, group } in &user.inline_policies {
+        let origin = group.as_ref().map_or_else(text::attached_directly, text::via_group);
+        rows.push(parts::row(vec![
+            parts::name(icon::POLICY, text::policy_inline(name)),
+            parts::cell("wrap dim", origin.into_any()),
+        ]));
+    }
+    let inside = if rows.is_empty() {
         parts::nothing(text::no_effective_policies())
     } else {
         let columns = vec![("", text::policy()), ("", text::policy_origin())];
-        parts::table(columns, user.policies.iter().map(row).collect())
+        parts::table(columns, rows)
     };
     parts::card("", text::effective_policies(), ().into_any(), inside)
 }

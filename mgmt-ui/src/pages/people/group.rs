@@ -1,7 +1,7 @@
 //! One group: creating, changing and deleting.
 
 use coffer_mgmt_api::{ChangeGroup, CreateGroup, DeleteGroup, Group, ListGroups};
-use coffer_types::{GroupName, PolicyName};
+use coffer_types::GroupName;
 use leptos::prelude::*;
 
 use super::acts::Acts;
@@ -89,6 +89,6 @@ pub(super) fn delete(acts: Acts, group: &Group) -> AnyView {
 }
 
 fn facts(group: &Group) -> Vec<(String, String)> {
-    let policies = group.policies.iter().map(PolicyName::as_str).collect::<Vec<_>>().join(", ");
+    let policies = group.policy_list();
     vec![(text::policies(), policies)]
 }

@@ -1,7 +1,6 @@
 //! The groups of the account, with the policies that count for everybody in them.
 
 use coffer_mgmt_api::{ChangeGroup, CreateGroup, DeleteGroup, Group, Groups, ListGroups};
-use coffer_types::PolicyName;
 use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
@@ -17,7 +16,7 @@ pub(super) fn page(acts: Acts) -> AnyView {
         .then(|| parts::button("btn main", text::new_group(), move || acts.choose(Open::NewGroup)));
     let beside = view! { {parts::age(live)}{beside} };
     view! {
-        {tabs::head(true, beside.into_any())}
+        {tabs::head(tabs::GROUPS, beside.into_any())}
         {parts::alert(acts.failed)}
         <section class="card">{parts::loaded(live, move |groups| table(groups, acts))}</section>
     }
@@ -42,7 +41,7 @@ pub(crate) fn table(groups: Groups, acts: Acts) -> AnyView {
 fn row(group: Group, acts: Acts) -> AnyView {
     let session = Session::get();
     let name = group.name.to_string();
-    let policies = group.policies.iter().map(PolicyName::as_str).collect::<Vec<_>>().join(", ");
+    let policies = group.policy_list();
     let members = address::to(PATH, &[("group", &name)]);
     let count = format::count(group.members);
     let spoken = text::members_count(&name, &count);

@@ -1,4 +1,4 @@
-//! Users: the list of users, one user, or the groups. The URL says which is shown.
+//! Users: the list of users, one user, the groups, or the roles. The URL says which is shown.
 
 mod acts;
 mod choices;
@@ -7,6 +7,7 @@ mod group;
 mod groups;
 mod members;
 mod password;
+mod roles;
 mod tabs;
 mod transfer;
 mod user;
@@ -29,14 +30,15 @@ pub(crate) fn page() -> AnyView {
     let address = Address::get();
     let acts = Acts::new();
     address::on_new(Box::new(move || acts.choose(Open::NewUser)));
-    let shows_groups = Memo::new(move |_| tabs::shows_groups(address));
+    let tab = Memo::new(move |_| address.value("tab"));
     let user = Memo::new(move |_| UserName::parse(&address.value("user")?).ok());
     let list = move || {
-        let (user, groups) = (user.get(), shows_groups.get());
+        let (user, tab) = (user.get(), tab.get().unwrap_or_default());
         acts.failed.set(None);
         untrack(|| match user {
             Some(name) => detail::page(name, acts),
-            None if groups => groups::page(acts),
+            None if tab == tabs::ROLES => roles::page(address, acts),
+            None if tab == tabs::GROUPS => groups::page(acts),
             None => users::page(address, acts),
         })
     };
@@ -56,5 +58,8 @@ fn above(open: Open, acts: Acts) -> AnyView {
         Open::NewGroup(choices) => group::create(acts, &choices),
         Open::ChangeGroup(group, choices) => group::change(acts, group, &choices),
         Open::DeleteGroup(group) => group::delete(acts, &group),
+        Open::Role(role, choices) => roles::form(acts, role, &choices),
+        Open::EndSessions(name) => roles::end_sessions(acts, &name),
+        Open::DeleteRole(name) => roles::delete(acts, &name),
     }
 }

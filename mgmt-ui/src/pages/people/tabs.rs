@@ -1,9 +1,9 @@
-//! The head of the page, with the way between users and groups.
+//! The head of the page, with the way between users, groups and roles.
 
-use coffer_mgmt_api::ListGroups;
+use coffer_mgmt_api::{ListGroups, ListRoles};
 use leptos::prelude::*;
 
-use crate::address::{self, Address};
+use crate::address;
 use crate::parts::{self, Tab};
 use crate::session::Session;
 use crate::text;
@@ -16,23 +16,26 @@ pub(crate) fn path_of(user: &str) -> String {
     address::to(PATH, &[("user", user)])
 }
 
-const GROUPS: &str = "groups";
-
-/// Whether the address is that of the groups.
-pub(super) fn shows_groups(address: Address) -> bool {
-    address.value("tab").as_deref() == Some(GROUPS)
-}
+/// The values of `tab` in the address.
+pub(super) const USERS: &str = "";
+pub(super) const GROUPS: &str = "groups";
+pub(super) const ROLES: &str = "roles";
 
 /// The head. `beside` is what stands at its end.
-pub(super) fn head(groups: bool, beside: AnyView) -> AnyView {
-    let may = Session::get().may::<ListGroups>();
-    let tabs = may.then(|| {
-        let to = address::to(PATH, &[("tab", GROUPS)]);
-        let tabs = vec![
-            Tab { to: PATH.to_owned(), label: text::users(), is_current: !groups },
-            Tab { to, label: text::groups(), is_current: groups },
-        ];
-        parts::tabs(text::people(), tabs)
-    });
+pub(super) fn head(current: &str, beside: AnyView) -> AnyView {
+    let session = Session::get();
+    let tab = |name: &str, label| Tab {
+        to: address::to(PATH, &[("tab", name)]),
+        label,
+        is_current: name == current,
+    };
+    let mut tabs = vec![Tab { to: PATH.to_owned(), ..tab(USERS, text::users()) }];
+    if session.may::<ListGroups>() {
+        tabs.push(tab(GROUPS, text::groups()));
+    }
+    if session.may::<ListRoles>() {
+        tabs.push(tab(ROLES, text::iam_roles()));
+    }
+    let tabs = (tabs.len() > 1).then(|| parts::tabs(text::people(), tabs));
     vec![parts::head(text::people(), String::new(), beside), tabs.into_any()].into_any()
 }

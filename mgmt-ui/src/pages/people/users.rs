@@ -47,7 +47,7 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     };
     let shown = move |users| table(users, &untrack(find), untrack(group).as_ref(), acts);
     view! {
-        {tabs::head(false, beside.into_any())}
+        {tabs::head(tabs::USERS, beside.into_any())}
         {parts::alert(acts.failed)}
         {acts.secret.view()}
         <section class="card">
@@ -100,7 +100,10 @@ fn row(user: User, acts: Acts) -> AnyView {
         parts::named(tabs::path_of(&name), icon::PERSON, name, ().into_any()),
         parts::cell("", parts::gets_in(user.active)),
         parts::datum("wrap dim wider", groups),
-        parts::cell("wrap wide", policies(&user.policies)),
+        parts::cell(
+            "wrap wide",
+            policies(&[&user.policies[..], &user.inline_policies[..]].concat()),
+        ),
         parts::cell("dim wider", last_used(&user).into_any()),
         parts::cell("r wide", keys_link(&user)),
     ];

@@ -249,10 +249,14 @@ impl Editor {
                 let links = links.collect::<Vec<_>>();
                 (!links.is_empty()).then(|| view! { <div><h3>{title}</h3><ul>{links}</ul></div> })
             };
-            let nobody = policy.users.is_empty() && policy.groups.is_empty();
+            let roles = policy.roles.iter().map(UserName::as_str);
+            let roles = roles.map(|name| (name, address::to(people::PATH, &[("tab", "roles")])));
+            let nobody =
+                policy.users.is_empty() && policy.groups.is_empty() && policy.roles.is_empty();
             Some(view! {
                 {links(text::users(), users.collect())}
                 {links(text::groups(), groups.collect())}
+                {links(text::iam_roles(), roles.collect())}
                 {nobody.then(|| view! { <p class="sub">{text::nobody_has_it()}</p> })}
             })
         };

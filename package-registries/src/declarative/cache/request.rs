@@ -169,6 +169,7 @@ impl RequestCache<'_> {
         match &self.asker.principal {
             Principal::Anonymous => hasher.part("anonymous").part(""),
             Principal::Holder(key) => hasher.part("key").part(key.id.as_str()),
+            Principal::Temporary(key) => hasher.part("temporary").part(key.id.as_str()),
             Principal::User(user) => hasher.part("user").part(user.id.as_str()),
         }
     }

@@ -2,6 +2,7 @@
 //! <https://docs.aws.amazon.com/AmazonS3/latest/userguide/RESTAuthentication.html>.
 
 use aws_lc_rs::hmac;
+use coffer_access::Secret;
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use hyper::http::request::Parts;
 use s3s_sigv2::{AuthorizationV2, Mode, PresignedUrlV2};
@@ -39,8 +40,8 @@ impl Claim {
 
     /// See [`super::apply`].
     pub(super) fn resign(self, request: &mut Parts, context: &Context<'_>) {
-        let key = context.access.key(&self.access_key);
-        let secret = key.as_ref().map(|key| key.secret.expose());
+        let secret = context.access.secret_of(&self.access_key);
+        let secret = secret.as_ref().map(Secret::expose);
         let secret = secret.filter(|secret| self.matches(request, context, secret));
 
         super::mask_unreadable(request);

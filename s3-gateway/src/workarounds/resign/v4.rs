@@ -1,6 +1,7 @@
 //! Signature version 4 over raw bytes:
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/sig-v4-header-based-auth.html>.
 
+use coffer_access::Secret;
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use hyper::http::request::Parts;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
@@ -89,8 +90,8 @@ impl Claim {
 
     /// See [`super::apply`].
     pub(super) fn resign(mut self, request: &mut Parts, context: &Context<'_>) {
-        let key = context.access.key(&self.access_key);
-        let secret = key.as_ref().map(|key| key.secret.expose());
+        let secret = context.access.secret_of(&self.access_key);
+        let secret = secret.as_ref().map(Secret::expose);
         let secret = secret.filter(|secret| self.matches(request, secret));
         if let Some(secret) = secret {
             // The signatures of chunks continue the one that the client made.

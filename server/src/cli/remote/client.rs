@@ -6,11 +6,11 @@
 use std::io;
 use std::time::Duration;
 
-use coffer_access::Credentials;
+use coffer_access::{Credentials, Secret};
 use coffer_connectors::http::{HttpClient, HttpError, Response};
 use coffer_connectors::tls::Trust;
 use coffer_mgmt_api::signature::{
-    BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
+    BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, TOKEN_HEADER, Unsigned, hash,
 };
 use coffer_mgmt_api::{
     CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, NO_SUCH_BLOB, PROBLEM_TYPE, Problem, RepositoryBlob,
@@ -63,7 +63,9 @@ impl Client {
     }
 
     pub(super) fn signer(&self, region: &str, service: &'static str) -> Signer {
+        let token = super::credentials::session_token(&self.key, |name| std::env::var(name).ok());
         Signer::new(&self.key.access_key, self.key.secret.expose(), region, service)
+            .with_session_token(token.as_ref().map(Secret::expose))
     }
 
     /// For calls that take longer than [`TIMEOUT`].
@@ -172,7 +174,7 @@ impl Client {
         let mut authorization =
             HeaderValue::try_from(signed.authorization).map_err(|_| CallError::Key)?;
         authorization.set_sensitive(true);
-        let request = Request::builder()
+        let mut request = Request::builder()
             .method(method)
             .uri(path)
             .header(header::HOST, host.as_str())
@@ -181,6 +183,9 @@ impl Client {
             // The endpoints for signing in want it from everybody.
             .header(CONSOLE_HEADER, CONSOLE_ACTS)
             .header(header::AUTHORIZATION, authorization);
+        if let Some(token) = signer.session_token() {
+            request = request.header(TOKEN_HEADER, token);
+        }
         request.body(()).map_err(|_| CallError::Key)
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use coffer_access::{Credentials, Secret};
+use coffer_access::{Credentials, Secret, is_temporary_key};
 
 use crate::config::{
     ACCESS_VARIABLE, DEFAULT_DRIVE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE,
@@ -85,6 +85,17 @@ fn in_variables(variable: impl Fn(&str) -> Option<String>) -> Result<Option<Cred
         }
     }
     Ok(None)
+}
+
+/// `AWS_SESSION_TOKEN`, if `key` is the one that it belongs to. Beside a key from elsewhere, it may
+/// be a token for another service, and must not be sent.
+pub(super) fn session_token(
+    key: &Credentials,
+    variable: impl Fn(&str) -> Option<String>,
+) -> Option<Secret> {
+    variable("AWS_ACCESS_KEY_ID")
+        .filter(|id| id.trim() == key.access_key && is_temporary_key(id.trim()))?;
+    variable("AWS_SESSION_TOKEN").map(|token| Secret::new(token.trim()))
 }
 
 fn half(set: &str, missing: &str) -> Failure {

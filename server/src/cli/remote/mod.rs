@@ -25,6 +25,7 @@ mod iam;
 mod interrupt;
 mod job;
 mod kms;
+mod limit;
 mod new_file;
 mod node;
 mod object;
@@ -58,9 +59,12 @@ pub(crate) use self::bucket::BucketCommand;
 pub(crate) use self::drive::DriveCommand;
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
-pub(crate) use self::iam::{GroupCommand, KeyCommand, PolicyCommand, UserCommand};
+pub(crate) use self::iam::{
+    GroupCommand, KeyCommand, PolicyCommand, RoleCommand, TokenCommand, UserCommand,
+};
 pub(crate) use self::job::JobCommand;
 pub(crate) use self::kms::KmsCommand;
+pub(crate) use self::limit::LimitCommand;
 pub(crate) use self::node::NodeCommand;
 pub(crate) use self::object::ObjectCommand;
 pub(crate) use self::package::PackageArgs;

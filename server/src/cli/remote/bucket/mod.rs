@@ -8,6 +8,7 @@ mod encryption;
 mod lifecycle;
 mod lock;
 mod policy;
+mod quota;
 mod settings;
 mod tags;
 mod website;
@@ -29,6 +30,7 @@ use self::lifecycle::LifecycleCommand;
 use self::lock::LockCommand;
 pub(super) use self::lock::{Mode, mode_name};
 use self::policy::PolicyArgs;
+use self::quota::QuotaArgs;
 use self::tags::TagsCommand;
 use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
@@ -65,6 +67,8 @@ pub(crate) enum BucketCommand {
     },
     /// Show, set or delete a bucket policy
     Policy(PolicyArgs),
+    /// Show, set or delete the bucket's quota
+    Quota(QuotaArgs),
     /// Show or change Block Public Access
     #[command(subcommand)]
     PublicAccess(PublicAccessCommand),
@@ -134,6 +138,7 @@ impl Run for BucketCommand {
                 session.report(&json!({ "name": name, "versioning": state }), &sentence)
             }
             Self::Policy(args) => args.run(session),
+            Self::Quota(args) => args.run(session),
             Self::PublicAccess(command) => command.run(session),
             Self::Ownership(command) => command.run(session),
             Self::Acl(command) => command.run(session),

@@ -72,7 +72,7 @@ impl Run for GroupCommand {
             Self::List => {
                 let all = session.call(&(), &ListGroups {})?;
                 let row = |group: &Group| {
-                    [group.name.to_string(), group.members.to_string(), joined(&group.policies)]
+                    [group.name.to_string(), group.members.to_string(), group.policy_list()]
                 };
                 session.print(&all, || {
                     table(["NAME", "MEMBERS", "POLICIES"], all.groups.iter().map(row))
@@ -113,7 +113,7 @@ fn show(session: &Session, name: &GroupName) -> Result<(), Failure> {
         all_users(session, Some(name.clone()))?.into_iter().map(|user| user.name).collect();
     let text = details([
         ("Name", name.to_string()),
-        ("Policies", joined(&group.policies)),
+        ("Policies", group.policy_list()),
         ("Members", joined(&users)),
     ]);
     session.print(&GroupDetails { group, users }, || text)

@@ -1,4 +1,4 @@
-//! `coffer user`, `group`, `policy` and `key`.
+//! `coffer user`, `group`, `role`, `policy`, `key` and `token`.
 //!
 //! A command that reads an item and writes it back sends the revision that it read, so the server
 //! rejects it rather than undo a concurrent change.
@@ -8,11 +8,15 @@ mod group;
 pub(super) mod key;
 pub(super) mod new_key;
 mod policy;
+mod role;
+mod token;
 mod user;
 
 pub(crate) use self::group::GroupCommand;
 pub(crate) use self::key::KeyCommand;
 pub(crate) use self::policy::PolicyCommand;
+pub(crate) use self::role::RoleCommand;
+pub(crate) use self::token::TokenCommand;
 pub(crate) use self::user::UserCommand;
 
 fn enabled_or_disabled(active: bool) -> String {

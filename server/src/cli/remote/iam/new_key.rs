@@ -1,6 +1,7 @@
 //! Prints a new access key, whose secret cannot be retrieved again.
 
-use coffer_mgmt_api::NewAccessKey;
+use coffer_mgmt_api::{Hidden, NewAccessKey, TemporaryCredentials};
+use coffer_types::AccessKeyId;
 use serde::Serialize;
 
 use crate::cli::output::{json, note, print_secret};
@@ -9,6 +10,7 @@ use crate::cli::terminal::lines;
 use crate::config::{ACCESS_VARIABLE, ENDPOINT_VARIABLE, SECRET_VARIABLE};
 use crate::failure::Failure;
 use crate::host::shell::quoted;
+use crate::units::date_time;
 
 /// Create it before the key, so that no request can fail between creating and printing the secret.
 pub(crate) struct KeyPrinter<'a> {
@@ -35,9 +37,25 @@ impl<'a> KeyPrinter<'a> {
             return print_secret(&json(result), &subject);
         }
         note(&format!("{sentence} Save the secret key now: it cannot be shown again."));
+        print_secret(&lines(&self.shell_commands(&key.access_key, &key.secret_key)), &subject)
+    }
+
+    /// The same for a temporary key.
+    pub(crate) fn print_temporary(&self, key: &TemporaryCredentials) -> Result<(), Failure> {
+        let subject = format!("temporary key {}", key.access_key);
+        if self.session.json {
+            return print_secret(&json(key), &subject);
+        }
+        note(&format!("The key works until {}.", date_time(key.expires_at)));
+        let commands = self.shell_commands(&key.access_key, &key.secret_key);
+        let token = quoted(key.session_token.expose());
+        print_secret(&lines(&format!("{commands}export AWS_SESSION_TOKEN={token}\n")), &subject)
+    }
+
+    fn shell_commands(&self, id: &AccessKeyId, secret: &Hidden) -> String {
         let variables = [
-            ("AWS_ACCESS_KEY_ID", key.access_key.as_str()),
-            ("AWS_SECRET_ACCESS_KEY", key.secret_key.expose()),
+            ("AWS_ACCESS_KEY_ID", id.as_str()),
+            ("AWS_SECRET_ACCESS_KEY", secret.expose()),
             ("AWS_ENDPOINT_URL", &self.s3.url.url()),
             ("AWS_REGION", &self.s3.region),
             ("AWS_DEFAULT_REGION", &self.s3.region),
@@ -46,6 +64,6 @@ impl<'a> KeyPrinter<'a> {
         let exports = variables.map(|(name, value)| format!("export {name}={}\n", quoted(value)));
         // These would take precedence over the new key, or invalidate its signatures.
         let unset = format!("unset AWS_SESSION_TOKEN {ACCESS_VARIABLE} {SECRET_VARIABLE}\n");
-        print_secret(&lines(&(exports.concat() + &unset)), &subject)
+        exports.concat() + &unset
     }
 }

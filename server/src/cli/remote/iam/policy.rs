@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{ArgGroup, Args, Subcommand};
 use coffer_mgmt_api::{
-    ChangeGroup, ChangePolicy, CheckPolicy, CreatePolicy, DecidingStatement, DeletePolicy,
-    GetPolicy, GetUser, ListPolicies, Mistake, Policy, PolicyLine, PolicyPlace, TryAccess,
+    ChangeGroup, ChangePolicy, ChangeRole, CheckPolicy, CreatePolicy, DecidingStatement,
+    DeletePolicy, GetPolicy, GetRole, GetUser, ListPolicies, Mistake, Policy, PolicyLine,
+    PolicyPlace, TryAccess, parse_role_name,
 };
 use coffer_types::{AccessKeyId, BucketName, GroupName, PolicyName, Timestamp, UserName};
 
@@ -48,9 +49,9 @@ pub(crate) enum PolicyCommand {
         #[command(flatten)]
         confirmation: Confirmation,
     },
-    /// Attach a policy to a user or group
+    /// Attach a policy to a user, group or role
     Attach(AttachArgs),
-    /// Detach a policy from a user or group
+    /// Detach a policy from a user, group or role
     Detach(AttachArgs),
     /// Validate a policy document; exit code 3 if it is invalid
     Check {
@@ -84,7 +85,7 @@ pub(crate) struct DocumentArgs {
 }
 
 #[derive(Args)]
-#[command(group = ArgGroup::new("principal").args(["user", "group"]).required(true))]
+#[command(group = ArgGroup::new("principal").args(["user", "group", "role"]).required(true))]
 pub(crate) struct AttachArgs {
     #[command(flatten)]
     policy: PolicyArg,
@@ -94,6 +95,9 @@ pub(crate) struct AttachArgs {
     /// Group name
     #[arg(long, value_parser = GroupName::parse)]
     group: Option<GroupName>,
+    /// Role name
+    #[arg(long, value_parser = parse_role_name)]
+    role: Option<UserName>,
 }
 
 #[derive(Args)]
@@ -172,6 +176,16 @@ impl AttachArgs {
             let sentence = edit(&mut request.policies, &format!("user {name}"))?;
             return session.report(&session.call(name, &request)?, &sentence);
         }
+        if let Some(name) = &self.role {
+            let mut role = session.call(name, &GetRole {})?;
+            let sentence = edit(&mut role.policies, &format!("role {name}"))?;
+            let request = ChangeRole {
+                policies: Some(role.policies),
+                seen: Some(role.changed),
+                ..ChangeRole::default()
+            };
+            return session.report(&session.call(name, &request)?, &sentence);
+        }
         let name = self.group.expect("the parser requires a user or a group");
         let group = group::find(session, &name)?;
         let mut request = ChangeGroup { policies: group.policies, seen: Some(group.changed) };
@@ -217,6 +231,9 @@ fn show(session: &Session, name: &PolicyName, only_document: bool) -> Result<(),
         ]),
     }
     fields.extend([("Users", joined(&policy.users)), ("Groups", joined(&policy.groups))]);
+    if !policy.roles.is_empty() {
+        fields.push(("Roles", joined(&policy.roles)));
+    }
     session.print(&policy, || details(fields) + "\n" + &document)
 }
 

@@ -148,11 +148,17 @@ fn list(session: &Session, group: Option<GroupName>) -> Result<(), Failure> {
             user.keys.to_string(),
             last_used(user.last_used_at),
             joined(&user.groups),
-            joined(direct_policies(user)),
+            own_policies(user),
         ]
     };
     let header = ["NAME", "STATUS", "PASSWORD", "KEYS", "LAST USED", "GROUPS", "POLICIES"];
     session.print(&json!({ "users": users }), || table(header, users.iter().map(row)))
+}
+
+fn own_policies(user: &User) -> String {
+    let inline = user.inline_policies.iter().filter(|policy| policy.group.is_none());
+    let inline = inline.map(|policy| format!("{} (inline)", policy.name));
+    joined(direct_policies(user).into_iter().map(|name| name.to_string()).chain(inline))
 }
 
 fn status(user: &User) -> String {
@@ -164,6 +170,10 @@ fn show(session: &Session, user: &User) -> Result<(), Failure> {
         Some(group) => format!("{} (group {group})", policy.name),
         None => policy.name.to_string(),
     });
+    let policies = policies.chain(user.inline_policies.iter().map(|policy| match &policy.group {
+        Some(group) => format!("{} (inline, group {group})", policy.name),
+        None => format!("{} (inline)", policy.name),
+    }));
     let access = match (&user.grants, &user.grants_policy) {
         (None, Some(policy)) => format!("See policy {policy}"),
         (grants, _) => describe(grants.as_deref().unwrap_or_default()),

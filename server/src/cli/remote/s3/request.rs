@@ -1,6 +1,6 @@
 //! The head of an S3 request: its path, query, headers and signature.
 
-use coffer_mgmt_api::signature::{Signer, Unsigned};
+use coffer_mgmt_api::signature::{Signer, TOKEN_HEADER, Unsigned};
 use coffer_types::{BucketName, ObjectKey};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, Request};
@@ -89,6 +89,9 @@ impl S3Request {
         }
         for (name, value) in signature.into_pairs() {
             request = request.header(name, value);
+        }
+        if let Some(token) = signer.session_token() {
+            request = request.header(TOKEN_HEADER, token);
         }
         if matches!(self.method, Method::PUT | Method::POST) {
             request = request.header(header::CONTENT_LENGTH, length);

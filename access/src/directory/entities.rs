@@ -1,0 +1,43 @@
+//! The inline policies of users, groups and roles.
+
+use std::sync::Arc;
+
+use coffer_types::AccountId;
+
+use super::Directory;
+use crate::grant::Grant;
+use crate::identity::{Entity, EntityDetails, EntityOf, User};
+
+impl Directory {
+    pub(crate) fn details_of(&self, entity: &EntityOf) -> Arc<EntityDetails> {
+        self.details.get(entity).cloned().unwrap_or_default()
+    }
+
+    /// The inline policies of one entity.
+    pub(crate) fn inline_grants(&self, account: AccountId, entity: Entity) -> Vec<Grant> {
+        let of = entity.of(account);
+        let Some(details) = self.details.get(&of) else { return Vec::new() };
+        let group = if let Entity::Group(name) = of.entity { Some(name) } else { None };
+        let grants = details.inline.iter().map(|(name, written)| Grant {
+            policy: name.clone(),
+            group: group.clone(),
+            is_inline: true,
+            written: Arc::clone(written),
+        });
+        grants.collect()
+    }
+
+    /// The inline policies of a user and of the user's groups.
+    pub(super) fn inline_grants_of(&self, user: &User) -> Vec<Grant> {
+        let groups = user.groups.iter().cloned().map(Entity::Group);
+        let all = std::iter::once(Entity::User(user.name.clone())).chain(groups);
+        all.flat_map(|entity| self.inline_grants(user.account.id, entity)).collect()
+    }
+
+    /// Whether an administrator has given the user a policy or a group.
+    pub(crate) fn has_attachments(&self, user: &User) -> bool {
+        !user.policies.is_empty()
+            || !user.groups.is_empty()
+            || !self.inline_grants_of(user).is_empty()
+    }
+}

@@ -1,0 +1,133 @@
+//! What users, groups, roles and managed policies have in common in the IAM API.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use coffer_types::{AccountId, GroupName, InvalidText, PolicyName, Timestamp, UserName};
+use serde::{Deserialize, Serialize};
+
+use super::RoleName;
+use crate::policy::WrittenPolicy;
+
+/// The kinds of [`Entity`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntityKind {
+    /// A user.
+    User,
+    /// A group.
+    Group,
+    /// A role.
+    Role,
+    /// A managed policy.
+    Policy,
+}
+
+impl EntityKind {
+    /// The entity of this kind and name.
+    pub fn parse(self, name: &str) -> Result<Entity, InvalidText> {
+        Ok(match self {
+            Self::User => Entity::User(UserName::parse(name)?),
+            Self::Group => Entity::Group(GroupName::parse(name)?),
+            Self::Role => Entity::Role(RoleName::parse(name)?),
+            Self::Policy => Entity::Policy(PolicyName::parse(name)?),
+        })
+    }
+}
+
+/// As in the names of actions.
+impl fmt::Display for EntityKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::User => "User",
+            Self::Group => "Group",
+            Self::Role => "Role",
+            Self::Policy => "Policy",
+        })
+    }
+}
+
+/// Names an entity within its account. The order of the variants is on disk.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Entity {
+    /// A user.
+    User(UserName),
+    /// A group.
+    Group(GroupName),
+    /// A role.
+    Role(RoleName),
+    /// A managed policy.
+    Policy(PolicyName),
+}
+
+impl Entity {
+    /// Its kind.
+    pub fn kind(&self) -> EntityKind {
+        match self {
+            Self::User(_) => EntityKind::User,
+            Self::Group(_) => EntityKind::Group,
+            Self::Role(_) => EntityKind::Role,
+            Self::Policy(_) => EntityKind::Policy,
+        }
+    }
+
+    /// Its name.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::User(name) | Self::Role(name) => name.as_str(),
+            Self::Group(name) => name.as_str(),
+            Self::Policy(name) => name.as_str(),
+        }
+    }
+
+    /// The entity of this name in an account.
+    pub fn of(self, account: AccountId) -> EntityOf {
+        EntityOf { account, entity: self }
+    }
+}
+
+/// As at the end of its ARN: `user/anna`.
+impl fmt::Display for Entity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.kind().to_string().to_lowercase(), self.name())
+    }
+}
+
+/// An entity of an account.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct EntityOf {
+    /// The account.
+    pub account: AccountId,
+    /// The entity.
+    pub entity: Entity,
+}
+
+/// What describes an entity. None of it affects permissions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Labels {
+    /// By which listings can be filtered.
+    pub path: String,
+    /// Of a managed policy.
+    pub description: String,
+    /// Values by key.
+    pub tags: BTreeMap<String, String>,
+}
+
+impl Default for Labels {
+    fn default() -> Self {
+        Self { path: "/".to_owned(), description: String::new(), tags: BTreeMap::new() }
+    }
+}
+
+/// Inline policies, by name.
+pub type InlinePolicies = BTreeMap<PolicyName, Arc<WrittenPolicy>>;
+
+/// What only the IAM API sets. It is stored next to the entity's own record, if there is any of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EntityDetails {
+    /// Its path, description and tags.
+    pub labels: Labels,
+    /// The records of groups and policies have only the time of their last change.
+    pub(crate) created: Option<Timestamp>,
+    pub(crate) inline: InlinePolicies,
+}

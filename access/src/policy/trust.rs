@@ -1,0 +1,54 @@
+//! The trust policy of a role: who may assume it.
+
+use std::borrow::Borrow;
+
+use super::{
+    Effect, Kind, Policies, Policy, PolicyError, Principal, Request, Statement, Verdict, Warning,
+    decide, without_bom,
+};
+
+/// A trust policy and its text.
+#[derive(Debug, PartialEq)]
+pub struct TrustPolicy {
+    text: Box<str>,
+    compiled: Policy,
+}
+
+impl TrustPolicy {
+    /// Compiles it.
+    pub fn parse(text: &str) -> Result<Self, PolicyError> {
+        let text = without_bom(text);
+        Ok(Self { text: text.into(), compiled: Policy::parse(text, Kind::Trust)? })
+    }
+
+    /// The text, as it was written.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// What may not work as its author expects.
+    pub fn warnings(&self) -> &[Warning] {
+        self.compiled.warnings()
+    }
+
+    /// The principals of the statements that allow something.
+    pub fn trusted(&self) -> impl Iterator<Item = &Principal> {
+        let statements = self.compiled.statements().iter();
+        statements.filter(|it| it.effect() == Effect::Allow).flat_map(Statement::principals)
+    }
+
+    /// Decides as for a bucket policy, except that the caller's own policies never suffice: the
+    /// role has to trust the caller, or at least the caller's account.
+    pub(crate) fn decide<'a, P: Borrow<Policy>>(
+        &'a self,
+        own: &Policies<'a, P>,
+        request: &Request<'_>,
+    ) -> Verdict<'a> {
+        let all = Policies { identity: own.identity, key: own.key, bucket: Some(&self.compiled) };
+        let verdict = decide(&all, request);
+        if verdict.is_allowed() && !self.compiled.statements().iter().any(|it| it.trusts(request)) {
+            return Verdict::Missing { identity: false, key: false, bucket: true };
+        }
+        verdict
+    }
+}

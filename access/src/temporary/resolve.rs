@@ -1,0 +1,105 @@
+//! Looks up everything that a token depends on. It works only while all of that does.
+
+use std::sync::Arc;
+
+use coffer_types::Timestamp;
+
+use super::TokenError;
+use super::jwt::{TokenKind, from_seconds};
+use crate::account::Account;
+use crate::directory::Directory;
+use crate::identity::{RoleSession, SigningKey, Source, TemporaryKey};
+use crate::policy::WrittenPolicy;
+use crate::principal::Principal;
+use crate::secret::Secret;
+
+impl Directory {
+    /// The signing key that an ID names, even if it has retired.
+    pub(crate) fn signing_key_of(&self, kind: TokenKind, id: &str) -> Option<&SigningKey> {
+        self.signing_keys.get(kind.key_id(id)?)
+    }
+
+    /// Verifies a session token.
+    pub(crate) fn session(&self, token: &str, now: Timestamp) -> Result<TemporaryKey, TokenError> {
+        let claims = self.verify(TokenKind::Session, token, now)?;
+        let source = claims.source.ok_or(TokenError::Invalid)?;
+        let signing_key = self.signing_key_of(TokenKind::Session, claims.sub.as_str());
+        let signing_key = signing_key.ok_or(TokenError::Invalid)?;
+        let parent = self.parent(signing_key, &source, now)?;
+        let mut account = parent.account().ok_or(TokenError::Invalid)?;
+        for session in &claims.roles {
+            account = self.account_of_session(session).ok_or(TokenError::Revoked)?;
+        }
+        let policy = if claims.roles.is_empty() {
+            parent.limit().cloned()
+        } else {
+            let parsed = claims.policy.as_deref().map(WrittenPolicy::parse).transpose();
+            parsed.map_err(|_| TokenError::Invalid)?.map(Arc::new)
+        };
+        Ok(TemporaryKey {
+            id: claims.sub,
+            secret: signing_key.derive_secret(claims.sub.as_str()),
+            session_token: Some(Secret::new(token)),
+            account: Arc::clone(account),
+            issued: from_seconds(claims.iat),
+            expires: expiry(from_seconds(claims.exp), signing_key, &parent),
+            source,
+            source_user: parent.user_id().cloned(),
+            roles: claims.roles,
+            policy,
+        })
+    }
+
+    /// The bearer token with this ID. The ID alone proves nothing.
+    pub(crate) fn bearer(&self, id: &str, now: Timestamp) -> Result<TemporaryKey, TokenError> {
+        let token = self.tokens.get(id).ok_or(TokenError::Revoked)?;
+        if now >= token.expires {
+            return Err(TokenError::Expired);
+        }
+        let signing_key = self.signing_key_of(TokenKind::Bearer, id).ok_or(TokenError::Revoked)?;
+        let parent = self.parent(signing_key, &token.source, now)?;
+        // The access key has since got a policy, which the token must not escape.
+        if parent.limit().is_some() {
+            return Err(TokenError::Revoked);
+        }
+        Ok(TemporaryKey {
+            id: token.id,
+            secret: signing_key.derive_secret(id),
+            session_token: None,
+            account: Arc::clone(parent.account().ok_or(TokenError::Invalid)?),
+            issued: token.created,
+            expires: expiry(token.expires, signing_key, &parent),
+            source: token.source.clone(),
+            source_user: parent.user_id().cloned(),
+            roles: Vec::new(),
+            policy: Some(Arc::clone(&token.policy)),
+        })
+    }
+
+    fn parent(
+        &self,
+        signing_key: &SigningKey,
+        source: &Source,
+        now: Timestamp,
+    ) -> Result<Principal, TokenError> {
+        // SDKs fetch new credentials after this error.
+        if !signing_key.works(now) {
+            return Err(TokenError::Expired);
+        }
+        self.principal(&source.who, now)
+            .filter(|parent| signing_key.source(parent).as_ref() == Some(source))
+            .ok_or(TokenError::Revoked)
+    }
+
+    /// The account of the session's role, unless the session has been revoked.
+    fn account_of_session(&self, session: &RoleSession) -> Option<&Arc<Account>> {
+        self.accounts.values().filter(|account| self.is_open(account.id)).find(|account| {
+            let role = self.roles.get(&(account.id, session.name.clone()));
+            role.is_some_and(|role| role.id == session.id && role.generation == session.generation)
+        })
+    }
+}
+
+fn expiry(own: Timestamp, signing_key: &SigningKey, parent: &Principal) -> Timestamp {
+    signing_key.retires.into_iter().chain(parent.expires()).fold(own, Ord::min)
+}

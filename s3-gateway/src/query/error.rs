@@ -1,0 +1,120 @@
+//! The errors of IAM and STS, with the codes that AWS gives them.
+
+use std::fmt::Display;
+
+use coffer_access::policy::PolicyError;
+use coffer_access::{ActionDenied, EntityError, PeopleError};
+use coffer_storage_engine::ErrorKind;
+use coffer_types::{InvalidText, RequestId};
+use hyper::StatusCode;
+
+use super::xml::Xml;
+
+#[derive(Debug)]
+pub(super) struct QueryError {
+    pub(super) status: StatusCode,
+    pub(super) code: &'static str,
+    pub(super) message: String,
+}
+
+impl QueryError {
+    /// The message is cut short, because it may quote a parameter.
+    pub(super) fn new(status: StatusCode, code: &'static str, message: impl Display) -> Self {
+        Self { status, code, message: format!("{message}").chars().take(1_000).collect() }
+    }
+
+    pub(super) fn validation(message: impl Display) -> Self {
+        Self::new(StatusCode::BAD_REQUEST, "ValidationError", message)
+    }
+
+    pub(super) fn denied(message: impl Display) -> Self {
+        Self::new(StatusCode::FORBIDDEN, "AccessDenied", message)
+    }
+
+    pub(super) fn not_found(message: impl Display) -> Self {
+        Self::new(StatusCode::NOT_FOUND, "NoSuchEntity", message)
+    }
+
+    pub(super) fn document(&self, namespace: &str, id: RequestId) -> String {
+        let mut out = Xml::default();
+        out.element("Error", |out| {
+            out.text("Type", if self.status.is_server_error() { "Receiver" } else { "Sender" });
+            out.text("Code", self.code);
+            out.text("Message", &self.message);
+        });
+        out.text("RequestId", id);
+        out.into_document("ErrorResponse", namespace)
+    }
+}
+
+impl From<PeopleError> for QueryError {
+    fn from(error: PeopleError) -> Self {
+        let conflict = |code| Self::new(StatusCode::CONFLICT, code, &error);
+        let invalid = |code| Self::new(StatusCode::BAD_REQUEST, code, &error);
+        let unavailable =
+            || Self::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", &error);
+        match &error {
+            PeopleError::Missing(_) => Self::not_found(&error),
+            PeopleError::NameTaken(..) | PeopleError::NameGranted(_) => {
+                conflict("EntityAlreadyExists")
+            }
+            PeopleError::Changed => conflict("ConcurrentModification"),
+            PeopleError::InUse => conflict("DeleteConflict"),
+            PeopleError::TooMany(..) => conflict("LimitExceeded"),
+            PeopleError::Fixed(_) | PeopleError::LastAdministrator => invalid("UnmodifiableEntity"),
+            PeopleError::Policy(_) | PeopleError::UnknownPrincipal(_) => {
+                invalid("MalformedPolicyDocument")
+            }
+            PeopleError::Password(_) => invalid("PasswordPolicyViolation"),
+            PeopleError::Denied(_)
+            | PeopleError::Wider(_)
+            | PeopleError::NeedsAllow(_)
+            | PeopleError::LockedOut => Self::denied(&error),
+            PeopleError::Busy => unavailable(),
+            PeopleError::Store(cause)
+                if matches!(cause.kind(), ErrorKind::Full | ErrorKind::Unavailable) =>
+            {
+                unavailable()
+            }
+            PeopleError::Store(_) | PeopleError::History(_) => {
+                tracing::error!(%error, "cannot read or store users and policies");
+                Self::new(
+                    StatusCode::INTERNAL_SERVER_ERROR,
+                    "ServiceFailure",
+                    "the server's log names the cause",
+                )
+            }
+            _ => Self::validation(&error),
+        }
+    }
+}
+
+impl From<EntityError> for QueryError {
+    fn from(error: EntityError) -> Self {
+        match error {
+            EntityError::NotFound(_) => Self::not_found(error),
+            EntityError::DeleteConflict(_) => {
+                Self::new(StatusCode::CONFLICT, "DeleteConflict", error)
+            }
+            EntityError::People(error) => error.into(),
+        }
+    }
+}
+
+impl From<ActionDenied> for QueryError {
+    fn from(denied: ActionDenied) -> Self {
+        Self::denied(denied)
+    }
+}
+
+impl From<PolicyError> for QueryError {
+    fn from(error: PolicyError) -> Self {
+        PeopleError::Policy(error).into()
+    }
+}
+
+impl From<InvalidText> for QueryError {
+    fn from(error: InvalidText) -> Self {
+        Self::validation(error)
+    }
+}

@@ -1,0 +1,114 @@
+//! Reads the parameters that many actions share, and authorizes a call about an entity.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use coffer_access::action::IamAction;
+use coffer_access::policy::{WrittenPolicy, ready};
+use coffer_access::{Authorized, Entity, EntityEdit, EntityInfo, EntityKind, EntityOf};
+use coffer_types::{PolicyName, UserName};
+use hyper::StatusCode;
+
+use crate::query::{Call, QueryError};
+
+pub(super) fn is_built_in(entity: &Entity) -> bool {
+    entity.kind() == EntityKind::Policy
+        && ready::ALL.iter().any(|ready| ready.name == entity.name())
+}
+
+impl Call<'_> {
+    pub(super) fn iam_action(&self) -> IamAction {
+        IamAction::find(self.action).expect("policies know every action of the table")
+    }
+
+    /// Authorizes the call's action on the entity that its parameters name.
+    pub(super) fn about(
+        &self,
+        kind: EntityKind,
+    ) -> Result<Authorized<IamAction, EntityOf>, QueryError> {
+        let entity = match kind {
+            EntityKind::Policy => Entity::Policy(self.managed_policy()?),
+            _ => kind.parse(self.params.required(&format!("{kind}Name"))?)?,
+        };
+        self.authorize(self.iam_action(), entity.of(self.account.id))
+    }
+
+    pub(super) fn read(&self, kind: EntityKind) -> Result<EntityInfo, QueryError> {
+        Ok(self.api.people.entity(&self.about(kind)?)?)
+    }
+
+    pub(super) async fn edit(&self, kind: EntityKind, edit: EntityEdit) -> Result<(), QueryError> {
+        Ok(self.api.people.edit_entity(self.about(kind)?, edit).await?)
+    }
+
+    /// An ARN has no path, because policies know entities by name alone.
+    pub(super) fn entity_arn(&self, entity: &Entity) -> String {
+        if is_built_in(entity) {
+            format!("arn:aws:iam::aws:{entity}")
+        } else {
+            format!("arn:aws:iam::{}:{entity}", self.account.number())
+        }
+    }
+
+    /// The policy that `PolicyArn` names.
+    pub(super) fn managed_policy(&self) -> Result<PolicyName, QueryError> {
+        let arn = self.params.required("PolicyArn")?;
+        let name =
+            arn.rsplit_once('/').filter(|_| arn.starts_with("arn:") && arn.contains(":policy/"));
+        let name = name.and_then(|(_, name)| PolicyName::parse(name).ok()).ok_or_else(|| {
+            QueryError::new(
+                StatusCode::BAD_REQUEST,
+                "InvalidInput",
+                "PolicyArn must be arn:aws:iam::ACCOUNT:policy/NAME",
+            )
+        })?;
+        if arn == self.entity_arn(&Entity::Policy(name.clone())) {
+            return Ok(name);
+        }
+        let built_in = ready::ALL.map(|ready| ready.name).join(", ");
+        Err(QueryError::not_found(format!(
+            "{arn} does not exist: ARNs have no path here, and the built-in policies below \
+             arn:aws:iam::aws:policy/ are {built_in}"
+        )))
+    }
+
+    pub(super) fn policy_name(&self) -> Result<PolicyName, QueryError> {
+        Ok(PolicyName::parse(self.params.required("PolicyName")?)?)
+    }
+
+    pub(super) fn policy_document(&self) -> Result<Arc<WrittenPolicy>, QueryError> {
+        let policy = WrittenPolicy::parse(self.params.required("PolicyDocument")?)?;
+        super::paths::reject_restrictions(policy.text())?;
+        Ok(Arc::new(policy))
+    }
+
+    /// `UserName`, or else the caller; `None` for the account itself.
+    pub(super) fn user_or_caller(&self) -> Result<Option<UserName>, QueryError> {
+        if let Some(name) = self.params.optional("UserName") {
+            return Ok(Some(UserName::parse(name)?));
+        }
+        if self.principal.role().is_some() {
+            return Err(QueryError::validation(
+                "Must specify userName when calling with non-User credentials",
+            ));
+        }
+        Ok(self.api.people.own_name(&self.principal))
+    }
+
+    pub(super) fn tags(&self) -> Result<BTreeMap<String, String>, QueryError> {
+        let keys = self.params.members("Tags", ".Key");
+        let values = self.params.members("Tags", ".Value");
+        let pairs =
+            keys.iter().zip(&values).map(|(&key, &value)| (key.to_owned(), value.to_owned()));
+        let tags: BTreeMap<_, _> = pairs.collect();
+        if tags.len() != keys.len().max(values.len()) {
+            return Err(QueryError::validation("each tag needs a Key of its own, and a Value"));
+        }
+        Ok(tags)
+    }
+
+    /// Whether a path is below `PathPrefix`.
+    pub(super) fn wants_path(&self, path: &str) -> bool {
+        path.starts_with(self.params.optional("PathPrefix").unwrap_or_default())
+    }
+}

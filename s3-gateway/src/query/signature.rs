@@ -1,0 +1,137 @@
+//! Verifies the signature of a call: version 4, in the `Authorization` header, for any region.
+
+use aws_lc_rs::digest::{SHA256, digest};
+use coffer_access::{Access, ApiHeaders, AuthType, Principal, Signature, TokenError};
+use coffer_types::Timestamp;
+use hex_simd::AsciiCase;
+use hyper::StatusCode;
+use hyper::header::{HeaderMap, HeaderValue};
+use hyper::http::request::Parts;
+use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
+use subtle::ConstantTimeEq;
+
+use super::error::QueryError;
+
+/// How many seconds the clocks of both sides may be apart.
+const SKEW_MAX: u64 = 15 * 60;
+
+#[derive(Clone, Copy)]
+pub(super) enum Service {
+    Iam,
+    Sts,
+}
+
+impl Service {
+    pub(super) fn namespace(self) -> &'static str {
+        match self {
+            Self::Iam => "https://iam.amazonaws.com/doc/2010-05-08/",
+            Self::Sts => "https://sts.amazonaws.com/doc/2011-06-15/",
+        }
+    }
+}
+
+/// A signature that is well-formed, but not verified.
+pub(super) struct Claim<'a> {
+    pub(super) service: Service,
+    authorization: AuthorizationV4<'a>,
+    date: AmzDate,
+}
+
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}
+
+fn forbidden(code: &'static str, message: &str) -> QueryError {
+    QueryError::new(StatusCode::FORBIDDEN, code, message)
+}
+
+fn rejected_key(error: TokenError) -> QueryError {
+    let code =
+        if matches!(error, TokenError::Expired) { "ExpiredToken" } else { "InvalidClientTokenId" };
+    QueryError::new(StatusCode::FORBIDDEN, code, error)
+}
+
+impl<'a> Claim<'a> {
+    pub(super) fn parse(headers: &'a HeaderMap) -> Result<Self, QueryError> {
+        let incomplete =
+            |why: &str| QueryError::new(StatusCode::BAD_REQUEST, "IncompleteSignature", why);
+        let text = header(headers, "authorization").ok_or_else(|| {
+            let why = "sign the request; unsigned actions such as AssumeRoleWithWebIdentity are not supported";
+            forbidden("MissingAuthenticationToken", why)
+        })?;
+        let authorization = AuthorizationV4::parse(text)
+            .ok()
+            .filter(|it| {
+                text.starts_with("AWS4-HMAC-SHA256 ") && it.signed_headers.contains(&"host")
+            })
+            .ok_or_else(|| incomplete("the signature must be of version 4, and cover the host"))?;
+        let date = header(headers, "x-amz-date").and_then(|date| AmzDate::parse(date).ok());
+        let date = date.ok_or_else(|| incomplete("x-amz-date is missing or malformed"))?;
+        let service = match authorization.credential.aws_service {
+            "iam" => Service::Iam,
+            "sts" => Service::Sts,
+            _ => return Err(incomplete("a form must be signed for the service iam or sts")),
+        };
+        Ok(Self { service, authorization, date })
+    }
+
+    pub(super) fn key(&self) -> &str {
+        self.authorization.credential.access_key_id
+    }
+
+    /// The signature must cover the body, whatever `x-amz-content-sha256` says: the body is the call.
+    pub(super) fn verify(
+        &self,
+        access: &Access,
+        head: &Parts,
+        body: &[u8],
+        now: Timestamp,
+    ) -> Result<Principal, QueryError> {
+        let secret =
+            access.secret_of(self.key()).ok_or_else(|| rejected_key(TokenError::UnknownKey))?;
+        let signed_at = self.date.to_time().map_or(0, jiff::Timestamp::as_second);
+        if signed_at.abs_diff(now.as_secs().cast_signed()) > SKEW_MAX {
+            return Err(forbidden(
+                "SignatureDoesNotMatch",
+                "Signature expired: x-amz-date is over 15 minutes from now",
+            ));
+        }
+        let mut headers = Vec::new();
+        for name in &self.authorization.signed_headers {
+            let values = head.headers.get_all(*name).iter().filter_map(|value| value.to_str().ok());
+            headers.extend(values.map(|value| (*name, value)));
+        }
+        let query: Vec<_> =
+            form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).collect();
+        let hash = hex_simd::encode_to_string(digest(&SHA256, body), AsciiCase::Lower);
+        let payload = Payload::SingleChunk(&hash);
+        let canonical = s3s_sigv4::create_canonical_request_with_raw_uri_path(
+            "POST", "/", &query, headers, payload,
+        );
+        let region = self.authorization.credential.aws_region;
+        let service = self.authorization.credential.aws_service;
+        let text = s3s_sigv4::create_string_to_sign(&canonical, &self.date, region, service);
+        let expected =
+            s3s_sigv4::calculate_signature(&text, secret.expose(), &self.date, region, service);
+        if !bool::from(expected.as_bytes().ct_eq(self.authorization.signature.as_bytes())) {
+            return Err(forbidden(
+                "SignatureDoesNotMatch",
+                "the signature is wrong: check the secret key",
+            ));
+        }
+        access
+            .authenticate(self.key(), header(&head.headers, "x-amz-security-token"), now)
+            .map_err(rejected_key)
+    }
+}
+
+/// What the conditions of policies may ask of a call.
+pub(super) fn policy_context(headers: &HeaderMap) -> ApiHeaders {
+    let bytes = |name: &str| headers.get(name).map(HeaderValue::as_bytes).unwrap_or_default();
+    ApiHeaders {
+        user_agent: String::from_utf8_lossy(bytes("user-agent")).into(),
+        referer: String::from_utf8_lossy(bytes("referer")).into(),
+        signature: Some(Signature::v4(AuthType::Header, bytes("x-amz-date"))),
+        ..ApiHeaders::default()
+    }
+}

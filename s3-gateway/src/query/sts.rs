@@ -1,0 +1,79 @@
+//! The actions of the Security Token Service.
+
+use coffer_access::{AssumeRole, Principal, Secret, TemporaryKey};
+
+use super::call::Call;
+use super::error::QueryError;
+use super::xml::Xml;
+
+pub(super) const ACTIONS: &[&str] = &["AssumeRole", "GetSessionToken", "GetCallerIdentity"];
+
+/// Ignoring one of these would give a session that is wider, or less well protected, than requested.
+const UNSUPPORTED: &[&str] = &[
+    "PolicyArns",
+    "ProvidedContexts",
+    "SerialNumber",
+    "SourceIdentity",
+    "Tags",
+    "TokenCode",
+    "TransitiveTagKeys",
+];
+
+/// Runs one of [`ACTIONS`].
+pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
+    let Call { api, principal, sent, params, .. } = call;
+    params.reject(UNSUPPORTED)?;
+    let duration_seconds = params.number("DurationSeconds", 900..=129_600)?;
+    match call.action {
+        "AssumeRole" => {
+            let request = AssumeRole {
+                role_arn: params.required("RoleArn")?.to_owned(),
+                session_name: params.required("RoleSessionName")?.to_owned(),
+                duration_seconds,
+                policy: params.optional("Policy").map(str::to_owned),
+                external_id: params.optional("ExternalId").map(str::to_owned),
+            };
+            let key = api.people.assume_role(principal, sent, &call.headers, request).await?;
+            write_credentials(&key, out);
+            let session = Principal::Temporary(key);
+            out.element("AssumedRoleUser", |out| {
+                write_identity(call, &session, "AssumedRoleId", out)
+            });
+        }
+        "GetSessionToken" => {
+            params.reject(&["Policy"])?;
+            let key = api.people.session_token(principal, sent, duration_seconds).await?;
+            write_credentials(&key, out);
+        }
+        _ => {
+            write_identity(call, principal, "UserId", out);
+            out.text("Account", call.account.number());
+        }
+    }
+    Ok(())
+}
+
+fn write_credentials(key: &TemporaryKey, out: &mut Xml) {
+    out.element("Credentials", |out| {
+        out.text("AccessKeyId", key.id);
+        out.text("SecretAccessKey", key.secret.expose());
+        out.text("SessionToken", key.session_token.as_ref().map_or("", Secret::expose));
+        out.time("Expiration", key.expires);
+    });
+}
+
+fn write_identity(call: &Call<'_>, principal: &Principal, id_element: &'static str, out: &mut Xml) {
+    let number = principal.account().unwrap_or(&call.account).number();
+    if let Some(role) = principal.role() {
+        let session = &role.session_name;
+        out.text("Arn", format!("arn:aws:sts::{number}:assumed-role/{}/{session}", role.name));
+        out.text(id_element, format!("{}:{session}", role.id));
+    } else if let Some(id) = principal.user_id() {
+        let name = call.api.people.own_name(principal).map(String::from).unwrap_or_default();
+        out.text("Arn", format!("arn:aws:iam::{number}:user/{name}"));
+        out.text(id_element, id);
+    } else {
+        out.text("Arn", format!("arn:aws:iam::{number}:root"));
+        out.text(id_element, number);
+    }
+}

@@ -1,0 +1,27 @@
+//! The IAM API, bucket quotas and rate limits. The scripts are in `tests/clients/iam/`.
+
+use std::time::Duration;
+
+use coffer_tests::iam_script;
+
+const LIMIT: Duration = Duration::from_mins(5);
+
+#[test]
+fn boto3_manages_each_resource() {
+    iam_script("resources.py").passes(8, LIMIT);
+}
+
+#[test]
+fn bad_and_unauthorized_calls_are_rejected() {
+    iam_script("rejections.py").passes(4, LIMIT);
+}
+
+#[test]
+fn quotas_and_rate_limits() {
+    iam_script("limits.py").passes(8, LIMIT);
+}
+
+#[test]
+fn through_any_node() {
+    iam_script("three_nodes.py").passes(3, LIMIT);
+}
