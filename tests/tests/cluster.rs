@@ -45,7 +45,7 @@ fn a_backup_restores_to_one_machine() {
 
 #[test]
 fn forwarding_and_settings() {
-    cluster_script("forwarding.py").passes(8, LIMIT);
+    cluster_script("forwarding.py").passes(9, LIMIT);
 }
 
 #[test]

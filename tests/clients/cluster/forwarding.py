@@ -10,7 +10,7 @@ from nodes import Cluster, Request, wait
 
 # isort: split
 from archives import pattern
-from formats import Files
+from formats import Files, Pypi
 
 
 class Forwarding(unittest.TestCase):
@@ -51,6 +51,13 @@ class Forwarding(unittest.TestCase):
 
         [line] = map(json.loads, wait("it is logged", lines))
         self.assertEqual([line["request_id"], line["client"]], [request_id, "192.0.2.7"])
+
+    def test_twine_gets_its_error_message_in_the_status_line(self):
+        index = Pypi(self.follower)
+        index.published("tool", "1.0.0")
+        request = index.upload("tool", "1.0.0", index.artifact("tool", "1.0.0", b"other"))
+        with self.follower.begin(request).send(request.body).socket as connection:
+            self.assertIn(b"already exists", connection.recv(4096).splitlines()[0])
 
     def test_a_body_is_requested_only_from_a_client_that_may_send_it(self):
         request = self.upload("large", pattern(1, 5 << 20), Expect="100-continue")

@@ -24,6 +24,7 @@ use futures::StreamExt;
 use futures::stream::BoxStream;
 use http_body_util::BodyExt;
 use hyper::body::{Body, Bytes, Frame, SizeHint};
+use hyper::ext::ReasonPhrase;
 use hyper::{HeaderMap, Request, Response, Version};
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +81,8 @@ pub(super) enum Reply {
 #[derive(Serialize, Deserialize)]
 pub(super) struct ResponseHead {
     status: u16,
+    /// The text of the status line, unless it is the usual one. twine shows no other error message.
+    reason: Option<Vec<u8>>,
     headers: Vec<Header>,
     body_len: Option<u64>,
 }
@@ -133,6 +136,7 @@ impl ResponseHead {
     pub(super) fn of(response: &Response<ResponseBody>) -> Self {
         Self {
             status: response.status().as_u16(),
+            reason: response.extensions().get::<ReasonPhrase>().map(|it| it.as_bytes().to_vec()),
             headers: header_list(response.headers()),
             body_len: exact_len(response.body()),
         }
@@ -140,6 +144,10 @@ impl ResponseHead {
 
     pub(super) fn with_body(self, frames: Frames) -> Result<Response<ResponseBody>, NetworkError> {
         let mut response = Response::builder().status(self.status);
+        if let Some(reason) = self.reason {
+            let reason = ReasonPhrase::try_from(reason).map_err(|_| NetworkError::Malformed)?;
+            response = response.extension(reason);
+        }
         for Header { name, value } in self.headers {
             response = response.header(name, value);
         }
