@@ -89,7 +89,7 @@ impl LoadMember<'_> {
 }
 
 /// Lists the shards as damaged that lie past the end of a truncated file.
-fn list_cut_off(Member { pool, shards }: &Member) -> Result<(), ShardIndexError> {
+pub(super) fn list_cut_off(Member { pool, shards }: &Member) -> Result<(), ShardIndexError> {
     for info in pool.segments().iter().filter(|info| info.missing > 0 || info.header.is_err()) {
         let Some(row) = shards.segment(info.id).filter(|row| row.live_records > 0) else {
             continue;

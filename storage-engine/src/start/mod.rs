@@ -59,7 +59,7 @@ use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::{Keyring, Sealer};
 use crate::error::{OpenError, chain};
 use crate::extents::Extents;
-use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
+use crate::format::identity::{CLUSTER, Identity, KNOWN_INCOMPATIBLE};
 use crate::format::roster::Slot;
 use crate::format::starts::{Start, Starts};
 use crate::format::store_key::StoreKey;
@@ -243,6 +243,10 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     };
     let replay::Replayed { states, end, mut losses } = replay.run(rebuild, &mut report)?;
     losses.extend(loss);
+    if !is_many && identity.incompatible & CLUSTER != 0 {
+        // Otherwise the cluster counts these shards as whole, and does not rebuild them.
+        member::list_cut_off(&members[0]).map_err(|error| refused(&error))?;
+    }
     if let Some(indexes) = snapshot {
         // The log lacks what the snapshot has, so every metadata drive needs a dump of it.
         segments.note_retired(indexes);
