@@ -117,3 +117,25 @@ impl Expected<'_> {
         contents.state.cluster == self.cluster && contents.state.raft_id == self.raft_id
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use raft::eraftpb::Entry;
+
+    use super::*;
+
+    #[test]
+    fn committed_entries_are_not_applied_after_a_loss_of_log() {
+        let cluster = ClusterId::from_bytes([1; 16]);
+        let applied = RaftPosition::FOUNDING;
+        for (may_have_lost_log, committed) in [(false, 2), (true, 1)] {
+            let mut log = LogView::after(applied);
+            log.push(Entry { index: 2, term: 1, ..Entry::default() });
+            let state = DurableState { committed: 2, ..DurableState::new(cluster, 1) };
+            let found = Found { contents: Some(Contents { state, log }), damage: None };
+            let members = &Members::new();
+            let expected = Expected { cluster, raft_id: 1, members, applied, may_have_lost_log };
+            assert_eq!(reconcile(found, &expected).state.committed, committed);
+        }
+    }
+}
