@@ -13,7 +13,7 @@ fn boto3_manages_each_resource() {
 
 #[test]
 fn bad_and_unauthorized_calls_are_rejected() {
-    iam_script("rejections.py").passes(4, LIMIT);
+    iam_script("rejections.py").passes(5, LIMIT);
 }
 
 #[test]

@@ -48,9 +48,9 @@ class Rejections(IamCase):
         bodies = {
             it: urlencode({"Action": it, **arguments}).encode() for it in documented_actions()
         }
-        self.assertEqual(len(bodies), 75)
+        self.assertEqual(len(bodies), 76)
         of_own_account = (
-            r"Create(User|Group|Role|Policy)|List(Users|Groups|Roles|Policies|Virtual.*)"
+            r"Create(User|Group|Role|Policy)|List(Users|Groups|Roles|Policies|Virtual.*|Open.*)"
         )
         for action, body in bodies.items():
             self.assertEqual(self.send(body, None), "MissingAuthenticationToken", action)
@@ -78,6 +78,13 @@ class Rejections(IamCase):
             "AccessDenied", iam.create_user, UserName="app-1", Tags=[{"Key": "a", "Value": ""}]
         )
         iam.create_user(UserName="app-1")
+
+    def test_another_case_finds_the_user_and_escapes_no_denial(self):
+        iam = client(self.store, key=self.store.user(self.name, "administrator"))
+        self.assertEqual(iam.get_user(UserName=self.name.upper())["User"]["UserName"], self.name)
+        text = policy("iam:*", "Deny", f"arn:aws:iam::*:user/{self.name}")
+        iam.put_user_policy(UserName=self.name.upper(), PolicyName="one", PolicyDocument=text)
+        self.fails("AccessDenied", iam.list_user_tags, UserName=self.name.upper())
 
     def test_bad_signatures(self):
         body = b"Action=ListUsers"
@@ -119,7 +126,7 @@ class Rejections(IamCase):
         self.assertEqual(self.send(b"Action=CreateInstanceProfile"), "InvalidAction")
         self.assertEqual(self.send(b"a" * 140_000), "RequestEntityTooLarge")
         by_path = policy("iam:*", "Deny", "arn:aws:iam::*:user/admins/*")
-        for text in ("", "{", "[" * 5000, policy("s3:Nothing"), by_path):
+        for text in ("", "{", "[" * 5000, policy(effect="Maybe"), by_path):
             self.fails(
                 "MalformedPolicyDocument",
                 self.iam.create_policy,

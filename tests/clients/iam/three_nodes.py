@@ -1,5 +1,6 @@
 """IAM, quotas and rate limits through any node of a cluster."""
 
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -38,14 +39,15 @@ class ThreeNodes(unittest.TestCase):
 
     def test_a_node_counts_what_another_has_admitted(self):
         def is_throttled_elsewhere():
-            # At most 10 requests per second go to the other node, which alone is within the limit.
-            for _ in range(5):
-                code_of(busy.list_buckets)
-            return code_of(calm.list_buckets) == "SlowDown"
+            # Each node alone gets less than the limit.
+            time.sleep(0.4)
+            code_of(first.list_buckets)
+            time.sleep(0.7)
+            return code_of(second.list_buckets) == "SlowDown"
 
         key = self.one.user("ben", "readonly")
-        self.one.coffer("limit", "set", "user:ben", "--requests", "10")
-        busy, calm = self.one.s3(key=key), self.other.s3(key=key)
+        self.one.coffer("limit", "set", "user:ben", "--requests", "1")
+        first, second = self.one.s3(key=key), self.other.s3(key=key)
         wait("the other node throttles", is_throttled_elsewhere)
         listed = wait(
             "the leader knows", lambda: self.one.manage("GET", "limits").json()["throttled"]

@@ -59,7 +59,7 @@ impl EntityEdit {
                 check_policies(view.directory, view.account, &info.policies)?;
             }
             Self::Detach(name) if info.policies.contains(&name) => {
-                info.policies.retain(|it| *it != name)
+                info.policies.retain(|it| *it != name);
             }
             Self::Detach(name) => {
                 return Err(EntityError::NotFound(format!("an attachment of policy {name}")));

@@ -52,6 +52,21 @@ pub struct PolicyState {
 }
 
 impl<S: DocumentStore> People<S> {
+    /// A name as it is stored, or as given if nobody has it. IAM finds users, groups and roles in any
+    /// case, but policies compare names exactly, so this comes before authorization.
+    pub fn stored_name(&self, account: AccountId, kind: EntityKind, name: &str) -> String {
+        let directory = self.0.access.snapshot();
+        let view = View { directory: &directory, account };
+        let is_same = |stored: &&str| stored.eq_ignore_ascii_case(name);
+        let stored = match kind {
+            EntityKind::User => view.users().map(|it| it.name.as_str()).find(is_same),
+            EntityKind::Group => view.groups().map(|it| it.name.as_str()).find(is_same),
+            EntityKind::Role => view.roles().map(|it| it.name.as_str()).find(is_same),
+            EntityKind::Policy => None,
+        };
+        stored.unwrap_or(name).to_owned()
+    }
+
     /// The entity that a call is about. Show only the part that its action stands for.
     pub fn entity(
         &self,

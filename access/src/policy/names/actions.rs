@@ -122,7 +122,7 @@ actions! {
         ListPolicyVersions ListRoleTags ListSSHPublicKeys ListServiceSpecificCredentials
         ListSigningCertificates ListUserPolicies ListUserTags ListVirtualMFADevices PutGroupPolicy
         PutUserPolicy SetDefaultPolicyVersion TagPolicy TagRole TagUser UntagPolicy UntagRole
-        UntagUser UpdateRoleDescription;
+        UntagUser UpdateRoleDescription ListOpenIDConnectProviders;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

@@ -28,9 +28,15 @@ impl Call<'_> {
     ) -> Result<Authorized<IamAction, EntityOf>, QueryError> {
         let entity = match kind {
             EntityKind::Policy => Entity::Policy(self.managed_policy()?),
-            _ => kind.parse(self.params.required(&format!("{kind}Name"))?)?,
+            _ => kind.parse(&self.name_of(kind)?)?,
         };
         self.authorize(self.iam_action(), entity.of(self.account.id))
+    }
+
+    /// `UserName`, `GroupName` or `RoleName`, in the case in which it is stored.
+    pub(super) fn name_of(&self, kind: EntityKind) -> Result<String, QueryError> {
+        let given = self.params.required(&format!("{kind}Name"))?;
+        Ok(self.api.people.stored_name(self.account.id, kind, given))
     }
 
     pub(super) fn read(&self, kind: EntityKind) -> Result<EntityInfo, QueryError> {
@@ -84,8 +90,8 @@ impl Call<'_> {
 
     /// `UserName`, or else the caller; `None` for the account itself.
     pub(super) fn user_or_caller(&self) -> Result<Option<UserName>, QueryError> {
-        if let Some(name) = self.params.optional("UserName") {
-            return Ok(Some(UserName::parse(name)?));
+        if self.params.optional("UserName").is_some() {
+            return Ok(Some(UserName::parse(&self.name_of(EntityKind::User)?)?));
         }
         if self.principal.role().is_some() {
             return Err(QueryError::validation(

@@ -48,7 +48,7 @@ pub(super) async fn update_trust(call: &Call<'_>) -> Result<(), QueryError> {
 fn named(call: &Call<'_>) -> Result<RoleOf, QueryError> {
     Ok(RoleOf {
         account: call.account.id,
-        name: RoleName::parse(call.params.required("RoleName")?)?,
+        name: RoleName::parse(&call.name_of(EntityKind::Role)?)?,
     })
 }
 

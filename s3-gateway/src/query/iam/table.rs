@@ -120,6 +120,7 @@ pub(super) const ACTIONS: &[(&str, Op)] = &[
     ("ListSSHPublicKeys", Op::ListNone(Some(User), "SSHPublicKeys")),
     ("ListSigningCertificates", Op::ListNone(Some(User), "Certificates")),
     ("ListServiceSpecificCredentials", Op::ListNone(Some(User), "ServiceSpecificCredentials")),
+    ("ListOpenIDConnectProviders", Op::ListNone(None, "OpenIDConnectProviderList")),
     ("ListVirtualMFADevices", Op::ListNone(None, "VirtualMFADevices")),
 ];
 

@@ -24,7 +24,7 @@ pub(super) fn get(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
 }
 
 pub(super) async fn set_member(call: &Call<'_>, is_member: bool) -> Result<(), QueryError> {
-    let user = UserName::parse(call.params.required("UserName")?)?;
+    let user = UserName::parse(&call.name_of(EntityKind::User)?)?;
     Ok(call.api.people.set_group_member(call.about(EntityKind::Group)?, user, is_member).await?)
 }
 
