@@ -37,6 +37,7 @@ use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::keys::EncryptionCounters;
 use coffer_storage_engine::lifecycle::LifecycleCounters;
 use coffer_types::Timestamp;
+use hyper::header::{CONNECTION, HeaderValue};
 use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
 
@@ -272,6 +273,18 @@ impl Lifecycle {
             (vitals.failure)().is_none()
                 && vitals.cluster.as_ref().is_none_or(ClusterVitals::is_ready)
         }) && !self.stopping.load(Ordering::Relaxed)
+    }
+
+    /// Ends the connection of a response if this is a node of a cluster that is not ready. A TCP
+    /// balancer moves only new connections, so the client and its retries would stay here.
+    pub(crate) fn close_if_unready<B>(&self, response: &mut Response<B>) {
+        let is_unready = match self.vitals.load().as_deref() {
+            Some(vitals) => vitals.cluster.as_ref().is_some_and(|cluster| !cluster.is_ready()),
+            None => self.has_reopened(),
+        };
+        if is_unready {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
     }
 
     /// Whether the engine has failed and a restart would help.

@@ -218,6 +218,7 @@ impl<F: Backend> Handler for ManagementHandler<F> {
             _ if console_s3::matches_path(path) => self.route_to_s3(request, client).await,
             _ => self.respond(request.method(), path, request.headers()),
         };
+        self.lifecycle.close_if_unready(&mut response);
         for (name, value) in SECURITY_HEADERS {
             response.headers_mut().insert(name, value);
         }

@@ -246,10 +246,12 @@ impl<F: Backend> Handler for S3Handler<F> {
         _running: &RunningRequest,
     ) -> Response<Counted> {
         let client = self.config.client_resolver.client(&mut request, peer);
-        match self.probe(&request) {
+        let mut response = match self.probe(&request) {
             Some(answer) => answer.map(|body| CountedBody::new(body, None)),
             None => self.serve(request.map(InboundBody::Direct), client).await,
-        }
+        };
+        self.lifecycle.close_if_unready(&mut response);
+        response
     }
 }
 
