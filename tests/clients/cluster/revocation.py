@@ -71,6 +71,7 @@ class RunningRequests(ClusterCase):
         wire.send(body).answer().expect(401)
 
     def test_a_zip_on_a_former_leader_ends_with_its_key(self):
+        self.cluster.announce("the response was cut off")
         # Larger than the socket buffers.
         self.leader.signed(Request("PUT", "/photos/all/a", pattern(1, 12 << 20))).expect(200)
         self.leader.signed(Request("PUT", "/photos/all/b", b"confidential")).expect(200)
