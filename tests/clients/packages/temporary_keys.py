@@ -269,7 +269,7 @@ secret_key = "{OTHER.secret}"
         store.start()
         command = [COFFER, "object", "download", self.path[1:], "-"]
         self.assertEqual(run(command, store.folder, variables), "text")
-        command = [COFFER, "object", "upload", "coffer.toml", self.path[1:]]
+        command = [COFFER, "object", "upload", "coffer.toml", self.bucket]
         self.assertIn("denied", run(command, store.folder, variables, code=1).lower())
         entries = map(json.loads, store.coffer("audit", "--json").splitlines())
         issued = json.dumps([entry for entry in entries if entry["action"] == "sts:AssumeRole"])
