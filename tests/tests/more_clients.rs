@@ -202,6 +202,11 @@ fn cluster_bad_cases() {
 }
 
 #[test]
+fn cluster_repairs() {
+    cluster_script("repairs.py").passes(12, Duration::from_mins(30));
+}
+
+#[test]
 fn cluster_outlasts_a_full_node() {
     cluster_script("full_node.py").passes(1, LIMIT);
 }
