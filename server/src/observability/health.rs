@@ -85,6 +85,7 @@ pub(crate) struct Vitals {
 pub(crate) struct BucketActivity {
     pub(crate) lifecycle: LifecycleCounters,
     pub(crate) encryption: EncryptionCounters,
+    pub(crate) throttled_requests: u64,
 }
 
 /// The state of this process, from its start to its end.
