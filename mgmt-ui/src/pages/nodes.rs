@@ -38,7 +38,7 @@ pub(crate) fn page() -> AnyView {
             cards.extend(list.nodes.iter().map(|node| card(node, &list, page)));
             parts::within("grid", cards.into_any())
         }),
-        cluster_mover(),
+        parts::within("grid", cluster_mover()),
         parts::anew(move || form.get().map(|confirmation| confirm(confirmation, page))),
     ]
     .into_any()
@@ -101,7 +101,7 @@ fn card(node: &NodeInfo, list: &Nodes, page: Page) -> AnyView {
     );
     let inside = vec![parts::within("in drive", parts::facts(facts)), drives(&node.drives)];
     let title = node.address.as_ref().map_or_else(text::this_node, text::node_named);
-    parts::card("c6", title, beside.into_any(), inside.into_any())
+    parts::card("c12", title, beside.into_any(), inside.into_any())
 }
 
 /// The button for the change that fits the node's state, if the user may make it.
