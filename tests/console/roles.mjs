@@ -19,7 +19,7 @@ walk("a role is created, changed and deleted", async (open) => {
 
   await row.getByRole("button", { name: "Edit nightly" }).click();
   await dialog.getByText(/:role\/nightly$/).waitFor();
-  assert.equal(await dialog.locator("option:checked").innerText(), "2 h");
+  assert.equal(await dialog.locator("option:checked").textContent(), "2 h");
   await dialog.getByRole("textbox", { name: "Description" }).fill("reports");
   await dialog.getByRole("button", { name: "Save" }).click();
   await row.getByText("reports").waitFor();
@@ -43,7 +43,7 @@ walk("a token is shown once, and works until it is revoked", async (open) => {
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("textbox", { name: "Description" }).fill("dashboard");
   await dialog.getByRole("button", { name: "Create" }).click();
-  const token = await page.getByRole("group", { name: "Token" }).locator("code").innerText();
+  const token = await page.getByRole("group", { name: "Token" }).locator("code").textContent();
   const headers = { authorization: `Bearer ${token}` };
   const status = async () => (await fetch(new URL("/api/v1/me", page.url()), { headers })).status;
   assert.equal(await status(), 200);

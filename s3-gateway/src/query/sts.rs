@@ -37,7 +37,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
             write_credentials(&key, out);
             let session = Principal::Temporary(key);
             out.element("AssumedRoleUser", |out| {
-                write_identity(call, &session, "AssumedRoleId", out)
+                write_identity(call, &session, "AssumedRoleId", out);
             });
         }
         "GetSessionToken" => {

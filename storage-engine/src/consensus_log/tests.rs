@@ -186,7 +186,7 @@ fn the_file_shrinks_after_a_backlog_and_keeps_later_writes() {
     fixture.write(1001, 1002, "b").unwrap();
     let size = |fixture: &Fixture| fixture.world.disk.device_bytes(&fixture.files()[0]).len();
     assert!(size(&fixture) > 3 << 20);
-    for _ in 0..super::mirrored::SHRINK_EVERY {
+    for _ in 0..mirrored::SHRINK_EVERY {
         fixture.world.runtime.run(fixture.log.rebalance()).unwrap();
     }
     assert!(size(&fixture) < 2 << 20);

@@ -30,8 +30,10 @@ fn a_throttled_key_leaves_the_rest_of_its_account_to_others() {
     assert_eq!(admitted("key:A", 9_500), 1);
     // The clock is set back.
     assert_eq!(admitted("key:A", 0), 0);
-    assert_eq!(admitted("key:A", 1_000), 2);
-    assert_eq!(meters.throttled(at(1_000)).len(), 2);
+    // Each meter notices that when it is next used.
+    assert_eq!(admitted("key:A", 1_000), 0);
+    assert_eq!(admitted("key:A", 2_000), 2);
+    assert_eq!(meters.throttled(at(2_000)).len(), 2);
     assert!(meters.throttled(at(10_000).plus(LISTED_FOR)).is_empty());
 }
 
