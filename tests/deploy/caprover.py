@@ -1,0 +1,69 @@
+"""deploy/caprover without CapRover: a server with the app's variables, behind its nginx block."""
+
+import re
+import secrets
+import urllib.error
+from urllib.request import Request
+
+import yaml
+from common import ROOT, Case, free_port, get, needs, replaced, run, until
+
+EXAMPLE = ROOT / "deploy/caprover"
+CONSOLE = "console.example.com"
+
+
+@needs("nginx")
+class CapRover(Case):
+    def environment(self):
+        """Fills in the form."""
+        text = re.sub(
+            r"\$\$cap_gen_random_hex\((\d+)\)",
+            lambda found: f'"{secrets.token_hex(int(found[1]) // 2)}"',
+            (EXAMPLE / "coffer.yaml").read_text(),
+        )
+        values = {
+            "$$cap_appname": "s3",
+            "$$cap_root_domain": "apps.example.com",
+            "$$cap_image": "coffer:1",
+            "$$cap_console_domain": CONSOLE,
+            "$$cap_proxy_network": "127.0.0.0/8",
+        }
+        for variable in yaml.safe_load(text)["caproverOneClickApp"]["variables"]:
+            value = values.setdefault(variable["id"], variable.get("defaultValue"))
+            self.assertRegex(value, variable["validRegex"][1:-1])
+        service = yaml.load(replaced(text, values), yaml.BaseLoader)["services"]["s3"]
+        self.assertNotIn("$$", str(service))
+        self.assertEqual(service["volumes"], ["s3-data:/data"])
+        return service["environment"]
+
+    def proxy(self):
+        ports = {"9000": self.s3.split(":")[1], "9001": self.console.split(":")[1]}
+        block = re.sub("900[01]", lambda port: ports[port[0]], (EXAMPLE / "nginx.conf").read_text())
+        block = replaced(block, {"<%-s.localDomain%>": "127.0.0.1"})
+        address = f"127.0.0.1:{free_port()}"
+        kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+        paths = "".join(f"{kind}_temp_path {kind};" for kind in kinds)
+        (self.folder / "nginx.conf").write_text(
+            "daemon off; master_process off; pid pid; events {}\n"
+            f"http {{ access_log off; {paths} server {{ listen {address};\n{block} }} }}"
+        )
+        self.start("nginx", "-p", self.folder, "-c", "nginx.conf", "-e", "stderr")
+        until(lambda: get(f"http://{address}/-/ready"))
+        return f"http://{address}"
+
+    def test_s3_and_the_console_are_published_and_the_metrics_are_not(self):
+        environment = self.environment()
+        self.serve(env=environment)
+        url = self.proxy()
+        key = {
+            "AWS_ACCESS_KEY_ID": environment["COFFER_ROOT_ACCESS_KEY"],
+            "AWS_SECRET_ACCESS_KEY": environment["COFFER_ROOT_SECRET_KEY"],
+        }
+        aws = ["aws", "--region", "us-east-1", "--endpoint-url", url, "s3"]
+        name, body = "s3://metrics/a//b c+d", secrets.token_hex(1 << 20)
+        run(*aws, "mb", "s3://metrics", env=key)
+        run(*aws, "cp", "-", name, "--metadata", "my_name=x", input=body, env=key)
+        self.assertEqual(run(*aws, "cp", name, "-", env=key), body)
+        self.assertIn("<html", get(Request(url, headers={"Host": CONSOLE})))
+        for hidden in (f"{url}/-/metrics", Request(f"{url}/metrics", headers={"Host": CONSOLE})):
+            self.assertRaisesRegex(urllib.error.HTTPError, "404", get, hidden)
