@@ -3,11 +3,13 @@
 pub(crate) mod cluster;
 pub(crate) mod lifecycle;
 pub(crate) mod maintenance;
+pub(crate) mod store_keys;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use coffer_types::telemetry::STORE_SPANS;
 use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
@@ -17,10 +19,9 @@ use crate::damage::FailedReads;
 use crate::drive::buffers::Buffers;
 use crate::drive::drives::Drives;
 use crate::drive::port_set::DrivePorts;
-use crate::encryption::{Keyring, Sealer};
+use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
 use crate::format::identity::Identity;
-use crate::format::store_key::StoreKey;
 use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -47,8 +48,7 @@ pub(crate) struct Shared {
     pub(crate) world: World,
     pub(crate) limits: Limits,
     pub(crate) identity: Identity,
-    pub(crate) key: StoreKey,
-    pub(crate) sealer: Sealer,
+    pub(crate) keys: Mutex<store_keys::CachedStoreKeys>,
     pub(crate) keyring: Keyring,
     pub(crate) frame_buffers: Arc<Buffers>,
     /// By group number.
@@ -141,17 +141,24 @@ impl Store {
         &self.shared.identity
     }
 
-    pub(crate) fn key(&self) -> &StoreKey {
-        &self.shared.key
+    /// The incompatible feature bits of the drives.
+    pub(crate) fn features(&self) -> u64 {
+        self.identity().incompatible | self.drives().set().features()
+    }
+
+    /// Marks the drives, before the first write that older versions could not read.
+    pub(crate) async fn require_feature(&self, bits: u64) -> Result<(), MetadataError> {
+        if self.features() & bits != bits {
+            // Boxed, because it is rare and the futures of writes should stay small.
+            Box::pin(self.drives().set().require_feature(bits)).await?;
+            tracing::debug!(bits, "marked the drives with a feature");
+        }
+        Ok(())
     }
 
     /// What the running backup holds, if one runs. Lock it before the machines.
     pub(crate) fn hold(&self) -> MutexGuard<'_, Option<Hold>> {
         self.shared.hold.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn sealer(&self) -> &Sealer {
-        &self.shared.sealer
     }
 
     /// The keys that encrypt objects.
@@ -300,6 +307,7 @@ impl Store {
         mut command: Command,
         small: Vec<SmallShard>,
     ) -> Result<Outcome, MetadataError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.commit");
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
         }

@@ -209,7 +209,8 @@ pub(super) fn verify_metadata(store: &Store) -> Result<(), JobError> {
 fn keep_key(store: &Store, drive: &LocalDrive) -> Result<(), JobError> {
     if store.drives().is_many() && store.local().keeps_key {
         let (world, root) = (drive.pool().world(), drive.paths().root());
-        MemberFolder { world, root, limits: store.limits() }.keep_key(store.key())?;
+        let _writing = drive.pool().lock_key_file();
+        MemberFolder { world, root, limits: store.limits() }.keep_key(&store.key())?;
     }
     Ok(())
 }

@@ -15,7 +15,8 @@ use crate::index::{IndexView, TableId};
 use crate::metadata::MetadataError;
 use crate::metadata::cluster::is_cluster_row;
 use crate::metadata::rows::{ExtentRow, Row};
-use crate::metadata::tables::{EXTENTS, table_name};
+use crate::metadata::tables::{DOCUMENTS, EXTENTS, document_key, table_name};
+use crate::store::store_keys::{HANDOVER, KIND};
 
 /// A chunk also ends after so many bytes of rows.
 const BYTES_MAX: usize = 4 << 20;
@@ -28,10 +29,14 @@ pub(super) fn cut(
     rows: u64,
 ) -> Result<Option<(Chunk, Bytes)>, BackupError> {
     let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-    // A restore gives a store without peers.
+    // A restore gives a store without peers. And with the handover, a store key that has leaked
+    // would open this backup and reveal its successor.
+    let handover = document_key(KIND, HANDOVER);
+    let is_left_out =
+        |key: &[u8]| is_cluster_row(table, key) || (table == DOCUMENTS && *key == *handover);
     let mut range = view
         .range(table, from, Bound::Unbounded)
-        .filter(|row| !row.as_ref().is_ok_and(|(key, _)| is_cluster_row(table, key)))
+        .filter(|row| !row.as_ref().is_ok_and(|(key, _)| is_left_out(key)))
         .peekable();
     if range.peek().is_none() {
         return Ok(None);

@@ -114,10 +114,18 @@ impl Snapshot {
         let Copied { mut manifest, unavailable } =
             self.copy(writer, last.as_ref(), progress).await?;
         self.confirm_term().await?;
-        let sealed =
-            options.passphrase.map(|passphrase| passphrase::seal(&self.store, &passphrase));
+        let sealed = options
+            .passphrase
+            .map(|passphrase| passphrase::seal(&self.store, &self.key, &passphrase));
+        let had_key = last.as_ref().is_some_and(|last| last.sealed_key.is_some());
         manifest.sealed_key =
             sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
+        if had_key && manifest.sealed_key.is_none() {
+            tracing::warn!(
+                "the store key has changed, so backups to this target no longer include it: run \
+                 `coffer backup` once with --passphrase-file"
+            );
+        }
         manifest.summary.notes = options.notes;
         manifest.writer = writer.lineage.advance(link).await?;
         let number = listed.first().map_or(1, |it| it.number + 1);
@@ -164,7 +172,7 @@ impl Snapshot {
         let identity = self.store.identity();
         // The backup of a cluster is that of a store without peers.
         let (features, store, key) =
-            (identity.incompatible & !CLUSTER, identity.store, identity.store_key.0);
+            (self.store.features() & !CLUSTER, identity.store, self.key.id().0);
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };

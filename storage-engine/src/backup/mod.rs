@@ -28,6 +28,7 @@ mod restore;
 mod saved;
 mod settings;
 mod snapshot;
+mod store_keys;
 mod verify;
 mod writer;
 

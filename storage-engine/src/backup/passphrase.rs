@@ -15,8 +15,8 @@ use crate::store::Store;
 const VERSION: u8 = 1;
 const SALT: usize = 16;
 
-pub(super) fn seal(store: &Store, passphrase: &str) -> Vec<u8> {
-    let (key, mut salt) = (store.key(), [0; SALT]);
+pub(super) fn seal(store: &Store, key: &StoreKey, passphrase: &str) -> Vec<u8> {
+    let mut salt = [0; SALT];
     store.rand().fill(&mut salt);
     let sealed = sealer(passphrase, &salt).seal(&key.id().0, key.as_bytes(), store.rand());
     [&[VERSION], &salt[..], &sealed].concat()
@@ -40,7 +40,7 @@ impl Backup {
 
     /// Lets a store with another store key restore the encrypted objects of this backup.
     pub fn unlock(&mut self, passphrase: &str) -> Result<(), BackupError> {
-        self.sealer = Some(Sealer::new(self.key(passphrase)?.as_bytes()));
+        self.unlocked = Some(self.key(passphrase)?);
         Ok(())
     }
 }

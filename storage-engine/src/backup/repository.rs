@@ -9,7 +9,6 @@ use coffer_types::Timestamp;
 
 use super::BackupError;
 use crate::drive::is_media_error;
-use crate::encryption::Sealer;
 use crate::format::FormatError;
 use crate::format::backup::{Blob, Chunk, Manifest, Places, Summary};
 use crate::format::identity::KNOWN_INCOMPATIBLE;
@@ -79,7 +78,7 @@ pub struct Backup {
     pub(super) manifest: Manifest,
     pub(super) repository: Repository,
     /// Opens its secrets, after [`Self::unlock`].
-    pub(super) sealer: Option<Sealer>,
+    pub(super) unlocked: Option<StoreKey>,
 }
 
 impl Backup {
@@ -125,7 +124,7 @@ impl Repository {
                     number: listed.number,
                     manifest,
                     repository: self.clone(),
-                    sealer: None,
+                    unlocked: None,
                 });
             }
         }

@@ -92,7 +92,9 @@ impl Backup {
         let (store, key) = (self.manifest.store, writes_key.then_some(&loaded.key));
         for (restoring, Member { pool, .. }) in drives.into_iter().zip(&loaded.members) {
             let (drive, mount_point) = (pool.drive(), pool.is_mount());
-            let identity = Identity { drive, store, mount_point, ..loaded.identity.clone() };
+            let incompatible = loaded.identity.incompatible | self.manifest.features;
+            let identity =
+                Identity { drive, store, mount_point, incompatible, ..loaded.identity.clone() };
             let finished =
                 restoring.finish(&*pool.world().file_system, pool.paths(), &identity, key);
             finished.map_err(BackupError::store)?;

@@ -44,8 +44,9 @@ impl Backup {
         &self,
         store: &Store,
     ) -> Result<Option<ForeignKeys>, BackupError> {
-        let own = self.opens_with(store.key()).then(|| store.sealer());
-        let Some(sealer) = own.or(self.sealer.as_ref()) else { return Ok(None) };
+        let own = store.keys()?;
+        let Some(key) = own.find(self.key_id()).or(self.unlocked.as_ref()) else { return Ok(None) };
+        let keys = self.store_keys(key).await?;
         let (prefix, mut rows) = (document_key(KEY_DOCUMENTS, ""), Vec::new());
         for chunk in self.chunks(GroupId::SYSTEM, DOCUMENTS, &prefix) {
             let table = self.repository.table(chunk).await?;
@@ -53,6 +54,6 @@ impl Backup {
                 rows.push((key.to_vec(), DocumentRow::decode(value)?));
             }
         }
-        Ok(Some(ForeignKeys::open(sealer, rows)))
+        Ok(Some(ForeignKeys::open(&keys.sealer, rows)))
     }
 }

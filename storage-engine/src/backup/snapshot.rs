@@ -4,6 +4,7 @@ use coffer_types::{ExtentId, GroupId, Timestamp, WriterEpoch};
 
 use super::BackupError;
 use crate::commit::{self, Hold};
+use crate::format::store_key::StoreKey;
 use crate::index::IndexView;
 use crate::metadata::cluster::topology;
 use crate::peers::LeaderTerm;
@@ -13,6 +14,8 @@ use crate::store::Store;
 /// was taken. What it needs is not recycled until it is dropped, or costs too much.
 pub struct Snapshot {
     pub(super) store: Store,
+    /// The store key at that position, which a rotation may replace during the backup.
+    pub(super) key: StoreKey,
     pub(super) time: Timestamp,
     /// The first id that none of its extents has. In a cluster, whose nodes each have their own
     /// ids, this is only about where later ones begin.
@@ -34,6 +37,7 @@ impl Snapshot {
         }
         let term = store.leader_term().ok_or(BackupError::LeaderChanged)?;
         let machines = commit::lock(&store.local().log.machines);
+        let key = store.keys()?.current.clone();
         let mut newer = store.extents().next_id();
         let mut next_epoch = None;
         if store.cluster().is_some()
@@ -46,7 +50,14 @@ impl Snapshot {
         }
         let unheld = next_epoch.map_or(newer, |epoch| ExtentId { epoch, counter: 0 });
         *hold = Some(Hold::of(&machines.states.indexes(), unheld, hold_max));
-        Ok(Self { store: store.clone(), time: store.world().clock.wall(), newer, next_epoch, term })
+        Ok(Self {
+            store: store.clone(),
+            key,
+            time: store.world().clock.wall(),
+            newer,
+            next_epoch,
+            term,
+        })
     }
 
     /// Fails unless this node has led until now. A deposed leader may not know it yet, and would

@@ -32,8 +32,15 @@ pub(crate) fn list(store: &Store, kind: &str) -> Result<Vec<Document>, DocumentE
 /// The names of the documents of a kind that another store key has sealed.
 pub(crate) fn unreadable(store: &Store, kind: &str) -> Result<Vec<String>, DocumentError> {
     let rows = rows(&store.view(GroupId::SYSTEM), kind)?;
-    let fails = |(name, row): (String, _)| open(store, kind, name.clone(), row).err().map(|_| name);
-    Ok(rows.into_iter().filter_map(fails).collect())
+    let mut names = Vec::new();
+    for (name, row) in rows {
+        match open(store, kind, name, row) {
+            Ok(_) => {}
+            Err(DocumentError::Sealed(name)) => names.push(name),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(names)
 }
 
 pub(super) fn rows(
@@ -57,7 +64,7 @@ pub(super) fn open(
 ) -> Result<Document, DocumentError> {
     let bytes = if row.sealed {
         let key = document_key(kind, &name);
-        let opened = store.sealer().open(&key, &row.bytes);
+        let opened = store.keys()?.sealer.open(&key, &row.bytes);
         opened.map_err(|_| DocumentError::Sealed(name.clone()))?
     } else {
         Zeroizing::new(row.bytes)
@@ -94,7 +101,11 @@ pub(crate) async fn put(store: &Store, puts: &[PutDocument]) -> Result<u64, Docu
 fn sealed(store: &Store, put: &PutDocument) -> DocumentWrite {
     let key = document_key(put.kind, &put.name);
     let bytes = put.bytes.as_ref().map(|bytes| {
-        if put.secret { store.sealer().seal(&key, bytes, store.rand()) } else { bytes.to_vec() }
+        if put.secret {
+            store.last_keys().sealer.seal(&key, bytes, store.rand())
+        } else {
+            bytes.to_vec()
+        }
     });
     DocumentWrite {
         kind: put.kind.to_owned(),

@@ -32,6 +32,8 @@ pub(crate) struct DriveSet {
     generation: AtomicU64,
     /// The last sequence of the log that is durable.
     durable: AtomicU64,
+    /// The incompatible feature bits that were written since the start.
+    features: AtomicU64,
     many: Switch,
 }
 
@@ -57,6 +59,7 @@ impl DriveSet {
             turn: Mutex::default(),
             generation: AtomicU64::new(0),
             durable: AtomicU64::new(0),
+            features: AtomicU64::new(0),
             many,
         })
     }
@@ -115,6 +118,7 @@ impl DriveSet {
         // The drive was not a member during that commit, or during any since it was opened. It needs
         // the current roster before it gets log, because it may be the only drive that the next start finds.
         let roster = self.members().roster.clone();
+        pool.require_feature(self.features());
         let written =
             pool.run("roster", move |pool| pool.timed(|| pool.write_roster(&roster))).await;
         let written =
@@ -123,6 +127,24 @@ impl DriveSet {
         before();
         pool.pass_generation(self.generation.load(Ordering::Relaxed));
         self.update(true, |members| drop(members.pools.insert(pool.slot(), Arc::clone(pool))));
+        Ok(())
+    }
+
+    pub(crate) fn features(&self) -> u64 {
+        self.features.load(Ordering::SeqCst)
+    }
+
+    /// Writes incompatible feature bits to so many drives that every start finds them.
+    pub(crate) async fn require_feature(&self, bits: u64) -> Result<(), DriveError> {
+        let mut turn = self.turn.lock().await;
+        let members = self.settle(&mut turn).await?;
+        for pool in members.pools.values() {
+            if !pool.has_failed() {
+                pool.require_feature(bits);
+            }
+        }
+        write(&members, &members.roster, &[&members.roster]).await?;
+        self.features.fetch_or(bits, Ordering::SeqCst);
         Ok(())
     }
 

@@ -26,16 +26,21 @@ const VERSION: u8 = 1;
 #[error("the sealed value cannot be decrypted with this store key")]
 pub(crate) struct DoesNotOpen;
 
-/// Seals and opens with one store key.
+/// Seals with one store key, and opens with that key or those that it has replaced.
 pub(crate) struct Sealer {
     key: LessSafeKey,
+    earlier: Vec<LessSafeKey>,
 }
 
 impl Sealer {
     /// A sealer with this key.
     pub(crate) fn new(key: &[u8; 32]) -> Self {
         let key = UnboundKey::new(&AES_256_GCM, key).expect("AES-256 takes 32 bytes");
-        Self { key: LessSafeKey::new(key) }
+        Self { key: LessSafeKey::new(key), earlier: Vec::new() }
+    }
+
+    pub(crate) fn with_earlier<'a>(self, keys: impl Iterator<Item = &'a [u8; 32]>) -> Self {
+        Self { earlier: keys.map(|key| Self::new(key).key).collect(), ..self }
     }
 
     /// Seals a value under a name.
@@ -61,15 +66,14 @@ impl Sealer {
     ) -> Result<Zeroizing<Vec<u8>>, DoesNotOpen> {
         let rest = sealed.strip_prefix(&[VERSION]).ok_or(DoesNotOpen)?;
         let (nonce, ciphertext) = rest.split_first_chunk::<NONCE_LEN>().ok_or(DoesNotOpen)?;
-        let mut value = Zeroizing::new(ciphertext.to_vec());
-        let nonce = Nonce::assume_unique_for_key(*nonce);
-        let len = self
-            .key
-            .open_in_place(nonce, Aad::from(name), &mut value)
-            .map_err(|_| DoesNotOpen)?
-            .len();
-        value.truncate(len);
-        Ok(value)
+        let open = |key: &LessSafeKey| {
+            let mut value = Zeroizing::new(ciphertext.to_vec());
+            let nonce = Nonce::assume_unique_for_key(*nonce);
+            let len = key.open_in_place(nonce, Aad::from(name), &mut value).ok()?.len();
+            value.truncate(len);
+            Some(value)
+        };
+        std::iter::once(&self.key).chain(&self.earlier).find_map(open).ok_or(DoesNotOpen)
     }
 }
 
@@ -80,11 +84,11 @@ impl fmt::Debug for Sealer {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
     #[derive(Debug)]
-    struct Fixed;
+    pub(crate) struct Fixed;
 
     impl Rand for Fixed {
         fn fill(&self, out: &mut [u8]) {

@@ -4,6 +4,7 @@ use coffer_types::NodeId;
 
 use super::{Drain, DriveChangeError, Engine, Moved, Moving, Redundancy, ShardSafety};
 use crate::background::cluster::{safety, space, throttle};
+use crate::metadata::MetadataError;
 use crate::start::life;
 
 /// The estimated effect of draining a node.
@@ -31,6 +32,12 @@ pub struct Rebalancing {
 }
 
 impl Engine {
+    /// Sets bits of [`crate::format::identity`] on the drives, so that older versions reject them.
+    /// Call it before every write that needs them; only the first call costs anything.
+    pub async fn require_feature(&self, bits: u64) -> Result<(), MetadataError> {
+        self.store.require_feature(bits).await
+    }
+
     /// The state of a cluster's rebalancer. This needs no leader.
     pub fn rebalancing(&self) -> Rebalancing {
         let census = self.store.extents().census().clone();

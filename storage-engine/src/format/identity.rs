@@ -56,15 +56,22 @@ const SETTINGS: u64 = 1 << 4;
 const DECLARATIVE: u64 = 1 << 5;
 /// Documents may hold repository settings and self-registered users.
 const REPOSITORY_SETTINGS: u64 = 1 << 6;
-/// The store is a member of a cluster. Unlike the others, this bit is not set by every start.
+/// The store is a member of a cluster.
 pub const CLUSTER: u64 = 1 << 7;
 /// The log may hold quotas, and documents may hold roles, inline policies and rate limits.
-const TENANCY: u64 = 1 << 8;
+pub const TENANCY: u64 = 1 << 8;
+/// The store key or the root key may have been rotated.
+pub const ROTATED_KEY: u64 = 1 << 9;
+/// Documents may describe identity providers, second factors, certificates and the audit file.
+pub const SIGN_ON: u64 = 1 << 10;
 
-/// Incompatible feature bits that this program knows. A start sets all of them before it writes to
-/// the log, so whatever an older program could not read needs a bit here.
-pub const KNOWN_INCOMPATIBLE: u64 =
-    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS | TENANCY;
+/// The incompatible feature bits that a start sets before it writes to the log.
+pub const SET_AT_START: u64 =
+    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS;
+
+/// Incompatible feature bits that this program knows. Whatever an older program could not read
+/// needs a bit here. Those beyond [`SET_AT_START`] are set before their feature is first used.
+pub const KNOWN_INCOMPATIBLE: u64 = SET_AT_START | TENANCY | ROTATED_KEY | SIGN_ON;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +91,7 @@ pub struct Identity {
     pub store: StoreId,
     /// The node it belongs to.
     pub node: NodeId,
-    /// The key that seals the store's secrets.
+    /// The key that this node first sealed secrets with. A rotation does not change it.
     pub store_key: StoreKeyId,
     /// Whether the first start is complete.
     pub state: FormState,
@@ -101,6 +108,11 @@ pub struct Identity {
 }
 
 impl Identity {
+    /// Whether the current store key may differ from [`Self::store_key`].
+    pub(crate) fn may_have_rotated_key(&self) -> bool {
+        self.incompatible & (ROTATED_KEY | CLUSTER) != 0
+    }
+
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(256);

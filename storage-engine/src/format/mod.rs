@@ -21,6 +21,7 @@ pub mod dump;
 pub mod entries;
 pub mod geometry;
 pub mod identity;
+pub(crate) mod key_history;
 pub mod log_end;
 pub mod marker;
 mod position;

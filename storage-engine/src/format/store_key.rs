@@ -24,6 +24,12 @@ const VERSION: u8 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StoreKeyId(pub [u8; 8]);
 
+impl std::fmt::Display for StoreKeyId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:016x}", u64::from_be_bytes(self.0))
+    }
+}
+
 /// The key that seals the store's secrets. Its memory is wiped when it is dropped.
 #[derive(Clone, PartialEq, Eq)]
 pub struct StoreKey(Zeroizing<[u8; 32]>);
@@ -38,6 +44,18 @@ impl StoreKey {
     /// From its bytes.
     pub fn new(bytes: Zeroizing<[u8; 32]>) -> Self {
         Self(bytes)
+    }
+
+    /// From 64 hexadecimal digits.
+    pub fn from_hex(text: &str) -> Option<Self> {
+        if text.len() != 64 || !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return None;
+        }
+        let mut bytes = Zeroizing::new([0; 32]);
+        for (byte, at) in bytes.iter_mut().zip((0..64).step_by(2)) {
+            *byte = u8::from_str_radix(&text[at..at + 2], 16).ok()?;
+        }
+        Some(Self(bytes))
     }
 
     /// Its bytes.

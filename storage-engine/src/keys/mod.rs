@@ -12,9 +12,11 @@ mod error;
 mod import;
 pub(crate) mod manage;
 mod open;
+mod reseal;
 mod resolve;
 mod ring;
 mod seal;
+pub(crate) mod store_key;
 #[cfg(test)]
 mod tests;
 pub(crate) mod usage;
@@ -33,6 +35,7 @@ pub(crate) use self::resolve::{
     check_default, effective, for_metadata, for_part, for_read, for_write, reveal,
 };
 pub(crate) use self::seal::BodySealer;
+pub use self::store_key::{StoreKeyError, StoreKeyStatus};
 use crate::drive::buffers::Buffers;
 use crate::encryption::frames::STORED_FRAME_LEN;
 pub use crate::model::{

@@ -34,7 +34,10 @@ pub(super) fn load(store: &Store) -> Result<Arc<KeySet>, MetadataError> {
     let keys = if cached.keys.revision == revision {
         Arc::clone(&cached.keys)
     } else {
-        Arc::new(KeySet::new(revision, records(&view, store.sealer())?.into_iter().flatten()))
+        Arc::new(KeySet::new(
+            revision,
+            records(&view, &store.keys()?.sealer)?.into_iter().flatten(),
+        ))
     };
     store.keyring().cached.store(Arc::new(CachedKeys { position, keys: Arc::clone(&keys) }));
     Ok(keys)
@@ -63,7 +66,7 @@ pub(super) fn open(sealer: &Sealer, row_key: &[u8], row: &DocumentRow) -> Option
 pub(super) fn put(store: &Store, seen: &KeySet, record: &KeyRecord) -> Command {
     let name = document_name(record);
     let row_key = document_key(KEY_DOCUMENTS, &name);
-    let bytes = store.sealer().seal(&row_key, &record.encode(), store.rand());
+    let bytes = store.last_keys().sealer.seal(&row_key, &record.encode(), store.rand());
     // A new key must not replace one that cannot be read at the moment.
     let is_new = seen.named(record.owner, record.name.as_str()).is_none();
     command(seen, name, is_new.then_some(0), Some(bytes))

@@ -151,6 +151,8 @@ impl<'a> Folders<'a> {
     pub(super) fn newest(&self) -> Option<Identity> {
         let all = || self.drives.iter().map(|(_, identity)| identity);
         let mut newest = all().max_by_key(|identity| identity.roster.epoch)?.clone();
+        // A bit that is set at first use comes without a new roster.
+        newest.incompatible |= all().fold(0, |bits, drive| bits | drive.incompatible) & !CLUSTER;
         let Roster { start, starts, epoch, .. } = &mut newest.roster;
         for Identity { roster, .. } in all().filter(|identity| identity.roster.is_many()) {
             start.term = start.term.max(roster.start.term);
@@ -255,7 +257,10 @@ impl<'a> Folders<'a> {
                 if drive.identity != *seen {
                     return Err(DriveRefused::Locked { folder: root.clone() });
                 }
-                if config.given_key().is_none() && !how.only_checks {
+                if config.given_key().is_none()
+                    && !how.only_checks
+                    && !newest.may_have_rotated_key()
+                {
                     self.folder(root).keep_key(&key)?;
                 }
                 Ok(drive)
@@ -297,6 +302,11 @@ impl<'a> Folders<'a> {
     fn key(&self, newest: &Identity, config: &EngineConfig) -> Result<StoreKey, OpenError> {
         let on_drives = self.drives.iter().map(|(root, _)| self.folder(root).key(newest.store_key));
         let key = match config.given_key() {
+            // Any key will do until the log is replayed.
+            given if newest.may_have_rotated_key() => given.map(Ok).or_else(|| {
+                let keys = self.drives.iter().map(|(root, _)| self.folder(root).any_key());
+                keys.min_by_key(Result::is_err)
+            }),
             Some(given) => (given.id() == newest.store_key).then_some(Ok(given)),
             None => on_drives.min_by_key(Result::is_err),
         };

@@ -10,7 +10,7 @@ use crate::background::until_closing;
 use crate::commit::{DocumentChanges, MemberState};
 use crate::drive::layout;
 use crate::error::OpenError;
-use crate::format::identity::CLUSTER;
+use crate::format::identity::{CLUSTER, KNOWN_INCOMPATIBLE};
 use crate::metadata::cluster::{last_entry, topology};
 use crate::peers::{ClusterView, ViewSources};
 use crate::replica::{ClusterLinks, LEVEL, RaftPosition, Topology, epochs};
@@ -109,11 +109,13 @@ pub(super) fn prepare(
     }))
 }
 
-/// Keeps versions that know no cluster from serving this store alone.
+/// Keeps versions that know no cluster from serving this store alone. A member also gets the bits
+/// that are otherwise set at first use, because it must apply whatever another node commits.
 fn set_feature_bit(loaded: &mut Loaded) -> Result<(), OpenError> {
-    let was_set = loaded.identity.incompatible & CLUSTER != 0;
-    loaded.identity.incompatible |= CLUSTER;
-    loaded.members.iter().for_each(|member| member.pool.require_feature(CLUSTER));
+    let bits = CLUSTER | KNOWN_INCOMPATIBLE;
+    let was_set = loaded.identity.incompatible & bits == bits;
+    loaded.identity.incompatible |= bits;
+    loaded.members.iter().for_each(|member| member.pool.require_feature(bits));
     // Several drives get it with the roster of this start.
     if was_set || loaded.segments.set().is_many() {
         return Ok(());

@@ -179,10 +179,13 @@ async fn open(
     slot: Slot,
     is_new: bool,
 ) -> Result<Arc<LocalDrive>, DriveChangeError> {
-    let ours =
-        Identity { roster: store.drives().members().roster.clone(), ..store.identity().clone() };
+    let ours = Identity {
+        roster: store.drives().members().roster.clone(),
+        incompatible: store.features(),
+        ..store.identity().clone()
+    };
     let open = || {
-        let (ours, key) = (ours.clone(), store.key().clone());
+        let (ours, key) = (ours.clone(), store.key());
         folder.in_time(move |folder| folder.open(&ours, &key, is_new))?
     };
     let mut opened = open();
@@ -195,7 +198,7 @@ async fn open(
     }
     let (opened, MemberFolder { world, limits, .. }) = (opened?, folder);
     if store.local().keeps_key {
-        folder.keep_key(store.key())?;
+        folder.keep_key(&store.key())?;
     }
     let how = LoadMember { world, limits, rebuild: false, only_checks: false };
     let Member { pool, shards } = how.scanned(opened, slot, &mut StartReport::default())?;

@@ -28,6 +28,7 @@ mod replay;
 mod restored;
 mod retry;
 mod room;
+mod rotated_key;
 mod stop;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -56,10 +57,10 @@ use crate::drive::members::Members;
 use crate::drive::port_set::DrivePorts;
 use crate::drive::set::DriveSet;
 use crate::drive::{DriveRefused, LocalDrive};
-use crate::encryption::{Keyring, Sealer};
+use crate::encryption::Keyring;
 use crate::error::{OpenError, chain};
 use crate::extents::Extents;
-use crate::format::identity::{CLUSTER, Identity, KNOWN_INCOMPATIBLE};
+use crate::format::identity::{CLUSTER, Identity, SET_AT_START};
 use crate::format::roster::Slot;
 use crate::format::starts::{Start, Starts};
 use crate::format::store_key::StoreKey;
@@ -74,6 +75,7 @@ use crate::read_gate::ReadGate;
 use crate::replica::ClusterLinks;
 use crate::store::lifecycle::LifecycleState;
 use crate::store::maintenance::MaintenanceState;
+use crate::store::store_keys::{self, CachedStoreKeys};
 use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
 
@@ -230,6 +232,10 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         (load, drives);
     let pools: Vec<_> = members.iter().map(|member| Arc::clone(&member.pool)).collect();
     let snapshot = install::apply_staged(&identity, &pools, only_checks)?;
+    for pool in &pools {
+        // A drive that has missed a bit gets it with the roster of this start.
+        pool.require_feature(identity.incompatible & !CLUSTER);
+    }
     let set = DriveSet::new(identity.roster.clone(), &pools, config.protection.parity);
     let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
     let replay = replay::Replay {
@@ -267,6 +273,12 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         losses,
         report,
     };
+    if loaded.identity.may_have_rotated_key() {
+        loaded.key = rotated_key::find(&loaded, &config)?;
+        if config.given_key().is_none() && !only_checks {
+            rotated_key::write_to_drives(&loaded);
+        }
+    }
     if !is_many {
         keep_identity(&mut loaded, mended)?;
     }
@@ -315,7 +327,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
             identity.roster.log_floor = 0;
         }
         // For backups and new drives. The drives that are here are marked with their next roster.
-        identity.incompatible |= KNOWN_INCOMPATIBLE;
+        identity.incompatible |= SET_AT_START;
         return Ok(Found {
             identity,
             drives,
@@ -334,7 +346,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let open = OpenDrive { root, given_key, limits: &of_new, may_format, may_rebuild: rebuild };
     let mut drive = open_drive(world, &open).map_err(|error| refused(&error))?;
     if !only_checks {
-        drive.identity.incompatible |= KNOWN_INCOMPATIBLE;
+        drive.identity.incompatible |= SET_AT_START;
     }
     report.formatted = drive.formatted;
     let (identity, key, mended) =
@@ -350,7 +362,12 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
 /// drive. What the lost key has sealed stays, and cannot be read. Blocks.
 pub fn replace_lost_key(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
     let limits = &limits(world, config)?;
-    let roots = Folders::look(world, limits, &config.drives)?.for_new_key(config)?;
+    let folders = Folders::look(world, limits, &config.drives)?;
+    let may_have_rotated = folders.newest().is_some_and(|newest| newest.may_have_rotated_key());
+    let roots = folders.for_new_key(config)?;
+    if may_have_rotated && rotated_key::is_available(config, world) {
+        return Ok(());
+    }
     let open = |root| OpenDrive {
         root,
         given_key: config.given_key(),
@@ -406,7 +423,8 @@ fn keep_identity(loaded: &mut Loaded, mended: Option<String>) -> Result<(), Open
     // stored secret.
     if mended.is_some()
         && let Some((_, system)) = loaded.states.views().next()
-        && !documents::access::open_with(&system, &Sealer::new(loaded.key.as_bytes()))
+        && !store_keys::unlock(&system, &loaded.key)
+            .and_then(|keys| documents::access::open_with(&system, &keys.sealer))
             .map_err(|error| refused(&error))?
     {
         return Err(refused(&DriveRefused::WrongKey));
@@ -462,11 +480,10 @@ async fn serve(
     let store = Store::new(Shared {
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
-        sealer: Sealer::new(key.as_bytes()),
+        keys: Mutex::new(CachedStoreKeys::new(key)),
         keyring: Keyring::default(),
         frame_buffers: crate::keys::frame_buffers(),
         lifecycle: LifecycleState::new(loaded.report.formatted),
-        key,
         identity,
         hold: Mutex::default(),
         maintenance: MaintenanceState::default(),

@@ -6,6 +6,7 @@ mod damaged;
 mod dates;
 mod full;
 mod lives;
+mod rotated;
 mod scrubbed;
 mod shrunk;
 

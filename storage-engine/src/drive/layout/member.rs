@@ -3,6 +3,8 @@
 use std::io;
 use std::path::Path;
 
+use zeroize::Zeroizing;
+
 use super::identity::{Found, Search};
 use super::{DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, replace_file};
 use crate::drive::DriveRefused;
@@ -101,17 +103,37 @@ impl MemberFolder<'_> {
         Ok(())
     }
 
+    /// The store key in it.
+    pub(crate) fn any_key(&self) -> Result<StoreKey, DriveRefused> {
+        let paths = DrivePaths::new(self.root);
+        super::read_key(&*self.world.file_system, &paths, &self.how(None, false))
+    }
+
     /// The store key in it, if it is the one with this id.
     pub(crate) fn key(&self, id: StoreKeyId) -> Result<StoreKey, DriveRefused> {
-        let paths = DrivePaths::new(self.root);
-        let key = super::read_key(&*self.world.file_system, &paths, &self.how(None, false))?;
+        let key = self.any_key()?;
         if key.id() == id { Ok(key) } else { Err(DriveRefused::WrongKey) }
     }
 
-    /// Writes the store key into it, unless it is there.
+    /// A key that [`Self::keep_key`] has set aside.
+    pub(crate) fn replaced_key(&self, id: StoreKeyId) -> Option<StoreKey> {
+        let path = self.root.join(format!("{STORE_KEY}.{id}"));
+        let bytes = super::read_small(&*self.world.file_system, &path).ok()?;
+        StoreKey::parse(&Zeroizing::new(bytes)).ok()
+    }
+
+    /// Writes the store key into it, unless it is there. Another key is set aside first, because
+    /// it may be the only copy of the key for older backups.
     pub(crate) fn keep_key(&self, key: &StoreKey) -> Result<(), DriveRefused> {
-        let write = |_| replace_file(&*self.world.file_system, self.root, STORE_KEY, &key.encode());
-        self.key(key.id()).map(drop).or_else(write).map_err(DriveRefused::io("write to", self.root))
+        let fs = &*self.world.file_system;
+        let write = |name: &str, key: &StoreKey| replace_file(fs, self.root, name, &key.encode());
+        let written = match self.any_key() {
+            Ok(found) if found == *key => Ok(()),
+            Ok(found) => write(&format!("{STORE_KEY}.{}", found.id()), &found)
+                .and_then(|()| write(STORE_KEY, key)),
+            Err(_) => write(STORE_KEY, key),
+        };
+        written.map_err(DriveRefused::io("write to", self.root))
     }
 
     /// Tries whether it can be written to and flushed.

@@ -5,6 +5,7 @@
 //! drive.id.copy   a copy of it, so that the next start can restore either of the two
 //! log.end         how far the log was durable at the last clean stop
 //! store.key       the key that seals secrets, unless it is given from outside
+//! store.key.<id>  a key that it has replaced, for older backups
 //! lock            locked in addition to the folder itself
 //! probe           one of several drives shows with it that it takes writes, and keeps them
 //! credentials*    reserved for the server
@@ -220,7 +221,11 @@ fn open_beside(
             }
             sync_folders(fs, &paths)?;
             let store_key = read_key(fs, &paths, open)?;
-            if store_key.id() != identity.store_key {
+            // After a rotation only the metadata knows the key, and the start checks it there.
+            let node = other.unwrap_or(&identity);
+            let first_key =
+                if node.may_have_rotated_key() { node.store_key } else { store_key.id() };
+            if first_key != identity.store_key {
                 let own = read_key(fs, &paths, &OpenDrive { given_key: None, ..open.clone() });
                 if own.is_ok_and(|own| own.id() == identity.store_key) {
                     return Err(DriveRefused::KeyOnDrive { path: paths.store_key() });

@@ -2,14 +2,14 @@
 
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 
 use super::SegmentPool;
 use crate::drive::layout;
-use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
+use crate::format::identity::{Identity, SET_AT_START};
 use crate::format::roster::{Roster, Slot};
 use crate::ports::{Device, File, FileLock, Space, World, is_full};
 use crate::sync::lock;
@@ -22,6 +22,7 @@ pub(super) struct Membership {
     is_one_of_many: AtomicBool,
     /// Locked while `drive.id` is written.
     identity: Mutex<Identity>,
+    key_file: Mutex<()>,
     /// As long as anybody has the pool, the drive cannot be opened again: not even by this process,
     /// and not while a call to it hangs.
     lock: Mutex<Option<Arc<dyn FileLock>>>,
@@ -40,6 +41,7 @@ impl Membership {
             device: None,
             is_one_of_many: identity.roster.is_many().into(),
             identity: Mutex::new(identity.clone()),
+            key_file: Mutex::default(),
             lock: Mutex::default(),
             space: Mutex::new(Space { total: 0, available: 0 }),
             latency_micros: AtomicU64::new(0),
@@ -96,6 +98,11 @@ impl SegmentPool {
         lock(&self.membership.identity).clone()
     }
 
+    /// Held while `store.key` is written.
+    pub(crate) fn lock_key_file(&self) -> MutexGuard<'_, ()> {
+        lock(&self.membership.key_file)
+    }
+
     /// Adds an incompatible feature bit, which is written with the next roster.
     pub(crate) fn require_feature(&self, bit: u64) {
         lock(&self.membership.identity).incompatible |= bit;
@@ -107,7 +114,7 @@ impl SegmentPool {
     /// where it is marked with the features of this version.
     pub(crate) fn write_roster(&self, roster: &Roster) -> io::Result<()> {
         let mut identity = lock(&self.membership.identity);
-        identity.incompatible |= KNOWN_INCOMPATIBLE;
+        identity.incompatible |= SET_AT_START;
         if identity.roster.epoch <= roster.epoch {
             identity.roster = roster.clone();
         }

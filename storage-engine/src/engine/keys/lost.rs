@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use coffer_types::GroupId;
 
-use crate::encryption::Sealer;
 use crate::engine::Engine;
 use crate::error::OpenError;
 use crate::keys::{KeyUsage, usage};
 use crate::ports::World;
 use crate::shadow::ShadowFileSystem;
 use crate::start::{self, EngineConfig, Load, refused};
+use crate::store::store_keys;
 use crate::tasks::blocking;
 
 impl Engine {
@@ -33,6 +33,7 @@ fn survey(config: EngineConfig, world: World) -> Result<Vec<KeyUsage>, OpenError
     start::replace_lost_key(&config, &world)?;
     let loaded = start::load(Load { only_checks: true, ..Load::of(world, config) })?;
     let views: BTreeMap<GroupId, _> = loaded.states.views().collect();
-    usage::lost(&|group| views[&group].clone(), &Sealer::new(loaded.key.as_bytes()))
-        .map_err(|error| refused(&error))
+    let keys = store_keys::unlock(&views[&GroupId::SYSTEM], &loaded.key)
+        .map_err(|error| refused(&error))?;
+    usage::lost(&|group| views[&group].clone(), &keys.sealer).map_err(|error| refused(&error))
 }

@@ -48,10 +48,11 @@ impl Drop for Invitation {
 
 impl Invitation {
     pub(crate) fn to(store: &Store) -> Self {
+        let key = store.key();
         Self {
             store: store.identity().store,
-            key_id: store.key().id().0,
-            key: store.local().keeps_key.then(|| *store.key().as_bytes()),
+            key_id: key.id().0,
+            key: store.local().keeps_key.then(|| *key.as_bytes()),
             fragment_len: store.limits().fragment_max,
         }
     }

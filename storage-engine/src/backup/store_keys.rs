@@ -1,0 +1,54 @@
+//! Finds the store key of a backup that is older than a rotation.
+
+use coffer_types::GroupId;
+
+use super::{Backup, BackupError, Which};
+use crate::format::key_history::{KeyHistory, StoreKeys};
+use crate::format::store_key::{StoreKey, StoreKeyId};
+use crate::metadata::rows::DocumentRow;
+use crate::metadata::tables::document_key;
+use crate::store::store_keys::{HISTORY, KIND};
+
+impl Backup {
+    /// The store key that it was made with.
+    pub fn key_id(&self) -> StoreKeyId {
+        StoreKeyId(self.manifest.key)
+    }
+
+    /// Its store key, if that is `key`, or if a later backup in the same target was made with `key`.
+    pub async fn key_from(&self, key: &StoreKey) -> Result<Option<StoreKey>, BackupError> {
+        if self.opens_with(key) {
+            return Ok(Some(key.clone()));
+        }
+        for listed in self.repository.listed().await? {
+            if listed.number <= self.number {
+                break;
+            }
+            match self.key_through(listed.number, key).await {
+                result @ (Ok(Some(_)) | Err(BackupError::Target(_))) => return result,
+                // Damage in a later backup may be why this one is restored.
+                Ok(None) | Err(_) => {}
+            }
+        }
+        Ok(None)
+    }
+
+    async fn key_through(
+        &self,
+        number: u64,
+        key: &StoreKey,
+    ) -> Result<Option<StoreKey>, BackupError> {
+        let later = self.repository.find(Which::Number(number)).await?;
+        if !later.opens_with(key) {
+            return Ok(None);
+        }
+        Ok(later.store_keys(key).await?.find(self.key_id()).cloned())
+    }
+
+    /// Its own key with the earlier ones, which may still seal some of its secrets.
+    pub(super) async fn store_keys(&self, key: &StoreKey) -> Result<StoreKeys, BackupError> {
+        let row = self.row::<DocumentRow>(GroupId::SYSTEM, &document_key(KIND, HISTORY)).await?;
+        let keys = row.and_then(|row| KeyHistory::decode(&row.bytes)?.unlock(key, None));
+        Ok(keys.unwrap_or_else(|| StoreKeys::new(key.clone(), Vec::new())))
+    }
+}

@@ -1,0 +1,252 @@
+//! Rotates the store key.
+//!
+//! ```text
+//! rotate   one command writes the history and the handover; from here on both keys open the store
+//! follow   each node writes store.key and confirms the key; the leader re-encrypts the secrets
+//! retire   one command removes the handover, once all nodes have confirmed
+//! ```
+//!
+//! A confirmation is a document named by the node's id. It holds a version byte (1) and the id of
+//! the key that the node would start with.
+
+use coffer_types::{GroupId, NodeId, Timestamp};
+use futures::future::join_all;
+use zeroize::Zeroizing;
+
+use super::reseal;
+use crate::drive::DriveRefused;
+use crate::drive::layout::member::MemberFolder;
+use crate::error::chain;
+use crate::format::identity::ROTATED_KEY;
+use crate::format::store_key::{StoreKey, StoreKeyId};
+use crate::metadata::command::{Command, DocumentWrite, Outcome, Write};
+use crate::metadata::rows::DocumentRow;
+use crate::metadata::tables::document_key;
+use crate::metadata::{MetadataError, query};
+use crate::store::Store;
+use crate::store::store_keys::{HANDOVER, HISTORY, KIND, Rotation};
+
+const CONFIRMATIONS: &str = "store-key-node";
+/// Bounds the history, which is one document.
+const ROTATIONS_MAX: usize = 1_000;
+
+/// The store key, and how far its last rotation has got.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoreKeyStatus {
+    /// The key that encrypts new secrets.
+    pub current: StoreKeyId,
+    /// During an overlap, the key that still opens the store.
+    pub previous: Option<StoreKeyId>,
+    /// When the current key has replaced another.
+    pub rotated_at: Option<Timestamp>,
+    /// Whether this node keeps the key on its drives.
+    pub is_on_drives: bool,
+    /// During an overlap, the nodes that are not known to start with the current key.
+    pub pending_nodes: Vec<String>,
+}
+
+/// Why a step of a rotation failed.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreKeyError {
+    /// The operator would not have a generated key.
+    #[error("the store key is kept off the drives: supply the new one, with --new-key-file")]
+    KeyRequired,
+    /// The new key is not new.
+    #[error("this store has already used that key: create another with `openssl rand -hex 32`")]
+    Reused,
+    /// The history is full.
+    #[error("the store key cannot be rotated more than {ROTATIONS_MAX} times")]
+    TooMany,
+    /// Another rotation came first.
+    #[error("a rotation is in progress: finish it with `coffer store-key retire`")]
+    InProgress,
+    /// There is no overlap to end.
+    #[error("no rotation is in progress, so there is no key to retire")]
+    NotInProgress,
+    /// These nodes could not start without the previous key.
+    #[error(
+        "the previous key is still needed by {}: bring back nodes that are away, and put the new \
+         key into store_key_file or COFFER_STORE_KEY where these are set; or use --force",
+        .0.join(", ")
+    )]
+    Pending(Vec<String>),
+    /// The overlap has ended before this node got the key.
+    #[error(
+        "this node has missed a rotation of the store key: give it the key with the ID {0}, for \
+         example another node's store.key, and restart it"
+    )]
+    Missed(StoreKeyId),
+    /// A drive has not taken the key.
+    #[error("store.key could not be updated: {0}")]
+    Drive(String),
+    /// The metadata could not be read or written.
+    #[error(transparent)]
+    Metadata(#[from] MetadataError),
+}
+
+pub(crate) fn status(store: &Store) -> Result<StoreKeyStatus, StoreKeyError> {
+    let rotation = Rotation::read(&store.view(GroupId::SYSTEM))?;
+    status_of(store, rotation.as_ref())
+}
+
+fn status_of(store: &Store, rotation: Option<&Rotation>) -> Result<StoreKeyStatus, StoreKeyError> {
+    let keys = store.keys()?;
+    let current = keys.current.id();
+    if let Some(missed) = rotation.filter(|last| last.history.has_replaced(current)) {
+        return Err(StoreKeyError::Missed(missed.history.current()));
+    }
+    // Any other history is left over from a key that was lost.
+    let rotation = rotation.filter(|last| last.history.current() == current);
+    let overlaps = rotation.is_some_and(|last| last.handover.is_some());
+    Ok(StoreKeyStatus {
+        current,
+        previous: keys.earlier.first().filter(|_| overlaps).map(StoreKey::id),
+        rotated_at: rotation.map(|last| last.history.rotated_at),
+        is_on_drives: store.local().keeps_key,
+        pending_nodes: if overlaps { pending_nodes(store, current)? } else { Vec::new() },
+    })
+}
+
+pub(crate) fn outdated_secrets(store: &Store) -> Result<usize, StoreKeyError> {
+    Ok(reseal::outdated(store)?.len())
+}
+
+fn pending_nodes(store: &Store, key: StoreKeyId) -> Result<Vec<String>, MetadataError> {
+    let mut pending = Vec::new();
+    if let Some(cluster) = store.cluster() {
+        for (node, info) in &cluster.topology().nodes {
+            if !has_confirmed(store, *node, key)? {
+                pending.push(info.address.clone());
+            }
+        }
+    } else if !has_confirmed(store, store.identity().node, key)? {
+        pending.push("this server".to_owned());
+    }
+    Ok(pending)
+}
+
+fn confirmation(key: StoreKeyId) -> Vec<u8> {
+    [&[1], &key.0[..]].concat()
+}
+
+fn has_confirmed(store: &Store, node: NodeId, key: StoreKeyId) -> Result<bool, MetadataError> {
+    let row_key = document_key(CONFIRMATIONS, &node.to_string());
+    let row = query::get::<DocumentRow>(&store.view(GroupId::SYSTEM), &row_key)?;
+    Ok(row.is_some_and(|row| row.bytes == confirmation(key)))
+}
+
+pub(crate) async fn rotate(store: &Store, next: Option<StoreKey>) -> Result<(), StoreKeyError> {
+    let last = Rotation::read(&store.view(GroupId::SYSTEM))?;
+    if status_of(store, last.as_ref())?.previous.is_some() {
+        return Err(StoreKeyError::InProgress);
+    }
+    let keys = store.keys()?;
+    if keys.earlier.len() >= ROTATIONS_MAX {
+        return Err(StoreKeyError::TooMany);
+    }
+    let next = match next {
+        Some(next) if keys.find(next.id()).is_some() => return Err(StoreKeyError::Reused),
+        Some(next) => next,
+        None if store.local().keeps_key => {
+            let mut bytes = Zeroizing::new([0; 32]);
+            store.rand().fill(&mut *bytes);
+            StoreKey::new(bytes)
+        }
+        None => return Err(StoreKeyError::KeyRequired),
+    };
+    store.require_feature(ROTATED_KEY).await?;
+    let rotation = Rotation {
+        revision: last.map_or(0, |last| last.revision),
+        history: keys.history_after(&next, store.world().clock.wall(), store.rand()),
+        handover: Some(keys.handover_to(&next, store.rand())),
+    };
+    commit(store, rotation).await?.then_some(()).ok_or(StoreKeyError::InProgress)
+}
+
+pub(crate) async fn follow(
+    store: &Store,
+    configured: Option<StoreKeyId>,
+) -> Result<(), StoreKeyError> {
+    let status = status(store)?;
+    if status.rotated_at.is_none() {
+        return Ok(());
+    }
+    let starts_with =
+        if status.is_on_drives { Some(write_to_drives(store).await?) } else { configured };
+    // An unreadable key file withdraws an earlier confirmation.
+    let starts_with = starts_with.unwrap_or(StoreKeyId([0; 8]));
+    let node = store.identity().node;
+    if status.previous.is_some() && !has_confirmed(store, node, starts_with)? {
+        let write = document(CONFIRMATIONS, &node.to_string(), Some(confirmation(starts_with)));
+        store.propose(GroupId::SYSTEM, Command::WriteBatch(vec![Write::Document(write)])).await?;
+        tracing::debug!(key = %starts_with, "confirmed the store key for the next start");
+    }
+    Ok(())
+}
+
+pub(crate) async fn reseal_secrets(store: &Store) -> Result<(), StoreKeyError> {
+    Ok(reseal::all(store).await?)
+}
+
+pub(crate) async fn retire(store: &Store, is_forced: bool) -> Result<(), StoreKeyError> {
+    let last = Rotation::read(&store.view(GroupId::SYSTEM))?;
+    let status = status_of(store, last.as_ref())?;
+    let last = last.filter(|_| status.previous.is_some()).ok_or(StoreKeyError::NotInProgress)?;
+    if !is_forced && !status.pending_nodes.is_empty() {
+        return Err(StoreKeyError::Pending(status.pending_nodes));
+    }
+    if status.is_on_drives {
+        // Even if forced: the handover may be the only copy of a generated key.
+        write_to_drives(store).await?;
+    }
+    reseal::all(store).await?;
+    let is_retired = commit(store, Rotation { handover: None, ..last }).await?;
+    is_retired.then_some(()).ok_or(StoreKeyError::NotInProgress)
+}
+
+/// Writes the current key to the drives in service. Every start has one of them; the others get
+/// the key when they return.
+async fn write_to_drives(store: &Store) -> Result<StoreKeyId, StoreKeyError> {
+    let current = store.keys()?.current.id();
+    store.drives().members().may_write().map_err(MetadataError::from)?;
+    let drives = store.drives().serving();
+    let mut writes = Vec::new();
+    for drive in &drives {
+        let store = store.clone();
+        writes.push(drive.pool().run("store key", move |pool| {
+            // The key is read under the lock, so that a late writer cannot put an older one back.
+            let _writing = pool.lock_key_file();
+            let root = pool.paths().root();
+            MemberFolder { world: pool.world(), root, limits: store.limits() }
+                .keep_key(&store.key())?;
+            // An earlier attempt may have renamed the file without making that durable.
+            pool.world().file_system.sync_dir(root).map_err(DriveRefused::io("sync", root))
+        }));
+    }
+    for written in join_all(writes).await {
+        let written = written.ok_or(MetadataError::Unavailable)?;
+        written.map_err(|error| StoreKeyError::Drive(chain(&error)))?;
+    }
+    Ok(current)
+}
+
+/// Stores both documents. Returns false if the history no longer has the revision of `rotation`.
+async fn commit(store: &Store, rotation: Rotation) -> Result<bool, MetadataError> {
+    let history = DocumentWrite {
+        expected_revision: Some(rotation.revision),
+        ..document(KIND, HISTORY, Some(rotation.history.encode()))
+    };
+    let writes = [history, document(KIND, HANDOVER, rotation.handover)].map(Write::Document);
+    let outcome = store.commit(GroupId::SYSTEM, Command::WriteBatch(writes.into())).await?;
+    Ok(matches!(outcome, Outcome::Batch { .. }))
+}
+
+fn document(kind: &str, name: &str, bytes: Option<Vec<u8>>) -> DocumentWrite {
+    DocumentWrite {
+        kind: kind.to_owned(),
+        name: name.to_owned(),
+        expected_revision: None,
+        sealed: false,
+        bytes,
+    }
+}

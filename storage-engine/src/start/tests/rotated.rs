@@ -1,0 +1,103 @@
+//! A rotation of the store key that is interrupted anywhere loses no secret.
+
+use zeroize::Zeroizing;
+
+use super::{config, opened};
+use crate::documents::{self, PutDocument};
+use crate::drive::testing::{Fate, TestWorld};
+use crate::engine::{EngineConfig, StoreKeySource};
+use crate::format::identity::{ROTATED_KEY, SET_AT_START};
+use crate::keys::{StoreKeyError, store_key};
+use crate::start::{close, open};
+use crate::store::Store;
+
+/// Enough for more than one command of re-encrypted documents.
+const SECRETS: u8 = 5;
+const SECRET_LEN: usize = 8 << 10;
+
+fn store_with_secrets(world: &TestWorld) -> Store {
+    let store = opened(world);
+    for number in 0..SECRETS {
+        let put = PutDocument {
+            kind: "secret",
+            name: number.to_string(),
+            expected_revision: None,
+            bytes: Some(Zeroizing::new(vec![number; SECRET_LEN])),
+            secret: true,
+        };
+        world.runtime.run(documents::access::put(&store, &[put])).expect("written");
+    }
+    store
+}
+
+fn assert_secrets(store: &Store) {
+    for number in 0..SECRETS {
+        let found = documents::access::get(store, "secret", &number.to_string());
+        assert_eq!(*found.expect("opens").expect("exists").bytes, [number; SECRET_LEN]);
+    }
+}
+
+/// Does the steps that are left.
+async fn complete_rotation(store: &Store) -> Result<(), StoreKeyError> {
+    if store_key::status(store)?.rotated_at.is_none() {
+        store_key::rotate(store, None).await?;
+    }
+    if store_key::status(store)?.previous.is_some() {
+        store_key::follow(store, None).await?;
+        store_key::retire(store, false).await?;
+    }
+    Ok(())
+}
+
+/// Fails one call to the disk after another, and then cuts the power or kills the process.
+fn interrupt_each(fail_after: impl Fn(&TestWorld, u32)) {
+    for calls in 0..100 {
+        let world = TestWorld::new();
+        let store = store_with_secrets(&world);
+        let first = store.key();
+        fail_after(&world, calls);
+        let is_complete = world.runtime.run(complete_rotation(&store)).is_ok();
+        let world =
+            if is_complete { world.after_kill() } else { world.after_power_cut(|_| Fate::Old) };
+        let (store, _) = world.runtime.run(open(config(), world.ports.clone())).expect("opens");
+        assert_secrets(&store);
+        world.runtime.run(complete_rotation(&store)).expect("continues");
+        assert_ne!(store.key(), first);
+        assert_eq!(store_key::outdated_secrets(&store).expect("counted"), 0);
+        assert_secrets(&store);
+        if is_complete {
+            return assert!(calls >= 4, "only {calls} calls were interrupted");
+        }
+    }
+    panic!("the rotation never completes");
+}
+
+#[test]
+fn a_power_cut_at_any_write_or_flush_loses_nothing() {
+    interrupt_each(|world, calls| world.disk.fail_write_after(calls));
+    interrupt_each(|world, calls| world.disk.fail_flush_after(calls));
+    interrupt_each(|world, calls| world.disk.fail_folder_sync_after(calls));
+}
+
+#[test]
+fn the_previous_key_opens_the_store_only_during_the_overlap() {
+    let world = TestWorld::new();
+    let store = store_with_secrets(&world);
+    assert_eq!(store.features(), SET_AT_START);
+    let store_key = StoreKeySource::Given(Zeroizing::new(*store.key().as_bytes()));
+    let with_previous = EngineConfig { store_key, ..config() };
+    let reopen = |store: &Store| {
+        world.runtime.run(close(store)).expect("closes");
+        world.runtime.run(open(with_previous.clone(), world.ports.clone()))
+    };
+    world.runtime.run(store_key::rotate(&store, None)).expect("rotated");
+    let (store, _) = reopen(&store).expect("opens");
+    assert_eq!(store.features(), SET_AT_START | ROTATED_KEY);
+    assert_secrets(&store);
+    let early = world.runtime.run(store_key::retire(&store, false));
+    assert!(matches!(early, Err(StoreKeyError::Pending(_))), "{early:?}");
+    world.runtime.run(store_key::retire(&store, true)).expect("forced");
+    let current = store.key().id().to_string();
+    let error = reopen(&store).map(drop).expect_err("retired");
+    assert!(error.to_string().contains(&current), "{error}");
+}
