@@ -22,11 +22,13 @@ pub enum AuditTopic {
     Packages,
     /// Share links, presigned URLs and jobs. Any user who may read an object can add entries.
     Objects,
+    /// Writes and deletions of objects, in the buckets for which that is turned on.
+    Writes,
 }
 
 impl AuditTopic {
     /// All of them.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Identity,
         Self::Buckets,
         Self::Settings,
@@ -34,11 +36,12 @@ impl AuditTopic {
         Self::Refusals,
         Self::Packages,
         Self::Objects,
+        Self::Writes,
     ];
 
     /// Its name in queries and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["identity", "buckets", "settings", "sessions", "refusals", "packages", "objects"]
+        ["identity", "buckets", "settings", "sessions", "refusals", "packages", "objects", "writes"]
             [self as usize]
     }
 

@@ -5,6 +5,7 @@
 //! the whole trail, so that what is left has no holes.
 
 mod span;
+mod streams;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,7 @@ use crate::metadata::{Command, MetadataError, query};
 use crate::model::all_groups;
 use crate::store::Store;
 
+pub use self::streams::AuditStream;
 pub use crate::model::{AuditEntry, Trail};
 
 /// The place of an entry among those of all groups and trails. Later entries have greater ones.
@@ -101,11 +103,16 @@ pub(crate) fn read(
     Ok(entries)
 }
 
-/// Removes what is too old or too much from every trail. Writes nothing if there is nothing.
-pub(crate) async fn trim(store: &Store, keep: Retention) -> Result<(), MetadataError> {
+/// Removes what is too old or too much from every trail, except entries younger than `grace`. Writes
+/// nothing if there is nothing.
+pub(crate) async fn trim(
+    store: &Store,
+    keep: Retention,
+    grace: Duration,
+) -> Result<(), MetadataError> {
     for trail in trails(store)? {
         loop {
-            let step = surplus(store, trail, keep)?;
+            let step = surplus(store, trail, keep, grace)?;
             if step.is_empty() {
                 break;
             }
@@ -132,6 +139,7 @@ fn surplus(
     store: &Store,
     trail: Trail,
     keep: Retention,
+    grace: Duration,
 ) -> Result<BTreeMap<GroupId, u64>, MetadataError> {
     let now = store.local().log.time.now();
     let (mut tails, mut left) = (BTreeMap::new(), 0);
@@ -144,7 +152,8 @@ fn surplus(
     let mut step = BTreeMap::new();
     for _ in 0..store.limits().sweep_rows {
         let Some((cursor, mut span)) = tails.pop_first() else { break };
-        if left <= keep.entries && cursor.logged.plus(keep.age) > now {
+        let is_recent = !grace.is_zero() && cursor.logged.plus(grace) > now;
+        if is_recent || (left <= keep.entries && cursor.logged.plus(keep.age) > now) {
             break;
         }
         left -= 1;

@@ -13,7 +13,7 @@ use crate::store::Store;
 
 pub(super) struct Span {
     view: IndexView,
-    trail: Trail,
+    pub(super) trail: Trail,
     pub(super) group: GroupId,
     /// The entries that were not taken yet.
     pub(super) numbers: Range<u64>,
@@ -56,7 +56,7 @@ impl Span {
     }
 
     /// A missing entry is an error: an audit with a hole must not look complete.
-    fn row(&self, number: u64) -> Result<AuditRow, MetadataError> {
+    pub(super) fn row(&self, number: u64) -> Result<AuditRow, MetadataError> {
         let row = query::get(&self.view, &audit_key(self.trail, number))?;
         row.ok_or(MetadataError::Row { table: "audit" })
     }

@@ -69,7 +69,10 @@ fn a_trail_loses_its_oldest_entries_whichever_group_has_them() {
         }
     }
     let trimmed = |age, entries| {
-        world.runtime.run(trim(&store, Retention { age, entries })).expect("trimmed");
+        world
+            .runtime
+            .run(trim(&store, Retention { age, entries }, Duration::ZERO))
+            .expect("trimmed");
         listed(&store, &[TRAIL, OTHER])
     };
     let day = Duration::from_hours(24);

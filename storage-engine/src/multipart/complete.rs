@@ -43,7 +43,7 @@ pub(crate) async fn complete(
         let to = Destination::of(&target);
         drop(target);
         let command = Command::CompleteUpload(completion).with_extras(extras);
-        match store.propose(to.group, command).await? {
+        match store.commit(to.group, command).await? {
             Outcome::Put { version, versioned, .. } => {
                 let UploadRef { bucket, key, .. } = &complete.upload;
                 let expiration = to.expiration(store, bucket, key, version.into());

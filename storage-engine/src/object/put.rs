@@ -134,7 +134,7 @@ pub(super) async fn commit(
     })
     .with_extras(WriteExtras { attributes: put.options.attributes, sealed });
     let _epoch = written.hand_over();
-    match store.propose_with(to.group, command, small).await? {
+    match store.propose_with(to.group, store.with_entry(command), small).await? {
         Outcome::Put { version, versioned, modified, etag, .. } => Ok(PutDone {
             version: versioned.then(|| version.into()),
             etag: etag.to_etag(),

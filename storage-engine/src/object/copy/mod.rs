@@ -215,7 +215,7 @@ async fn share(
         class: to.class,
     })
     .with_extras(WriteExtras { attributes, sealed: None });
-    match store.propose(destination.group, command).await? {
+    match store.commit(destination.group, command).await? {
         Outcome::Put { version, versioned, modified, .. } => Ok(Some(CopyDone {
             version: versioned.then(|| version.into()),
             source_version,
