@@ -3,6 +3,7 @@
 //! Changes do not pass through here: each carries its [`Entry`] in its own command.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::{AuditCursor, Retention};
@@ -55,9 +56,11 @@ pub struct ListedEntry {
 
 /// The audit of all accounts.
 pub struct Audit {
-    engine: Engine,
+    pub(crate) engine: Engine,
     access: Arc<Access>,
     keep: Retention,
+    /// Younger entries are never trimmed.
+    grace: Duration,
     /// Held during upkeep, so that nothing is written twice.
     writing: tokio::sync::Mutex<()>,
 }
@@ -65,7 +68,13 @@ pub struct Audit {
 impl Audit {
     /// For an open store.
     pub fn new(engine: Engine, access: Arc<Access>, keep: Retention) -> Self {
-        Self { engine, access, keep, writing: tokio::sync::Mutex::default() }
+        Self { engine, access, keep, grace: Duration::ZERO, writing: tokio::sync::Mutex::default() }
+    }
+
+    /// With an audit file, a burst of entries must not be trimmed before it is written there.
+    #[must_use]
+    pub fn with_file(self, has_file: bool) -> Self {
+        Self { grace: if has_file { Duration::from_mins(1) } else { Duration::ZERO }, ..self }
     }
 
     /// A page of an account's entries, the newest first, and where the next one begins. A page may
@@ -118,7 +127,8 @@ impl Audit {
     /// removes, and each node writes its own counts.
     pub async fn upkeep(&self) -> Result<(), DocumentError> {
         let _alone = self.writing.lock().await;
-        self.access.if_leader(self.engine.trim_audit(self.keep)).await.transpose()?;
+        let trim = self.engine.trim_audit_with_grace(self.keep, self.grace);
+        self.access.if_leader(trim).await.transpose()?;
         for (_, entry) in self.access.tally.pending() {
             self.engine.commit(Vec::new(), &entry).await?;
             self.access.tally.written(&entry);

@@ -1,6 +1,6 @@
 //! The audit: who did what, and what was refused.
 
-use coffer_types::{AuditTopic, Timestamp};
+use coffer_types::{AuditTopic, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Lists the account's audit log, newest first. Text filters match substrings, ignoring case.
@@ -84,4 +84,49 @@ pub struct Property {
     pub before: Option<String>,
     /// Its value afterwards, if it has one.
     pub after: Option<String>,
+}
+
+/// Gets the heads of the audit files, and the buckets whose object writes are audited.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct GetAuditStatus {}
+
+/// What is audited, and how far the audit files are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct AuditStatus {
+    /// One for each node that has ever written an audit file.
+    pub files: Vec<AuditFileHead>,
+    /// The buckets whose object writes are audited.
+    pub buckets: Vec<BucketName>,
+}
+
+/// The last line of a node's audit file, as the store has recorded it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct AuditFileHead {
+    /// The node's ID.
+    pub node: String,
+    /// The line's sequence number.
+    pub seq: u64,
+    /// The line's SHA-256, in hexadecimal.
+    pub hash: String,
+    /// The number of entries that are not in the file yet.
+    pub pending_entries: u64,
+    /// The number of entries that were trimmed before they could be written.
+    pub lost_entries: u64,
+    /// Whether an entry has been pending for more than 30 seconds.
+    pub behind: bool,
+}
+
+/// Turns audit entries for a bucket's object writes on or off.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct SetBucketAudit {
+    /// Whether writes and deletions are recorded.
+    pub writes: bool,
 }

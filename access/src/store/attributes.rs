@@ -64,8 +64,8 @@ impl Store {
         proof: Authorized<ObjectSetting, ChangeAttributes>,
     ) -> Result<FoundAttributes, ObjectError> {
         assert!(covers(proof.action(), &proof.input().change), "the proof is for another setting");
-        let (engine, author) =
-            (&self.changed_by(&proof), &self.access.display_name(proof.principal()));
+        let engine = &self.object_writer(&proof, |_| Vec::new());
+        let author = &self.access.display_name(proof.principal());
         let entry = &self.access.entry(AuditTopic::Buckets, &proof);
         let apply = |mut input: ChangeAttributes| async move {
             if let AttributeChange::LegalHold(hold) = &mut input.change {

@@ -8,6 +8,8 @@ use super::Store;
 use super::bound::{ATTEMPTS_MAX, is_conflict};
 use crate::action;
 use crate::authorize::Authorized;
+use crate::entry::properties;
+use crate::resource::Subject;
 
 impl Store {
     /// Copies an object. Both rights are proved: to read the source and to write the target. If
@@ -25,9 +27,11 @@ impl Store {
         source: CopySource,
         target: &Authorized<action::PutObject, CopyTarget>,
     ) -> Result<CopyDone, ObjectError> {
-        let copy = |source, mut to: CopyTarget| async move {
+        let copy = |source: CopySource, mut to: CopyTarget| async move {
             self.access.attribute_write(target.principal(), &to.bucket, &mut to.options);
-            self.changed_by(target).copy_object(source, to).await
+            let engine = self
+                .object_writer(target, |_| properties([("source", source.resource().target())]));
+            engine.copy_object(source, to).await
         };
         let may_all = |bucket| self.access.has_full_control(target.principal(), bucket);
         let to = target.input();

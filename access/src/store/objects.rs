@@ -17,6 +17,7 @@ use coffer_types::ChecksumAlgorithm;
 use super::Store;
 use crate::action;
 use crate::authorize::{Authorized, Denied, Headers};
+use crate::entry::properties;
 use crate::resource::Resource;
 
 /// A body that is refused at its end, unless `allows` agrees then.
@@ -61,7 +62,9 @@ impl Store {
     ) -> Result<PutDone, ObjectError> {
         let (principal, sent) = (put.principal().clone(), put.sent().clone());
         let (bucket, key) = (put.input().bucket.clone(), put.input().key.clone());
-        let engine = self.changed_by(&put);
+        let engine = self.object_writer(&put, |put| {
+            properties(put.length.map(|size| ("size", size.to_string())))
+        });
         let (mut input, bound) = match put.position() {
             None => (put.into_input(), None),
             Some(_) => (put.input().clone(), Some(Box::new(put))),
@@ -112,7 +115,8 @@ impl Store {
         let input = delete.input();
         let bypass = input.bypass_governance.then(|| self.bypass_entry(&delete, &input.bucket));
         let Some(entry) = bypass.flatten().map(Box::new) else {
-            return self.changed_by(&delete).delete_object(delete.into_input()).await;
+            let engine = self.object_writer(&delete, |_| Vec::new());
+            return engine.delete_object(delete.into_input()).await;
         };
         let engine = self.audited(&delete, &entry);
         Box::pin(engine.delete_object(delete.into_input())).await.inspect(|_| entry.log())

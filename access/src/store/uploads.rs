@@ -14,6 +14,7 @@ use coffer_storage_engine::object::copy::CopySource;
 use super::Store;
 use crate::action;
 use crate::authorize::Authorized;
+use crate::entry::properties;
 
 /// An upload that the server performs for a caller, and can clean up whatever the caller's
 /// permissions are by then.
@@ -82,7 +83,10 @@ impl Store {
         &self,
         complete: Authorized<action::PutObject, CompleteUpload>,
     ) -> Result<CompleteDone, ObjectError> {
-        self.changed_by(&complete).complete_upload(complete.into_input()).await
+        let engine = self.object_writer(&complete, |complete| {
+            properties([("parts", complete.parts.len().to_string())])
+        });
+        engine.complete_upload(complete.into_input()).await
     }
 
     /// Drops an open upload and its parts.

@@ -1,7 +1,10 @@
-//! `GET /api/v1/audit`: who did what in the account, the newest first.
+//! `/api/v1/audit`: who did what in the account, the state of the audit files, and audited buckets.
 
-use coffer_access::{Actor, AuditFilter, Entry, ListedEntry, PeopleOf, Properties, action};
-use coffer_mgmt_api::{AuditEntries, AuditEntry, ListAuditEntries, Property};
+use coffer_access::{Actor, AuditFilter, Entry, ListedEntry, PeopleOf, Properties, Server, action};
+use coffer_mgmt_api::{
+    AuditEntries, AuditEntry, AuditFileHead, AuditStatus, GetAuditStatus, ListAuditEntries,
+    Property, SetBucketAudit,
+};
 use coffer_storage_engine::audit::AuditCursor;
 
 use super::PAGE;
@@ -18,7 +21,7 @@ impl Handled for ListAuditEntries {
         let filter = AuditFilter { topic, who, action, target, address, since, until };
         let after = after.as_deref().map(cursor).transpose()?;
         let (entries, next) = api.audit.list(&list, &filter, after, PAGE).await?;
-        let entries = entries.into_iter().map(shown).collect();
+        let entries = entries.into_iter().map(shown_audit_entry).collect();
         Ok(Reply::new(AuditEntries { entries, next: text(next) }))
     }
 }
@@ -30,7 +33,7 @@ fn cursor(text: &str) -> Result<AuditCursor, Failure> {
 }
 
 /// Converts an entry to the API's type.
-fn shown(listed: ListedEntry) -> AuditEntry {
+pub fn shown_audit_entry(listed: ListedEntry) -> AuditEntry {
     let Entry { topic, actor, request, action, target, before, after, refused, count, .. } =
         listed.entry;
     let Actor { account, user, key, session, address } = actor;
@@ -66,4 +69,32 @@ fn side_by_side(before: Properties, after: Properties) -> Vec<Property> {
         }
     }
     all
+}
+
+impl Handled for GetAuditStatus {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<AuditStatus>, Failure> {
+        let list = asked.may(action::ListAuditFiles, Server)?;
+        let files = api.audit.files(&list)?.into_iter().map(|file| AuditFileHead {
+            node: file.node,
+            seq: file.head.seq,
+            hash: file.head.hash,
+            pending_entries: file.pending,
+            lost_entries: file.head.lost,
+            behind: file.is_behind,
+        });
+        let buckets = api.people.audited_buckets(&list);
+        Ok(Reply::new(AuditStatus { files: files.collect(), buckets }))
+    }
+}
+
+impl Handled for SetBucketAudit {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let set = asked.may(action::SetBucketAudit, Server)?;
+        // A misspelt name would silently audit nothing. A deleted bucket can still be turned off.
+        if asked.what.writes {
+            api.store.bucket(&asked.at)?;
+        }
+        api.people.set_bucket_audit(set, asked.at.clone(), asked.what.writes).await?;
+        Ok(Reply::new(()))
+    }
 }

@@ -38,6 +38,7 @@ pub(crate) fn page() -> AnyView {
         text::refusals,
         text::packages,
         text::objects,
+        text::audit_writes,
     ];
     let mut topics = vec![(String::new(), text::all())];
     topics.extend(AuditTopic::ALL.iter().zip(names).map(|(it, name)| (it.as_str().into(), name())));

@@ -6,6 +6,8 @@ use clap::Args;
 use coffer_mgmt_api::{AuditEntry, ListAuditEntries};
 use coffer_types::{AuditTopic, Timestamp};
 
+use super::audit_admin::AuditCommand;
+use super::session::{Run, Session};
 use super::{RemoteArgs, runtime};
 use crate::cli::output::{self, print_page};
 use crate::cli::terminal::one_line;
@@ -15,8 +17,11 @@ use crate::units::date_time;
 
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct AuditArgs {
-    /// Filter by topic: identity, buckets, objects, packages, settings, sessions or refusals
+    #[command(subcommand)]
+    command: Option<AuditCommand>,
+    /// Filter by topic: identity, buckets, objects, writes, packages, settings, sessions or refusals
     /// (denied requests)
     #[arg(long, value_parser = topic)]
     topic: Option<AuditTopic>,
@@ -41,8 +46,8 @@ pub(crate) struct AuditArgs {
     /// Maximum number of entries [default: all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<usize>,
-    /// Print JSON lines, including the state before and after each change
-    #[arg(long)]
+    /// Print JSON; entries are JSON lines, with the state before and after each change
+    #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
     remote: RemoteArgs,
@@ -50,7 +55,12 @@ pub(crate) struct AuditArgs {
 
 /// Runs the command.
 pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
-    let AuditArgs { topic, who, action, target, address, since, until, limit, json, remote } = args;
+    if let Some(command) = args.command {
+        return Session::run(args.remote, args.json, |session| command.run(session));
+    }
+    let AuditArgs {
+        topic, who, action, target, address, since, until, limit, json, remote, ..
+    } = args;
     let mut list =
         ListAuditEntries { topic, who, action, target, address, since, until, after: None };
     let (client, runtime) = (remote.client()?, runtime()?);

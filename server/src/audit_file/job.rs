@@ -1,0 +1,135 @@
+//! The background job that keeps the audit file and its stored head current.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use coffer_access::audit_export::{load_head, save_head};
+use coffer_storage_engine::Engine;
+use tokio::sync::oneshot;
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::timeout;
+
+use super::status::AuditFileStatus;
+use super::writer::Writer;
+use crate::failure::chain;
+
+/// The pause once the file is complete, and after an error.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// How long a shutdown waits for the last lines.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Dropping it ends the job.
+pub(crate) struct AuditFileJob {
+    status: AuditFileStatus,
+    stop: oneshot::Sender<()>,
+    task: JoinSet<()>,
+}
+
+impl AuditFileJob {
+    pub(crate) fn start(engine: Engine, path: PathBuf) -> Self {
+        let status = AuditFileStatus::new();
+        let (stop, stopped) = oneshot::channel();
+        let mut task = JoinSet::new();
+        task.spawn(run(engine, path, status.clone(), stopped));
+        Self { status, stop, task }
+    }
+
+    pub(crate) fn status(&self) -> AuditFileStatus {
+        self.status.clone()
+    }
+
+    /// Writes the remaining entries. Call it before the engine closes.
+    pub(crate) async fn finish(mut self) {
+        drop(self.stop);
+        if timeout(SHUTDOWN_TIMEOUT, self.task.join_next()).await.is_err() {
+            tracing::info!("the audit file is completed at the next start");
+        }
+    }
+}
+
+async fn run(
+    engine: Engine,
+    path: PathBuf,
+    status: AuditFileStatus,
+    mut stopped: oneshot::Receiver<()>,
+) {
+    let head = loop {
+        match load_head(&engine).await {
+            Ok(head) => break head,
+            Err(error) => tracing::debug!(%error, "cannot read the head of the audit file"),
+        }
+        if timeout(INTERVAL, &mut stopped).await.is_ok() {
+            return;
+        }
+    };
+    let mut stored_seq = head.seq;
+    status.lock().lost = head.lost;
+    let mut writer = Writer::new(engine.clone(), path.clone(), head);
+    let mut is_stopping = false;
+    loop {
+        let step = spawn_blocking({
+            let (path, status) = (path.clone(), status.clone());
+            move || (write_and_report(&mut writer, &path, &status), writer)
+        });
+        // After a panic the lag grows, which the status reports.
+        let Ok((outcome, returned)) = step.await else { return };
+        writer = returned;
+        if writer.head.seq != stored_seq {
+            match save_head(&engine, &writer.head).await {
+                Ok(()) => stored_seq = writer.head.seq,
+                // A store that rejects writes raises its own alert.
+                Err(error) => tracing::debug!(%error, "cannot store the head of the audit file"),
+            }
+        }
+        if outcome == Outcome::Complete && writer.head.seq == stored_seq {
+            status.lock().complete_at = Instant::now();
+        }
+        if outcome != Outcome::MorePending {
+            if is_stopping {
+                return;
+            }
+            is_stopping = timeout(INTERVAL, &mut stopped).await.is_ok();
+        }
+    }
+}
+
+#[derive(PartialEq, Eq)]
+enum Outcome {
+    Complete,
+    MorePending,
+    Failed,
+}
+
+/// Writes one batch, and logs only what has changed since the last one.
+fn write_and_report(writer: &mut Writer, path: &Path, status: &AuditFileStatus) -> Outcome {
+    let result = writer.write_batch();
+    let pending = writer.pending();
+    let error = result.as_ref().err().map(|error| {
+        format!(
+            "cannot write the audit file {}: {}. Entries wait in the store, up to \
+             audit.max_entries, and are written once this is fixed",
+            path.display(),
+            chain(error)
+        )
+    });
+    let mut progress = status.lock();
+    match (&progress.error, &error) {
+        (None, Some(error)) => tracing::error!("{error}"),
+        (Some(_), None) => tracing::info!("the audit file is writable again"),
+        _ => {}
+    }
+    if writer.head.lost > progress.lost {
+        tracing::warn!(
+            count = writer.head.lost - progress.lost,
+            "entries were trimmed before they reached the audit file, which records the gap"
+        );
+    }
+    progress.error = error;
+    progress.lost = writer.head.lost;
+    progress.pending = pending.unwrap_or(progress.pending);
+    match result {
+        Ok(true) => Outcome::Complete,
+        Ok(false) => Outcome::MorePending,
+        Err(_) => Outcome::Failed,
+    }
+}
