@@ -7,6 +7,7 @@
 
 mod entities;
 mod load;
+mod providers;
 mod replicated;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -74,6 +75,8 @@ pub(crate) struct Directory {
     pub(crate) policies: Arc<BTreeMap<(AccountId, PolicyName), Arc<NamedPolicy>>>,
     pub(crate) details: Arc<BTreeMap<EntityOf, Arc<EntityDetails>>>,
     pub(crate) rate_limits: Arc<RateRules>,
+    /// The buckets whose object writes are audited.
+    pub(crate) audited_buckets: Arc<BTreeSet<coffer_types::BucketName>>,
     pub(crate) roles: Arc<BTreeMap<(AccountId, RoleName), Arc<Role>>>,
     /// Bearer tokens, by ID.
     pub(crate) tokens: Arc<BTreeMap<String, Arc<BearerToken>>>,
@@ -326,7 +329,7 @@ impl Directory {
             let (policy, group) = (policy.clone(), group.cloned());
             Grant { policy, group, is_inline: false, written: Arc::clone(written) }
         };
-        let own = user.policies.iter().map(|policy| grant(policy, None));
+        let own = user.own_policies().map(|policy| grant(policy, None));
         let groups = user.groups.iter().filter_map(|group| {
             let group = self.groups.get(&(account, group.clone()))?;
             Some(group.policies.iter().map(|policy| grant(policy, Some(&group.name))))
@@ -392,7 +395,7 @@ impl Directory {
     pub(crate) fn working_key(&self, id: &str, now: Timestamp) -> Option<&Arc<AccessKey>> {
         let user_is_in = |key: &AccessKey| {
             let user = key.user.as_ref().map(|id| self.users.get(id));
-            user.is_none_or(|user| user.is_some_and(|user| user.active))
+            user.is_none_or(|user| user.is_some_and(|user| self.admits(user, now)))
         };
         self.keys.get(id).filter(|key| key.works(now) && user_is_in(key))
     }
@@ -403,7 +406,8 @@ impl Directory {
         match who {
             Who::Key(id) => self.working_key(id.as_str(), now).cloned().map(Principal::Holder),
             Who::User(id) => {
-                let gets_in = |user: &&Arc<User>| user.active && self.is_open(user.account.id);
+                let gets_in =
+                    |user: &&Arc<User>| self.admits(user, now) && self.is_open(user.account.id);
                 self.users.get(id).filter(gets_in).cloned().map(Principal::User)
             }
         }

@@ -15,8 +15,10 @@
 
 mod account;
 pub mod acl;
+pub mod acme;
 pub mod action;
 mod audit;
+pub mod audit_export;
 mod authorize;
 mod backup_state;
 mod backups;
@@ -29,6 +31,7 @@ mod directory;
 mod documents;
 mod ensure;
 mod entry;
+mod features;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grant;
@@ -43,11 +46,13 @@ mod people;
 pub mod policy;
 mod policy_warnings;
 mod principal;
+mod provider;
 mod rate;
 mod record;
 mod repository;
 mod repository_settings;
 mod resource;
+mod retired_keys;
 mod rules;
 mod secret;
 mod session_cache;
@@ -57,6 +62,7 @@ mod store;
 mod tally;
 mod temporary;
 mod throttling;
+mod web_identity;
 pub mod website;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
@@ -79,35 +85,43 @@ pub use entry::{Actor, Entry, Properties};
 pub use grant::{Grant, publisher_policy};
 pub use identity::{
     AssumeRole, Attached, BearerToken, EmailStatus, Entity, EntityDetails, EntityKind, EntityOf,
-    Group, GroupOf, InlinePolicies, KeyOf, Labels, ListKeys, ListUsers, NewKey, NewToken, NewUser,
-    PeopleOf, PolicyOf, PolicyVersion, Registration, Role, RoleName, RoleOf, RoleSession, Server,
-    SessionOf, SigningKey, TemporaryKey, User, UserOf,
+    External, Group, GroupOf, InlinePolicies, KeyOf, Labels, ListKeys, ListUsers, NewKey, NewToken,
+    NewUser, PeopleOf, PolicyOf, PolicyVersion, Registration, Role, RoleName, RoleOf, RoleSession,
+    Server, SessionOf, SigningKey, TemporaryKey, User, UserOf,
 };
 pub use lookup::Lookup;
 pub use lost_key::{Forgotten, forget_secrets};
 pub use new_bucket::NewBucket;
 pub use pace::one_by_one;
 pub use people::{
-    Applicant, BucketAccess, CreatedToken, CreatedUser, EntityEdit, EntityError, EntityInfo,
-    Export, IssuedCode, KeyInfo, KeyPermissions, Link, Missing, NewEntity, NewRole, People,
-    PeopleError, PolicyInfo, PolicyState, RefusedPassword, Registered, RegistrationError,
-    RepositoryError, RoleEdit, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError,
-    SignedIn, TokenInfo, UserChange, UserInfo, VersionEdit, Visit, network,
+    Applicant, BucketAccess, Callback, Challenge, CreatedToken, CreatedUser, EntityEdit,
+    EntityError, EntityInfo, Export, Factors, IssuedCode, KeyInfo, KeyPermissions, Link, Missing,
+    NewEntity, NewRole, People, PeopleError, PolicyInfo, PolicyState, Redirect, RedirectError,
+    RedirectProvider, RefusedPassword, Registered, RegistrationError, RepositoryError, Returned,
+    RoleEdit, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn, TokenInfo,
+    UserChange, UserInfo, VersionEdit, Visit, network,
 };
 pub use principal::{Principal, Signer};
+pub use provider::{
+    Candidate, ExternalIdentity, IdentityProvider, LeaseTerms, PasswordProvider, PolicyMap,
+    ProviderError, ProviderStatus, Recheck,
+};
 pub use rate::{Rate, RateScope, RateSubject, RateUsage, Throttled};
 pub use record::RecordError;
 pub use repository::{PackageOf, Repository, RepositoryTerms};
 pub use repository_settings::{RateLimits, RepositorySettings, Signatures};
 pub use resource::{Details, Identity, ObjectsOf, Requested, Resource, Subject};
+pub use retired_keys::is_retired_root_key;
 pub use rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use secret::Secret;
+pub use store::store_key::StoreKeyReport;
 pub use store::{
     FoundAcl, ObjectAclError, OwnUpload, Owners, RepositoryReader, RepositoryWriter, Store,
     UploadOwners, WriteError,
 };
 pub use temporary::{TokenError, is_jwt, is_temporary_key};
 pub use throttling::{Bandwidth, RateExceeded};
+pub use web_identity::{WebIdentity, WebIssuers, WebTokenError};
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]

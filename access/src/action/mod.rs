@@ -127,6 +127,8 @@ actions! {
     // Lets a repository connect to private addresses, or send an environment variable of the server.
     ApproveUpstream(Service): "coffer:ApproveUpstream";
     ListAuditEntries(Service): "coffer:ListAuditEntries";
+    ListAuditFiles(Service): "coffer:ListAuditFiles";
+    SetBucketAudit(Service): "coffer:SetBucketAudit";
     ListSessions(Service): "coffer:ListSessions";
     RevokeSession(Service): "coffer:RevokeSession";
     // Makes a link that signs in whoever asked for it.
@@ -155,6 +157,8 @@ actions! {
     UpdateLoginProfile(Service): "iam:UpdateLoginProfile";
     // Every user may change the own password, unless a statement denies it.
     ChangePassword(Service): "iam:ChangePassword";
+    // Removes a user's second factor without a code.
+    DeactivateMfaDevice(Service): "iam:DeactivateMFADevice";
     AttachUserPolicy(Service): "iam:AttachUserPolicy";
     DetachUserPolicy(Service): "iam:DetachUserPolicy";
     ListGroups(Service): "iam:ListGroups";
@@ -192,6 +196,9 @@ actions! {
     AssumeRole(Service): "sts:AssumeRole";
     ListSigningKeys(Service): "coffer:ListSigningKeys";
     RotateSigningKey(Service): "coffer:RotateSigningKey";
+    GetStoreKeyStatus(Service): "coffer:GetStoreKeyStatus";
+    RotateStoreKey(Service): "coffer:RotateStoreKey";
+    RotateRootKey(Service): "coffer:RotateRootKey";
 }
 
 /// The names of the actions on a [`Package`].

@@ -89,9 +89,13 @@ impl Access {
             && decision.allows_packages(action.name(), repository, Extent::Every, &facts)
     }
 
-    /// Whether a user, enabled or not, chose their own name by registering.
-    pub fn is_self_registered(&self, user: &UserId) -> bool {
-        self.glance().users.get(user).is_some_and(|user| user.registration.is_some())
+    /// Whether a user, enabled or not, may have chosen their own name: by registering, or at an
+    /// identity provider.
+    pub fn chose_own_name(&self, user: &UserId) -> bool {
+        self.glance()
+            .users
+            .get(user)
+            .is_some_and(|user| user.registration.is_some() || user.external.is_some())
     }
 
     /// The registration of an enabled user; `None` if an administrator created the user.

@@ -50,6 +50,8 @@ fn anna(access: &Access, account: Arc<Account>) -> Arc<User> {
         password: None,
         used: crate::account::LastUse::default(),
         registration: None,
+        external: None,
+        totp: None,
     });
     access.change(|directory| {
         let accounts = Arc::make_mut(&mut directory.accounts);

@@ -4,6 +4,7 @@
 //! [`crate::people`].
 
 mod entity;
+mod external;
 mod group;
 mod inputs;
 mod link;
@@ -12,9 +13,11 @@ mod registration;
 mod role;
 mod session;
 mod temporary;
+mod totp;
 mod user;
 
 pub use self::entity::{Entity, EntityDetails, EntityKind, EntityOf, InlinePolicies, Labels};
+pub use self::external::External;
 pub use self::group::Group;
 pub use self::inputs::{
     Attached, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewToken, NewUser, PeopleOf, PolicyOf,
@@ -29,4 +32,5 @@ pub use self::role::{AssumeRole, Role, RoleName, RoleOf};
 pub(crate) use self::session::{STAY, Session, Who};
 pub(crate) use self::temporary::Source;
 pub use self::temporary::{BearerToken, RoleSession, SigningKey, TemporaryKey};
+pub(crate) use self::totp::Totp;
 pub use self::user::User;

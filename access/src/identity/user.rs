@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_types::{GroupName, PolicyName, Timestamp, UserId, UserName};
 
-use super::Registration;
+use super::{External, Registration, Totp};
 use crate::account::{Account, LastUse};
 use crate::secret::Secret;
 
@@ -33,11 +33,31 @@ pub struct User {
     pub(crate) used: LastUse,
     /// `None` if an administrator created the user.
     pub(crate) registration: Option<Registration>,
+    /// `None` unless the user signs in through an identity provider.
+    pub external: Option<External>,
+    /// The second factor for the password.
+    pub(crate) totp: Option<Totp>,
 }
 
 impl User {
     /// Whether there is a password.
     pub fn has_password(&self) -> bool {
         self.password.is_some()
+    }
+
+    /// Whether the password works only together with a one-time code.
+    pub fn has_totp(&self) -> bool {
+        self.totp.as_ref().is_some_and(|totp| totp.is_confirmed)
+    }
+
+    /// The policies that come from the user's groups at an identity provider.
+    pub fn mapped_policies(&self) -> &[PolicyName] {
+        self.external.as_ref().map_or(&[], |external| &external.policies)
+    }
+
+    /// The attached and the mapped policies, each once.
+    pub(crate) fn own_policies(&self) -> impl Iterator<Item = &PolicyName> {
+        let mapped = self.mapped_policies().iter().filter(|name| !self.policies.contains(name));
+        self.policies.iter().chain(mapped)
     }
 }

@@ -5,13 +5,14 @@ use std::borrow::Borrow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use coffer_storage_engine::documents::PutDocument;
+use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp, UserId};
 
 use super::target::Target;
 use super::{Inner, PeopleError};
 use crate::action::{Action, ChangePassword};
 use crate::directory::Directory;
+use crate::entry::Entry;
 use crate::grant::Grant;
 use crate::identity::{
     BearerToken, Entity, EntityDetails, EntityOf, Group, NamedPolicy, PolicyHistory, Role,
@@ -257,6 +258,39 @@ impl<S: DocumentStore> Inner<S> {
         store.commit(puts, &entry).await?;
         self.access.replace(directory);
         Ok(())
+    }
+
+    /// Commits a change to a user's provider state or second factor. Neither can remove the last
+    /// administrator, who has a local password.
+    pub(super) async fn commit_user(
+        &self,
+        draft: Draft,
+        user: &User,
+        mut entry: Entry,
+    ) -> Result<(), DocumentError> {
+        let Draft { mut directory, puts, is_urgent, .. } = draft;
+        directory.grant();
+        let target = Target::User(&user.name);
+        entry.target = format!("user/{}", user.name);
+        entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
+        entry.after = target.state(&directory, entry.owner).unwrap_or_default();
+        let store = if is_urgent { self.store.clone().urgent() } else { self.store.clone() };
+        store.commit(puts, &entry).await?;
+        if entry.request.is_none() {
+            entry.log();
+        }
+        self.access.replace(directory);
+        Ok(())
+    }
+
+    /// Stores the bookkeeping of a sign-in, which changes no policy and has no audit entry. It
+    /// works on a full drive too. Only a change that runs in its order may call it.
+    pub(super) async fn save_user(&self, user: User) -> Result<Arc<User>, DocumentError> {
+        let mut draft = self.draft();
+        let user = draft.put_user(user);
+        self.store.clone().urgent().put_documents(draft.puts).await?;
+        self.access.replace(draft.directory);
+        Ok(user)
     }
 }
 

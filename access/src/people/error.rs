@@ -22,6 +22,27 @@ pub enum SignInError {
         /// When to try again.
         retry_after: Duration,
     },
+    /// The password is right, and the user has a second factor.
+    #[error("a one-time password is required: enter the code from your authenticator app")]
+    CodeRequired,
+    /// The password is right, but not the code.
+    #[error("the code is incorrect or was already used: enter the next one")]
+    WrongCode,
+    /// Too many wrong codes for this user, from any address.
+    #[error("too many incorrect codes")]
+    TooManyCodes {
+        /// When to try again.
+        retry_after: Duration,
+    },
+    /// The provider knows the user, but no policy applies.
+    #[error("none of your groups has access to this server: ask an administrator")]
+    NotMapped,
+    /// The provider knows the user, but the first sign-in cannot create one here.
+    #[error("your user cannot be created, because {0}: ask an administrator")]
+    NotCreated(&'static str),
+    /// The provider cannot be asked. The cause is only for operators.
+    #[error("the identity provider is unavailable: try again later, or sign in as a local user")]
+    ProviderDown,
     /// Too many people are signing in.
     #[error("too many sign-ins are in progress")]
     Busy,

@@ -18,7 +18,7 @@ pub struct Export {
     pub policies: Vec<PolicyInfo>,
     /// Its groups.
     pub groups: Vec<Arc<Group>>,
-    /// Its users.
+    /// Its users, except those of identity providers: an import would make them local.
     pub users: Vec<Arc<User>>,
 }
 
@@ -42,7 +42,7 @@ impl<S: DocumentStore> People<S> {
         }
         let groups = directory.groups.values().filter(|group| group.account == account);
         let users = directory.users.values().filter(|user| user.account.id == account);
-        let mut users: Vec<_> = users.cloned().collect();
+        let mut users: Vec<_> = users.filter(|user| user.external.is_none()).cloned().collect();
         users.sort_by(|a, b| a.name.cmp(&b.name));
         let mut groups: Vec<_> = groups.cloned().collect();
         let mut convert = |entity: Entity| -> Result<Vec<PolicyName>, PeopleError> {

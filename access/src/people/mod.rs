@@ -10,6 +10,7 @@
 //! the documents have, and a change whose client has left is not cut off between the two.
 //! In a cluster, changes run on the leader, and fail once the term of their request has ended.
 
+mod audited_buckets;
 mod bearer_tokens;
 mod bucket_access;
 mod bucket_settings;
@@ -20,6 +21,7 @@ mod entity;
 mod error;
 mod expired_shares;
 mod export;
+mod external;
 mod generated_name;
 mod group;
 mod hashing;
@@ -35,9 +37,12 @@ mod password;
 mod places;
 mod policy;
 mod rate_limits;
+mod recheck;
+mod redirect;
 mod registration;
 mod repositories;
 mod role;
+mod root_key;
 mod rotation;
 mod rules;
 mod sessions;
@@ -48,8 +53,10 @@ mod sts;
 mod target;
 mod throttle;
 mod token;
+mod totp;
 mod upkeep;
 mod user;
+mod web_identity;
 
 use std::future::Future;
 use std::sync::atomic::AtomicBool;
@@ -72,13 +79,16 @@ pub use self::key_permissions::KeyPermissions;
 pub use self::link::Link;
 pub use self::mailed_codes::IssuedCode;
 pub use self::policy::PolicyInfo;
+pub use self::redirect::{
+    Callback, Challenge, Redirect, RedirectError, RedirectProvider, Returned,
+};
 pub use self::registration::{Applicant, Registered};
 pub use self::repositories::RepositoryError;
 pub use self::role::{NewRole, RoleEdit};
 pub use self::rotation::Rotation;
 pub use self::rules::{RulesError, SeenPolicy};
 pub use self::sessions::SessionInfo;
-pub use self::sign_in::{SignedIn, Visit};
+pub use self::sign_in::{Factors, SignedIn, Visit};
 pub(crate) use self::throttle::Throttle;
 pub use self::throttle::network;
 pub use self::user::{CreatedUser, UserChange, UserInfo};

@@ -7,7 +7,7 @@ use coffer_types::{SessionId, UserName};
 
 use super::draft::next;
 use super::target::Target;
-use super::{Inner, People, PeopleError, SignInError, password, user};
+use super::{Factors, Inner, People, PeopleError, SignInError, password, user};
 use crate::action::Action;
 use crate::identity::{User, UserOf, Who};
 use crate::{Authorized, DocumentStore, Secret, action};
@@ -30,23 +30,45 @@ impl<S: DocumentStore> People<S> {
         &self,
         change: Authorized<action::ChangePassword, UserOf>,
         session: Option<SessionId>,
-        old: Secret,
+        old: impl Into<Factors>,
         new: &Secret,
     ) -> Result<(), PeopleError> {
         let (people, sent) = (&self.0, change.sent());
         let (by, name) = (sent.client.address, &change.input().name);
-        let known = user::find(&people.access.snapshot(), change.input())?.password.clone();
-        let check = async {
-            let right = people.hashing.verify(by, old, known).await?;
-            if right { Ok(()) } else { Err(SignInError::Wrong) }
-        };
-        people.attempt(name.as_str(), sent, check).await.map_err(PeopleError::OldPassword)?;
+        let old = old.into();
+        if old.code.is_some() {
+            // A weak password should not use the code up.
+            password::check(new.expose(), name)?;
+        }
+        people.reauthenticate(&change, old).await?;
         let hash = people.hash_new(by, name, new).await?;
         people.in_order(move |people| people.store_password(change, hash, session)).await
     }
 }
 
 impl<S: DocumentStore> Inner<S> {
+    /// Verifies all factors of a user who is already signed in.
+    pub(super) async fn reauthenticate(
+        self: &Arc<Self>,
+        own: &Authorized<action::ChangePassword, UserOf>,
+        factors: Factors,
+    ) -> Result<(), PeopleError> {
+        let user = Arc::clone(user::find(&self.access.snapshot(), own.input())?);
+        user::check_local(&user)?;
+        let sent = own.sent();
+        let check = async {
+            if !self
+                .hashing
+                .verify(sent.client.address, factors.password, user.password.clone())
+                .await?
+            {
+                return Err(SignInError::Wrong);
+            }
+            self.require_code(&user, factors.code).await
+        };
+        self.attempt(user.name.as_str(), sent, check).await.map_err(PeopleError::OldPassword)
+    }
+
     /// The hash of a new password, unless that is refused.
     pub(super) async fn hash_new(
         &self,
@@ -65,7 +87,12 @@ impl<S: DocumentStore> Inner<S> {
         session: Option<SessionId>,
     ) -> Result<(), PeopleError> {
         let mut draft = self.draft();
-        let user = User::clone(user::find(&draft.directory, change.input())?);
+        let mut user = User::clone(user::find(&draft.directory, change.input())?);
+        user::check_local(&user)?;
+        if let Some(totp) = &mut user.totp {
+            // The guesses were made with the old password.
+            totp.failures = 0;
+        }
         if user.password.is_none() {
             self.also(&change, action::CreateLoginProfile, change.input())?;
         } else {

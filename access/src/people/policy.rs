@@ -264,7 +264,7 @@ fn with_attached(
     let at: HashMap<PolicyName, usize> =
         policies.iter().enumerate().map(|(at, policy)| (policy.name.clone(), at)).collect();
     for user in directory.users.values().filter(|user| user.account.id == account) {
-        for at in user.policies.iter().filter_map(|name| at.get(name)) {
+        for at in user.own_policies().filter_map(|name| at.get(name)) {
             policies[*at].users.push(user.name.clone());
         }
     }

@@ -101,6 +101,8 @@ impl<S: DocumentStore> Inner<S> {
             password: Some(hash),
             used: LastUse::default(),
             registration: Some(registration),
+            external: None,
+            totp: None,
         });
         let key = self.add_key(&mut draft, repository.owner, Some(user.id.clone()), key)?;
         let proof = Authorized::self_service(action::CreateUser, sent, &user);

@@ -311,7 +311,9 @@ fn of(
 /// Whether somebody who was found to have the right password still has it.
 fn is_still(directory: &Directory, who: &Who, found: &Principal, now: Timestamp) -> bool {
     match (directory.principal(who, now), found) {
-        (Some(Principal::User(now)), Principal::User(then)) => now.password == then.password,
+        (Some(Principal::User(now)), Principal::User(then)) => {
+            now.password == then.password && now.has_totp() == then.has_totp()
+        }
         (Some(Principal::Holder(now)), Principal::Holder(then)) => now.secret == then.secret,
         _ => false,
     }

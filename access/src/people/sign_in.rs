@@ -1,6 +1,5 @@
 //! Signing in: by a name and a password, by an access key and its secret, or by a link.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use coffer_types::SessionId;
@@ -22,6 +21,21 @@ pub struct Visit {
     pub headers: crate::ApiHeaders,
 }
 
+/// What a caller presents to prove a name.
+#[derive(Debug)]
+pub struct Factors {
+    /// A password, or the secret of an access key.
+    pub password: Secret,
+    /// The one-time code of a user with two-factor authentication.
+    pub code: Option<Secret>,
+}
+
+impl From<Secret> for Factors {
+    fn from(password: Secret) -> Self {
+        Self { password, code: None }
+    }
+}
+
 /// Who signed in.
 #[derive(Debug)]
 pub struct SignedIn {
@@ -38,11 +52,11 @@ impl<S: DocumentStore> People<S> {
     pub async fn sign_in(
         &self,
         name: &str,
-        password: Secret,
+        factors: impl Into<Factors>,
         stay: bool,
         visit: Visit,
     ) -> Result<SignedIn, SignInError> {
-        let found = self.identify(name, password, &visit.sent).await?;
+        let found = self.identify(name, factors.into(), &visit.sent).await?;
         self.0.begin(found, stay, visit).await
     }
 
@@ -50,11 +64,11 @@ impl<S: DocumentStore> People<S> {
     pub async fn identify(
         &self,
         name: &str,
-        password: Secret,
+        factors: Factors,
         sent: &Sent,
     ) -> Result<Principal, SignInError> {
         let (people, name) = (&self.0, name.trim());
-        people.attempt(name, sent, people.identify(name, password, sent.client.address)).await
+        people.attempt(name, sent, people.identify(name, factors, sent)).await
     }
 
     /// Signs in by the secret of a link, which is used up.
@@ -96,16 +110,25 @@ impl<S: DocumentStore> Inner<S> {
         } else {
             self.throttle.take_back(attempt);
         }
+        if let Err(
+            error @ (SignInError::WrongCode
+            | SignInError::TooManyCodes { .. }
+            | SignInError::NotMapped),
+        ) = &found
+        {
+            count(error);
+        }
         found
     }
 
-    /// Who has this name and this password. Everything that is wrong takes the same time.
+    /// Who has this name and this password. Without a directory, all failures take the same time.
     async fn identify(
-        &self,
+        self: &Arc<Self>,
         name: &str,
-        password: Secret,
-        by: IpAddr,
+        factors: Factors,
+        sent: &Sent,
     ) -> Result<Principal, SignInError> {
+        let Factors { password, code } = factors;
         if self.access.key(name).is_some_and(|key| key.secret == password)
             && let Some(holder) = self.access.principal(name, self.now())
         {
@@ -115,8 +138,18 @@ impl<S: DocumentStore> Inner<S> {
         let gets_in = |user: &&Arc<User>| user.active && directory.is_open(user.account.id);
         let user = directory.user_named(name).filter(gets_in);
         let hash = user.and_then(|user| user.password.clone());
-        let right = self.hashing.verify(by, password, hash).await?;
-        user.filter(|_| right).cloned().map(Principal::User).ok_or(SignInError::Wrong)
+        let right = self.hashing.verify(sent.client.address, password.clone(), hash).await?;
+        if let Some(user) = user.filter(|_| right) {
+            self.require_code(user, code).await?;
+            return Ok(Principal::User(Arc::clone(user)));
+        }
+        // Local credentials never go to a directory. Self-registered users are the exception, or a
+        // visitor could lock an employee out by taking their name.
+        let is_local = |user: &Arc<User>| user.has_password() && user.registration.is_none();
+        if directory.keys.contains_key(name) || directory.user_named(name).is_some_and(is_local) {
+            return Err(SignInError::Wrong);
+        }
+        Box::pin(self.identify_at_provider(name, &password, sent)).await
     }
 
     /// Logs that a password was wrong. A name that nobody has is not logged: it may be a password

@@ -44,6 +44,10 @@ impl Target<'_> {
                 properties([
                     ("active", user.active.to_string()),
                     ("hasPassword", user.has_password().to_string()),
+                    ("totp", listed(user.has_totp().then_some("true"))),
+                    ("provider", listed(user.external.iter().map(|external| &external.provider))),
+                    ("subject", listed(user.external.iter().map(|external| &external.subject))),
+                    ("mappedPolicies", listed(user.mapped_policies())),
                     ("policies", listed(&user.policies)),
                     ("groups", listed(&user.groups)),
                     ("keys", listed(keys.map(|key| key.id))),

@@ -167,6 +167,8 @@ impl<S: DocumentStore> Inner<S> {
             password,
             used: LastUse::default(),
             registration: None,
+            external: None,
+            totp: None,
         });
         let key = with_key.then(|| {
             self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
@@ -302,6 +304,16 @@ pub(super) fn find<'a>(
 ) -> Result<&'a Arc<User>, PeopleError> {
     let found = directory.user_in(wanted.account, &wanted.name);
     found.ok_or(PeopleError::Missing(Missing::User))
+}
+
+/// A local password would bypass the provider's own checks, such as its second factor.
+pub(super) fn check_local(user: &User) -> Result<(), PeopleError> {
+    if user.external.is_some() {
+        return Err(PeopleError::Fixed(
+            "this user signs in through an identity provider: manage the password there",
+        ));
+    }
+    Ok(())
 }
 
 /// Whether `this` has something that `that` has not.

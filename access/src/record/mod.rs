@@ -8,7 +8,8 @@
 //! |---|---|---|
 //! | `account`, its canonical id | 1 | no |
 //! | `access_key`, its id | 3 | yes |
-//! | `user`, its id | 4 | yes |
+//! | `retired_root_key`, its access key id | 1 | yes |
+//! | `user`, its id | 5 | yes |
 //! | `group`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy_history`, named like its policy | 2 | no |
@@ -24,12 +25,15 @@
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
 //! | `settings`, `last-start` | 1 | no |
+//! | `audit_head`, the node's ID | 1 | no |
+//! | `audited_buckets`, `all` | 1 | no |
 //! | `backup`, its target | 1 | no |
 //! | `backup_remote`, `s3` | 1 | yes |
 //! | `job`, its ID in hexadecimal | 2 | no |
 
 mod access_key;
 mod account;
+pub(crate) mod audit_file;
 mod backup;
 mod bucket_rules;
 mod connections;
@@ -43,6 +47,7 @@ mod policy;
 mod policy_history;
 mod rate_limits;
 mod repository;
+pub(crate) mod retired_root_key;
 mod role;
 mod session;
 mod settings;
@@ -122,10 +127,12 @@ pub(crate) const DELETED_DEFAULT: &str = "deleted-default";
 pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 /// In the names of those: the object ownership.
 pub(crate) const OWNERSHIP: &str = "ownershipControls";
+/// The ACME account and certificate of the server.
+pub(crate) const ACME: &str = "acme";
 
 /// The kinds that hold secrets.
 pub(crate) const SEALED: &[&str] =
-    &[ACCESS_KEY, USER, BACKUP_REMOTE, CONNECTIONS, share::SHARE, BEARER_TOKEN, SIGNING_KEY];
+    &[ACCESS_KEY, ACME, USER, BACKUP_REMOTE, CONNECTIONS, retired_root_key::RETIRED_ROOT_KEY, share::SHARE, BEARER_TOKEN, SIGNING_KEY];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {

@@ -6,6 +6,11 @@
 //! milliseconds since 1970 · email: text · status: enum · code: optional (purpose: enum · digest:
 //! text · issued: milliseconds since 1970).
 //!
+//! Version 5 is written only for users with a provider or TOTP, and adds three options to version 3:
+//! what version 4 adds · (provider: text · subject: text · policies: list of texts · valid until:
+//! optional milliseconds · credential: optional text) · (TOTP secret: 20 bytes · confirmed: bool ·
+//! last used time step · failures · last failure: milliseconds).
+//!
 //! A user of version 1 is an administrator.
 
 use std::sync::Arc;
@@ -16,7 +21,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
 use crate::account::{Account, LastUse};
-use crate::identity::{Registration, User};
+use crate::identity::{External, Registration, Totp, User};
 use crate::policy::ready;
 use crate::secret::Secret;
 
@@ -49,12 +54,36 @@ pub(crate) struct UserV3 {
     /// Taken from version 4.
     #[serde(skip)]
     registration: Option<Registration>,
+    /// Taken from version 5, like the next.
+    #[serde(skip)]
+    external: Option<External>,
+    #[serde(skip)]
+    totp: Option<Totp>,
 }
 
 #[derive(Serialize, Deserialize)]
 struct UserV4 {
     third: UserV3,
     registration: Registration,
+}
+
+#[derive(Serialize, Deserialize)]
+struct UserV5<'a> {
+    third: UserV3,
+    registration: Option<Registration>,
+    #[serde(borrow)]
+    external: Option<ExternalV5<'a>>,
+    totp: Option<Totp>,
+}
+
+/// It borrows, so that no copy of the credential is left in memory.
+#[derive(Serialize, Deserialize)]
+struct ExternalV5<'a> {
+    provider: &'a str,
+    subject: &'a str,
+    policies: Vec<PolicyName>,
+    valid_until: Option<Timestamp>,
+    credential: Option<&'a str>,
 }
 
 /// Encodes a user.
@@ -68,7 +97,22 @@ pub(crate) fn encode_user(user: &User) -> Zeroizing<Vec<u8>> {
     let (policies, groups) = (user.policies.clone(), user.groups.clone());
     let (changed, active) = (user.changed, user.active);
     let second = UserV2 { first, changed, active, policies, groups };
-    let third = UserV3 { second, used: user.used.day(), registration: None };
+    let third =
+        UserV3 { second, used: user.used.day(), registration: None, external: None, totp: None };
+    if user.external.is_some() || user.totp.is_some() {
+        let external = user.external.as_ref().map(|external| ExternalV5 {
+            provider: &external.provider,
+            subject: &external.subject,
+            policies: external.policies.clone(),
+            valid_until: external.valid_until,
+            credential: external.credential.as_ref().map(Secret::expose),
+        });
+        let registration = user.registration.clone();
+        return super::encode(
+            5,
+            &UserV5 { third, registration, external, totp: user.totp.clone() },
+        );
+    }
     match user.registration.clone() {
         Some(registration) => super::encode(4, &UserV4 { third, registration }),
         None => super::encode(3, &third),
@@ -77,7 +121,7 @@ pub(crate) fn encode_user(user: &User) -> Zeroizing<Vec<u8>> {
 
 /// Decodes a user.
 pub(crate) fn decode_user(bytes: &[u8]) -> Result<UserV3, RecordError> {
-    let second = match super::versioned(bytes, 4)? {
+    let second = match super::versioned(bytes, 5)? {
         (1, record) => {
             let first: UserV1 = super::parse(record)?;
             let policies = vec![PolicyName::parse(ready::ADMINISTRATOR.name)?];
@@ -85,12 +129,23 @@ pub(crate) fn decode_user(bytes: &[u8]) -> Result<UserV3, RecordError> {
         }
         (2, record) => super::parse(record)?,
         (3, record) => return super::parse(record),
-        (_, record) => {
+        (4, record) => {
             let UserV4 { third, registration } = super::parse(record)?;
             return Ok(UserV3 { registration: Some(registration), ..third });
         }
+        (_, record) => {
+            let UserV5 { third, registration, external, totp } = super::parse(record)?;
+            let external = external.map(|stored| External {
+                provider: stored.provider.to_owned(),
+                subject: stored.subject.to_owned(),
+                policies: stored.policies,
+                valid_until: stored.valid_until,
+                credential: stored.credential.map(Secret::new),
+            });
+            return Ok(UserV3 { registration, external, totp, ..third });
+        }
     };
-    Ok(UserV3 { second, used: 0, registration: None })
+    Ok(UserV3 { second, used: 0, registration: None, external: None, totp: None })
 }
 
 impl UserV3 {
@@ -115,6 +170,8 @@ impl UserV3 {
             password: password.map(Secret::new),
             used: LastUse::stored(self.used),
             registration: self.registration,
+            external: self.external,
+            totp: self.totp,
         }
     }
 }
@@ -140,6 +197,8 @@ mod tests {
             password: Some(Secret::new("$argon2id$")),
             used: LastUse::stored(5),
             registration: None,
+            external: None,
+            totp: None,
         }
     }
 
@@ -182,6 +241,26 @@ mod tests {
             decode_user(&golden).expect("decodes").of(user().id, user().account),
             registered
         );
+    }
+
+    #[test]
+    fn golden_bytes_with_a_provider_and_totp() {
+        let external = External {
+            provider: "ldap".to_owned(),
+            subject: "id".to_owned(),
+            policies: user().policies,
+            valid_until: Some(Timestamp::from_millis(9)),
+            credential: Some(Secret::new("token")),
+        };
+        let mut totp = Totp::with_secret([6; 20]);
+        totp.is_confirmed = true;
+        totp.redeem(&Secret::new("wrong"), Timestamp::from_millis(7));
+        let full = User { external: Some(external), totp: Some(totp), ..user() };
+        let added = b"\x00\x01\x04ldap\x02id\x01\x08readonly\x01\x09\x01\x05token\x01";
+        let golden =
+            [b"\x05", &encode_user(&user())[1..], added, &[6; 20], b"\x01\x00\x01\x07"].concat();
+        assert_eq!(*encode_user(&full), golden);
+        assert_eq!(decode_user(&golden).expect("decodes").of(user().id, user().account), full);
     }
 
     #[test]

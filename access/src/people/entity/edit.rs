@@ -213,6 +213,9 @@ impl<S: DocumentStore> Inner<S> {
         let named = UserOf { account: proof.input().account, name };
         let mut draft = self.draft();
         let user = User::clone(user::find(&draft.directory, &named)?);
+        if is_first {
+            user::check_local(&user)?;
+        }
         match (is_first, user.has_password()) {
             (true, true) => {
                 return Err(PeopleError::NameTaken("login profile", user.name.to_string()).into());

@@ -108,12 +108,16 @@ actions! {
         RotateEncryptionKey UpdateEncryptionKey;
     "coffer" on Other: ApproveUpstream;
     "coffer" on Other: ListSigningKeys RotateSigningKey;
+    "coffer" on Other: GetStoreKeyStatus RotateRootKey RotateStoreKey;
+    "sts" on Other: AssumeRoleWithWebIdentity;
+    "iam" on Other: GetOpenIDConnectProvider;
     // No request needs any but the first. Tools write the others into policies.
     "sts" on Other: AssumeRole GetCallerIdentity GetSessionToken SetSourceIdentity TagSession;
     "iam" on Other:
         AttachRolePolicy CreateRole DeleteRole DeleteRolePolicy DetachRolePolicy GetRole
         GetRolePolicy ListAttachedRolePolicies ListRolePolicies ListRoles PutRolePolicy
         UpdateAssumeRolePolicy UpdateRole;
+    "coffer" on Other: ListAuditFiles SetBucketAudit;
     "coffer" on Other: ListLimits SetBucketQuota SetRateLimit;
     // Only the IAM API has these.
     "iam" on Other:
@@ -131,7 +135,7 @@ actions! {
         GetAccessKeyLastUsed GetGroup GetPolicy GetPolicyVersion GetUser ListAccessKeys
         ListAttachedGroupPolicies ListAttachedUserPolicies ListEntitiesForPolicy ListGroups
         ListGroupsForUser ListPolicies ListUsers RemoveUserFromGroup SimulatePrincipalPolicy
-        UpdateAccessKey UpdateGroup UpdateLoginProfile UpdateUser;
+        UpdateAccessKey UpdateGroup UpdateLoginProfile UpdateUser DeactivateMFADevice;
 }
 
 /// An action that policies know.
