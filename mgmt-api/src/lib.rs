@@ -25,6 +25,7 @@ mod encryption;
 mod endpoint;
 mod hidden;
 mod job;
+mod key_rotation;
 mod limits;
 mod metrics;
 mod nodes;
@@ -45,8 +46,10 @@ mod setting;
 mod share;
 #[cfg(feature = "signature")]
 pub mod signature;
+mod sso;
 mod table;
 mod token;
+mod totp;
 mod user;
 
 pub use access_key::*;
@@ -62,6 +65,7 @@ pub use encryption::*;
 pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;
 pub use job::*;
+pub use key_rotation::*;
 pub use limits::*;
 pub use metrics::*;
 pub use nodes::*;
@@ -78,10 +82,12 @@ pub use scrub::*;
 pub use session::*;
 pub use setting::*;
 pub use share::*;
+pub use sso::*;
 pub use table::ENDPOINTS;
 #[cfg(feature = "openapi")]
 pub use table::openapi_document;
 pub use token::*;
+pub use totp::*;
 pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.

@@ -30,6 +30,9 @@ pub struct Overview {
     pub backup: Option<Timestamp>,
     /// When the last completed scrub started.
     pub scrubbed: Option<Timestamp>,
+    /// When the TLS certificate expires, if ACME has issued it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_expires_at: Option<Timestamp>,
     /// Alerts, most urgent first.
     pub needs: Vec<Need>,
 }
@@ -169,10 +172,25 @@ pub enum Need {
         /// The percentage of raw capacity in use.
         percent: u8,
     },
+    /// ACME has not issued a valid certificate, or cannot renew it.
+    Certificate {
+        /// The cause.
+        why: String,
+    },
     /// The caller's connection does not use TLS.
     NotEncrypted,
     /// There is no backup, or the last one failed, is corrupt or is overdue.
     Backup {
+        /// The cause, and what to do.
+        why: String,
+    },
+    /// An identity provider is failing.
+    Provider {
+        /// The cause, and what to do.
+        why: String,
+    },
+    /// The audit file cannot be written, or is behind.
+    AuditFile {
         /// The cause, and what to do.
         why: String,
     },

@@ -14,6 +14,9 @@ pub struct SignIn {
     pub name: String,
     /// The password, or the secret key.
     pub password: Hidden,
+    /// The one-time code, if the user has two-factor authentication.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<Hidden>,
     /// Whether the session outlives the browser, for 30 days.
     #[serde(default)]
     pub stay: bool,
@@ -72,6 +75,12 @@ pub struct Me {
     pub name: String,
     /// Which of the two it is.
     pub kind: PersonKind,
+    /// Whether two-factor authentication is on; absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_totp: bool,
+    /// The identity provider through which the user signs in; absent for a local user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
     /// The account.
     pub account: AccountName,
     /// The 12 digits that name the account in policies.

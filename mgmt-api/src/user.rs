@@ -40,6 +40,7 @@ pub struct Users {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
+#[expect(clippy::struct_excessive_bools, reason = "independent fields of a JSON object")]
 pub struct User {
     /// The name.
     pub name: UserName,
@@ -51,6 +52,18 @@ pub struct User {
     pub active: bool,
     /// Whether there is a password. Without one, only access keys get in.
     pub has_password: bool,
+    /// Whether two-factor authentication is on; absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_totp: bool,
+    /// The identity provider through which the user signs in; absent for a local user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
+    /// Whether the user is locked out because the provider no longer confirms them; absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspended: bool,
+    /// The policies from the user's groups at the provider. They count besides `policies`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mapped_policies: Vec<AttachedPolicy>,
     /// The groups that the user is in.
     pub groups: Vec<GroupName>,
     /// All managed policies that count for the user, with where each comes from.
@@ -178,6 +191,9 @@ pub struct ChangePassword {
     pub old: Hidden,
     /// At least 12 characters.
     pub new: Hidden,
+    /// The one-time code, if the user has two-factor authentication.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<Hidden>,
 }
 
 /// Lists the groups of the account.

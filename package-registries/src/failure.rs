@@ -332,10 +332,20 @@ impl From<SignInError> for Failure {
     fn from(error: SignInError) -> Self {
         match error {
             SignInError::Store(error) => error.into(),
-            SignInError::TooMany { retry_after } => Self::new(Kind::TooMany, error.to_string())
-                .with(hyper::header::RETRY_AFTER, (retry_after.as_secs() + 1).to_string()),
-            SignInError::Busy => Self::new(Kind::Unavailable, error.to_string()),
-            SignInError::Wrong | SignInError::LinkOver => {
+            SignInError::TooMany { retry_after } | SignInError::TooManyCodes { retry_after } => {
+                Self::new(Kind::TooMany, error.to_string())
+                    .with(hyper::header::RETRY_AFTER, (retry_after.as_secs() + 1).to_string())
+            }
+            // At this challenge, npm prompts for the code.
+            SignInError::CodeRequired => Self::new(Kind::Unauthenticated, error.to_string())
+                .with(hyper::header::WWW_AUTHENTICATE, "OTP".to_owned()),
+            SignInError::NotMapped | SignInError::NotCreated(_) => {
+                Self::new(Kind::Denied, error.to_string())
+            }
+            SignInError::Busy | SignInError::ProviderDown => {
+                Self::new(Kind::Unavailable, error.to_string())
+            }
+            SignInError::Wrong | SignInError::WrongCode | SignInError::LinkOver => {
                 Self::new(Kind::Unauthenticated, error.to_string())
             }
         }

@@ -4,16 +4,17 @@ use coffer_types::{AccessKeyId, GroupName, PolicyName, SessionId, UserName};
 
 use crate::{
     AccessKey, AccessKeys, Actions, AddGroupMembers, AssumeRole, ChangeAccessKey, ChangeGroup,
-    ChangePassword, ChangePolicy, ChangeRole, ChangeUser, CheckPolicy, CheckedPolicy,
+    ChangePassword, ChangePolicy, ChangeRole, ChangeUser, CheckPolicy, CheckedPolicy, ConfirmTotp,
     CreateAccessKey, CreateGroup, CreatePolicy, CreateRole, CreateSignInLink, CreateToken,
     CreateUser, CreatedUser, DeleteAccessKey, DeleteGroup, DeletePolicy, DeleteRole, DeleteUser,
-    ExportIam, GetMe, GetPolicy, GetRole, GetUser, Group, Groups, IamExport, ListAccessKeys,
-    ListActions, ListGroups, ListPolicies, ListPolicyVersions, ListRoles, ListSessions,
-    ListSigningKeys, ListTokens, ListUsers, Me, Needs, NewAccessKey, NewToken, Policies, Policy,
-    PolicyVersions, RemoveGroupMembers, RevokeRoleSessions, RevokeSession, RevokeToken, Role,
-    Roles, RotateAccessKey, RotateSigningKey, RotatedAccessKey, Sessions, SetPassword, SignIn,
-    SignInByLink, SignInLink, SignOut, SigningKeys, TemporaryCredentials, Tokens, TriedAccess,
-    TryAccess, User, Users,
+    DisableTotp, EnrollTotp, ExportIam, GetMe, GetPolicy, GetRole, GetUser, Group, Groups,
+    IamExport, ListAccessKeys, ListActions, ListGroups, ListPolicies, ListPolicyVersions,
+    ListRoles, ListSessions, ListSignInProviders, ListSigningKeys, ListTokens, ListUsers, Me,
+    Needs, NewAccessKey, NewToken, Policies, Policy, PolicyVersions, RemoveGroupMembers, ResetTotp,
+    RevokeRoleSessions, RevokeSession, RevokeToken, Role, Roles, RotateAccessKey, RotateSigningKey,
+    RotatedAccessKey, Sessions, SetPassword, SignIn, SignInByLink, SignInLink, SignInProviders,
+    SignOut, SigningKeys, TemporaryCredentials, Tokens, TotpEnrollment, TriedAccess, TryAccess,
+    User, Users,
 };
 
 endpoints! {
@@ -21,6 +22,8 @@ endpoints! {
         Needs::Nothing, "Signs in with a user name and password, or an access key";
     SignInByLink: Post "/api/v1/session/link", () => 200 Me,
         Needs::Nothing, "Signs in with a one-time link";
+    ListSignInProviders: Get "/api/v1/session/providers", () => 200 SignInProviders,
+        Needs::Nothing, "Lists the providers for single sign-on";
     SignOut: Delete "/api/v1/session", () => 204 (),
         Needs::Sender, "Ends the current session";
     GetMe: Get "/api/v1/me", () => 200 Me,
@@ -33,6 +36,12 @@ endpoints! {
         Needs::Action("coffer:CreateSignInLink"), "Creates a one-time sign-in link";
     ChangePassword: Post "/api/v1/me/password", () => 204 (),
         Needs::Sender, "Changes the caller's password";
+    EnrollTotp: Post "/api/v1/me/totp", () => 201 TotpEnrollment,
+        Needs::Sender, "Generates a TOTP secret for the caller, and returns it once";
+    ConfirmTotp: Post "/api/v1/me/totp/confirm", () => 204 (),
+        Needs::Sender, "Turns the caller's two-factor authentication on";
+    DisableTotp: Post "/api/v1/me/totp/disable", () => 204 (),
+        Needs::Sender, "Turns the caller's two-factor authentication off";
     ListUsers: Get "/api/v1/users", () => 200 Users,
         Needs::Action("iam:ListUsers"), "Lists users with their policies";
     CreateUser: Post "/api/v1/users", () => 201 CreatedUser,
@@ -45,6 +54,8 @@ endpoints! {
         Needs::Action("iam:DeleteUser"), "Deletes a user with all access keys and sessions";
     SetPassword: Put "/api/v1/users/{user}/password", UserName => 204 (),
         Needs::Action("iam:UpdateLoginProfile"), "Sets a user's password";
+    ResetTotp: Delete "/api/v1/users/{user}/totp", UserName => 204 (),
+        Needs::Action("iam:DeactivateMFADevice"), "Removes a user's second factor";
     ListGroups: Get "/api/v1/groups", () => 200 Groups,
         Needs::Action("iam:ListGroups"), "Lists groups with their policies";
     CreateGroup: Post "/api/v1/groups", () => 201 Group,

@@ -7,6 +7,7 @@ use coffer_access::{
     ActionDenied, Denied, Missing, PeopleError, RefusedPassword, RulesError, SignInError,
     TokenError,
 };
+use coffer_mgmt_api::CODE_REQUIRED;
 use coffer_mgmt_api::signature::Refused;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
@@ -27,10 +28,36 @@ impl Failure {
     fn too_many_attempts(error: &SignInError, retry_after: Duration) -> Self {
         let begun = u64::from(retry_after.subsec_nanos() > 0);
         let seconds = retry_after.as_secs().saturating_add(begun).max(1);
-        let detail = format!("{error} for this name from this address: try again in {seconds} s");
+        let scope = if matches!(error, SignInError::TooMany { .. }) {
+            "this name from this address"
+        } else {
+            "this user"
+        };
+        let detail = format!("{error} for {scope}: try again in {seconds} s");
         let title = "Too many attempts";
         Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-attempts", title, detail)
             .with(header::RETRY_AFTER, HeaderValue::from(seconds))
+    }
+
+    /// The session is still valid, so the status is not 401.
+    fn not_reauthenticated(error: SignInError) -> Self {
+        let kind = match error {
+            SignInError::Wrong => {
+                let detail = "the current password is wrong: check Caps Lock";
+                return Self::new(
+                    StatusCode::FORBIDDEN,
+                    "wrong-password",
+                    "Incorrect password",
+                    detail,
+                )
+                .at(Some("old".to_owned()));
+            }
+            SignInError::CodeRequired => CODE_REQUIRED,
+            SignInError::WrongCode => "wrong-code",
+            _ => return error.into(),
+        };
+        Self::new(StatusCode::FORBIDDEN, kind, "Incorrect code", error.to_string())
+            .at(Some("code".to_owned()))
     }
 
     fn busy() -> Self {
@@ -47,7 +74,16 @@ impl From<SignInError> for Failure {
             SignInError::LinkOver => {
                 Self::not_signed_in("link-over", &error).code("SignInLinkExpired").hinting(NEW_LINK)
             }
-            SignInError::TooMany { retry_after } => Self::too_many_attempts(&error, retry_after),
+            SignInError::TooMany { retry_after } | SignInError::TooManyCodes { retry_after } => {
+                Self::too_many_attempts(&error, retry_after)
+            }
+            SignInError::CodeRequired => Self::not_signed_in(CODE_REQUIRED, &error),
+            SignInError::WrongCode => Self::not_signed_in("wrong-code", &error),
+            SignInError::NotMapped | SignInError::NotCreated(_) => {
+                Self::new(StatusCode::FORBIDDEN, "not-admitted", "No access", error.to_string())
+            }
+            SignInError::ProviderDown => Self::unavailable(error.to_string())
+                .specifically("ProviderUnavailable", "Identity provider unavailable"),
             SignInError::Busy => Self::busy(),
             SignInError::Store(error) => error.into(),
         }
@@ -109,12 +145,7 @@ impl From<PeopleError> for Failure {
             PeopleError::Policy(refused) => refused.into(),
             PeopleError::Denied(denied) => denied.into(),
             PeopleError::Password(refused) => refused.into(),
-            PeopleError::OldPassword(SignInError::Wrong) => {
-                let detail = "the current password is wrong: check Caps Lock";
-                Self::new(StatusCode::FORBIDDEN, "wrong-password", "Incorrect password", detail)
-                    .at(Some("old".to_owned()))
-            }
-            PeopleError::OldPassword(error) => error.into(),
+            PeopleError::OldPassword(error) => Self::not_reauthenticated(error),
             PeopleError::Busy => Self::busy(),
             PeopleError::Store(error) => error.into(),
         }

@@ -31,6 +31,8 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
     Ok(Me {
         name,
         kind,
+        has_totp: principal.user().is_some_and(|user| user.has_totp()),
+        provider: principal.user().and_then(|user| Some(user.external.as_ref()?.provider.clone())),
         account: account.name.clone(),
         account_number: account.number().to_string(),
         may: may.collect(),

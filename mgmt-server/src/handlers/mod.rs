@@ -2,7 +2,7 @@
 #![allow(clippy::unused_async_trait_impl)] // handlers have one shape, also those that never wait
 
 mod access_keys;
-mod audit;
+pub(crate) mod audit;
 mod backups;
 mod bucket;
 mod bucket_settings;
@@ -19,6 +19,7 @@ mod empty;
 mod groups;
 mod jobs;
 mod keys;
+mod key_rotation;
 mod limits;
 mod me;
 mod metrics;
@@ -47,9 +48,11 @@ mod sign_in;
 mod sign_in_by_link;
 mod sign_in_link;
 mod sign_out;
+pub(crate) mod sso;
 mod streamed;
 mod sweeps;
 mod tokens;
+mod totp;
 mod try_access;
 mod uploads;
 mod users;

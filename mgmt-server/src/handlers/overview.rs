@@ -37,7 +37,10 @@ fn urgency(need: &Need) -> u8 {
         Need::WritesRefused { .. } => 0,
         Need::Damaged { .. } => 1,
         Need::Nodes { .. } | Need::Drives { .. } | Need::DriveFull { .. } => 2,
-        Need::NotEncrypted => 3,
+        Need::Provider { .. }
+        | Need::Certificate { .. }
+        | Need::AuditFile { .. }
+        | Need::NotEncrypted => 3,
         Need::Backup { .. } | Need::OneCopy => 4,
         Need::KeysUnused { .. } => 5,
     }

@@ -1,7 +1,7 @@
 //! `POST /api/v1/session`: signs in with a name and a password, or an access key and its secret.
 
-use coffer_access::Secret;
-use coffer_mgmt_api::{Me, SignIn};
+use coffer_access::{Factors, Secret};
+use coffer_mgmt_api::{Hidden, Me, SignIn};
 
 use super::me;
 use crate::api::Api;
@@ -10,9 +10,16 @@ use crate::route::{Asked, Handled, Reply};
 
 impl Handled for SignIn {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Me>, Failure> {
-        let Asked { visit, what: Self { name, password, stay }, .. } = asked;
-        let password = Secret::new(password.expose());
-        let signed_in = api.people.sign_in(&name, password, stay, visit).await?;
+        let Asked { visit, what: Self { name, password, code, stay }, .. } = asked;
+        let factors = factors(&password, code.as_ref());
+        let signed_in = api.people.sign_in(&name, factors, stay, visit).await?;
         me::welcome(api, signed_in)
+    }
+}
+
+pub(super) fn factors(password: &Hidden, code: Option<&Hidden>) -> Factors {
+    Factors {
+        password: Secret::new(password.expose()),
+        code: code.map(|code| Secret::new(code.expose())),
     }
 }

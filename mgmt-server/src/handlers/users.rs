@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use coffer_access::{
-    self as access, Attached, BucketAccess, Export, Grant, NewUser, PeopleOf, PolicyOf, Secret,
-    UserChange, UserInfo, UserOf, action,
+    self as access, Attached, Authorized, BucketAccess, Export, Grant, NewUser, PeopleOf, PolicyOf,
+    Secret, UserChange, UserInfo, UserOf, action,
 };
 use coffer_mgmt_api::{
     AttachedPolicy, BucketGrant, ChangePassword, ChangeUser, CreateUser, CreatedUser, DeleteUser,
@@ -16,6 +16,7 @@ use coffer_types::UserName;
 use super::PAGE;
 use super::access_keys::with_secret;
 use super::policies::compile_grants;
+use super::sign_in::factors;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -26,7 +27,7 @@ impl Handled for ListUsers {
         let account = asked.account()?;
         let list = access::ListUsers { account, prefix, group, after, limit: PAGE };
         let (users, more) = api.people.users(&asked.may(action::ListUsers, list)?);
-        let users: Vec<User> = users.into_iter().map(|user| shown(&asked, user)).collect();
+        let users: Vec<User> = users.into_iter().map(|user| shown(api, &asked, user)).collect();
         let next = users.last().filter(|_| more).map(|user| user.name.clone());
         Ok(Reply::new(Users { users, next }))
     }
@@ -35,7 +36,7 @@ impl Handled for ListUsers {
 impl Handled for GetUser {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<User>, Failure> {
         let get = asked.may(action::GetUser, named(&asked)?)?;
-        Ok(Reply::new(shown(&asked, api.people.user(&get)?)))
+        Ok(Reply::new(shown(api, &asked, api.people.user(&get)?)))
     }
 }
 
@@ -52,7 +53,7 @@ impl Handled for CreateUser {
         };
         let created = api.people.create_user(asked.may(action::CreateUser, user)?).await?;
         let key = created.key.as_deref().map(with_secret);
-        Ok(Reply::new(CreatedUser { user: shown(&asked, created.info), key }))
+        Ok(Reply::new(CreatedUser { user: shown(api, &asked, created.info), key }))
     }
 }
 
@@ -68,7 +69,7 @@ impl Handled for ChangeUser {
         };
         let change =
             UserChange { active, attached: Attached { policies, groups }, bucket_access, seen };
-        Ok(Reply::new(shown(&asked, api.people.change_user(update, change).await?)))
+        Ok(Reply::new(shown(api, &asked, api.people.change_user(update, change).await?)))
     }
 }
 
@@ -112,36 +113,53 @@ impl Handled for SetPassword {
 
 impl Handled for ChangePassword {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        let name = asked.principal.user().map(|user| user.name.clone());
-        let name = name.ok_or_else(Failure::no_password)?;
-        let user = UserOf { account: asked.account()?, name };
-        let change = asked.may_also(action::ChangePassword, user)?;
-        let Self { old, new } = &asked.what;
-        let (old, new) = (Secret::new(old.expose()), Secret::new(new.expose()));
+        let change = own_password(&asked)?;
+        let Self { old, new, code } = &asked.what;
+        let (old, new) = (factors(old, code.as_ref()), Secret::new(new.expose()));
         api.people.change_password(change, asked.visit.sent.session, old, &new).await?;
         Ok(Reply::new(()))
     }
 }
 
+/// Authorizes a change to the caller's own password or second factor.
+pub(super) fn own_password<E: Endpoint>(
+    asked: &Asked<E>,
+) -> Result<Authorized<action::ChangePassword, UserOf>, Failure> {
+    let name = asked.principal.user().ok_or_else(Failure::no_password)?.name.clone();
+    asked.may_also(action::ChangePassword, UserOf { account: asked.account()?, name })
+}
+
 /// The user in the path of a request.
-fn named<E: Endpoint<At = UserName>>(asked: &Asked<E>) -> Result<UserOf, Failure> {
+pub(super) fn named<E: Endpoint<At = UserName>>(asked: &Asked<E>) -> Result<UserOf, Failure> {
     Ok(UserOf { account: asked.account()?, name: asked.at.clone() })
 }
 
 /// Converts a user to the API's type.
-fn shown<E: Endpoint>(asked: &Asked<E>, info: UserInfo) -> User {
+fn shown<E: Endpoint>(api: &Api, asked: &Asked<E>, info: UserInfo) -> User {
     let grants = bucket_grants(asked, &info);
     let user = Arc::unwrap_or_clone(info.user);
     let policy =
         |grant: &Grant| AttachedPolicy { name: grant.policy.clone(), group: grant.group.clone() };
+    // Clients send `policies` back with each change, which would attach a mapped policy for good.
+    let is_attached = |grant: &&Grant| {
+        let is_mapped = user.external.is_some()
+            && grant.group.is_none()
+            && !user.policies.contains(&grant.policy);
+        !grant.is_inline && !is_mapped
+    };
+    let mapped = user.mapped_policies().iter().cloned();
     User {
         has_password: user.has_password(),
+        has_totp: user.has_totp(),
+        provider: user.external.as_ref().map(|external| external.provider.clone()),
+        suspended: api.access.is_suspended(&user, asked.visit.sent.time),
+        mapped_policies: mapped.map(|name| AttachedPolicy { name, group: None }).collect(),
         name: user.name,
         created: user.created,
         changed: user.changed,
         active: user.active,
         groups: user.groups,
-        policies: info.grants.iter().filter(|it| !it.is_inline).map(policy).collect(),
+        policies: info.grants.iter().filter(is_attached).map(policy).collect(),
         inline_policies: info.grants.iter().filter(|it| it.is_inline).map(policy).collect(),
         keys: info.keys,
         last_used_at: info.used,

@@ -30,4 +30,5 @@ pub(crate) mod settings;
 pub(crate) mod shares;
 pub(crate) mod shell;
 pub(crate) mod sign_in;
+mod totp;
 pub(crate) mod welcome;

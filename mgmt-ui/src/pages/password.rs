@@ -3,6 +3,7 @@
 use coffer_mgmt_api::{ChangePassword, Hidden};
 use leptos::prelude::*;
 
+use super::totp;
 use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
 use crate::session::Session;
 use crate::{api, text};
@@ -26,6 +27,7 @@ pub(crate) fn shown(step: RwSignal<Option<Step>>) -> AnyView {
 fn form(step: RwSignal<Option<Step>>) -> AnyView {
     let (old, new, sending) = (Field::new(), Field::new(), Sending::new());
     let name = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
+    let code = totp::is_enabled().then(Field::new);
     let present = Input {
         fill: "current-password",
         first: true,
@@ -41,12 +43,13 @@ fn form(step: RwSignal<Option<Step>>) -> AnyView {
         {parts::known_name(name.unwrap_or_default())}
         {parts::field(old, present)}
         {parts::field(new, next)}
+        {code.map(|code| totp::code_field(code, false))}
     };
     let title = text::change_password();
     let sheet = Sheet { title, inside: inside.into_any(), does: text::save() };
     let send = move || {
         let hidden = |field: Field| Hidden::new(field.value.get_untracked());
-        let change = ChangePassword { old: hidden(old), new: hidden(new) };
+        let change = ChangePassword { old: hidden(old), new: hidden(new), code: code.map(hidden) };
         let answer = async move { api::call(&(), &change).await };
         // What is wrong with a password is the same for all requests that have one.
         let fields = vec![("old", old), ("new", new), ("password", new)];

@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 use crate::address::Address;
 use crate::icon::{self, icon, mark};
 use crate::pages::sections::{self, Section};
-use crate::pages::{bucket, buckets, keyboard, packages, password, policies};
+use crate::pages::{bucket, buckets, keyboard, packages, password, policies, totp};
 use crate::parts::Dialog;
 use crate::session::Session;
 use crate::{api, browser, format, manual, parts, text};
@@ -86,14 +86,21 @@ fn top(session: Session) -> AnyView {
         Some(place) => bucket::crumbs(place),
         None => crumbs(&path.get()),
     };
-    let is_user = Memo::new(move |_| {
-        session.me.with(|me| me.as_ref().is_some_and(|me| me.kind == PersonKind::User))
+    let has_password = Memo::new(move |_| {
+        session.me.with(|me| {
+            me.as_ref().is_some_and(|me| me.kind == PersonKind::User && me.provider.is_none())
+        })
     });
     let step = RwSignal::new(None);
+    let shows_totp = RwSignal::new(false);
     let own_password = move || {
-        is_user.get().then(|| {
+        has_password.get().then(|| {
             let begin = move || step.set(Some(password::Step::Asks));
-            parts::item(icon::KEY, text::change_password(), begin)
+            vec![
+                parts::item(icon::KEY, text::change_password(), begin),
+                parts::item(icon::LOCK, text::totp(), move || shows_totp.set(true)),
+            ]
+            .into_any()
         })
     };
     let is_leaving = RwSignal::new(false);
@@ -119,6 +126,7 @@ fn top(session: Session) -> AnyView {
             {parts::menu(ACCOUNT, about.into_any(), items.into_any())}
         </header>
         {password::shown(step)}
+        {parts::anew(move || shows_totp.get().then(|| totp::dialog(shows_totp)))}
         {parts::anew(move || is_leaving.get().then(|| confirm_sign_out(session, is_leaving)))}
     }
     .into_any()

@@ -1,12 +1,16 @@
-//! Signing in: with a name and a password, with an access key and its secret, or with a link.
+//! Signing in: with a name and a password, with an access key and its secret, with a link, or at
+//! an identity provider.
 
-use coffer_mgmt_api::{Endpoint, Hidden, Me, SignIn, SignInByLink};
+use coffer_mgmt_api::{
+    CODE_REQUIRED, Endpoint, Hidden, ListSignInProviders, Me, SignIn, SignInByLink, SignInProvider,
+};
 use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
-use crate::address::Address;
+use super::totp;
+use crate::address::{self, Address};
 use crate::api::{self, Failed};
 use crate::icon::mark;
 use crate::parts::{self, Field, Input};
@@ -19,6 +23,9 @@ struct Form {
     session: Session,
     name: Field,
     password: Field,
+    code: Field,
+    /// Whether the server has asked for a one-time code.
+    needs_code: RwSignal<bool>,
     stay: RwSignal<bool>,
     works: RwSignal<bool>,
     failed: RwSignal<Option<Failed>>,
@@ -32,6 +39,8 @@ pub(crate) fn page() -> AnyView {
         session: Session::get(),
         name: Field::new(),
         password: Field::new(),
+        code: Field::new(),
+        needs_code: RwSignal::new(false),
         stay: RwSignal::new(false),
         works: RwSignal::new(false),
         failed: RwSignal::new(None),
@@ -63,7 +72,8 @@ impl Form {
         let name = self.name.trimmed();
         let password = Hidden::new(self.password.value.get_untracked());
         let to = way::inside(to).to_owned();
-        self.send(SignIn { name, password, stay: self.stay.get_untracked() }, |_| to);
+        let code = self.needs_code.get_untracked().then(|| Hidden::new(self.code.trimmed()));
+        self.send(SignIn { name, password, code, stay: self.stay.get_untracked() }, |_| to);
     }
 
     /// Signs in, and goes where `to` says.
@@ -88,6 +98,7 @@ impl Form {
                     self.session.enter(me);
                     self.session.next.set(Some(to));
                 }
+                Err(failed) if failed.is(CODE_REQUIRED) => self.needs_code.set(true),
                 Err(failed) => {
                     self.link.set(None);
                     self.failed.set(Some(failed));
@@ -127,6 +138,7 @@ impl Form {
             fill: "current-password",
             ..Input::new("password", text::password_or_secret())
         };
+        let code = move || self.needs_code.get().then(|| totp::code_field(self.code, true));
         let caps = RwSignal::new(false);
         // A password manager that fills the form in sends key events without a key.
         let notice = move |event: ev::KeyboardEvent| {
@@ -142,8 +154,10 @@ impl Form {
                     {parts::field(self.name, name)}
                     {parts::field(self.password, password)}
                     {parts::anew(move || caps.get().then(caps_lock))}
+                    {parts::anew(code)}
                     {parts::checkbox(text::stay(), self.stay)}
                     {parts::submit(text::sign_in(), self.works)}
+                    {providers()}
                 </form>
             </section>
             <p class="foot">
@@ -152,6 +166,23 @@ impl Form {
         }
         .into_any()
     }
+}
+
+/// A link to each provider that has its own sign-in page.
+fn providers() -> AnyView {
+    let all = RwSignal::new(Vec::new());
+    spawn_local(async move {
+        if let Ok(listed) = api::call(&(), &ListSignInProviders {}).await {
+            all.try_set(listed.providers);
+        }
+    });
+    let here = Address::get();
+    let link = move |provider: SignInProvider| {
+        let url = address::to(&provider.url, &[("to", &here.value("to").unwrap_or_default())]);
+        let label = text::sign_in_with(provider.label);
+        view! { <a class="btn" rel="external" href=url>{label}</a> }.into_any()
+    };
+    parts::anew(move || all.get().into_iter().map(link).collect::<Vec<_>>().into_any())
 }
 
 fn caps_lock() -> AnyView {

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use coffer_access::{
-    AccessKey, Denied, Headers, KeyTerms, ListKeys, NewKey, PeopleError, Principal, Secret, User,
-    action, publisher_policy,
+    AccessKey, Denied, Factors, Headers, KeyTerms, ListKeys, NewKey, PeopleError, Principal,
+    Secret, User, action, publisher_policy,
 };
 use coffer_types::{AccessKeyId, Timestamp};
 
@@ -49,9 +49,9 @@ pub(super) fn token_terms(caller: &Asker) -> KeyTerms {
 pub(crate) async fn log_in(
     visitor: &Asker,
     name: &str,
-    password: Secret,
+    factors: Factors,
 ) -> Result<Token, Failure> {
-    let principal = visitor.shared.people.identify(name, password, &visitor.sent).await?;
+    let principal = visitor.shared.people.identify(name, factors, &visitor.sent).await?;
     let caller = Asker { principal, ..visitor.clone() };
     caller.require_owner_account()?;
     match &caller.principal {

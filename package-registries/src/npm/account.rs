@@ -6,7 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use coffer_access::policy::WrittenPolicy;
-use coffer_access::{AccessKey, Headers, KeyTerms, ListKeys, NewKey, Principal, Secret, action};
+use coffer_access::{
+    AccessKey, Factors, Headers, KeyTerms, ListKeys, NewKey, Principal, Secret, action,
+};
 use coffer_types::{AccessKeyId, Timestamp};
 use hyper::{StatusCode, header};
 use serde::Deserialize;
@@ -31,6 +33,7 @@ const FORM: &str = "<!doctype html><html lang=en><title>Log in to Coffer</title>
     <p>Go on only if you have just run <code>npm login</code> yourself.<form method=post>\
     <p><label>Name or access key <input name=name autocomplete=username required></label>\
     <p><label>Password or secret <input name=password type=password required></label>\
+    <p><label>One-time code, if you use one <input name=code autocomplete=one-time-code></label>\
     <p><button>Log in</button></form>";
 
 /// Tokens of those who have logged in with a browser, until their client fetches them. The client has
@@ -43,6 +46,7 @@ struct Login {
     #[serde(default)]
     name: String,
     password: String,
+    code: Option<String>,
     #[serde(default)]
     readonly: bool,
     cidr_whitelist: Option<Vec<String>>,
@@ -75,7 +79,7 @@ pub(super) async fn serve(
         ("POST", ["v1", "login", id]) => logins.log_in(call.is("NpmLogin"), body, id).await,
         ("GET", ["v1", "done", secret]) => Ok(logins.fetch(call.is("NpmLogin"), secret)),
         ("PUT", ["user", user, ..]) if user.starts_with(COUCH) => {
-            let (asker, login) = (&call.is("NpmLogin").asker, read_login(body).await?);
+            let (asker, login) = (&call.is("NpmLogin").asker, read_login(call, body).await?);
             let token = token(asker, &login.name, &login).await?;
             Ok(service::json(StatusCode::CREATED, &json!({"ok": true, "token": token.expose()})))
         }
@@ -84,7 +88,7 @@ pub(super) async fn serve(
         ("GET", ["npm", "v1", "tokens"]) => answer(tokens(known(call.is("NpmTokens"))?)?),
         ("POST", ["npm", "v1", "tokens"]) => {
             let name = known(call.is("NpmCreateToken"))?.name();
-            let login = read_login(body).await?;
+            let login = read_login(call, body).await?;
             let (token, created) = (token(&call.asker, &name, &login).await?, call.asker.sent.time);
             let (token, key) = (token.expose(), token.expose().split(':').next());
             let created = iso(created, true);
@@ -116,10 +120,12 @@ fn page(call: &Call<'_>, html: &'static str) -> Answer {
     service::with_type(StatusCode::OK, "text/html; charset=utf-8", html)
 }
 
-async fn read_login(body: &mut Inbound) -> Result<Login, Failure> {
+async fn read_login(call: &Call<'_>, body: &mut Inbound) -> Result<Login, Failure> {
     // The words of the parser could repeat the password.
     let text = body.document(8 << 10, "a login").await?;
-    json::parse(&text, "").map_err(|_| Failure::invalid("a login has a name and a password"))
+    let login: Login = json::parse(&text, "")
+        .map_err(|_| Failure::invalid("a login has a name and a password"))?;
+    Ok(Login { code: call.header("npm-otp").map(str::to_owned).or(login.code), ..login })
 }
 
 impl Logins {
@@ -131,7 +137,8 @@ impl Logins {
     ) -> Result<Answer, Failure> {
         let form = body.document(8 << 10, "the form").await?;
         let fields: BTreeMap<_, _> = form_urlencoded::parse(&form).collect();
-        let login = json::bytes(&json!({"password": fields.get("password")}));
+        let login =
+            json::bytes(&json!({"password": fields.get("password"), "code": fields.get("code")}));
         let login =
             json::parse(&login, "").map_err(|_| Failure::invalid("the password is missing"))?;
         let name = fields.get("name").map_or("", |name| name);
@@ -168,7 +175,8 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
         return Err(Failure::invalid(message));
     }
     let (shared, password) = (&asker.shared, Secret::new(login.password.as_str()));
-    let principal = shared.people.identify(name, password, &asker.sent).await?;
+    let factors = Factors { password, code: login.code.as_deref().map(Secret::new) };
+    let principal = shared.people.identify(name, factors, &asker.sent).await?;
     let Principal::User(user) = &principal else {
         return Ok(Secret::new(format!("{}:{}", name.trim(), login.password)));
     };

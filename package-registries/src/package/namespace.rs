@@ -91,7 +91,7 @@ pub(super) async fn admit(
     // A user also owns what others create under their name, unless they chose it themselves: a
     // visitor could register the name of an organization.
     let is_visitor = |owner: &Owner| {
-        owner.user.as_ref().is_some_and(|id| caller.shared.access.is_self_registered(id))
+        owner.user.as_ref().is_some_and(|id| caller.shared.access.chose_own_name(id))
     };
     let namesake = claim.members.data.into_iter().find(|it| it.name.eq_ignore_ascii_case(name));
     owners.extend(namesake.filter(|it| it.user.as_ref() != caller.user_id() && !is_visitor(it)));

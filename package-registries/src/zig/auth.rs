@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_access::{Denied, EmailStatus, Secret};
+use coffer_access::{Denied, EmailStatus, Factors, Secret};
 use hyper::{StatusCode, header};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -91,7 +91,8 @@ async fn log_in(caller: &Asker, body: &mut Inbound) -> Result<Answer, Failure> {
     let fields = read_fields(body).await?;
     let username = required(fields.username, "username")?;
     let password = Secret::new(required(fields.password, "password")?);
-    let token = accounts::log_in(caller, &username, password).await?;
+    let factors = Factors { password, code: fields.code.map(Secret::new) };
+    let token = accounts::log_in(caller, &username, factors).await?;
     Ok(service::json(StatusCode::OK, &token_json(&token)))
 }
 

@@ -3,7 +3,7 @@
 use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
-use crate::pages::{backups, drives, keys, nodes};
+use crate::pages::{audit, backups, drives, keys, nodes, settings};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
@@ -44,7 +44,14 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::NotEncrypted => {
             (text::not_encrypted(), shown(text::not_encrypted_why()), text::set_up_tls())
         }
+        Need::Certificate { why } => {
+            (text::certificate_alert(), parts::words(why), text::what_to_do())
+        }
+        Need::AuditFile { why } => (text::audit_file_behind(), parts::words(why), text::audit()),
         Need::OneCopy => (text::one_copy(), shown(text::one_copy_why()), text::back_up()),
+        Need::Provider { why } => {
+            (text::identity_provider(), parts::words(why), text::settings())
+        }
         Need::Backup { why } => (text::backup_needs_you(), parts::words(why), text::back_up()),
         Need::KeysUnused { keys } => {
             (text::keys_unused(keys.len()), shown(text::keys_unused_why()), text::show_keys())
@@ -52,6 +59,8 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
     };
     let page = match need {
         Need::KeysUnused { .. } => Some(keys::PATH),
+        Need::Provider { .. } => Some(settings::PATH),
+        Need::AuditFile { .. } => Some(audit::PATH),
         Need::Nodes { .. } => Some(nodes::PATH),
         Need::Drives { .. } => Some(drives::PATH),
         Need::OneCopy | Need::Backup { .. } => Some(backups::PATH),
@@ -75,11 +84,16 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::Damaged { found, .. } => (text::what_to_do(), (list(found), check()).into_any()),
         Need::DriveFull { .. } => (text::free_space(), free_space()),
         Need::NotEncrypted => (text::set_up_tls(), tls()),
+        Need::Certificate { .. } => {
+            (text::what_to_do(), paragraph(shown(text::certificate_help())))
+        }
         // Its way out is a page.
         Need::KeysUnused { .. }
         | Need::Drives { .. }
         | Need::Nodes { .. }
+        | Need::AuditFile { .. }
         | Need::OneCopy
+        | Need::Provider { .. }
         | Need::Backup { .. } => {
             return ().into_any();
         }

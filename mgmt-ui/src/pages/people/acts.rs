@@ -28,6 +28,8 @@ pub(super) enum Open {
     ChangeUser(User, Choices),
     /// The form for a new password.
     Password(UserName),
+    /// The question about removing this user's second factor.
+    ResetTotp(UserName),
     /// The question about deleting this user.
     DeleteUser(User),
     /// The question about disabling or enabling this user.

@@ -1,11 +1,12 @@
 //! One user's page: status, bucket access, and the effective policies with their origin.
 
-use coffer_mgmt_api::{AttachedPolicy, BucketGrant, ChangeUser, GetUser, User};
+use coffer_mgmt_api::{AttachedPolicy, BucketGrant, ChangeUser, GetUser, ResetTotp, User};
 use coffer_types::{PolicyName, UserName};
 use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
-use super::users;
+use super::{roles, users};
+use crate::api::Question;
 use crate::pages::policies;
 use crate::session::Session;
 use crate::{browser, format, icon, live, parts, policy, text};
@@ -21,7 +22,11 @@ pub(super) fn page(name: UserName, acts: Acts) -> AnyView {
                     <p class="sub"><a href=super::PATH>{text::all_users()}</a></p>
                 </div>
                 {parts::age(live)}
-                <div class="row">{switch(&user, acts)}{users::buttons(user.clone(), acts)}</div>
+                <div class="row">
+                    {reset_button(&user, acts)}
+                    {switch(&user, acts)}
+                    {users::buttons(user.clone(), acts)}
+                </div>
             </div>
             {parts::alert(acts.failed)}
             <div class="split">
@@ -43,13 +48,37 @@ fn switch(user: &User, acts: Acts) -> Option<AnyView> {
     })
 }
 
+fn reset_button(user: &User, acts: Acts) -> Option<AnyView> {
+    (user.has_totp && Session::get().may::<ResetTotp>()).then(|| {
+        let name = user.name.clone();
+        parts::button("link", text::totp_reset(), move || {
+            acts.open.set(Some(Open::ResetTotp(name.clone())));
+        })
+    })
+}
+
+pub(super) fn reset_totp(acts: Acts, name: &UserName) -> AnyView {
+    let request = Question::of(name, &ResetTotp {});
+    roles::confirm(
+        acts,
+        text::totp_reset(),
+        text::totp_reset_effect(name),
+        text::totp_turn_off(),
+        request,
+    )
+}
+
 fn summary(user: &User) -> AnyView {
-    let password =
-        if user.has_password { text::password_is_set() } else { text::password_not_set() };
+    let password = match &user.provider {
+        Some(provider) => text::password_at_provider(provider),
+        None if !user.has_password => text::password_not_set(),
+        None if user.has_totp => text::password_with_totp(),
+        None => text::password_is_set(),
+    };
     let groups = user.groups.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let inside = view! {
         <div class="in"><dl class="facts">
-            <dt>{text::state()}</dt><dd>{parts::gets_in(user.active)}</dd>
+            <dt>{text::state()}</dt><dd>{users::status(user)}</dd>
             <dt>{text::user_created()}</dt><dd>{format::ago(browser::now(), user.created)}</dd>
             <dt>{text::last_used()}</dt><dd>{users::last_used(user)}</dd>
             <dt>{text::password()}</dt><dd>{password}</dd>
@@ -88,14 +117,16 @@ pub(super) fn grants_unavailable(user: &User) -> String {
 }
 
 fn effective_policies(user: &User) -> AnyView {
-    let row = |AttachedPolicy { name, group }: &AttachedPolicy| {
-        let origin = group.as_ref().map_or_else(text::attached_directly, text::via_group);
+    let row = |AttachedPolicy { name, group }: &AttachedPolicy, direct: fn() -> String| {
+        let origin = group.as_ref().map_or_else(direct, text::via_group);
         parts::row(vec![
             parts::named(policies::path_of(name), icon::POLICY, name.to_string(), ().into_any()),
             parts::cell("wrap dim", origin.into_any()),
         ])
     };
-    let mut rows: Vec<_> = user.policies.iter().map(row).collect();
+    let mut rows: Vec<_> =
+        user.policies.iter().map(|policy| row(policy, text::attached_directly)).collect();
+    rows.extend(user.mapped_policies.iter().map(|policy| row(policy, text::identity_provider)));
     for AttachedPolicy { name, group } in &user.inline_policies {
         let origin = group.as_ref().map_or_else(text::attached_directly, text::via_group);
         rows.push(parts::row(vec![

@@ -51,6 +51,7 @@ fn above(open: Open, acts: Acts) -> AnyView {
         Open::NewUser(choices) => user::create(acts, &choices),
         Open::ChangeUser(user, choices) => user::change(acts, user, &choices),
         Open::Password(name) => password::sheet(name, move || acts.close()),
+        Open::ResetTotp(name) => detail::reset_totp(acts, &name),
         Open::DeleteUser(user) => user::delete(acts, &user),
         Open::SwitchUser(user) => user::switch(acts, user),
         Open::Members(change, choices) => members::sheet(acts, change, &choices),

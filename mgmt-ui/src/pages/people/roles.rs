@@ -149,15 +149,33 @@ pub(super) fn form(acts: Acts, role: Option<Role>, choices: &Choices) -> AnyView
 
 pub(super) fn end_sessions(acts: Acts, name: &UserName) -> AnyView {
     let request = Question::of(name, &RevokeRoleSessions {});
-    confirm(acts, text::iam_role_revoke_named(name), text::iam_role_revoke(), request)
+    confirm(
+        acts,
+        text::iam_role_revoke_named(name),
+        text::iam_role_sessions_end(),
+        text::iam_role_revoke(),
+        request,
+    )
 }
 
 pub(super) fn delete(acts: Acts, name: &UserName) -> AnyView {
-    confirm(acts, text::delete_this(name), text::delete(), Question::of(name, &DeleteRole {}))
+    confirm(
+        acts,
+        text::delete_this(name),
+        text::iam_role_sessions_end(),
+        text::delete(),
+        Question::of(name, &DeleteRole {}),
+    )
 }
 
-fn confirm(acts: Acts, title: String, button: String, request: Question) -> AnyView {
-    let inside = text::iam_role_sessions_end().into_any();
+pub(super) fn confirm(
+    acts: Acts,
+    title: String,
+    effect: String,
+    button: String,
+    request: Question,
+) -> AnyView {
+    let inside = effect.into_any();
     let send = move || {
         let response = api::text_of(request.clone());
         async move { response.await.map(drop) }

@@ -98,11 +98,14 @@ fn row(user: User, acts: Acts) -> AnyView {
     let groups = user.groups.iter().map(GroupName::as_str).collect::<Vec<_>>().join(", ");
     let mut cells = vec![
         parts::named(tabs::path_of(&name), icon::PERSON, name, ().into_any()),
-        parts::cell("", parts::gets_in(user.active)),
+        parts::cell("", status(&user)),
         parts::datum("wrap dim wider", groups),
         parts::cell(
             "wrap wide",
-            policies(&[&user.policies[..], &user.inline_policies[..]].concat()),
+            policies(
+                &[&user.policies[..], &user.mapped_policies[..], &user.inline_policies[..]]
+                    .concat(),
+            ),
         ),
         parts::cell("dim wider", last_used(&user).into_any()),
         parts::cell("r wide", keys_link(&user)),
@@ -112,6 +115,13 @@ fn row(user: User, acts: Acts) -> AnyView {
     }
     cells.push(parts::cell("acts iam-actions", buttons(user, acts)));
     parts::row(cells)
+}
+
+pub(super) fn status(user: &User) -> AnyView {
+    if user.active && user.suspended {
+        return parts::badge(parts::Mood::Warning, text::user_suspended());
+    }
+    parts::gets_in(user.active)
 }
 
 fn checkbox(name: UserName, acts: Acts) -> AnyView {
@@ -167,7 +177,7 @@ pub(super) fn buttons(user: User, acts: Acts) -> AnyView {
             acts.choose(move |choices| Open::ChangeUser(user, choices));
         })
     });
-    let password = session.may::<SetPassword>().then(|| {
+    let password = (user.provider.is_none() && session.may::<SetPassword>()).then(|| {
         let user = name.clone();
         parts::act(text::set_password(), text::password_of(&name), false, move || {
             acts.open.set(Some(Open::Password(user.clone())));

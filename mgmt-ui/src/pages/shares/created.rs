@@ -44,7 +44,7 @@ pub(super) fn dialog(created: &Created, close: Box<dyn Fn()>) -> AnyView {
             <p>{about}</p>
             {parts::lines(label, url.expose().to_owned())}
             {warning}
-            {qr_code(url.expose())}
+            {qr_code(url.expose(), text::share_qr_code())}
             {manage}
         </div>
     };
@@ -53,7 +53,7 @@ pub(super) fn dialog(created: &Created, close: Box<dyn Fn()>) -> AnyView {
 }
 
 /// `None` if the URL is too long for a QR code.
-fn qr_code(url: &str) -> Option<AnyView> {
+pub(crate) fn qr_code(url: &str, label: String) -> Option<AnyView> {
     let code = QrCode::encode_binary(url.as_bytes(), QrCodeEcc::Low).ok()?;
     let mut outline = String::new();
     for y in 0..code.size() {
@@ -63,7 +63,7 @@ fn qr_code(url: &str) -> Option<AnyView> {
     }
     let side = code.size() + 2 * QUIET_ZONE;
     let svg = view! {
-        <svg class="share-qr" role="img" aria-label=text::share_qr_code()
+        <svg class="share-qr" role="img" aria-label=label
             viewBox=format!("0 0 {side} {side}")>
             <path d=outline />
         </svg>

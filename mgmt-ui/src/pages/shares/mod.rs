@@ -7,6 +7,7 @@ mod table;
 use coffer_mgmt_api::{ListShares, RevokeShare, Share};
 use leptos::prelude::*;
 
+pub(crate) use self::created::qr_code;
 pub(crate) use self::form::{ShareTarget, dialog};
 use crate::address::Address;
 use crate::api::{self, Failed};

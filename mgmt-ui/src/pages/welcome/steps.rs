@@ -70,7 +70,7 @@ impl Form {
             self.call(&create, &fields).await?;
             self.done.update(|done| done.user = Some(name.clone()));
         }
-        let sign_in = SignIn { name: name.to_string(), password, stay: false };
+        let sign_in = SignIn { name: name.to_string(), password, code: None, stay: false };
         self.session.turn();
         let signed_in = self.call(&sign_in, &fields).await;
         self.session.turn();

@@ -2,7 +2,8 @@
 
 use clap::{ArgGroup, Args, Subcommand};
 use coffer_mgmt_api::{
-    BucketGrant, ChangeUser, CreateUser, DeleteUser, GetUser, ListUsers, SetPassword, User,
+    BucketGrant, ChangeUser, CreateUser, DeleteUser, GetUser, ListUsers, ResetTotp, SetPassword,
+    User,
 };
 use coffer_types::{GroupName, PolicyName, UserName};
 use serde_json::json;
@@ -49,6 +50,8 @@ pub(crate) enum UserCommand {
         #[command(flatten)]
         password: PasswordArgs,
     },
+    /// Turn off two-factor authentication for a user who lost the device, and end their sessions
+    ResetTotp(UserArg),
     /// Give a user access to buckets or folders, replacing earlier grants for the same paths
     #[command(group = ArgGroup::new("access").args(["read", "write"]).required(true).multiple(true))]
     Grant {
@@ -113,6 +116,11 @@ impl Run for UserCommand {
                 session.call(&name, &SetPassword { password: password.required()? })?;
                 session.report(&json!({ "name": name }), &format!("Set the password of {name}."))
             }
+            Self::ResetTotp(UserArg { name }) => {
+                session.call(&name, &ResetTotp {})?;
+                let sentence = format!("Two-factor authentication is off for {name}.");
+                session.report(&json!({ "name": name }), &sentence)
+            }
             Self::Grant { user: UserArg { name }, grants } => {
                 let new = grants.grants()?;
                 grants.warn_about_missing_buckets(session);
@@ -158,11 +166,22 @@ fn list(session: &Session, group: Option<GroupName>) -> Result<(), Failure> {
 fn own_policies(user: &User) -> String {
     let inline = user.inline_policies.iter().filter(|policy| policy.group.is_none());
     let inline = inline.map(|policy| format!("{} (inline)", policy.name));
-    joined(direct_policies(user).into_iter().map(|name| name.to_string()).chain(inline))
+    joined(
+        direct_policies(user)
+            .into_iter()
+            .map(|name| name.to_string())
+            .chain(inline)
+            .chain(mapped_policies(user)),
+    )
+}
+
+fn mapped_policies(user: &User) -> impl Iterator<Item = String> {
+    user.mapped_policies.iter().map(|policy| format!("{} (provider)", policy.name))
 }
 
 fn status(user: &User) -> String {
-    if user.active { "Active" } else { "Disabled" }.to_owned()
+    let enabled = if user.suspended { "Suspended" } else { "Active" };
+    if user.active { enabled } else { "Disabled" }.to_owned()
 }
 
 fn show(session: &Session, user: &User) -> Result<(), Failure> {
@@ -185,9 +204,11 @@ fn show(session: &Session, user: &User) -> Result<(), Failure> {
             ("Created", date_time(user.created)),
             ("Last used", last_used(user.last_used_at)),
             ("Console password", yes_or_no(user.has_password)),
+            ("Two-factor", yes_or_no(user.has_totp)),
+            ("Provider", joined(&user.provider)),
             ("Access keys", user.keys.to_string()),
             ("Groups", joined(&user.groups)),
-            ("Policies", joined(policies)),
+            ("Policies", joined(policies.chain(mapped_policies(user)))),
             ("Bucket access", access),
         ])
     })

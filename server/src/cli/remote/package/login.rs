@@ -28,6 +28,9 @@ pub(super) struct LoginArgs {
     /// Read the password from this file [default: a prompt, or standard input]
     #[arg(long, value_name = "FILE", requires = "user")]
     password_file: Option<PathBuf>,
+    /// One-time code, if the user has two-factor authentication
+    #[arg(long, requires = "user")]
+    code: Option<String>,
     /// Read the token (KEY:SECRET) from this file [default: a prompt, or standard input]
     #[arg(long, value_name = "FILE", conflicts_with = "user")]
     token_file: Option<PathBuf>,
@@ -39,8 +42,13 @@ impl LoginArgs {
         let mut api = Api::new(RepositoryUrl::parse(&self.url)?, ca)?;
         let token = if let Some(user) = &self.user {
             let password = secret(self.password_file.as_deref(), "password")?;
-            let session =
-                api.post("auth/login", &json!({"username": user, "password": password}))?;
+            let request = json!({"username": user, "password": password, "code": self.code});
+            let session = api.post("auth/login", &request).map_err(|error| match error {
+                ApiError::Unauthenticated(message) if message.contains("one-time password") => {
+                    Failure::failed("this user has two-factor authentication: add --code CODE")
+                }
+                error => error.into(),
+            })?;
             Hidden::new(api.field(&session, "token")?)
         } else {
             secret(self.token_file.as_deref(), "token")?
