@@ -37,6 +37,27 @@ storeKey:
   # The entry of the secret that holds 64 hexadecimal digits.
   key: store.key
 
+# The client secret for signing in with OpenID Connect. The other `oidc.*` keys go into `settings`.
+oidc:
+  # A secret of yours.
+  existingSecret: ""
+  # The entry of the secret that holds the client secret.
+  key: client-secret
+
+# The client secret for signing in with GitHub. The other `github.*` keys go into `settings`.
+github:
+  # A secret of yours.
+  existingSecret: ""
+  # The entry of the secret that holds the client secret.
+  key: client-secret
+
+# The password of the LDAP service account. The other `ldap.*` keys go into `settings`.
+ldap:
+  # A secret of yours.
+  existingSecret: ""
+  # The entry of the secret that holds the password.
+  key: password
+
 # TLS on both ports.
 tls:
   # A secret of type kubernetes.io/tls. A renewed certificate is used without a restart.

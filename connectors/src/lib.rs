@@ -4,9 +4,12 @@
 //! Errors are typed and say what happened. What to do about it depends on the caller's flags and
 //! settings, so the caller adds that.
 
+pub mod acme;
 pub mod endpoint;
 pub mod guarded;
 pub mod http;
+pub mod ldap;
 pub mod mail;
+pub mod oauth;
 pub mod s3;
 pub mod tls;

@@ -49,6 +49,7 @@ data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{
 {{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" "cluster.peers" "cluster.listen" "cluster.advertise" "cluster.key_file" -}}
   {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
 {{- end -}}
+{{- if get $all "acme.domains" }}{{ fail "settings: the chart does not support acme.domains; use cert-manager and tls.existingSecret" }}{{ end -}}
 {{- /* The image names /data. */ -}}
 {{- $drives := include "coffer.drives" . | replace "," ",/" | printf "/%s" | splitList "," -}}
 {{- $drives = concat $drives (.Values.persistence.extraDrives | default list) -}}
@@ -57,6 +58,9 @@ data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{
 {{- $_ := merge $all (dict "s3.listen" "[::]:9000" "management.listen" "[::]:9001") -}}
 {{- $_ := set $all "root_key_file" "/run/secrets/root/key" -}}
 {{- $_ := set $all "limits.shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) -}}
+{{- if (.Values.oidc).existingSecret }}{{ $_ := set $all "oidc.client_secret_file" "/run/secrets/oidc/secret" }}{{ end -}}
+{{- if (.Values.github).existingSecret }}{{ $_ := set $all "github.client_secret_file" "/run/secrets/github/secret" }}{{ end -}}
+{{- if (.Values.ldap).existingSecret }}{{ $_ := set $all "ldap.bind_password_file" "/run/secrets/ldap/password" }}{{ end -}}
 {{- if .Values.storeKey.existingSecret }}{{ $_ := set $all "store_key_file" "/run/secrets/store/key" }}{{ end -}}
 {{- if .Values.tls.existingSecret -}}
   {{- $_ := merge $all (dict "tls.cert" "/run/secrets/tls/tls.crt" "tls.key" "/run/secrets/tls/tls.key" "ca" "/run/secrets/tls/tls.crt") -}}

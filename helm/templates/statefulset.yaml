@@ -91,6 +91,15 @@ spec:
             # The whole folder: a file that is mounted by subPath is never renewed.
             - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
             {{- end }}
+            {{- if (.Values.oidc).existingSecret }}
+            - {name: oidc, mountPath: /run/secrets/oidc, readOnly: true}
+            {{- end }}
+            {{- if (.Values.github).existingSecret }}
+            - {name: github, mountPath: /run/secrets/github, readOnly: true}
+            {{- end }}
+            {{- if (.Values.ldap).existingSecret }}
+            - {name: ldap, mountPath: /run/secrets/ldap, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -114,6 +123,24 @@ spec:
         {{- with .Values.tls.existingSecret }}
         - name: tls
           secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with (.Values.oidc).existingSecret }}
+        - name: oidc
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: {{ quote $.Values.oidc.key }}, path: secret}]
+        {{- end }}
+        {{- with (.Values.github).existingSecret }}
+        - name: github
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: {{ quote $.Values.github.key }}, path: secret}]
+        {{- end }}
+        {{- with (.Values.ldap).existingSecret }}
+        - name: ldap
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: {{ quote $.Values.ldap.key }}, path: password}]
         {{- end }}
         {{- with .Values.persistence.existingClaim }}
         - name: data

@@ -8,13 +8,17 @@
 //!     ─► failure, text_file, units
 //! ```
 
+mod acme;
+mod audit_file;
 mod backup;
 mod cli;
 mod config;
 mod failure;
 mod host;
 mod http;
+mod ldap;
 mod nodes;
+mod oauth;
 mod observability;
 #[cfg(test)]
 mod reference;

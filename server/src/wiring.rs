@@ -7,6 +7,7 @@
 
 mod cluster_accounts;
 pub(crate) mod member;
+pub(crate) mod store_key;
 
 use std::future::ready;
 use std::sync::Arc;
@@ -62,7 +63,9 @@ pub(crate) struct OpenStore {
     /// Background jobs on objects.
     pub(crate) jobs: Jobs,
     /// Accounts and access keys.
-    access: Arc<Access>,
+    pub(crate) access: Arc<Access>,
+    /// The providers of the sign-in page.
+    oauth: crate::oauth::Providers,
     /// Share links.
     shares: Shares,
     /// Who did what.
@@ -120,8 +123,12 @@ fn assemble(
     begun: Instant,
 ) -> Result<OpenStore, Failure> {
     let Foundation { engine, access, root_key, report, member } = foundation;
+    let oauth = crate::oauth::Providers::configure(&settings.oauth, &access)?;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     store.start_lifecycle();
+    let ldap = settings.sso.ldap.as_ref().map(crate::ldap::provider).transpose()?;
+    let providers = ldap.into_iter().chain(oauth.identity_providers());
+    access.set_providers(providers.collect(), settings.sso.lease);
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.buckets.block_public_access);
     people.set_default_ownership(settings.buckets.object_ownership);
@@ -136,7 +143,8 @@ fn assemble(
     let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
     let router = member.as_ref().map(|member| Arc::clone(&member.router));
     let gateway = Arc::new(Gateway { s3, registries, share_site, router });
-    let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
+    let audit = Audit::new(engine.clone(), Arc::clone(&access), settings.audit);
+    let audit = Arc::new(audit.with_file(settings.audit_file.is_some()));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
@@ -150,6 +158,7 @@ fn assemble(
         backups,
         jobs,
         access,
+        oauth,
         shares,
         audit,
         settings,
@@ -444,6 +453,7 @@ impl OpenStore {
             browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
+            sign_in_providers: self.oauth.0.clone(),
             shares: self.shares.clone(),
             audit: Arc::clone(&self.audit),
             clock,
@@ -475,14 +485,18 @@ impl OpenStore {
         let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
         let declarative = registries.clone();
         let limiter = Arc::clone(&self.access);
+        let providers = Arc::clone(&self.access);
         Vitals {
+            providers: Box::new(move || providers.provider_status()),
             registries: Box::new(move || registries.metrics()),
             declarative: Box::new(move || declarative.declarative_stats()),
             bucket_activity: Box::new(move || BucketActivity {
                 lifecycle: counting.lifecycle_counters(),
                 encryption: counting.encryption_counters(),
+                store_key_overlaps: counting.store_key_status().is_ok_and(|key| key.previous.is_some()),
                 throttled_requests: limiter.throttled_requests(),
             }),
+            audit_file: None,
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),

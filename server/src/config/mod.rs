@@ -7,6 +7,7 @@
 //! each other are all reported at once, each with the place it was written.
 
 mod access_key;
+mod acme;
 mod backup;
 mod buckets;
 mod cluster;
@@ -15,9 +16,13 @@ mod error;
 mod file;
 mod layers;
 mod mail;
+mod oauth;
+mod service_url;
 mod settings;
 mod shown;
+mod sso;
 mod table;
+mod traces;
 mod validate;
 mod value;
 
@@ -28,14 +33,18 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 pub(crate) use access_key::parse_credentials;
+pub(crate) use acme::AcmeSettings;
 pub(crate) use backup::{BackupSettings, Location};
 pub(crate) use cluster::ClusterSettings;
 pub(crate) use error::ValueError;
 pub(crate) use layers::{Origin, Problem};
 pub(crate) use mail::{MailLogin, MailSettings};
+pub(crate) use oauth::{ClientSettings, OAuthSettings, OidcSettings, WebIdentitySettings};
+pub(crate) use service_url::ServiceUrl;
 pub(crate) use settings::{
     BodyLimits, ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles,
 };
+pub(crate) use sso::LdapSettings;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
@@ -44,7 +53,8 @@ pub(crate) use table::{
 pub(crate) use table::{
     BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES, SETTINGS,
 };
-pub(crate) use value::{is_host_name, rate, size, url};
+pub(crate) use traces::TraceSettings;
+pub(crate) use value::{is_host_name, key_of_file, rate, size, url};
 
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};

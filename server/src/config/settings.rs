@@ -14,6 +14,8 @@ use super::BackupSettings;
 use super::buckets::BucketSettings;
 use super::cluster::ClusterSettings;
 use super::mail::MailSettings;
+use super::oauth::OAuthSettings;
+use super::sso::SsoSettings;
 
 /// Certificate and key of the listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,6 +98,8 @@ pub(crate) struct Settings {
     pub(crate) protection: coffer_storage_engine::Protection,
     /// The key that seals secrets, if it is not stored on the drive.
     pub(crate) store_key: Option<Zeroizing<[u8; 32]>>,
+    /// The file that it was read from.
+    pub(crate) store_key_file: Option<PathBuf>,
     /// Length of a segment on a drive that is yet to be formatted.
     pub(crate) segment_size: Option<u64>,
     /// The root account's key, if a file or the environment gives it.
@@ -127,10 +131,18 @@ pub(crate) struct Settings {
     pub(crate) packages: PackageSettings,
     /// The SMTP relay, if there is one.
     pub(crate) mail: Option<MailSettings>,
+    /// The LDAP directory, and how closely users follow their identity provider.
+    pub(crate) sso: SsoSettings,
+    /// OIDC, GitHub and web identities.
+    pub(crate) oauth: OAuthSettings,
     /// Proxies that are trusted to say which client sent a request.
     pub(crate) trusted_proxies: Vec<Network>,
     /// TLS, on both ports.
     pub(crate) tls: Option<TlsFiles>,
+    /// TLS on both ports, with a certificate by ACME.
+    pub(crate) acme: Option<super::AcmeSettings>,
+    /// Where traces are sent.
+    pub(crate) traces: Option<super::TraceSettings>,
     /// How log lines look.
     pub(crate) log_format: LogFormat,
     /// Which log lines are written, as a list of directives.
@@ -141,6 +153,8 @@ pub(crate) struct Settings {
     pub(crate) upload_budget: usize,
     /// How much of the audit is kept.
     pub(crate) audit: Retention,
+    /// The file to which the audit log is copied.
+    pub(crate) audit_file: Option<PathBuf>,
     /// Where and when backups are made.
     pub(crate) backup: BackupSettings,
     /// The time between two scheduled passes of the scrub.
@@ -152,6 +166,16 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
+    /// Whether the ports speak TLS.
+    pub(crate) fn has_tls(&self) -> bool {
+        self.tls.is_some() || self.acme.is_some()
+    }
+
+    /// The names in the certificate, if ACME issues it.
+    pub(crate) fn acme_domains(&self) -> &[String] {
+        self.acme.as_ref().map_or(&[], |acme| &acme.domains)
+    }
+
     /// All domains whose subdomains name a bucket. On those hosts, every path is a key.
     pub(crate) fn bucket_domains(&self) -> Vec<String> {
         [&self.domains[..], &self.website_domains].concat()

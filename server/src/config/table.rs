@@ -178,6 +178,27 @@ pub(crate) const SETTINGS: &[Setting] = &[
              every 5 s). If the new pair is unusable, the old one stays in use and the log says \
              why.",
     ),
+    many("acme.domains", None).about("DNS names to get a TLS certificate for, by ACME").details(
+        "Up to 100, without wildcards. If set, both ports accept only TLS, and the first name is \
+         the default host of `s3.url` and `management.url`.",
+    ),
+    one("acme.directory", None, "").about("Directory URL of the certificate authority").details(
+        "Required with `acme.domains`. That of Let's Encrypt is \
+         `https://acme-v02.api.letsencrypt.org/directory`.",
+    ),
+    one("acme.accept_terms", None, "false")
+        .about("Accept the terms of service of the certificate authority")
+        .details("Required with `acme.domains`."),
+    one("acme.email", None, "")
+        .about("Contact address for the certificate authority")
+        .details("It is sent when the account is created."),
+    one("acme.http_listen", None, "").about("Listen address for HTTP-01 challenges").details(
+        "Port 80 of each name must lead here. If unset, TLS-ALPN-01 is used, and port 443 must \
+         lead to the S3 or the management port.",
+    ),
+    one("acme.ca_file", None, "")
+        .about("File with the root certificates of a private ACME server")
+        .details("PEM. By default, the certificates of this machine are trusted."),
     one("encryption.by_default", None, "false")
         .about("Encrypt new objects in all buckets (SSE-S3)")
         .details(
@@ -205,6 +226,22 @@ pub(crate) const SETTINGS: &[Setting] = &[
             "Each line has the request ID, caller, operation, status, error code, bytes and \
              duration. It does not change the level of other log lines, and is the same as adding \
              `access=debug` to `log.level`.",
+        ),
+    one("traces.endpoint", None, "").about("URL of an OpenTelemetry collector").details(
+        "For OTLP over HTTP, such as `http://collector:4318`. Without it, nothing is traced. \
+         `OTEL_EXPORTER_OTLP_HEADERS` adds headers, such as credentials.",
+    ),
+    one("traces.sample_ratio", None, "1")
+        .about("Share of requests that are traced, from 0 to 1")
+        .details("A request with a `traceparent` header is traced if its caller's is."),
+    one("traces.service_name", None, "coffer")
+        .about("Service name in traces")
+        .details("`OTEL_RESOURCE_ATTRIBUTES` adds further attributes."),
+    one("audit.file", None, "")
+        .about("File to which the audit log is appended, as hash-chained JSON lines")
+        .details(
+            "Its directory must exist. In a cluster, each node writes all entries to its own file. \
+             `coffer audit verify` checks it.",
         ),
     one("audit.max_age", None, "365 d").about("Retention period of the audit log").details(
         "At least one day. Downtime counts as one hour at most, so a wrong clock deletes \
@@ -261,6 +298,51 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("packages.cache_size", None, "64 MiB")
         .about("Memory for the caches of all declarative repositories")
         .details("Each schema also limits its own caches."),
+    one("oidc.issuer", None, "")
+        .about("Issuer URL of the OpenID Connect provider for the console")
+        .details("Exactly as in its tokens. See [single sign-on](../sso.md)."),
+    one("oidc.client_id", None, "").about("Client ID at the OpenID Connect provider"),
+    one("oidc.client_secret_file", None, "")
+        .about("File with the OpenID Connect client secret")
+        .details("One line, read at startup. A public client has none."),
+    many("oidc.policies", None)
+        .about("Policies for the groups of the OpenID Connect provider")
+        .details("Each is `GROUP=POLICY`, or `*=POLICY` for everyone who can sign in there."),
+    one("oidc.groups_claim", None, "groups")
+        .about("Claim whose values select policies")
+        .details("A nested one is written as in `realm_access.roles`."),
+    one("oidc.name_claim", None, "preferred_username")
+        .about("Claim that names a new user")
+        .details("If it is missing, `email` is used, and then `sub`."),
+    many("oidc.scopes", None).about("Scopes to request besides openid").details(
+        "By default those of `profile`, `email`, `groups` and `offline_access` that the provider \
+         supports.",
+    ),
+    many("oidc.parameters", None).about("Further parameters of the authorization request").details(
+        "Each is `NAME=VALUE`. `prompt=` removes the `prompt=consent` that is sent with \
+         `offline_access`.",
+    ),
+    one("oidc.label", None, "SSO").about("Name of the provider on the sign-in page"),
+    one("github.client_id", None, "")
+        .about("Client ID of the GitHub OAuth app for the console")
+        .details("See [single sign-on](../sso.md#github)."),
+    one("github.client_secret_file", None, "")
+        .about("File with the client secret of the GitHub OAuth app")
+        .details("One line, read at startup."),
+    many("github.policies", None)
+        .about("Policies for GitHub organizations, teams and users")
+        .details("Each is `ORG=POLICY`, `ORG/TEAM=POLICY` or `user:ID=POLICY`."),
+    one("github.url", None, "https://github.com")
+        .about("URL of GitHub or GitHub Enterprise Server"),
+    many("web_identity.issuers", None)
+        .about("Issuer URLs whose tokens may assume roles")
+        .details("Exactly as in their tokens. See [web identity](../web-identity.md)."),
+    many("web_identity.audiences", None)
+        .about("Audiences that web identity tokens may have")
+        .details("Required with issuers. Choose one that no other service accepts."),
+    many("web_identity.key_files", None)
+        .about("Files with the keys of issuers that cannot be reached")
+        .details("Each is `ISSUER=/PATH` of a JWKS document, which is read at startup."),
     one("mail.host", None, "")
         .about("SMTP relay for the mail of package registries")
         .details("Without it, no mail is sent."),
@@ -279,6 +361,48 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("mail.password_file", None, "")
         .about("File with the password for the SMTP relay")
         .details("One line. It is read at startup."),
+    one("sso.recheck_interval", None, "5 min")
+        .about("How often identity providers are asked about their users")
+        .details("Removals and changes of groups take effect with the next check."),
+    one("sso.grace_period", None, "24 h")
+        .about("How long users keep access while their provider cannot confirm them")
+        .details("At least twice `sso.recheck_interval`, and at most 90 days."),
+    one("ldap.url", None, "")
+        .about("LDAP server for sign-in")
+        .details("`ldaps://HOST` for TLS, or `ldap://HOST` for StartTLS. See [LDAP](../ldap.md)."),
+    one("ldap.ca_file", None, "")
+        .about("Certificate authorities of the LDAP server")
+        .details("A PEM file. By default, those of the system."),
+    one("ldap.bind_dn", None, "")
+        .about("Service account that searches the directory")
+        .details("Required with `ldap.url`. It needs only read access."),
+    one("ldap.bind_password_file", None, "")
+        .about("File with the password of the service account")
+        .details("Required with `ldap.url`. One line. It is read at startup."),
+    one("ldap.user_base", None, "")
+        .about("DN below which users are searched")
+        .details("Required with `ldap.url`."),
+    one("ldap.user_filter", None, "(objectClass=person)")
+        .about("Filter for the users who may sign in")
+        .details("A user who no longer matches counts as removed, so exclude disabled users here."),
+    one("ldap.name_attribute", None, "uid")
+        .about("Attribute with the name that users type")
+        .details("`sAMAccountName` in Active Directory."),
+    one("ldap.id_attribute", None, "entryUUID")
+        .about("Attribute with the permanent ID of a user")
+        .details("`objectGUID` in Active Directory. Changing it suspends all existing LDAP users."),
+    one("ldap.group_base", None, "")
+        .about("DN below which groups are searched")
+        .details("Required with `ldap.url`."),
+    one("ldap.group_filter", None, "(member={dn})")
+        .about("Filter for the groups of a user")
+        .details("`{dn}` and `{name}` stand for the user's DN and name."),
+    many("ldap.policies", None)
+        .about("Policies of LDAP groups, each as GROUP=POLICY")
+        .details("Required with `ldap.url`. `GROUP` is a group's `cn`, or `*` for every user."),
+    one("ldap.timeout", None, "5 s")
+        .about("Timeout of each LDAP search or bind")
+        .details("It includes connecting. From 1 s to 1 min."),
     one("limits.connections", None, "4096")
         .about("Maximum concurrent connections to the S3 port")
         .details(

@@ -21,8 +21,11 @@ use super::error::{LOG_LEVELS, ValueError};
 use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
+use super::sso::SsoSettings;
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::{BackupSettings, ClusterSettings, MailSettings, parse_credentials, shown, value};
+use super::{
+    BackupSettings, ClusterSettings, MailSettings, OAuthSettings, parse_credentials, shown, value,
+};
 use crate::failure::unreadable;
 use crate::text_file::{read_bytes, read_text};
 
@@ -59,6 +62,7 @@ pub(super) fn settings(
         protection: protection(&mut layers),
         segment_size: layers.optional("segment_size", segment_size),
         store_key: store_key(&mut layers, secrets, &mut warnings),
+        store_key_file: layers.path("store_key_file"),
         bootstrap_accounts: bootstrap(&mut layers, accounts, root.as_ref(), file),
         root,
         root_key_file,
@@ -71,15 +75,20 @@ pub(super) fn settings(
         management_listen: layers.value("management.listen", value::address),
         management_names: names(&mut layers, "management.names", management_url.as_ref()),
         packages: packages(&mut layers),
+        oauth: OAuthSettings::parse(&mut layers),
         mail: MailSettings::parse(&mut layers),
+        sso: SsoSettings::parse(&mut layers),
         cluster,
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
         tls: tls(&mut layers),
+        acme: super::AcmeSettings::parse(&mut layers),
+        traces: super::TraceSettings::parse(&mut layers),
         log_format: layers.value("log.format", log_format),
         log_level: log_filter(&mut layers),
         limits: limits(&mut layers),
         upload_budget: layers.value("limits.upload_budget", upload_budget),
+        audit_file: layers.path("audit.file"),
         audit: Retention {
             age: layers.value("audit.max_age", audit_age),
             entries: layers.value("audit.max_entries", audit_entries),

@@ -20,6 +20,7 @@
 //! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
 //! access, so a slow drive does not look like a dead process.
 
+mod certificate;
 mod checks;
 mod cluster;
 
@@ -28,6 +29,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwapOption;
+use coffer_access::ProviderStatus;
 use coffer_access::job::JobStats;
 use coffer_cluster::Node;
 use coffer_mgmt_api::Drives;
@@ -41,11 +43,15 @@ use hyper::header::{CONNECTION, HeaderValue};
 use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
 
+use self::certificate::CertificateHealth;
 use self::checks::Check;
 use self::cluster::ClusterHealth;
 pub(crate) use self::cluster::ClusterVitals;
+use crate::audit_file::{AuditFileHealth, AuditFileStatus};
 use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
+use crate::http::tls::managed::ManagedCertificate;
+use crate::observability::traces::Traces;
 
 /// Storage is reported as nearly full above this percentage.
 const NEARLY_FULL_PERCENT: u64 = 85;
@@ -64,8 +70,12 @@ pub(crate) struct Vitals {
     pub(crate) failure: ReadFailure,
     /// How backups stand.
     pub(crate) backup: Box<dyn Fn() -> BackupHealth + Send + Sync>,
+    /// `None` without `audit.file`.
+    pub(crate) audit_file: Option<AuditFileStatus>,
     /// Totals of the jobs on objects.
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
+    /// The state of each identity provider.
+    pub(crate) providers: Box<dyn Fn() -> Vec<ProviderStatus> + Send + Sync>,
     /// What bucket settings have done.
     pub(crate) bucket_activity: Box<dyn Fn() -> BucketActivity + Send + Sync>,
     /// The activity of all repositories.
@@ -85,6 +95,7 @@ pub(crate) struct Vitals {
 pub(crate) struct BucketActivity {
     pub(crate) lifecycle: LifecycleCounters,
     pub(crate) encryption: EncryptionCounters,
+    pub(crate) store_key_overlaps: bool,
     pub(crate) throttled_requests: u64,
 }
 
@@ -98,6 +109,10 @@ pub(crate) struct Lifecycle {
     panics: AtomicUsize,
     /// Whether the store is deleted when the process exits.
     pub(crate) is_ephemeral: bool,
+    /// The certificate of the ports, if ACME issues it.
+    pub(crate) certificate: Option<Arc<ManagedCertificate>>,
+    /// `None` without a collector.
+    pub(crate) traces: Option<Traces>,
 }
 
 /// The current state of the process.
@@ -144,9 +159,18 @@ pub(crate) struct Health {
     pub(crate) protection: Option<Drives>,
     /// How backups stand.
     pub(crate) backup: Option<BackupHealth>,
+    /// How far the audit file is; absent without one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) audit_file: Option<AuditFileHealth>,
+    /// The identity providers. Their problems name internal servers, so they are not public.
+    #[serde(skip)]
+    pub(crate) providers: Vec<ProviderStatus>,
     /// The cluster as this node sees it; absent without peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<ClusterHealth>,
+    /// The certificate; absent without ACME.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) certificate: Option<CertificateHealth>,
 }
 
 /// One entry for each damage, so that scripts can count them. The real texts may name keys.
@@ -218,6 +242,8 @@ impl Lifecycle {
             stopping: AtomicBool::new(false),
             panics: AtomicUsize::new(0),
             is_ephemeral: false,
+            certificate: None,
+            traces: None,
         }
     }
 
@@ -323,6 +349,11 @@ impl Lifecycle {
         damage
     }
 
+    /// How far the audit file is, if there is one.
+    pub(crate) fn audit_file(&self) -> Option<AuditFileHealth> {
+        self.vitals.load_full()?.audit_file.as_ref().map(AuditFileStatus::health)
+    }
+
     /// How backups stand, once the engine is open.
     pub(crate) fn backup(&self) -> Option<BackupHealth> {
         self.vitals.load_full().map(|vitals| (vitals.backup)())
@@ -331,6 +362,11 @@ impl Lifecycle {
     /// Totals of the jobs on objects, once the engine is open.
     pub(crate) fn jobs(&self) -> Option<JobStats> {
         self.vitals.load_full().map(|vitals| (vitals.jobs)())
+    }
+
+    /// The state of each identity provider, once the engine is open.
+    pub(crate) fn providers(&self) -> Vec<ProviderStatus> {
+        self.vitals.load_full().map(|vitals| (vitals.providers)()).unwrap_or_default()
     }
 
     /// What bucket settings have done, once the engine is open.
@@ -348,6 +384,11 @@ impl Lifecycle {
         self.vitals.load_full().map(|vitals| (vitals.declarative)())
     }
 
+    /// The state of the certificate, if ACME issues it.
+    pub(crate) fn certificate_health(&self) -> Option<CertificateHealth> {
+        self.certificate.as_ref().map(|managed| CertificateHealth::of(managed.status()))
+    }
+
     /// Collects everything.
     pub(crate) fn health(&self) -> Health {
         let vitals = self.vitals.load_full();
@@ -363,6 +404,8 @@ impl Lifecycle {
         let write_refusal = failure.map(|failure| failure.why).or_else(refusal);
         let protection = status.as_ref().map(coffer_mgmt_server::shown_drives);
         let is_exposed = protection.as_ref().is_some_and(|it| it.redundancy.is_some() && !it.safe);
+        let certificate = self.certificate_health();
+        let audit_file = self.audit_file();
         let state = if self.stopping.load(Ordering::Relaxed) {
             State::Stopping
         } else if vitals.is_none() {
@@ -372,6 +415,8 @@ impl Lifecycle {
         } else if write_refusal.is_some()
             || !damage.is_empty()
             || is_exposed
+            || audit_file.as_ref().is_some_and(|file| file.problem.is_some())
+            || certificate.as_ref().is_some_and(|certificate| !certificate.valid)
             || cluster.as_ref().is_some_and(|cluster| !cluster.healthy)
         {
             State::Degraded
@@ -391,6 +436,9 @@ impl Lifecycle {
             store: status.as_ref().map(StoreHealth::of),
             protection,
             backup: self.backup(),
+            audit_file,
+            providers: self.providers(),
+            certificate,
             cluster,
         };
         health.checks = checks::run(&health);
@@ -482,8 +530,10 @@ pub(crate) mod tests {
             status: Box::new(move || Ok(status.clone())),
             failure: Box::new(|| None),
             backup: Box::new(BackupHealth::default),
+            audit_file: None,
             jobs: Box::new(JobStats::default),
             bucket_activity: Box::new(BucketActivity::default),
+            providers: Box::new(Vec::new),
             registries: Box::new(RegistryMetrics::default),
             declarative: Box::new(DeclarativeStats::default),
             cluster: None,

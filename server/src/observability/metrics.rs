@@ -1,8 +1,11 @@
 //! Metrics for Prometheus: requests by operation, connections, and the engine's own.
 
+mod audit_file;
 mod buckets;
 mod cluster;
 mod declarative;
+mod integrations;
+mod providers;
 mod registries;
 
 use std::fmt::{self, Debug};
@@ -188,6 +191,7 @@ impl Collector for EngineCollector {
             "Reports of corruption or other damage, found at startup or since",
             damaged,
         )?;
+        writer.integrations(&self.0)?;
         if let Some(node) = self.0.node() {
             writer.cluster(&cluster::ClusterMetrics::of(&node))?;
         }
@@ -199,15 +203,19 @@ impl Collector for EngineCollector {
         if let Some(activity) = self.0.bucket_activity() {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
-            let help = "S3, IAM and STS requests that a rate limit rejected";
+            let help = "1 from a rotation of the store key until the previous key is retired";
+            writer.gauge("store_key_overlap", help, activity.store_key_overlaps.into())?;
+            let help = "Requests that the limit of a key, user, account or address rejected";
             writer.counter("throttled_requests", help, activity.throttled_requests)?;
         }
+        writer.providers(self.0.providers())?;
         if let Some(values) = self.0.registries() {
             writer.registries(&values)?;
         }
         if let Some(stats) = self.0.declarative() {
             writer.declarative(&stats)?;
         }
+        writer.audit_file(self.0.audit_file())?;
         if let Some(backup) = self.0.backup() {
             writer.gauge(
                 "backup_exists",

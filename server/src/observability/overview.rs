@@ -91,6 +91,7 @@ impl Overviews {
             stored: store.and_then(|store| self.stored(store)),
             backup: health.backup.as_ref().and_then(|backup| backup.good),
             scrubbed: store.and_then(|store| store.scrubbed),
+            certificate_expires_at: health.certificate.as_ref().and_then(|own| own.expires_at),
             needs: needs(&health, self.lifecycle.is_ephemeral),
         }
     }
@@ -181,6 +182,16 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
     if let Some(percent) = health.store.as_ref().and_then(StoreHealth::nearly_full) {
         needs.push(Need::DriveFull { percent });
     }
+    if let Some(certificate) = &health.certificate {
+        needs.extend(certificate.alert().map(|why| Need::Certificate { why }));
+    }
+    needs.extend(health.providers.iter().filter_map(|provider| {
+        let why =
+            format!("sign-in with {} is failing: {}", provider.kind, provider.problem.as_ref()?);
+        Some(Need::Provider { why })
+    }));
+    let audit_problem = health.audit_file.as_ref().and_then(|file| file.problem.clone());
+    needs.extend(audit_problem.map(|why| Need::AuditFile { why }));
     if is_ephemeral {
         needs.push(Need::Backup { why: EPHEMERAL.to_owned() });
     } else if let Some(backup) = &health.backup {

@@ -9,9 +9,12 @@ use http_body_util::BodyExt;
 use prometheus_client::metrics::counter::Counter;
 
 use super::{check_page, code, row, table_head};
+use crate::config::{ServiceUrl, TraceSettings};
+use crate::http::tls::managed::ManagedCertificate;
 use crate::observability::health::tests::vitals;
 use crate::observability::health::{BackupHealth, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::observability::traces::Traces;
 use crate::observability::traffic::FinishedRequest;
 
 const INTRODUCTION: &str = "\
@@ -20,6 +23,7 @@ const INTRODUCTION: &str = "\
 The server exposes these Prometheus metrics at `/metrics` on the management port and at `/-/metrics`
 on the S3 port, without authentication. Counters restart at zero with the process. Storage metrics
 appear once the store is open, and `coffer_cluster_*` only on the nodes of a cluster.
+`coffer_acme_*` and `coffer_traces_*` appear only if those features are configured.
 
 | label | values |
 |---|---|
@@ -32,6 +36,7 @@ appear once the store is open, and `coffer_cluster_*` only on the nodes of a clu
 | `result` | How a transaction, cache lookup or sweep ended: `committed`, `conflict`, `hit`, `miss`, `completed` or `failed`. |
 | `reason` | Why encryption failed: `key_unavailable`, `wrong_customer_key` or `authentication`. |
 | `state` | The state of a node: `joining`, `up`, `draining` or `away`. |
+| `provider` | An identity provider: `ldap`, `oidc` or `github`. |
 | `le` | The upper bound of a histogram bucket, in seconds. |
 
 ## Metrics";
@@ -66,8 +71,10 @@ async fn full_scrape() -> String {
         EngineStatus { drives: vec![DriveReport::default()], ..EngineStatus::default() };
     status.safety.redundancy = Some(Redundancy::default());
     let mut vitals = vitals(status, &[]);
+    vitals.providers = Box::new(|| vec![coffer_access::ProviderStatus::default()]);
+    vitals.audit_file = Some(crate::audit_file::AuditFileStatus::new());
     vitals.backup = Box::new(|| BackupHealth { age_seconds: Some(1), ..BackupHealth::default() });
-    let lifecycle = Arc::new(Lifecycle::begin());
+    let lifecycle = Arc::new(lifecycle_with_integrations());
     lifecycle.serving(vitals);
     let metrics =
         Metrics::new(lifecycle).counting_dropped(Counter::default()).with_example_cluster();
@@ -82,6 +89,17 @@ async fn full_scrape() -> String {
     });
     let body = metrics.response().into_body().collect().await.expect("read").to_bytes();
     String::from_utf8(body.to_vec()).expect("text")
+}
+
+/// No span ends, so nothing connects to the collector.
+fn lifecycle_with_integrations() -> Lifecycle {
+    let endpoint = crate::config::url("http://collector.invalid").expect("valid");
+    let url = ServiceUrl { endpoint, path: "/".to_owned() };
+    let settings = TraceSettings { url, sample_ratio: 0.0, service_name: String::new() };
+    let mut lifecycle = Lifecycle::begin();
+    lifecycle.traces = Traces::start(&settings, None).ok();
+    lifecycle.certificate = ManagedCertificate::new(&[]).ok();
+    lifecycle
 }
 
 /// The metric families of a scrape, by name. Each is a HELP line, a TYPE line and its samples.

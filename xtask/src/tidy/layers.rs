@@ -78,9 +78,9 @@ const SERVER_LAYERS: Layers = &[
     &["failure", "text_file", "units"],
     &["config"],
     &["host"],
-    &["http"],
+    &["audit_file", "http", "ldap", "oauth"],
     &["observability"],
-    &["backup", "nodes", "routes"],
+    &["acme", "backup", "nodes", "routes"],
     &["wiring"],
     &["cli"],
 ];

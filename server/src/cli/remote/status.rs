@@ -32,6 +32,8 @@ struct Status {
     drives: Option<Drives>,
     stored: Option<Stored>,
     backup: Option<Timestamp>,
+    #[serde(rename = "certificateExpiresAt", skip_serializing_if = "Option::is_none")]
+    certificate_expires_at: Option<Timestamp>,
     /// `None` if it cannot be read.
     scrub: Option<Scrub>,
     needs: Vec<Need>,
@@ -39,12 +41,14 @@ struct Status {
 
 /// Runs the command.
 pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
-    let Overview { state, stored, backup, needs, .. } = args.server.call(&GetOverview {})?;
+    let Overview { state, stored, backup, certificate_expires_at, needs, .. } =
+        args.server.call(&GetOverview {})?;
     let drives = args.server.call(&ListDrives {}).ok();
     let healthy = state == State::Serving
         && drives.as_ref().is_some_and(|it| !it.unchecked && (it.safe || it.redundancy.is_none()));
     let scrub = args.server.call(&GetScrub {}).ok();
-    let status = Status { healthy, state, drives, stored, backup, scrub, needs };
+    let status =
+        Status { healthy, state, drives, stored, backup, certificate_expires_at, scrub, needs };
     print(&if args.json { json(&status) } else { text(status) })?;
     if healthy { Ok(()) } else { Err(Failure::found("the store is not healthy")) }
 }
@@ -62,6 +66,7 @@ fn text(status: Status) -> String {
     }));
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
+    fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));
     if let Some(Scrub { last, running }) = status.scrub {
         fields.push(("Last scrub", last.map_or_else(never, pass)));
         fields.extend(running.map(|running| ("Scrubbing", pass(running))));
@@ -81,6 +86,9 @@ fn alerts(need: Need) -> Vec<String> {
         Need::WritesRefused { why }
         | Need::Drives { why }
         | Need::Nodes { why }
+        | Need::AuditFile { why }
+        | Need::Certificate { why }
+        | Need::Provider { why }
         | Need::Backup { why } => why,
         Need::Damaged { found, count } => {
             let mut lines =

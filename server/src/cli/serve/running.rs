@@ -2,9 +2,11 @@
 //!
 //! | Job | In a cluster, runs on |
 //! |---|---|
-//! | `credentials` and `endpoints` files, traffic samples, denied requests, download counts | each node |
-//! | backup schedule, configured accounts | the leader |
-//! | package expiry, object jobs, audit trimming | the leader; they bind themselves to its term |
+//! | `credentials` and `endpoints` files, traffic samples, denied requests, download counts, loading the ACME certificate | each node |
+//! | the audit file | each node |
+//! | backup schedule, configured accounts, certificate orders | the leader |
+//! | store key rotation | each node updates its drives; the leader re-encrypts the secrets |
+//! | package expiry, provider rechecks, object jobs, audit trimming | the leader; they bind themselves to its term |
 
 use std::sync::Arc;
 
@@ -13,6 +15,7 @@ use futures::future::BoxFuture;
 use tokio::task::JoinSet;
 
 use super::{Handlers, console_access, exposed, print_banner};
+use crate::audit_file::{self, AuditFileJob};
 use crate::cli::banner::{RootKeySource, StartupInfo};
 use crate::config::Settings;
 use crate::failure::Failure;
@@ -21,12 +24,14 @@ use crate::host::shutdown::StopRequest;
 use crate::host::stdio::StreamWriter;
 use crate::observability::process::Maintenance;
 use crate::observability::supervisor;
+use crate::wiring::store_key::StoreKeyJob;
 use crate::wiring::{ClusterAccounts, OpenStore};
 
 pub(super) struct Running {
     store: OpenStore,
     jobs: JoinSet<()>,
     maintenance: Maintenance,
+    audit_file: Option<AuditFileJob>,
     remove_files: BoxFuture<'static, ()>,
 }
 
@@ -39,6 +44,10 @@ impl Running {
         stop: &StopRequest,
     ) -> Result<Self, Failure> {
         let Handlers { endpoints, lifecycle, requests, .. } = handlers;
+        // A node that reopens its store keeps serving, and reports a broken file as an alert.
+        if let Some(path) = settings.audit_file.as_ref().filter(|_| !lifecycle.has_reopened()) {
+            audit_file::check_path(path)?;
+        }
         let (api, maintenance) = store.management(endpoints, lifecycle, Arc::clone(requests));
         let router = store.member.as_ref().map(|member| Arc::clone(&member.router));
         handlers.management.open(api, router);
@@ -46,21 +55,32 @@ impl Running {
             engine: store.engine.clone(),
             endpoints: endpoints.clone(),
             root_key: store.root_key.clone(),
-            is_configured: settings.root.is_some(),
+            access: Arc::clone(&store.access),
+            configured: settings.root.clone(),
         };
         let remove_files = files.keep()?.boxed();
         stop.enable_graceful_stop();
         let mut jobs = JoinSet::new();
         jobs.spawn(store.gateway.registries.clone().keep_up());
+        jobs.spawn(store.people.clone().follow_providers());
+        if let Some((acme, certificate)) = settings.acme.as_ref().zip(lifecycle.certificate.clone())
+        {
+            jobs.spawn(crate::acme::start(acme, certificate, store.engine.clone(), store.root)?);
+        }
         handlers.s3.open(Arc::clone(&store.gateway));
-        lifecycle.serving(store.vitals()); // clients send requests as soon as it is ready
+        let audit_file =
+            settings.audit_file.clone().map(|path| AuditFileJob::start(store.engine.clone(), path));
+        let mut vitals = store.vitals();
+        vitals.audit_file = audit_file.as_ref().map(AuditFileJob::status);
+        lifecycle.serving(vitals); // clients send requests as soon as it is ready
 
         let (engine, backups) = (store.engine.clone(), store.backups.clone());
         jobs.spawn(async move { engine.while_leading(|| backups.clone().follow_schedule()).await });
+        jobs.spawn(StoreKeyJob::new(store.engine.clone(), settings).run());
         if let Some(accounts) = ClusterAccounts::of(settings, &store) {
             jobs.spawn(accounts.run());
         }
-        Ok(Self { store, jobs, maintenance, remove_files })
+        Ok(Self { store, jobs, maintenance, audit_file, remove_files })
     }
 
     /// Prints the start message.
@@ -97,6 +117,9 @@ impl Running {
     pub(super) async fn finish(self) {
         self.store.gateway.registries.flush_statistics().await;
         self.maintenance.finish().await;
+        if let Some(audit_file) = self.audit_file {
+            audit_file.finish().await;
+        }
         // While the drives are still locked: later, they could be the files of the next server.
         self.remove_files.await;
     }

@@ -64,6 +64,20 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
         Check::new("integrity", damage, None),
         Check::new("backup", None, backup),
     ];
+    if let Some(certificate) = &health.certificate {
+        let problem = certificate.summary().map(str::to_owned);
+        let failure = problem.clone().filter(|_| !certificate.valid);
+        checks.push(Check::new("certificate", failure, problem));
+    }
+    if !health.providers.is_empty() {
+        let failing = health.providers.iter().find(|provider| provider.problem.is_some());
+        let warning = failing.map(|provider| format!("{} is failing", provider.kind));
+        checks.push(Check::new("identity_providers", None, warning));
+    }
+    if let Some(file) = &health.audit_file {
+        let behind = file.problem.as_ref().map(|_| "the audit file is behind".to_owned());
+        checks.push(Check::new("audit_file", behind, None));
+    }
     if let Some(cluster) = &health.cluster {
         checks.push(Check::new("cluster", cluster.problem.clone(), None));
     }

@@ -1,0 +1,164 @@
+//! Finds users and their groups. Every value is escaped before it enters a filter.
+
+use std::fmt::Write;
+
+use ldap3::{Ldap, Scope, SearchEntry};
+
+use super::LdapError;
+
+/// More groups are an error: one that was left out might map to a policy that denies.
+const GROUPS_MAX: usize = 2_000;
+
+/// Where a directory keeps users and groups.
+#[derive(Clone, Debug)]
+pub struct Schema {
+    /// The DN below which users are.
+    pub user_base: String,
+    /// Matches the users who may sign in.
+    pub user_filter: String,
+    /// Holds the name that users type.
+    pub name_attribute: String,
+    /// Holds an ID that survives renaming, and is never reused.
+    pub id_attribute: String,
+    /// The DN below which groups are.
+    pub group_base: String,
+    /// Matches a user's groups, with the placeholders `{dn}` and `{name}`.
+    pub group_filter: String,
+}
+
+/// A user of the directory.
+#[derive(Clone, Debug)]
+pub struct Person {
+    /// The distinguished name.
+    pub dn: String,
+    /// The value of the ID attribute, which may be binary.
+    pub id: Vec<u8>,
+    /// The name as the directory spells it.
+    pub name: String,
+    /// The `cn` of each group.
+    pub groups: Vec<String>,
+}
+
+/// Whether this is a search filter in parentheses (RFC 4515).
+pub fn is_filter(text: &str) -> bool {
+    text.starts_with('(') && ldap3::parse_filter(text).is_ok()
+}
+
+impl Schema {
+    pub(super) async fn find(
+        &self,
+        ldap: &mut Ldap,
+        attribute: &str,
+        value: &[u8],
+    ) -> Result<Option<Person>, LdapError> {
+        let filter = format!("(&{}({attribute}={}))", self.user_filter, escape(value));
+        let attributes = vec![self.id_attribute.clone(), self.name_attribute.clone()];
+        let Some(entry) = search(ldap, &self.user_base, &filter, attributes, 1).await?.pop() else {
+            return Ok(None);
+        };
+        let required = |name: &str| {
+            // The order of several values is not defined.
+            let value = values(&entry, name).into_iter().filter(|value| !value.is_empty()).min();
+            value.ok_or_else(|| LdapError::MissingAttribute(name.to_owned()))
+        };
+        let id = required(&self.id_attribute)?.to_vec();
+        let name = String::from_utf8_lossy(required(&self.name_attribute)?).into_owned();
+        let groups = self.groups(ldap, &entry.dn, &name).await?;
+        Ok(Some(Person { dn: entry.dn, id, name, groups }))
+    }
+
+    async fn groups(
+        &self,
+        ldap: &mut Ldap,
+        dn: &str,
+        name: &str,
+    ) -> Result<Vec<String>, LdapError> {
+        let filter = self
+            .group_filter
+            .replace("{dn}", &escape(dn.as_bytes()))
+            .replace("{name}", &escape(name.as_bytes()));
+        let groups =
+            search(ldap, &self.group_base, &filter, vec!["cn".to_owned()], GROUPS_MAX).await?;
+        let mut names = Vec::new();
+        for group in &groups {
+            let own = values(group, "cn");
+            if own.is_empty() {
+                return Err(LdapError::MissingAttribute("cn".to_owned()));
+            }
+            names.extend(own.into_iter().map(|name| String::from_utf8_lossy(name).into_owned()));
+        }
+        Ok(names)
+    }
+
+    /// Fails unless both bases can be read.
+    pub(super) async fn probe(&self, ldap: &mut Ldap) -> Result<(), LdapError> {
+        for base in [&self.user_base, &self.group_base] {
+            // `1.1` requests no attributes.
+            let found =
+                ldap.search(base, Scope::Base, "(objectClass=*)", vec!["1.1".to_owned()]).await?;
+            found.success().map_err(|cause| failed(base, cause))?;
+        }
+        Ok(())
+    }
+}
+
+/// All matches, or an error: an incomplete result must not look like a removal.
+async fn search(
+    ldap: &mut Ldap,
+    base: &str,
+    filter: &str,
+    attributes: Vec<String>,
+    limit: usize,
+) -> Result<Vec<SearchEntry>, LdapError> {
+    let mut results = ldap.streaming_search(base, Scope::Subtree, filter, attributes).await?;
+    let mut entries = Vec::new();
+    while let Some(entry) = results.next().await? {
+        // Following a referral would send passwords to a server that the settings do not name.
+        if entry.is_ref() || entry.is_intermediate() {
+            continue;
+        }
+        if entries.len() == limit {
+            return Err(LdapError::TooManyMatches { base: base.to_owned(), limit });
+        }
+        entries.push(SearchEntry::construct(entry));
+    }
+    results.finish().await.success().map_err(|cause| failed(base, cause))?;
+    Ok(entries)
+}
+
+fn failed(base: &str, cause: ldap3::LdapError) -> LdapError {
+    LdapError::Search { base: base.to_owned(), cause: Box::new(cause) }
+}
+
+/// The library files a value as text if it happens to be UTF-8, as a binary GUID can be.
+fn values<'a>(entry: &'a SearchEntry, attribute: &str) -> Vec<&'a [u8]> {
+    let text = entry.attrs.iter().filter(|(name, _)| name.eq_ignore_ascii_case(attribute));
+    let binary = entry.bin_attrs.iter().filter(|(name, _)| name.eq_ignore_ascii_case(attribute));
+    let text = text.flat_map(|(_, values)| values).map(String::as_bytes);
+    text.chain(binary.flat_map(|(_, values)| values).map(Vec::as_slice)).collect()
+}
+
+/// Escapes every byte, which also covers binary values and text that looks like a placeholder.
+fn escape(value: &[u8]) -> String {
+    value.iter().fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "\\{byte:02x}");
+        text
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_cannot_change_a_filter() {
+        let escaped = escape(b"*)({\0\xff");
+        assert_eq!(escaped, r"\2a\29\28\7b\00\ff");
+        assert!(is_filter(&format!("(uid={escaped})")));
+        assert!(is_filter("(member:1.2.840.113556.1.4.1941:={dn})"));
+        assert!(is_filter("(!(userAccountControl:1.2.840.113556.1.4.803:=2))"));
+        for text in ["", "uid=a", "(uid=a", "(uid=a)(uid=b)"] {
+            assert!(!is_filter(text), "{text}");
+        }
+    }
+}

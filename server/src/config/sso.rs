@@ -1,0 +1,133 @@
+//! The sections `sso`, which applies to all identity providers, and `ldap`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use coffer_access::{LeaseTerms, PolicyMap};
+use coffer_connectors::ldap::{LdapConfig, LdapUrl, Schema, is_filter};
+
+use super::error::ValueError;
+use super::layers::Layers;
+use super::mail::require_with;
+use super::value;
+
+/// Each of these needs `ldap.url`, which needs them all.
+const REQUIRED: [&str; 5] = [
+    "ldap.bind_dn",
+    "ldap.bind_password_file",
+    "ldap.user_base",
+    "ldap.group_base",
+    "ldap.policies",
+];
+
+#[derive(Clone, Debug)]
+pub(crate) struct SsoSettings {
+    pub(crate) lease: LeaseTerms,
+    pub(crate) ldap: Option<LdapSettings>,
+}
+
+/// Only a server reads the files, so other commands need no access to them.
+#[derive(Clone, Debug)]
+pub(crate) struct LdapSettings {
+    pub(crate) config: LdapConfig,
+    pub(crate) bind_password_file: PathBuf,
+    pub(crate) ca_file: Option<PathBuf>,
+    pub(crate) policies: PolicyMap,
+}
+
+impl SsoSettings {
+    pub(super) fn parse(layers: &mut Layers) -> Self {
+        let lease = LeaseTerms {
+            recheck_interval: layers.value("sso.recheck_interval", period),
+            grace_period: layers.value("sso.grace_period", period),
+        };
+        if lease.grace_period < lease.recheck_interval * 2 {
+            let text = "sso.grace_period must be at least twice sso.recheck_interval";
+            layers.problem(layers.origin("sso.grace_period"), text);
+        }
+        Self { lease, ldap: LdapSettings::parse(layers) }
+    }
+}
+
+impl LdapSettings {
+    fn parse(layers: &mut Layers) -> Option<Self> {
+        for key in REQUIRED {
+            require_with(layers, key, "ldap.url");
+            require_with(layers, "ldap.url", key);
+        }
+        let entries = layers.each("ldap.policies", |text| Ok(text.to_owned()));
+        let policies = PolicyMap::parse(&entries).unwrap_or_else(|error| {
+            layers.problem(layers.origin("ldap.policies"), format!("ldap.policies: {error}"));
+            PolicyMap::default()
+        });
+        let schema = Schema {
+            user_base: layers.optional("ldap.user_base", base).unwrap_or_default(),
+            user_filter: layers.value("ldap.user_filter", user_filter),
+            name_attribute: layers.value("ldap.name_attribute", attribute),
+            id_attribute: layers.value("ldap.id_attribute", attribute),
+            group_base: layers.optional("ldap.group_base", base).unwrap_or_default(),
+            group_filter: layers.value("ldap.group_filter", group_filter),
+        };
+        let config = LdapConfig {
+            schema,
+            timeout: layers.value("ldap.timeout", timeout),
+            url: layers.optional("ldap.url", url)?,
+            // Active Directory also accepts `user@domain`.
+            bind_dn: layers.optional("ldap.bind_dn", |text| Ok(text.to_owned()))?,
+        };
+        let bind_password_file = layers.path("ldap.bind_password_file")?;
+        Some(Self { config, bind_password_file, ca_file: layers.path("ldap.ca_file"), policies })
+    }
+}
+
+fn period(text: &str) -> Result<Duration, ValueError> {
+    duration_up_to(text, Duration::from_hours(90 * 24), "a duration from 1 s to 90 d")
+}
+
+fn timeout(text: &str) -> Result<Duration, ValueError> {
+    duration_up_to(text, Duration::from_mins(1), "a duration from 1 s to 1 min")
+}
+
+fn duration_up_to(
+    text: &str,
+    max: Duration,
+    expected: &'static str,
+) -> Result<Duration, ValueError> {
+    let duration = value::span(text)?;
+    checked(text, (Duration::from_secs(1)..=max).contains(&duration), expected).map(|_| duration)
+}
+
+fn url(text: &str) -> Result<LdapUrl, ValueError> {
+    // What precedes an `@` may be a password.
+    let shown =
+        text.rsplit_once('@').map_or_else(|| text.to_owned(), |(_, host)| format!("…@{host}"));
+    LdapUrl::parse(text).ok_or_else(|| {
+        ValueError::unexpected(&shown, "ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS")
+    })
+}
+
+fn base(text: &str) -> Result<String, ValueError> {
+    checked(text, text.contains('='), "a DN such as ou=people,dc=example,dc=com")
+}
+
+fn attribute(text: &str) -> Result<String, ValueError> {
+    let is_valid = text.starts_with(|c: char| c.is_ascii_alphabetic())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+    checked(text, is_valid, "the name of an attribute, such as uid")
+}
+
+/// A placeholder, as other products have one here, would silently match no user.
+fn user_filter(text: &str) -> Result<String, ValueError> {
+    let is_valid = is_filter(text) && !text.contains('{') && !text.contains("%s");
+    checked(text, is_valid, "a filter without placeholders, such as (objectClass=person)")
+}
+
+/// Without a placeholder, every user would be in every group.
+fn group_filter(text: &str) -> Result<String, ValueError> {
+    let is_valid = is_filter(text) && (text.contains("{dn}") || text.contains("{name}"));
+    checked(text, is_valid, "a filter with {dn} or {name}, such as (member={dn})")
+}
+
+fn checked(text: &str, is_valid: bool, expected: &'static str) -> Result<String, ValueError> {
+    if is_valid { Ok(text.to_owned()) } else { Err(ValueError::unexpected(text, expected)) }
+}
