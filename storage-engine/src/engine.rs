@@ -16,10 +16,11 @@ use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::time::Duration;
 
+use coffer_types::telemetry::STORE_SPANS;
 use coffer_types::{AccountId, BucketName, GroupId, ObjectKey, UploadId};
 
 use crate::attributes::{ChangeAttributes, FoundAttributes, LockConfiguration, UploadAttributes};
-use crate::audit::{AuditCursor, AuditEntry, Retention, StoredEntry, Trail};
+use crate::audit::{AuditCursor, AuditEntry, AuditStream, Retention, StoredEntry, Trail};
 use crate::background::scrub;
 use crate::backup::{
     self, Backup, BackupError, Progress, RestoreObjects, RestoredObjects, Snapshot,
@@ -84,7 +85,7 @@ impl Engine {
         Self { store: self.store.asked_by(asker) }
     }
 
-    /// The same engine, for one call that changes a bucket, documents or several objects. The entry
+    /// The same engine, for one call that changes a bucket, documents or objects. The entry
     /// is committed with the change: after any crash there are both, or neither.
     #[must_use]
     pub fn audited(&self, entry: AuditEntry) -> Self {
@@ -115,7 +116,21 @@ impl Engine {
 
     /// Removes the entries that are too old or too many from every trail of the audit.
     pub async fn trim_audit(&self, keep: Retention) -> Result<(), MetadataError> {
-        audit::trim(&self.store, keep).await
+        self.trim_audit_with_grace(keep, Duration::ZERO).await
+    }
+
+    /// The same, but keeps all entries younger than `grace`, which a follower may not have read.
+    pub async fn trim_audit_with_grace(
+        &self,
+        keep: Retention,
+        grace: Duration,
+    ) -> Result<(), MetadataError> {
+        audit::trim(&self.store, keep, grace).await
+    }
+
+    /// The audit log of all accounts. The streams pin views of the indexes, so drop them soon.
+    pub fn audit_streams(&self) -> Result<Vec<AuditStream>, MetadataError> {
+        AuditStream::all(&self.store)
     }
 
     /// Stops the engine: it refuses new writes, answers the commands that were proposed,
@@ -217,11 +232,13 @@ impl Engine {
 
     /// Creates a bucket.
     pub async fn create_bucket(&self, create: CreateBucket) -> Result<BucketInfo, BucketError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.create_bucket");
         bucket::create::create(&self.store, create).await
     }
 
     /// Deletes an empty bucket.
     pub async fn delete_bucket(&self, bucket: &BucketRef) -> Result<(), BucketError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_bucket");
         bucket::remove::remove(&self.store, bucket).await
     }
 
@@ -338,6 +355,7 @@ impl Engine {
         put: PutObject,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_object");
         object::put::put(&self.store, put, body).await
     }
 
@@ -348,6 +366,7 @@ impl Engine {
         length: Option<u64>,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<Staged, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
         changes::stage(&self.store, bucket, length, body).await
     }
 
@@ -357,17 +376,20 @@ impl Engine {
         bucket: &BucketRef,
         changes: Vec<Change>,
     ) -> Result<(), CommitError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.commit_changes");
         changes::commit(&self.store, bucket, changes).await
     }
 
     /// Finds a version and opens its bytes.
     pub async fn get_object(&self, get: GetObject) -> Result<ObjectRead, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.get_object");
         object::get::get(&self.store, get).await
     }
 
     /// Finds a version. `range` and `part` are ignored.
     #[allow(clippy::unused_async, clippy::unused_async_trait_impl)] // a cluster asks another node here
     pub async fn head_object(&self, get: GetObject) -> Result<VersionInfo, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.head_object");
         object::get::head(&self.store, &get)
     }
 
@@ -391,11 +413,13 @@ impl Engine {
         &self,
         change: ChangeAttributes,
     ) -> Result<FoundAttributes, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.change_attributes");
         attributes::change(&self.store, change).await
     }
 
     /// Deletes a version or hides a key.
     pub async fn delete_object(&self, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_object");
         object::delete::delete(&self.store, delete).await
     }
 
@@ -405,11 +429,13 @@ impl Engine {
         source: CopySource,
         target: CopyTarget,
     ) -> Result<CopyDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_object");
         object::copy::copy(&self.store, source, target).await
     }
 
     /// Begins an upload in parts.
     pub async fn begin_upload(&self, begin: BeginUpload) -> Result<UploadId, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.begin_upload");
         multipart::begin::begin(&self.store, begin).await
     }
 
@@ -429,6 +455,7 @@ impl Engine {
         put: PutPart,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PartDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_part");
         multipart::part::put(&self.store, put, body).await
     }
 
@@ -438,6 +465,7 @@ impl Engine {
         source: CopySource,
         copy: CopyPart,
     ) -> Result<PartDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_part");
         multipart::part::copy(&self.store, source, copy).await
     }
 
@@ -447,11 +475,13 @@ impl Engine {
         &self,
         complete: CompleteUpload,
     ) -> Result<CompleteDone, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.complete_upload");
         multipart::complete::complete(&self.store, complete).await
     }
 
     /// Drops an open upload and its parts.
     pub async fn abort_upload(&self, upload: UploadRef) -> Result<(), ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.abort_upload");
         multipart::abort::abort(&self.store, upload).await
     }
 
@@ -482,12 +512,14 @@ impl Engine {
     /// A page of current objects.
     #[allow(clippy::unused_async, clippy::unused_async_trait_impl)] // a cluster asks another node here
     pub async fn list_objects(&self, list: ListObjects) -> Result<ObjectPage, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.list_objects");
         object::list::objects(&self.store, &list)
     }
 
     /// A page of versions.
     #[allow(clippy::unused_async, clippy::unused_async_trait_impl)] // a cluster asks another node here
     pub async fn list_versions(&self, list: ListVersions) -> Result<VersionPage, ObjectError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.list_versions");
         object::list::versions(&self.store, &list)
     }
 
@@ -514,6 +546,7 @@ impl Engine {
     /// Writes and removes documents: all of them, or none if one has another revision than expected.
     /// Returns the revision of those that were written; 0 if all were removed.
     pub async fn put_documents(&self, puts: &[PutDocument]) -> Result<u64, DocumentError> {
+        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_documents");
         documents::access::put(&self.store, puts).await
     }
 

@@ -70,6 +70,9 @@ impl Reader<'_> {
             DeValue::Array(items) if setting.list => {
                 items.iter().map(|item| scalar(item.get_ref())).collect()
             }
+            DeValue::Float(number) if setting.key.ends_with("_ratio") => {
+                Some(vec![number.as_str().to_owned()])
+            }
             single => scalar(single).map(|text| vec![text]),
         };
         if let Some(texts) = texts {

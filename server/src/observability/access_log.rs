@@ -1,6 +1,8 @@
 //! The access log: one line per request, written when its response has ended. It contains no
 //! secrets: of the query, only the values of parameters that are known to be harmless are kept.
 
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -16,6 +18,7 @@ use tracing::field::display;
 use crate::http::body::{Ending, Progress};
 use crate::observability::logging;
 use crate::observability::metrics::Metrics;
+use crate::observability::traces::{Outcome, RequestSpan, Traces};
 use crate::observability::traffic::FinishedRequest;
 
 /// The target of these lines, which `log.access` sets to the level `debug`.
@@ -60,6 +63,7 @@ pub(crate) struct Exchange {
     error: Option<String>,
     is_served_elsewhere: bool,
     is_rate_limited: bool,
+    span: Option<Box<RequestSpan>>,
 }
 
 impl Exchange {
@@ -98,7 +102,44 @@ impl Exchange {
             error: None,
             is_served_elsewhere: false,
             is_rate_limited: false,
+            span: None,
         }
+    }
+
+    /// Begins the request's span, if traces are configured. It ends with the exchange.
+    pub(crate) fn trace<B>(&mut self, traces: Option<&Traces>, request: &Request<B>) {
+        self.span = traces.map(|traces| {
+            let target = || redacted(request.uri());
+            Box::new(RequestSpan::begin(traces, request.method(), request.headers(), target))
+        });
+    }
+
+    /// Runs a handler so that its store operations belong to the request's span.
+    pub(crate) fn in_span<F: Future>(
+        &self,
+        mut handler: Pin<&mut F>,
+    ) -> impl Future<Output = F::Output> {
+        poll_fn(move |cx| {
+            let _entered = self.span.as_deref().map(RequestSpan::enter);
+            handler.as_mut().poll(cx)
+        })
+    }
+
+    fn end_span(&self) {
+        let Some(span) = &self.span else { return };
+        let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
+        let operation = if self.is_served_elsewhere { "ForwardToLeader" } else { self.op };
+        span.end(&Outcome {
+            request_id: self.request_id,
+            client: self.client,
+            actor: &self.actor,
+            operation: (operation != "none").then_some(operation),
+            status,
+            code: self.code.as_deref(),
+            has_failed: self.error.is_some() || (status >= 500 && !self.is_rate_limited),
+            received: self.progress.received(),
+            sent: self.sent,
+        });
     }
 
     /// The progress of the request's body, which other code reads.
@@ -165,6 +206,7 @@ impl Ending for Exchange {
 
 impl Drop for Exchange {
     fn drop(&mut self) {
+        self.end_span();
         if self.is_served_elsewhere {
             return;
         }

@@ -7,42 +7,43 @@ use std::io::{self, IsTerminal};
 use std::panic;
 use std::time::Duration;
 
+use coffer_types::telemetry::STORE_SPANS;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt;
 use tracing_subscriber::prelude::*;
 use tracing_subscriber::util::TryInitError;
 
-use crate::config::LogFormat;
+use crate::config::{LogFormat, Settings};
 use crate::host::stdio::StreamWriter;
+use crate::observability::traces::StoreSpans;
 
 /// How long a panic waits until it is written: the process may end with it.
 const PANIC_FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Begins logging. `level` was checked by the configuration.
-pub(crate) fn begin(
-    format: LogFormat,
-    level: &str,
-    log: &StreamWriter,
-) -> Result<(), TryInitError> {
+/// Begins logging. The level was checked by the configuration.
+pub(crate) fn begin(settings: &Settings, log: &StreamWriter) -> Result<(), TryInitError> {
+    let level = &settings.log_level;
+    let spans = settings.traces.as_ref().map(|_| StoreSpans);
+    let span_level = if spans.is_some() { "trace" } else { "off" };
     // The protocol library logs every rejected request as an error, and the access log has them
     // already. Its signature module logs strings to sign, which can contain a customer key.
-    // The QUIC library warns of single packets, which anyone can send.
+    // The QUIC library warns of single packets, which anyone can send. The LDAP library warns of
+    // broken connections, which its caller reports.
     let filter = EnvFilter::new(format!(
-        "s3s=off,quinn_proto=off,quinn_udp=off,{level},s3s::ops::signature=off"
+        "s3s=off,quinn_proto=off,quinn_udp=off,ldap3=off,{level},s3s::ops::signature=off,\
+         {STORE_SPANS}={span_level}"
     ));
+    let registry = tracing_subscriber::registry().with(filter).with(spans);
     let lines = log.clone();
     let lines = fmt::layer().with_writer(move || lines.clone());
-    match format {
+    match settings.log_format {
         LogFormat::Text => {
             let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-            tracing_subscriber::registry()
-                .with(filter)
-                .with(lines.with_ansi(colours))
-                .try_init()?;
+            registry.with(lines.with_ansi(colours)).try_init()?;
         }
         LogFormat::Json => {
             let lines = lines.json().flatten_event(true).with_span_list(false);
-            tracing_subscriber::registry().with(filter).with(lines).with(JsonFormat).try_init()?;
+            registry.with(lines).with(JsonFormat).try_init()?;
         }
     }
     log_panics(log.clone());

@@ -39,6 +39,7 @@ pub(crate) use self::receive::ForwardTarget;
 pub(crate) use self::wire::Port;
 use self::wire::RequestHead;
 use crate::http::body::ResponseBody;
+use crate::observability::traces;
 
 /// How long a request waits for a leader.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -135,6 +136,7 @@ impl Router {
                     return Ok(term.scope(serve(request)).await);
                 }
             } else {
+                traces::propagate(request.headers_mut());
                 let offer = self.offer(barrier.leader, RequestHead::of(&request, origin));
                 if let Ok(Some(channel)) = timeout_at(deadline, offer).await {
                     return self.forward(barrier.leader, channel, request.into_body()).await;
