@@ -170,3 +170,16 @@ tests:
           - {labels: '{alertname="CofferNodeAway"}', value: 1}
           - {labels: '{alertname="CofferNoLeader"}', value: 1}
           - {labels: '{alertname="CofferClusterAtRisk"}', value: 1}
+
+  - name: orders of a certificate keep failing, and the audit file is behind
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x70}
+      - {series: coffer_acme_failing, values: 1x70}
+      - {series: coffer_audit_file_behind, values: 1x70}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="CofferCertificateNotRenewed"}', value: 1}
+          - {labels: '{alertname="CofferAuditFileBehind"}', value: 1}

@@ -136,3 +136,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The failure of one more node would cause an outage. See `coffer node list`."
+
+      - alert: CofferCertificateNotRenewed
+        expr: coffer_acme_failing == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate cannot be ordered. `coffer status` and the log say why."
+
+      - alert: CofferAuditFileBehind
+        expr: coffer_audit_file_behind == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit file is behind. `coffer status` says why."

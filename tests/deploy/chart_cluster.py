@@ -16,6 +16,10 @@ def spec(replicas):
 
 @needs("helm", "go")
 class Replicas(Case):
+    def test_acme_is_rejected_because_the_probes_would_fail(self):
+        with self.assertRaisesRegex(AssertionError, "use cert-manager"):
+            rendered("default", None, "--set", "settings.acme.domains={s3.example.com}")
+
     def test_the_manifests_are_valid(self):
         for values in ["default", "closed", "tls", "tuned"]:
             manifests = cluster(values=values)

@@ -17,7 +17,8 @@ def text(name):
 
 class Monitoring(Case):
     def serve_a_request(self):
-        self.serve()
+        self.serve(env={"COFFER_ROOT_ACCESS_KEY": ACCESS, "COFFER_ROOT_SECRET_KEY": SECRET,
+                        "COFFER_AUDIT_FILE": str(self.folder / "audit.log")})
         self.aws(f"http://{self.s3}", "s3", "mb", "s3://first")
         key = {"COFFER_ACCESS_KEY": ACCESS, "COFFER_SECRET_KEY": SECRET}
         run(COFFER, "backup", self.folder / "b", "--endpoint", f"http://{self.console}", env=key)

@@ -25,6 +25,7 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
 use self::running::Running;
+use crate::acme;
 use crate::cli::banner::{self, Console, StartupInfo};
 use crate::config::{self, Flags, ListenerLimits, Loaded, Settings};
 use crate::failure::Failure;
@@ -40,8 +41,10 @@ use crate::http::allowed_hosts::AllowedHosts;
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Listener;
 use crate::http::tls::Certificate;
+use crate::http::tls::managed::ManagedCertificate;
 use crate::observability::health::Lifecycle;
 use crate::observability::metrics::Metrics;
+use crate::observability::traces::Traces;
 use crate::observability::traffic::Counters;
 use crate::observability::{logging, supervisor};
 use crate::routes::console_assets;
@@ -85,8 +88,7 @@ pub(crate) fn run_ephemeral(flags: &Flags, log: &StreamWriter) -> Result<(), Fai
     let Loaded { settings, warnings, .. } =
         config::load_ephemeral(flags, std::env::vars_os(), &parent)
             .map_err(|problems| Failure::usage(config::lines(&problems)))?;
-    logging::begin(settings.log_format, &settings.log_level, log)
-        .map_err(|error| Failure::from_error(&error))?;
+    logging::begin(&settings, log).map_err(|error| Failure::from_error(&error))?;
     for warning in &warnings {
         tracing::warn!("{warning}");
     }
@@ -192,7 +194,10 @@ async fn listen(
 ) -> Result<Listening, Failure> {
     let (stop_s3, stopping_s3) = stages();
     let (stop_management, stopping_management) = stages();
-    let tls = tls(settings, &stopping_s3)?;
+    let tls = match &lifecycle.certificate {
+        Some(certificate) => Some(acme_tls(settings, certificate, &stopping_s3).await?),
+        None => tls(settings, &stopping_s3)?,
+    };
     let ports = bind(settings, shares, tls.as_ref()).await?;
 
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
@@ -200,15 +205,31 @@ async fn listen(
     let requests = Arc::clone(metrics.requests());
     let (s3_handler, api) = port_handlers(settings, &endpoints, lifecycle, &metrics);
     let connections = metrics.management_connections();
-    let management =
-        tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
+    let management = spawn_port(
+        lifecycle,
+        ports.management.serve(Arc::clone(&api), connections, stopping_management),
+    );
     let connections = metrics.s3_connections();
-    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
+    let s3 =
+        spawn_port(lifecycle, ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
     let s3 = PortTask { stop: stop_s3, task: s3 };
     let management = PortTask { stop: stop_management, task: management };
     let lifecycle = Arc::clone(lifecycle);
     let handlers = Handlers { endpoints, lifecycle, requests, s3: s3_handler, management: api };
     Ok(Listening { handlers, s3, management })
+}
+
+fn spawn_port(
+    lifecycle: &Lifecycle,
+    serve: impl Future<Output = ()> + Send + 'static,
+) -> JoinHandle<()> {
+    let certificate = lifecycle.certificate.clone();
+    tokio::spawn(async move {
+        if let Some(certificate) = certificate {
+            certificate.until_loaded().await;
+        }
+        serve.await;
+    })
 }
 
 fn install_signal_handlers(
@@ -223,17 +244,41 @@ fn install_signal_handlers(
 async fn serve(
     settings: &Settings,
     shares: Shares,
-    mut stop: StopRequest,
+    stop: StopRequest,
     is_ephemeral: bool,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
-    let limits = settings.limits;
-    let lifecycle = Arc::new(Lifecycle::begin().ephemeral(is_ephemeral));
-    let listening = listen(settings, shares, &lifecycle, log).await?;
-    if let Some(cluster) = &settings.cluster {
-        return member::serve(settings, cluster, listening, stop).await;
+    let mut lifecycle = Lifecycle::begin().ephemeral(is_ephemeral);
+    if let Some(acme) = &settings.acme {
+        // Fails now, before the store is opened, if the root certificates cannot be read.
+        acme::authority(acme)?;
+        let certificate = ManagedCertificate::new(&acme.domains);
+        lifecycle.certificate = Some(certificate.map_err(|error| Failure::from_error(&error))?);
     }
+    if let Some(traces) = &settings.traces {
+        let node = settings.cluster.as_ref().map(|cluster| cluster.advertise.as_str());
+        lifecycle.traces = Some(Traces::start(traces, node)?);
+    }
+    let lifecycle = Arc::new(lifecycle);
+    let listening = listen(settings, shares, &lifecycle, log).await?;
+    let served = match &settings.cluster {
+        Some(cluster) => member::serve(settings, cluster, listening, stop).await,
+        None => serve_alone(settings, listening, stop).await,
+    };
+    if let Some(traces) = &lifecycle.traces {
+        traces.finish().await;
+    }
+    served
+}
+
+async fn serve_alone(
+    settings: &Settings,
+    listening: Listening,
+    mut stop: StopRequest,
+) -> Result<(), Failure> {
+    let limits = settings.limits;
     let Listening { handlers, s3, management } = listening;
+    let lifecycle = Arc::clone(&handlers.lifecycle);
 
     let store = wiring::open(settings).await?;
     let engine = store.engine.clone();
@@ -265,7 +310,7 @@ fn port_handlers(
     lifecycle: &Arc<Lifecycle>,
     metrics: &Arc<Metrics>,
 ) -> (Arc<S3Handler<Gateway>>, Arc<ManagementHandler<Gateway>>) {
-    let client_resolver = client_resolver(settings, settings.tls.is_some());
+    let client_resolver = client_resolver(settings, settings.has_tls());
     let s3_handler = S3Handler::new(
         s3_handler_config(settings, &client_resolver),
         Arc::clone(lifecycle),
@@ -287,7 +332,7 @@ fn port_handlers(
 /// The listeners that other machines may reach, and that do not speak TLS.
 fn exposed(settings: &Settings) -> Vec<SocketAddr> {
     let all = [settings.s3_listen, settings.management_listen].into_iter();
-    all.filter(|address| settings.tls.is_none() && !address.ip().is_loopback()).collect()
+    all.filter(|address| !settings.has_tls() && !address.ip().is_loopback()).collect()
 }
 
 /// What the status page says about the S3 port.
@@ -358,8 +403,21 @@ fn management_config(
         body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),
         client_resolver: Arc::clone(client_resolver),
-        names: AllowedHosts::new(settings.management_names.clone()),
+        names: AllowedHosts::new([&settings.management_names, settings.acme_domains()].concat()),
     }
+}
+
+async fn acme_tls(
+    settings: &Settings,
+    certificate: &Arc<ManagedCertificate>,
+    stopping: &ShutdownWatch,
+) -> Result<TlsAcceptor, Failure> {
+    if let Some(address) = settings.acme.as_ref().and_then(|acme| acme.http_listen) {
+        let certificate = Arc::clone(certificate);
+        acme::serve_http_challenges(address, certificate, settings.limits, stopping.clone())
+            .await?;
+    }
+    certificate.acceptor().map_err(|error| Failure::from_error(&error))
 }
 
 fn tls(settings: &Settings, stopping: &ShutdownWatch) -> Result<Option<TlsAcceptor>, Failure> {

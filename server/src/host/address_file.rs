@@ -58,10 +58,19 @@ pub(crate) struct Published {
 impl Endpoints {
     /// Those of a server that listens on these addresses. The one place that decides them.
     pub(crate) fn of(settings: &Settings, s3: SocketAddr, management: SocketAddr) -> Self {
-        let tls = settings.tls.is_some();
+        let tls = settings.has_tls();
+        // An ACME certificate is not valid for the listener's address.
+        let public_url = |set: Option<&Endpoint>, address: SocketAddr| match (
+            set,
+            settings.acme_domains().first(),
+        ) {
+            (None, Some(domain)) if address.port() == 443 => format!("https://{domain}"),
+            (None, Some(domain)) => format!("https://{domain}:{}", address.port()),
+            _ => public_url(set, address, tls),
+        };
         Self {
-            s3: public_url(settings.s3_url.as_ref(), s3, tls),
-            management: public_url(settings.management_url.as_ref(), management, tls),
+            s3: public_url(settings.s3_url.as_ref(), s3),
+            management: public_url(settings.management_url.as_ref(), management),
             region: settings.region.clone().unwrap_or_else(|| DEFAULT_REGION.to_owned()),
             local: Some(url(management, tls)),
         }

@@ -4,6 +4,8 @@
 //! place of a valid one. Otherwise the certificate in use stays, and a log line says what is wrong.
 //! Existing connections keep the old certificate.
 
+pub(crate) mod managed;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock};
@@ -24,6 +26,7 @@ use crate::config::TlsFiles;
 use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::text_file::{ReadError, read_text};
 
+const HTTP_ALPN: &[u8] = b"http/1.1";
 /// How often the files are looked at.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// After how long the log says that the files cannot be read.
@@ -56,6 +59,9 @@ pub(crate) enum TlsError {
     /// The library rejected the set-up.
     #[error("TLS cannot be set up")]
     SetUp(#[source] rustls::Error),
+    /// A certificate for a challenge, or the placeholder, cannot be made.
+    #[error("cannot create a self-signed certificate")]
+    SelfSigned(#[from] rcgen::Error),
 }
 
 /// When each file changed last, and its length.
@@ -81,15 +87,7 @@ impl Certificate {
 
     /// Speaks TLS with whatever certificate is current at each handshake.
     pub(crate) fn acceptor(self: &Arc<Self>) -> Result<TlsAcceptor, TlsError> {
-        let provider = Arc::new(crypto::aws_lc_rs::default_provider());
-        let resolver: Arc<dyn ResolvesServerCert> = Arc::clone(self) as _;
-        let mut config = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(TlsError::SetUp)?
-            .with_no_client_auth()
-            .with_cert_resolver(resolver);
-        config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        Ok(TlsAcceptor::from(Arc::new(config)))
+        acceptor(Arc::<Self>::clone(self), &[HTTP_ALPN])
     }
 
     /// Reads the files again. An error leaves the certificate as it is.
@@ -177,6 +175,20 @@ impl ResolvesServerCert for Certificate {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(self.current())
     }
+}
+
+fn acceptor(
+    resolver: Arc<dyn ResolvesServerCert>,
+    protocols: &[&[u8]],
+) -> Result<TlsAcceptor, TlsError> {
+    let provider = Arc::new(crypto::aws_lc_rs::default_provider());
+    let mut config = ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(TlsError::SetUp)?
+        .with_no_client_auth()
+        .with_cert_resolver(resolver);
+    config.alpn_protocols = protocols.iter().map(|name| name.to_vec()).collect();
+    Ok(TlsAcceptor::from(Arc::new(config)))
 }
 
 fn stamp(path: &Path) -> Option<(SystemTime, u64)> {
