@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
-use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
+use coffer_access::{Access, Audit, Authorized, People, RedirectProvider, Server, Store, action};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
     Place, RestoreBucket, ServerDefaults, SetBackupRemote, Settings, VerifyBackups,
@@ -54,6 +54,8 @@ pub struct Api {
     pub access: Arc<Access>,
     /// Users and sessions.
     pub people: People,
+    /// The providers of the sign-in page.
+    pub sign_in_providers: Vec<Arc<dyn RedirectProvider>>,
     /// Share links.
     pub shares: Shares,
     /// Who did what.

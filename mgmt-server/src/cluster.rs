@@ -20,12 +20,13 @@ pub enum RunsOn {
 }
 
 /// What an operator needs to diagnose an outage. None of these changes anything.
-const ALWAYS_LOCAL: [Line; 5] = [
+const ALWAYS_LOCAL: [Line; 6] = [
     api::GetMe::LINE,
     api::GetOverview::LINE,
     api::GetScrub::LINE,
     api::ListDrives::LINE,
     api::ListNodes::LINE,
+    api::ListSignInProviders::LINE,
 ];
 
 /// Endpoints about the node itself, and changes of membership, which must outlive a term.

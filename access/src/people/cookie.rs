@@ -4,6 +4,8 @@
 //! has 8 digits of the id of its root account. Under TLS the name begins with `__Host-`: browsers
 //! take such a cookie from the host itself only, over TLS.
 
+use std::time::Duration;
+
 use coffer_types::AccountId;
 
 use crate::identity::STAY;
@@ -32,6 +34,18 @@ impl Cookie {
     /// The value of `Set-Cookie` that removes the cookie.
     pub(crate) fn remove(&self, tls: bool) -> String {
         self.line("", "; Max-Age=0", tls)
+    }
+
+    /// The cookie of a sign-in that is under way at a provider.
+    pub(crate) fn for_redirect(&self) -> Self {
+        Self { plain: format!("{}-sso", self.plain), tls: format!("{}-sso", self.tls) }
+    }
+
+    /// The value of `Set-Cookie` for a cookie that is also sent when another site redirects here.
+    pub(crate) fn set_lax(&self, value: &str, age: Duration, tls: bool) -> String {
+        let secure = if tls { " Secure;" } else { "" };
+        let age = age.as_secs();
+        format!("{}={value}; Path=/;{secure} HttpOnly; SameSite=Lax; Max-Age={age}", self.name(tls))
     }
 
     fn line(&self, value: &str, age: &str, tls: bool) -> String {

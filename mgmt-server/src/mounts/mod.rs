@@ -12,6 +12,7 @@ mod openapi;
 mod packages;
 mod server;
 mod shares;
+mod sso;
 
 use std::sync::Arc;
 
@@ -43,6 +44,7 @@ impl Routes {
         packages::mount(&mut routes);
         community::mount(&mut routes);
         declarative::mount(&mut routes);
+        sso::mount(&mut routes);
         openapi::mount(&mut routes);
         routes
     }

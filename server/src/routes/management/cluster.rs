@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use hyper::{Method, Request, Response, header};
 
-use super::{ManagementHandler, OpenApi, boxed, logged};
+use super::{ManagementHandler, OpenApi, boxed, logged, sso_page};
 use crate::http::body::{InboundBody, ResponseBody};
 use crate::observability::access_log::Exchange;
 use crate::routes::cluster::{ForwardTarget, Origin, Port, Unavailable};
@@ -24,7 +24,10 @@ impl OpenApi {
         id: RequestId,
         client: Client,
     ) -> BoxFuture<'_, Response<ResponseBody>> {
-        let serve = move |request| self.api.answer(request, id, client).map(boxed).boxed();
+        let is_page = request.uri().path().starts_with(coffer_mgmt_api::SSO_ROOT);
+        let render = move |response| if is_page { sso_page::render(response) } else { response };
+        let serve =
+            move |request| self.api.answer(request, id, client).map(boxed).map(render).boxed();
         let Some(router) = &self.router else { return serve(request) };
         let origin = Origin { port: Port::Management, client };
         let response = match coffer_mgmt_server::runs_on(request.method(), request.uri().path()) {
@@ -39,7 +42,7 @@ impl OpenApi {
             }
             RunsOn::Leader => router.route(request, origin, |_| ready(true).boxed(), serve).boxed(),
         };
-        response.unwrap_or_else(move |error| unavailable(id, error)).boxed()
+        response.unwrap_or_else(move |error| render(unavailable(id, error))).boxed()
     }
 }
 

@@ -4,8 +4,10 @@
 
 mod basic_health;
 mod cluster;
+mod sso_page;
 
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
@@ -112,7 +114,8 @@ impl<F: Backend> ManagementHandler<F> {
         running: Option<&RunningRequest>,
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
-        let exchange = Exchange::management(&request, id, client);
+        let mut exchange = Exchange::management(&request, id, client);
+        exchange.trace(self.lifecycle.traces.as_ref(), &request);
         let response = match (known, self.open.load_full()) {
             (Err(not), _) => boxed(coffer_mgmt_server::not_here(id, not.status(), not.to_string())),
             (Ok(()), None) => boxed(coffer_mgmt_server::starting(id)),
@@ -125,7 +128,7 @@ impl<F: Backend> ManagementHandler<F> {
                         None => body.boxed_unsync(),
                     }
                 });
-                open.route(request, id, client).await
+                exchange.in_span(pin!(open.route(request, id, client))).await
             }
         };
         logged(response, exchange)

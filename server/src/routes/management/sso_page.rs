@@ -1,0 +1,25 @@
+//! The page for a failed single sign-on, since a browser would show the API's JSON as it is.
+
+use coffer_mgmt_api::Problem;
+use hyper::Response;
+
+use crate::http::body::ResponseBody;
+use crate::routes::shares::html::{Escaped, page};
+
+/// Replaces the body of a problem. Other responses are unchanged.
+pub(super) fn render(response: Response<ResponseBody>) -> Response<ResponseBody> {
+    let Some(problem) = response.extensions().get::<Problem>() else { return response };
+    let content = format!(
+        r#"<p role="alert">{}</p>
+<p class="sub">{}, request {}</p>
+<p><a class="btn main" href="/signin">Back to sign-in</a></p>"#,
+        Escaped(&problem.detail),
+        Escaped(&problem.code),
+        Escaped(&problem.request_id),
+    );
+    let (html, body) = page(response.status(), "Sign-in failed", &content).into_parts();
+    let (mut head, _) = response.into_parts();
+    head.headers.remove(hyper::header::CONTENT_LENGTH);
+    head.headers.extend(html.headers);
+    Response::from_parts(head, body)
+}
