@@ -89,7 +89,7 @@ impl Principal {
     /// The permanent access key behind it.
     pub fn source_key(&self) -> Option<&AccessKeyId> {
         let Self::Temporary(key) = self else { return self.access_key() };
-        if let Who::Key(id) = &key.source.who { Some(id) } else { None }
+        if let Who::Key(id) = &key.source.as_ref()?.who { Some(id) } else { None }
     }
 
     /// `None` if it has no secret to sign with.

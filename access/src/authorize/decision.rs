@@ -123,6 +123,14 @@ impl<'a> Decision<'a> {
             .decide(&self.policies, &Request { action, target: Target::Identity(&name), context })
     }
 
+    /// Whether a role's trust policy allows the web identity in `facts`, which has this issuer.
+    pub(super) fn trusts_web_identity(&self, role: &Role, issuer: &str, facts: &Facts<'_>) -> bool {
+        let values = self.general_values(facts);
+        let context = self.context(&values);
+        self.owner
+            .is_some_and(|owner| role.trust.allows_web_identity(owner.number, issuer, &context))
+    }
+
     /// For questions about no particular action or resource.
     fn general_values<'b>(&'b self, facts: &'b Facts<'b>) -> KeyValues<'b> {
         KeyValues::new(facts, self.directory, "", Resource::Service, self.issued)

@@ -9,6 +9,7 @@ use crate::directory::Access;
 use crate::identity::AssumeRole;
 use crate::policy::Value;
 use crate::resource::Details;
+use crate::web_identity::WebIdentity;
 
 impl Access {
     /// Sets the value of `aws:RequestedRegion`, once at startup. The region in a signature is not
@@ -31,6 +32,8 @@ pub(super) struct Facts<'a> {
     pub(super) defaults_were_requested: bool,
     /// Present if the request is for a session of a role.
     pub(super) assume_role: Option<&'a AssumeRole>,
+    /// Present if a web identity requests that session.
+    pub(super) web_identity: Option<&'a WebIdentity>,
 }
 
 impl<'a> Facts<'a> {
@@ -42,6 +45,7 @@ impl<'a> Facts<'a> {
             stored: None,
             defaults_were_requested: false,
             assume_role: None,
+            web_identity: None,
         }
     }
 }

@@ -79,6 +79,7 @@ impl policy::Facts for KeyValues<'_> {
                 Value::optional(assume_role.and_then(|it| it.external_id.as_deref()))
             }
             Key::RoleSessionName => Value::optional(assume_role.map(|it| it.session_name.as_str())),
+            Key::Claim => self.claim(tag),
             Key::Prefix => Value::optional(details.prefix),
             Key::Delimiter => Value::optional(details.delimiter),
             Key::MaxKeys => details.max_keys.map_or(Value::Absent, Value::Number),
@@ -131,6 +132,11 @@ impl KeyValues<'_> {
             ("x-amz-storage-class", Some(class)) => Value::Text(class.to_ascii_uppercase().into()),
             _ => Value::optional(value),
         }
+    }
+
+    fn claim(&self, key: &str) -> Value<'_> {
+        let values = self.facts.web_identity.and_then(|identity| identity.values(key));
+        values.map_or(Value::Absent, Value::List)
     }
 
     fn tls_version(&self) -> Value<'_> {

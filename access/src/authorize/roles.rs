@@ -10,6 +10,7 @@ use crate::identity::{AssumeRole, Role};
 use crate::policy::{self, Verdict};
 use crate::principal::Principal;
 use crate::resource::{Details, Identity, Resource};
+use crate::web_identity::WebIdentity;
 
 /// Denies temporary credentials the actions that yield other credentials, whatever policies say.
 pub(super) fn confine(principal: &Principal, action: &str) -> Result<(), Denied> {
@@ -26,6 +27,8 @@ pub(super) fn confine(principal: &Principal, action: &str) -> Result<(), Denied>
                 | "CreateBackup"
                 | "SetBackupRemote"
                 | "RotateSigningKey"
+                | "RotateStoreKey"
+                | "RotateRootKey"
         ),
         _ => false,
     };
@@ -56,6 +59,22 @@ impl Directory {
             Verdict::Denied(_) => Err(Denied::ByPolicy),
             Verdict::Missing { .. } => Err(Denied::NotAllowed),
         }
+    }
+
+    /// Decides `sts:AssumeRoleWithWebIdentity`.
+    pub(crate) fn trusts_web_identity(
+        &self,
+        role: &Role,
+        identity: &WebIdentity,
+        sent: &Sent,
+        headers: &dyn Headers,
+        request: &AssumeRole,
+    ) -> bool {
+        let resource = Resource::Identity(role.account, Identity::Role(&role.name));
+        let facts = Facts::new(sent, headers, Details::default());
+        let facts = Facts { assume_role: Some(request), web_identity: Some(identity), ..facts };
+        let decision = Decision::new(self, &Principal::Anonymous, resource, None);
+        self.is_open(role.account) && decision.trusts_web_identity(role, &identity.issuer, &facts)
     }
 
     /// Whether the trust policy has the caller's name, but meant a deleted user or role by it.

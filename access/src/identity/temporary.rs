@@ -24,7 +24,12 @@ pub struct TemporaryKey {
     /// When it stops working: its own expiry, or an earlier one of its access key or signing key.
     pub expires: Timestamp,
     pub(crate) issued: Timestamp,
-    pub(crate) source: Source,
+    /// `None` if it goes back to a web identity.
+    pub(crate) source: Option<Source>,
+    /// The issuer of that identity.
+    pub(crate) web_issuer: Option<String>,
+    /// Whether its source belongs to a provider's user, whose lease can run out at any time.
+    pub(crate) is_leased: bool,
     /// The user behind `source`; `None` for a key of an account.
     pub(crate) source_user: Option<UserId>,
     /// The roles that were assumed, in order. It acts as the last one, or else as its source.

@@ -8,6 +8,7 @@ use coffer_types::{AccountId, PolicyName, Timestamp, UserId};
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
 use super::user::{check_policies, has_more};
+use super::web_identity::check_trust;
 use super::{Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::credentials::draw_id;
@@ -157,6 +158,7 @@ impl<S: DocumentStore> Inner<S> {
             )));
         }
         let trust = parse_trust(&new.trust)?;
+        check_trust(directory, account, &trust)?;
         let now = self.now();
         let role = Role {
             id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
@@ -193,6 +195,7 @@ impl<S: DocumentStore> Inner<S> {
             RoleEdit::Trust(text) => {
                 self.also(proof, action::UpdateAssumeRolePolicy, proof.input())?;
                 role.trust = parse_trust(&text)?;
+                check_trust(directory, role.account, &role.trust)?;
                 role.trusted_ids = trusted_ids(directory, &role.trust)?;
             }
             RoleEdit::Attach(policy) if role.policies.contains(&policy) => {}

@@ -14,18 +14,20 @@ use crate::policy::{AccountNumber, WrittenPolicy};
 use crate::temporary::{Claims, TOKEN_BYTES_MAX, TokenKind};
 use crate::{ActionDenied, ApiHeaders, Denied, DocumentStore, Identity, Principal, Resource, Sent};
 
-const HOUR: u64 = 3_600;
+pub(super) const HOUR: u64 = 3_600;
 const SECONDS_MIN: u64 = 900;
 const POLICY_CHARS_MAX: usize = 2_048;
 /// Roles that can be assumed one from another. This also ends a cycle of trust.
 const CHAIN_MAX: usize = 5;
 
 /// An authorized request for a temporary key.
-struct NewSession {
-    seconds: u64,
-    roles: Vec<RoleSession>,
-    policy: Option<String>,
-    entry: Entry,
+pub(super) struct NewSession {
+    pub(super) seconds: u64,
+    pub(super) roles: Vec<RoleSession>,
+    pub(super) policy: Option<String>,
+    /// Set if the session goes back to a web identity.
+    pub(super) web_issuer: Option<String>,
+    pub(super) entry: Entry,
 }
 
 impl<S: DocumentStore> People<S> {
@@ -38,9 +40,7 @@ impl<S: DocumentStore> People<S> {
         request: AssumeRole,
     ) -> Result<Arc<TemporaryKey>, PeopleError> {
         check_request(&request)?;
-        let (number, name) = parse_arn(&request.role_arn).ok_or_else(|| {
-            invalid("the role must be an ARN such as arn:aws:iam::123456789012:role/NAME")
-        })?;
+        let (number, name) = parse_arn(&request.role_arn)?;
         let access = &self.0.access;
         let directory = access.snapshot();
         let action = action::AssumeRole.name();
@@ -72,7 +72,11 @@ impl<S: DocumentStore> People<S> {
             generation: role.generation,
         });
         let entry = access.entry_of(AuditTopic::Sessions, caller, sent, action, resource);
-        let session = NewSession { seconds, roles, policy: request.policy, entry };
+        let web_issuer = match caller {
+            Principal::Temporary(key) => key.web_issuer.clone(),
+            _ => None,
+        };
+        let session = NewSession { seconds, roles, policy: request.policy, web_issuer, entry };
         self.0.issue_session(caller, sent, session).await
     }
 
@@ -95,19 +99,20 @@ impl<S: DocumentStore> People<S> {
             target: format!("key/{}", key.id),
             ..access.entry_of(AuditTopic::Sessions, caller, sent, action, Resource::Service)
         };
-        let session = NewSession { seconds, roles: Vec::new(), policy: None, entry };
+        let session =
+            NewSession { seconds, roles: Vec::new(), policy: None, web_issuer: None, entry };
         self.0.issue_session(caller, sent, session).await
     }
 }
 
 impl<S: DocumentStore> Inner<S> {
-    async fn issue_session(
+    pub(super) async fn issue_session(
         self: &Arc<Self>,
         caller: &Principal,
         sent: &Sent,
         session: NewSession,
     ) -> Result<Arc<TemporaryKey>, PeopleError> {
-        let NewSession { seconds, roles, policy, mut entry } = session;
+        let NewSession { seconds, roles, policy, web_issuer, mut entry } = session;
         let signing_key = match self.current_signing_key() {
             Some(key) => key,
             None => self.in_order(Self::ensure_signing_key).await?,
@@ -115,22 +120,25 @@ impl<S: DocumentStore> Inner<S> {
         let directory = self.access.snapshot();
         let now = self.now();
         // Checked again, so that a session cannot cross a rotation that has just ended it.
-        let current = self.access.current(caller, now).ok_or(PeopleError::LockedOut)?;
+        let current = match caller {
+            Principal::Anonymous if web_issuer.is_some() => Principal::Anonymous,
+            _ => self.access.current(caller, now).ok_or(PeopleError::LockedOut)?,
+        };
         let parent = match caller {
-            Principal::Temporary(key) => directory.principal(&key.source.who, now),
+            Principal::Temporary(key) => directory.source_of(key, now),
             permanent => Some(permanent.clone()),
         };
         let source = parent.and_then(|parent| signing_key.source(&parent));
         let expires = current.cap_expiry(now.plus(Duration::from_secs(seconds)));
         let id = signing_key.new_id(TokenKind::Session, &*self.world.rand);
-        entry.after = properties([
+        entry.after.extend(properties([
             ("accessKey", id.to_string()),
             ("sessionName", roles.last().map(|it| it.session_name.clone()).unwrap_or_default()),
             ("expiresAt", date(expires).to_string()),
             ("policy", policy.clone().unwrap_or_default()),
-        ]);
+        ]));
         let common = directory.claims(TokenKind::Session, id, now, expires);
-        let token = signing_key.sign(&Claims { source, roles, policy, ..common });
+        let token = signing_key.sign(&Claims { source, web_issuer, roles, policy, ..common });
         if token.expose().len() > TOKEN_BYTES_MAX {
             return Err(invalid("the session policy does not fit into a token: shorten it"));
         }
@@ -147,12 +155,17 @@ impl<S: DocumentStore> Inner<S> {
     }
 }
 
-fn parse_arn(arn: &str) -> Option<(AccountNumber, RoleName)> {
-    let (number, name) = arn.strip_prefix("arn:aws:iam::")?.split_once(":role/")?;
-    Some((AccountNumber::parse(number)?, RoleName::parse(name).ok()?))
+pub(super) fn parse_arn(arn: &str) -> Result<(AccountNumber, RoleName), PeopleError> {
+    let parse = || {
+        let (number, name) = arn.strip_prefix("arn:aws:iam::")?.split_once(":role/")?;
+        Some((AccountNumber::parse(number)?, RoleName::parse(name).ok()?))
+    };
+    parse().ok_or_else(|| {
+        invalid("the role must be an ARN such as arn:aws:iam::123456789012:role/NAME")
+    })
 }
 
-fn check_request(request: &AssumeRole) -> Result<(), PeopleError> {
+pub(super) fn check_request(request: &AssumeRole) -> Result<(), PeopleError> {
     if request.session_name.len() < 2 || RoleName::parse(&request.session_name).is_err() {
         return Err(invalid(
             "a session name has 2 to 64 characters from A-Z a-z 0-9 + = , . @ _ -",
@@ -170,7 +183,7 @@ fn check_request(request: &AssumeRole) -> Result<(), PeopleError> {
     Ok(())
 }
 
-fn check_duration(seconds: u64, longest: u64) -> Result<u64, PeopleError> {
+pub(super) fn check_duration(seconds: u64, longest: u64) -> Result<u64, PeopleError> {
     if (SECONDS_MIN..=longest).contains(&seconds) {
         return Ok(seconds);
     }

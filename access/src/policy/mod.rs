@@ -31,6 +31,7 @@ mod resource;
 mod statement;
 mod trust;
 mod warning;
+mod web_identity;
 mod written;
 
 #[cfg(test)]
@@ -50,6 +51,8 @@ pub(crate) use resource::Extent;
 pub use statement::Statement;
 pub use trust::TrustPolicy;
 pub use warning::Warning;
+pub(crate) use web_identity::WEB_IDENTITY_ACTION;
+pub use web_identity::{issuer_arn, issuer_name};
 pub use written::WrittenPolicy;
 
 use json::Node;

@@ -34,7 +34,7 @@ pub enum Principal {
     },
     /// A service or a federated user of AWS. They never send requests to this store.
     Foreign(Box<str>),
-    /// The users of another provider, who never do either.
+    /// The web identities of an issuer. They can only assume roles.
     Federated(Box<str>),
 }
 
@@ -66,6 +66,14 @@ impl Principal {
             }
             _ => self == other,
         }
+    }
+
+    /// Whether it is an issuer, and this condition key names one of its claims.
+    pub(super) fn has_claim(&self, key: &str) -> bool {
+        let Self::Federated(arn) = self else { return false };
+        let issuer = arn.split_once(":oidc-provider/").map(|(_, issuer)| issuer);
+        let claim = issuer.and_then(|issuer| key.strip_prefix(issuer)?.strip_prefix(':'));
+        claim.is_some_and(|claim| !claim.is_empty())
     }
 
     fn is_account(&self) -> bool {

@@ -94,6 +94,10 @@ impl Statement {
         self.principals.as_ref().map_or(&[], |principals| &principals.named)
     }
 
+    pub(super) fn conditions(&self) -> &[Condition] {
+        &self.conditions
+    }
+
     /// The folders of a bucket in which it may allow the caller something.
     pub(crate) fn folders(&self, bucket: &str, context: &Context<'_>) -> Vec<String> {
         if self.effect == Effect::Deny
@@ -162,8 +166,9 @@ impl Statement {
             statement.resources = resources(node, except, kind, variables, warnings)?;
         }
         if let Some(field) = find("Condition") {
+            let trusted = if kind == Kind::Trust { statement.principals() } else { &[] };
             statement.conditions =
-                Condition::parse_all(field.value, statement.actions, variables, warnings)?;
+                Condition::parse_all(field.value, statement.actions, trusted, variables, warnings)?;
         }
         Ok(statement)
     }
@@ -243,9 +248,9 @@ fn check_trust(fields: &[Field<'_>], action: Node<'_>) -> Result<(), PolicyError
     }
     for item in action.items()? {
         let name = item.string()?.to_ascii_lowercase();
-        if !name.starts_with("sts:") || name.starts_with("sts:assumerolewith") {
-            let why =
-                "a trust policy is about sts:AssumeRole; web identity and SAML are not supported";
+        if !name.starts_with("sts:") || name == "sts:assumerolewithsaml" {
+            let why = "a trust policy is about sts:AssumeRole or sts:AssumeRoleWithWebIdentity; \
+                       SAML is not supported";
             return Err(item.error(Problem::refused(why)));
         }
     }

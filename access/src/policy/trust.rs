@@ -31,6 +31,10 @@ impl TrustPolicy {
         self.compiled.warnings()
     }
 
+    pub(super) fn statements(&self) -> &[Statement] {
+        self.compiled.statements()
+    }
+
     /// The principals of the statements that allow something.
     pub fn trusted(&self) -> impl Iterator<Item = &Principal> {
         let statements = self.compiled.statements().iter();

@@ -1,6 +1,9 @@
 //! `role`, version 1: id: text · account: 32 bytes · name: text · created, changed: milliseconds
 //! since 1970 · description: text · longest session: seconds · trust policy: text · policies: list
 //! of texts · trusted IDs: list of texts · generation: integer.
+//!
+//! Version 2 has the same fields. It marks a trust policy about web identities, which older
+//! programs cannot parse.
 
 use std::sync::Arc;
 
@@ -41,11 +44,11 @@ pub(crate) fn encode_role(role: &Role) -> Zeroizing<Vec<u8>> {
         trusted_ids: role.trusted_ids.clone(),
         generation: role.generation,
     };
-    super::encode(1, &record)
+    super::encode(if role.trust.names_web_identity() { 2 } else { 1 }, &record)
 }
 
 pub(crate) fn decode_role(bytes: &[u8]) -> Result<Role, RecordError> {
-    let record: RoleV1<'_> = super::decode(bytes)?;
+    let record: RoleV1<'_> = super::parse(super::versioned(bytes, 2)?.1)?;
     Ok(Role {
         id: record.id,
         account: record.account,
@@ -67,9 +70,17 @@ mod tests {
 
     #[test]
     fn golden_bytes() {
-        let trust = r#"{"Statement":{"Effect":"Allow","Action":"sts:*","Principal":"*"}}"#;
+        check(1, r#"{"Statement":{"Effect":"Allow","Action":"sts:*","Principal":"*"}}"#);
+        check(
+            2,
+            r#"{"Statement":{"Effect":"Deny","Action":"sts:*","Principal":{"Federated":"a"}}}"#,
+        );
+    }
+
+    fn check(version: u8, trust: &str) {
         let golden = [
-            &b"\x01\x14CU0123456789ABCDEFGH"[..],
+            &[version][..],
+            b"\x14CU0123456789ABCDEFGH",
             &[7; 32],
             b"\x02ci\x05\x06\x04jobs\x90\x1c",
             &[u8::try_from(trust.len()).expect("short")],

@@ -66,6 +66,9 @@ pub(crate) struct Claims {
     /// This and the rest are for session tokens. A bearer token has a record instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<Source>,
+    /// In place of a source: the issuer of the web identity that assumed the first role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) web_issuer: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) roles: Vec<RoleSession>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -113,7 +116,7 @@ impl SigningKey {
     }
 
     /// The message has a space, so it is never the signed part of a token.
-    fn mac(&self, words: &[&str]) -> String {
+    pub(crate) fn mac(&self, words: &[&str]) -> String {
         let message = Secret::new(words.join(" "));
         let key = self.encoding_key();
         jsonwebtoken::crypto::sign(message.expose().as_bytes(), &key, Algorithm::HS256)
@@ -145,6 +148,7 @@ impl Directory {
             iat: now.as_secs(),
             exp: expires.as_secs(),
             source: None,
+            web_issuer: None,
             roles: Vec::new(),
             policy: None,
         }

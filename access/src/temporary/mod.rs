@@ -77,6 +77,7 @@ impl Access {
         if let Some(key) = self.session_cache.get(id, revision)
             && now < key.expires
             && key.reference() == token
+            && (!key.is_leased || self.glance().source_of(&key, now).is_some())
         {
             return Ok(Principal::Temporary(key));
         }
@@ -98,7 +99,7 @@ impl Access {
         let claims = directory.verify(TokenKind::Bearer, token, now)?;
         let key = directory.bearer(claims.sub.as_str(), now)?;
         // A key or user on which tokens depend must not be reported as unused.
-        match directory.principal(&key.source.who, now) {
+        match directory.source_of(&key, now) {
             Some(Principal::Holder(parent)) => parent.used.note(self.today()),
             Some(Principal::User(parent)) => parent.used.note(self.today()),
             _ => {}

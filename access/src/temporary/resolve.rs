@@ -22,13 +22,16 @@ impl Directory {
     /// Verifies a session token.
     pub(crate) fn session(&self, token: &str, now: Timestamp) -> Result<TemporaryKey, TokenError> {
         let claims = self.verify(TokenKind::Session, token, now)?;
-        let source = claims.source.ok_or(TokenError::Invalid)?;
         let signing_key = self.signing_key_of(TokenKind::Session, claims.sub.as_str());
         let signing_key = signing_key.ok_or(TokenError::Invalid)?;
-        let parent = self.parent(signing_key, &source, now)?;
-        let mut account = parent.account().ok_or(TokenError::Invalid)?;
+        let parent = match (&claims.source, &claims.web_issuer) {
+            (Some(source), None) => self.parent(signing_key, source, now)?,
+            (None, Some(issuer)) => self.web_parent(signing_key, issuer, now)?,
+            _ => return Err(TokenError::Invalid),
+        };
+        let mut account = parent.account();
         for session in &claims.roles {
-            account = self.account_of_session(session).ok_or(TokenError::Revoked)?;
+            account = Some(self.account_of_session(session).ok_or(TokenError::Revoked)?);
         }
         let policy = if claims.roles.is_empty() {
             parent.limit().cloned()
@@ -40,10 +43,12 @@ impl Directory {
             id: claims.sub,
             secret: signing_key.derive_secret(claims.sub.as_str()),
             session_token: Some(Secret::new(token)),
-            account: Arc::clone(account),
+            account: Arc::clone(account.ok_or(TokenError::Invalid)?),
             issued: from_seconds(claims.iat),
             expires: expiry(from_seconds(claims.exp), signing_key, &parent),
-            source,
+            source: claims.source,
+            web_issuer: claims.web_issuer,
+            is_leased: self.is_leased(&parent),
             source_user: parent.user_id().cloned(),
             roles: claims.roles,
             policy,
@@ -69,11 +74,42 @@ impl Directory {
             account: Arc::clone(parent.account().ok_or(TokenError::Invalid)?),
             issued: token.created,
             expires: expiry(token.expires, signing_key, &parent),
-            source: token.source.clone(),
+            source: Some(token.source.clone()),
+            web_issuer: None,
+            is_leased: self.is_leased(&parent),
             source_user: parent.user_id().cloned(),
             roles: Vec::new(),
             policy: Some(Arc::clone(&token.policy)),
         })
+    }
+
+    /// The user or access key behind a temporary key, if there is one and it works.
+    pub(crate) fn source_of(&self, key: &TemporaryKey, now: Timestamp) -> Option<Principal> {
+        self.principal(&key.source.as_ref()?.who, now)
+    }
+
+    /// The configured issuers of web identities, as policies name them.
+    pub(crate) fn web_issuer_names(&self) -> &[String] {
+        self.deployment.web_issuers.get().map_or(&[], |issuers| issuers.names())
+    }
+
+    fn is_leased(&self, parent: &Principal) -> bool {
+        let user = parent.user_id().and_then(|id| self.users.get(id));
+        user.is_some_and(|user| user.external.is_some())
+    }
+
+    /// A web identity has no account and no permissions: all it can do comes from its role.
+    fn web_parent(
+        &self,
+        signing_key: &SigningKey,
+        issuer: &str,
+        now: Timestamp,
+    ) -> Result<Principal, TokenError> {
+        if !signing_key.works(now) {
+            return Err(TokenError::Expired);
+        }
+        let is_configured = self.web_issuer_names().iter().any(|name| name == issuer);
+        is_configured.then_some(Principal::Anonymous).ok_or(TokenError::Revoked)
     }
 
     fn parent(

@@ -9,13 +9,15 @@ mod iam;
 mod params;
 mod signature;
 mod sts;
+mod web_identity;
 mod xml;
 
 use std::future::poll_fn;
 use std::pin::Pin;
 
 use bytes::Bytes;
-use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderMap, HeaderValue};
+use coffer_access::{ApiHeaders, Principal, Sent};
+use hyper::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode, Uri};
 use s3s::Body;
@@ -39,7 +41,14 @@ pub(crate) fn is_call(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
         let media_type = value.to_str().unwrap_or_default().split(';').next().unwrap_or_default();
         media_type.trim().eq_ignore_ascii_case("application/x-www-form-urlencoded")
     };
-    method == Method::POST && uri.path() == "/" && headers.get(CONTENT_TYPE).is_some_and(is_form)
+    // Some clients send this one action in the query, without a form.
+    let has_web_identity = |query: &str| {
+        query.split('&').any(|pair| pair.strip_prefix("Action=") == Some(sts::WEB_IDENTITY))
+    };
+    method == Method::POST
+        && uri.path() == "/"
+        && (headers.get(CONTENT_TYPE).is_some_and(is_form)
+            || uri.query().is_some_and(has_web_identity))
 }
 
 /// Handles a call.
@@ -53,11 +62,24 @@ pub(crate) async fn respond(
     let claim = Claim::parse(&head.headers);
     let service = claim.as_ref().map_or(Service::Sts, |claim| claim.service);
     let result = async {
+        let mut out = Xml::default();
+        if !head.headers.contains_key(AUTHORIZATION) {
+            let params = read_unsigned(head, body).await?;
+            response.extensions_mut().insert(OperationName(sts::WEB_IDENTITY));
+            let sent = api.sent(state, &head.extensions);
+            count(api, &Principal::Anonymous, &sent)?;
+            let headers =
+                ApiHeaders { signature: None, ..signature::policy_context(&head.headers) };
+            web_identity::run(api, &sent, &headers, &params, &mut out).await?;
+            return Ok(out.into_result(sts::WEB_IDENTITY, service.namespace(), state.id));
+        }
         let call = accept(api, state, head, claim?, body).await?;
         response.extensions_mut().insert(OperationName(call.action));
-        let mut out = Xml::default();
         match service {
             Service::Iam => iam::run(&call, &mut out).await?,
+            Service::Sts if call.action == sts::WEB_IDENTITY => {
+                web_identity::run(api, &call.sent, &call.headers, &call.params, &mut out).await?;
+            }
             Service::Sts => sts::run(&call, &mut out).await?,
         }
         Ok(out.into_result(call.action, service.namespace(), state.id))
@@ -91,8 +113,7 @@ async fn accept<'a>(
         api.access.count_failed_authentication(&sent, claim.key(), &error.message);
     })?;
     state.set_principal(&principal);
-    let counted = api.access.count_request(&principal, &sent);
-    counted.map_err(|error| QueryError::new(StatusCode::BAD_REQUEST, "Throttling", error))?;
+    count(api, &principal, &sent)?;
     let params = Params::parse(&[head.uri.query().unwrap_or_default().as_bytes(), &body])?;
     let name = params.optional("Action").unwrap_or_default();
     let action = match claim.service {
@@ -106,6 +127,22 @@ async fn accept<'a>(
     let account = principal.account().cloned().expect("every key has an account");
     let headers = signature::policy_context(&head.headers);
     Ok(Call { api, action, principal, account, sent, headers, params })
+}
+
+/// The parameters of a call without a signature, if its action needs none.
+async fn read_unsigned(head: &Parts, body: Body) -> Result<Params, QueryError> {
+    let body = read(body).await?;
+    let params = Params::parse(&[head.uri.query().unwrap_or_default().as_bytes(), &body])?;
+    if params.optional("Action") != Some(sts::WEB_IDENTITY) {
+        return Err(signature::unsigned());
+    }
+    Ok(params)
+}
+
+/// Applies the rate limits.
+fn count(api: &Api, principal: &Principal, sent: &Sent) -> Result<(), QueryError> {
+    let counted = api.access.count_request(principal, sent).map(drop);
+    counted.map_err(|error| QueryError::new(StatusCode::BAD_REQUEST, "Throttling", error))
 }
 
 async fn read(mut body: Body) -> Result<Vec<u8>, QueryError> {

@@ -41,6 +41,11 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name)?.to_str().ok()
 }
 
+pub(super) fn unsigned() -> QueryError {
+    let why = "sign the request; only AssumeRoleWithWebIdentity needs no signature";
+    forbidden("MissingAuthenticationToken", why)
+}
+
 fn forbidden(code: &'static str, message: &str) -> QueryError {
     QueryError::new(StatusCode::FORBIDDEN, code, message)
 }
@@ -55,10 +60,7 @@ impl<'a> Claim<'a> {
     pub(super) fn parse(headers: &'a HeaderMap) -> Result<Self, QueryError> {
         let incomplete =
             |why: &str| QueryError::new(StatusCode::BAD_REQUEST, "IncompleteSignature", why);
-        let text = header(headers, "authorization").ok_or_else(|| {
-            let why = "sign the request; unsigned actions such as AssumeRoleWithWebIdentity are not supported";
-            forbidden("MissingAuthenticationToken", why)
-        })?;
+        let text = header(headers, "authorization").ok_or_else(unsigned)?;
         let authorization = AuthorizationV4::parse(text)
             .ok()
             .filter(|it| {

@@ -5,11 +5,14 @@ use coffer_access::{AssumeRole, Principal, Secret, TemporaryKey};
 use super::call::Call;
 use super::error::QueryError;
 use super::xml::Xml;
+use crate::asked::Api;
 
-pub(super) const ACTIONS: &[&str] = &["AssumeRole", "GetSessionToken", "GetCallerIdentity"];
+pub(super) const WEB_IDENTITY: &str = "AssumeRoleWithWebIdentity";
+pub(super) const ACTIONS: &[&str] =
+    &["AssumeRole", "GetSessionToken", "GetCallerIdentity", WEB_IDENTITY];
 
 /// Ignoring one of these would give a session that is wider, or less well protected, than requested.
-const UNSUPPORTED: &[&str] = &[
+pub(super) const UNSUPPORTED: &[&str] = &[
     "PolicyArns",
     "ProvidedContexts",
     "SerialNumber",
@@ -19,7 +22,7 @@ const UNSUPPORTED: &[&str] = &[
     "TransitiveTagKeys",
 ];
 
-/// Runs one of [`ACTIONS`].
+/// Runs one of [`ACTIONS`], except [`WEB_IDENTITY`].
 pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
     let Call { api, principal, sent, params, .. } = call;
     params.reject(UNSUPPORTED)?;
@@ -37,7 +40,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
             write_credentials(&key, out);
             let session = Principal::Temporary(key);
             out.element("AssumedRoleUser", |out| {
-                write_identity(call, &session, "AssumedRoleId", out);
+                write_identity(api, &session, "AssumedRoleId", out);
             });
         }
         "GetSessionToken" => {
@@ -46,14 +49,14 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
             write_credentials(&key, out);
         }
         _ => {
-            write_identity(call, principal, "UserId", out);
+            write_identity(api, principal, "UserId", out);
             out.text("Account", call.account.number());
         }
     }
     Ok(())
 }
 
-fn write_credentials(key: &TemporaryKey, out: &mut Xml) {
+pub(super) fn write_credentials(key: &TemporaryKey, out: &mut Xml) {
     out.element("Credentials", |out| {
         out.text("AccessKeyId", key.id);
         out.text("SecretAccessKey", key.secret.expose());
@@ -62,14 +65,19 @@ fn write_credentials(key: &TemporaryKey, out: &mut Xml) {
     });
 }
 
-fn write_identity(call: &Call<'_>, principal: &Principal, id_element: &'static str, out: &mut Xml) {
-    let number = principal.account().unwrap_or(&call.account).number();
+pub(super) fn write_identity(
+    api: &Api,
+    principal: &Principal,
+    id_element: &'static str,
+    out: &mut Xml,
+) {
+    let number = principal.account().expect("every key has an account").number();
     if let Some(role) = principal.role() {
         let session = &role.session_name;
         out.text("Arn", format!("arn:aws:sts::{number}:assumed-role/{}/{session}", role.name));
         out.text(id_element, format!("{}:{session}", role.id));
     } else if let Some(id) = principal.user_id() {
-        let name = call.api.people.own_name(principal).map(String::from).unwrap_or_default();
+        let name = api.people.own_name(principal).map(String::from).unwrap_or_default();
         out.text("Arn", format!("arn:aws:iam::{number}:user/{name}"));
         out.text(id_element, id);
     } else {

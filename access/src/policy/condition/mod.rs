@@ -11,8 +11,10 @@ pub(super) use test::Test;
 use operator::Operator;
 
 use super::error::{PolicyError, Problem};
+use super::glob::{MANY, ONE};
 use super::json::Node;
 use super::names::{ActionSet, Key, find_key};
+use super::principal::Principal;
 use super::request::{Context, Value};
 use super::warning::Warnings;
 
@@ -41,10 +43,12 @@ pub(super) struct Condition {
 }
 
 impl Condition {
-    /// The conditions of a `Condition` element, in a statement about these actions.
+    /// The conditions of a `Condition` element, in a statement about these actions. They may be
+    /// about the claims of the issuers among `trusted`.
     pub(super) fn parse_all(
         node: Node<'_>,
         actions: ActionSet,
+        trusted: &[Principal],
         variables: bool,
         warnings: &mut Warnings,
     ) -> Result<Vec<Self>, PolicyError> {
@@ -53,7 +57,12 @@ impl Condition {
             let operator = Operator::parse(&block.name).map_err(|why| block.key.error(why))?;
             let first = conditions.len();
             for field in block.value.fields()? {
-                let (key, tag) = find_key(&field.name).map_err(|why| field.key.error(why))?;
+                let (key, tag) = match find_key(&field.name) {
+                    Err(_) if trusted.iter().any(|issuer| issuer.has_claim(&field.name)) => {
+                        (Key::Claim, field.name.as_str().into())
+                    }
+                    found => found.map_err(|why| field.key.error(why))?,
+                };
                 // The names are compared without case, so the same key can be there twice.
                 let twice = |other: &Self| other.key == key && other.tag.eq_ignore_ascii_case(&tag);
                 if conditions[first..].iter().any(twice) {
@@ -104,6 +113,18 @@ impl Condition {
             // Several values for an operator that expects one: one match is a match.
             Values::One => items.any(|item| self.test.matches(&item, context)) != self.negated,
         }
+    }
+
+    /// Its key, if it holds only for tokens that have this claim with certain values.
+    pub(super) fn required_claim(&self) -> Option<&str> {
+        let (Test::Text(patterns) | Test::TextInAnyCase(patterns)) = &self.test else {
+            return None;
+        };
+        let holds_without_claim = self.negated || self.if_exists || self.values == Values::All;
+        let is_specific = patterns
+            .iter()
+            .all(|pattern| pattern.widest().iter().any(|byte| ![MANY, ONE].contains(byte)));
+        (self.key == Key::Claim && !holds_without_claim && is_specific).then_some(&self.tag)
     }
 
     /// The listing prefixes that it names, up to their first wildcard.

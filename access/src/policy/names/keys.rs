@@ -49,6 +49,8 @@ pub enum Key {
     ExternalId,
     /// `sts:RoleSessionName` of such a request.
     RoleSessionName,
+    /// `ISSUER:CLAIM` of a web identity, in a trust policy. Its tag is that whole name.
+    Claim,
     /// `s3:prefix` of a listing.
     Prefix,
     /// `s3:delimiter` of a listing.

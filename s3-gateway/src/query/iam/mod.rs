@@ -2,6 +2,7 @@
 
 mod entities;
 mod input;
+mod issuers;
 mod keys;
 mod output;
 mod paging;
@@ -63,6 +64,8 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
         Op::UpdateRole => roles::update(call).await,
         Op::UpdateRoleDescription => roles::update_description(call, out).await,
         Op::UpdateAssumeRolePolicy => roles::update_trust(call).await,
+        Op::ListIssuers => issuers::list(call, out),
+        Op::GetIssuer => issuers::get(call, out),
         Op::ListNone(owner, element) => entities::list_none(call, owner, element, out),
     }
 }

@@ -40,6 +40,8 @@ pub(super) enum Op {
     UpdateRole,
     UpdateRoleDescription,
     UpdateAssumeRolePolicy,
+    ListIssuers,
+    GetIssuer,
     /// Lists, under this element, what cannot be created here. Tools look for it before they delete
     /// a user or a role.
     ListNone(Option<EntityKind>, &'static str),
@@ -120,7 +122,8 @@ pub(super) const ACTIONS: &[(&str, Op)] = &[
     ("ListSSHPublicKeys", Op::ListNone(Some(User), "SSHPublicKeys")),
     ("ListSigningCertificates", Op::ListNone(Some(User), "Certificates")),
     ("ListServiceSpecificCredentials", Op::ListNone(Some(User), "ServiceSpecificCredentials")),
-    ("ListOpenIDConnectProviders", Op::ListNone(None, "OpenIDConnectProviderList")),
+    ("ListOpenIDConnectProviders", Op::ListIssuers),
+    ("GetOpenIDConnectProvider", Op::GetIssuer),
     ("ListVirtualMFADevices", Op::ListNone(None, "VirtualMFADevices")),
 ];
 

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use coffer_access::policy::{issuer_arn, issuer_name};
 use coffer_mgmt_api::{
     AssumeRole, ChangeRole, CreateRole, DeleteRole, GetMe, GetRole, ListRoles, RevokeRoleSessions,
     Role, Roles, parse_role_name, trust_policy,
@@ -68,6 +69,14 @@ pub(crate) struct RoleSettings {
     /// Let everyone in this account assume it whose policies allow sts:AssumeRole
     #[arg(long)]
     trust_account: bool,
+    /// Let jobs assume it with a token of this OIDC issuer
+    #[arg(long, value_name = "URL", requires = "trust_subject")]
+    #[arg(conflicts_with_all = ["trust_user", "trust_account", "trust_file"])]
+    trust_issuer: Option<String>,
+    /// Subject that such a token must have, with * and ? as wildcards; repeatable
+    #[arg(long, value_name = "SUBJECT", requires = "trust_issuer")]
+    #[arg(conflicts_with_all = ["trust_user", "trust_account", "trust_file"])]
+    trust_subject: Vec<String>,
     /// JSON file with the trust policy; - reads standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["trust_user", "trust_account"])]
     trust_file: Option<PathBuf>,
@@ -106,8 +115,8 @@ impl Run for RoleCommand {
             Self::Show(RoleArg { name }) => show(session, &session.call(&name, &GetRole {})?),
             Self::Create { settings, policy } => {
                 let change = settings.to_change(session)?;
-                let missing =
-                    "say who may assume the role: --trust-user, --trust-account or --trust-file";
+                let missing = "say who may assume the role: --trust-user, --trust-account, \
+                               --trust-issuer or --trust-file";
                 let request = CreateRole {
                     name: settings.role.name,
                     trust_policy: change.trust_policy.ok_or_else(|| Failure::usage(missing))?,
@@ -138,13 +147,25 @@ impl Run for RoleCommand {
 }
 
 impl RoleSettings {
+    fn web_identity_trust(&self, session: &Session) -> Result<Option<String>, Failure> {
+        let Some(issuer) = self.trust_issuer.as_deref().map(issuer_name) else { return Ok(None) };
+        let account = session.call(&(), &GetMe {})?.account_number;
+        let policy = json!({ "Version": "2012-10-17", "Statement": [{
+            "Effect": "Allow",
+            "Action": "sts:AssumeRoleWithWebIdentity",
+            "Principal": { "Federated": issuer_arn(account, issuer) },
+            "Condition": { "StringLike": { format!("{issuer}:sub"): self.trust_subject } },
+        }] });
+        Ok(Some(format!("{policy:#}")))
+    }
+
     fn to_change(&self, session: &Session) -> Result<ChangeRole, Failure> {
         let mut trusted: Vec<_> =
             self.trust_user.iter().map(|name| format!("user/{name}")).collect();
         trusted.extend(self.trust_account.then(|| "root".to_owned()));
         let trust_policy = match &self.trust_file {
             Some(file) => Some(read_input(file)?.to_string()),
-            None if trusted.is_empty() => None,
+            None if trusted.is_empty() => self.web_identity_trust(session)?,
             None => Some(trust_policy(&session.call(&(), &GetMe {})?.account_number, &trusted)),
         };
         let seconds = |duration: Duration| duration.as_secs().try_into().unwrap_or(u32::MAX);

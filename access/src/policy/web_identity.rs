@@ -1,0 +1,109 @@
+//! What a trust policy says about web identities.
+//!
+//! A public issuer, such as that of a CI service, signs tokens for all its customers and for any
+//! audience. So an Allow counts only if it names the issuer and also restricts who the caller is.
+
+use super::condition::Condition;
+use super::error::Problem;
+use super::{
+    AccountNumber, ActionName, Context, Effect, PolicyError, Principal, Statement, TrustPolicy,
+};
+
+pub(crate) const WEB_IDENTITY_ACTION: &str = "sts:AssumeRoleWithWebIdentity";
+
+/// The principal for the web identities of an issuer, in the trust policies of an account.
+pub fn issuer_arn(account: impl std::fmt::Display, issuer: &str) -> String {
+    format!("arn:aws:iam::{account}:oidc-provider/{issuer}")
+}
+
+/// The name that the issuer with this URL has in policies.
+pub fn issuer_name(url: &str) -> &str {
+    url.split_once("://").map_or(url, |(_, name)| name).trim_end_matches('/')
+}
+
+impl TrustPolicy {
+    /// Whether it allows an identity of this issuer, whose claims `context` has.
+    pub(crate) fn allows_web_identity(
+        &self,
+        account: AccountNumber,
+        issuer: &str,
+        context: &Context<'_>,
+    ) -> bool {
+        let principal = Principal::Federated(issuer_arn(account, issuer).into());
+        let mut is_allowed = false;
+        for statement in self.about_web_identity() {
+            if !statement.conditions().iter().all(|condition| condition.holds(context)) {
+                continue;
+            }
+            let names = |principal| statement.principals().contains(principal);
+            match statement.effect() {
+                Effect::Deny if names(&principal) || names(&Principal::Everybody) => return false,
+                Effect::Deny => {}
+                Effect::Allow => is_allowed |= names(&principal) && restricts(statement, issuer),
+            }
+        }
+        is_allowed
+    }
+
+    /// Not part of parsing, because a stored policy has to load after its issuer is removed.
+    pub(crate) fn check_web_identity(
+        &self,
+        account: AccountNumber,
+        issuers: &[String],
+    ) -> Result<(), PolicyError> {
+        self.about_web_identity().try_for_each(|statement| {
+            check(statement, account, issuers).map_err(|problem| {
+                let earlier_lines = self.text().split_inclusive('\n').take(statement.line() - 1);
+                PolicyError::at(self.text(), earlier_lines.map(str::len).sum(), problem)
+            })
+        })
+    }
+
+    /// Whether it has anything that is specific to web identities.
+    pub(crate) fn names_web_identity(&self) -> bool {
+        let mut principals = self.statements().iter().flat_map(Statement::principals);
+        principals.any(|principal| matches!(principal, Principal::Federated(_)))
+            || self.text().to_ascii_lowercase().contains("sts:assumerolewith")
+    }
+
+    fn about_web_identity(&self) -> impl Iterator<Item = &Statement> {
+        self.statements().iter().filter(|statement| is_about(statement, WEB_IDENTITY_ACTION))
+    }
+}
+
+fn check(statement: &Statement, account: AccountNumber, issuers: &[String]) -> Result<(), Problem> {
+    let allows = statement.effect() == Effect::Allow;
+    let example = issuer_arn(account, issuers.first().map_or("ISSUER", String::as_str));
+    let mut names_issuer = false;
+    for principal in statement.principals() {
+        let Principal::Federated(arn) = principal else { continue };
+        let Some(issuer) = issuers.iter().find(|name| issuer_arn(account, name) == **arn) else {
+            return Err(Problem::Refused(format!(
+                "{arn:?} is not an issuer in the setting web_identity.issuers, written as {example}"
+            )));
+        };
+        if allows && !restricts(statement, issuer) {
+            return Err(Problem::Refused(format!(
+                "this would trust every token of the issuer: add a StringEquals or StringLike \
+                 condition on \"{issuer}:sub\""
+            )));
+        }
+        names_issuer = true;
+    }
+    if allows && !names_issuer && !is_about(statement, "sts:AssumeRole") {
+        return Err(Problem::Refused(format!(
+            "{WEB_IDENTITY_ACTION} needs a principal such as {{\"Federated\": \"{example}\"}}"
+        )));
+    }
+    Ok(())
+}
+
+fn is_about(statement: &Statement, action: &str) -> bool {
+    statement.has_any(ActionName::find(action).as_slice())
+}
+
+fn restricts(statement: &Statement, issuer: &str) -> bool {
+    let keys = statement.conditions().iter().filter_map(Condition::required_claim);
+    keys.filter_map(|key| key.strip_prefix(issuer)?.strip_prefix(':'))
+        .any(|claim| !["aud", "iss"].iter().any(|shared| claim.eq_ignore_ascii_case(shared)))
+}
