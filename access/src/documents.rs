@@ -10,6 +10,7 @@ use coffer_storage_engine::engine::Asker;
 use zeroize::Zeroizing;
 
 use crate::entry::Entry;
+use crate::features;
 use crate::lookup::Lookup;
 use crate::record::{self, SEALED};
 
@@ -118,6 +119,7 @@ impl DocumentStore for Engine {
     }
 
     async fn put_documents(&self, puts: Vec<PutDocument>) -> Result<(), DocumentError> {
+        self.require_feature(features::needed_by(&puts)).await?;
         Self::put_documents(self, &puts).await.map(drop)
     }
 }

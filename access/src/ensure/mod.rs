@@ -16,6 +16,7 @@ use crate::documents::{self, DocumentStore};
 use crate::entry::{Entry, properties};
 use crate::identity::Who;
 use crate::record::{self, ACCESS_KEY, ACCOUNT, LINK, SESSION};
+use crate::retired_keys::{self, is_retired_root_key};
 use crate::secret::Secret;
 
 /// The name of the root account.
@@ -59,6 +60,7 @@ pub struct EnsuredKey {
 impl Access {
     /// Ensures that the root account and its key exist. If credentials are `given`, they become the
     /// only key of the root account. Otherwise the present key stays, or a new one is generated.
+    /// Credentials that a rotation has replaced are ignored.
     pub async fn ensure_root(
         &self,
         store: &impl DocumentStore,
@@ -74,7 +76,13 @@ impl Access {
         };
         let present = self.keys_of(account.id, KeyOrigin::Root);
         match (given, present.first()) {
-            (Some(given), _) => self.replace_key(store, account, KeyOrigin::Root, given).await,
+            (Some(given), Some(key)) if is_retired_root_key(store, &given)? => {
+                Ok(ensured(key, KeyChange::Unchanged))
+            }
+            (Some(given), _) => {
+                self.free_retired_id(store, &given.access_key).await?;
+                self.replace_key(store, account, KeyOrigin::Root, given).await
+            }
             (None, Some(key)) => Ok(ensured(key, KeyChange::Unchanged)),
             (None, None) => {
                 let drawn = Credentials::generate(rand);
@@ -82,6 +90,21 @@ impl Access {
                 Ok(EnsuredKey { change: KeyChange::Generated, ..key })
             }
         }
+    }
+
+    /// Removes a previous root key whose id the settings use again, with another secret.
+    async fn free_retired_id(
+        &self,
+        store: &impl DocumentStore,
+        id: &str,
+    ) -> Result<(), AccessError> {
+        if let Some(key) = self.key(id).filter(|key| key.origin == KeyOrigin::Made)
+            && !retired_keys::digests(store, id)?.is_empty()
+        {
+            store.commit(self.removal(key.id), &entry(DeleteAccessKey, &key)).await?;
+            self.reload(store)?;
+        }
+        Ok(())
     }
 
     /// The stored key of the root account.

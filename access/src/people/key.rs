@@ -335,8 +335,8 @@ pub(super) fn find<'a>(
     match found {
         None => Err(PeopleError::Missing(Missing::AccessKey)),
         Some(key) if key.origin == KeyOrigin::Root => Err(PeopleError::Fixed(
-            "this is the root access key: to replace it, restart the server with a new one \
-             in COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY",
+            "this is the root access key: replace it with `coffer root-key rotate`, or restart \
+             the server with a new one in COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY",
         )),
         Some(key) if key.origin == KeyOrigin::Bootstrap => Err(PeopleError::Fixed(
             "this access key is defined in the settings file: change it there and restart the server",

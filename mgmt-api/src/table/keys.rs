@@ -1,9 +1,10 @@
-//! The endpoints for named encryption keys.
+//! The endpoints for named encryption keys, the store key and the root key.
 
 use crate::{
     CancelKmsKeyDeletion, CreateKmsKey, DeleteKmsKey, DisableKmsKey, EnableKmsKey, GetKmsKeyUsage,
-    KmsKey, KmsKeyName, KmsKeyUsage, KmsKeys, ListKmsKeys, Needs, RotateKmsKey,
-    ScheduleKmsKeyDeletion,
+    GetStoreKeyStatus, KmsKey, KmsKeyName, KmsKeyUsage, KmsKeys, ListKmsKeys, Needs,
+    RetireStoreKey, RotateKmsKey, RotateRootKey, RotateStoreKey, RotatedRootKey,
+    ScheduleKmsKeyDeletion, StoreKeyStatus,
 };
 
 endpoints! {
@@ -25,4 +26,12 @@ endpoints! {
         Needs::Action("coffer:DeleteEncryptionKey"), "Cancel the scheduled deletion of a key";
     DeleteKmsKey: Delete "/api/v1/kms/keys/{key}", KmsKeyName => 204 (),
         Needs::Action("coffer:DeleteEncryptionKey"), "Delete a key after its waiting period";
+    GetStoreKeyStatus: Get "/api/v1/store-key", () => 200 StoreKeyStatus,
+        Needs::Action("coffer:GetStoreKeyStatus"), "Get the state of the store key";
+    RotateStoreKey: Post "/api/v1/store-key/rotate", () => 200 StoreKeyStatus,
+        Needs::Action("coffer:RotateStoreKey"), "Replace the store key, with an overlap";
+    RetireStoreKey: Post "/api/v1/store-key/retire", () => 200 StoreKeyStatus,
+        Needs::Action("coffer:RotateStoreKey"), "End the overlap of the previous store key";
+    RotateRootKey: Post "/api/v1/root-key/rotate", () => 200 RotatedRootKey,
+        Needs::Action("coffer:RotateRootKey"), "Replace the root key, with an overlap";
 }

@@ -14,4 +14,8 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::ScheduleKmsKeyDeletion>();
     routes.mount::<api::CancelKmsKeyDeletion>();
     routes.mount::<api::DeleteKmsKey>();
+    routes.mount::<api::GetStoreKeyStatus>();
+    routes.mount::<api::RotateStoreKey>();
+    routes.mount::<api::RetireStoreKey>();
+    routes.mount::<api::RotateRootKey>();
 }

@@ -76,15 +76,8 @@ pub(crate) fn span(text: &str) -> Result<Duration, ValueError> {
 
 /// 32 bytes as 64 hexadecimal digits. The text itself is a secret and stays out of the error.
 pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, ValueError> {
-    let text = text.trim();
-    if text.len() != 64 || !text.bytes().all(|c| c.is_ascii_hexdigit()) {
-        return Err(ValueError::StoreKey);
-    }
-    let mut bytes = Zeroizing::new([0; 32]);
-    for (byte, at) in bytes.iter_mut().zip((0..64).step_by(2)) {
-        *byte = u8::from_str_radix(&text[at..at + 2], 16).expect("checked: hexadecimal");
-    }
-    Ok(bytes)
+    let key = StoreKey::from_hex(text.trim()).ok_or(ValueError::StoreKey)?;
+    Ok(Zeroizing::new(*key.as_bytes()))
 }
 
 /// The key in a file: as text, or the `store.key` that a first start has written to the drive.

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use coffer_access::Credentials;
+use coffer_access::{Access, Credentials, KeyOrigin, is_retired_root_key};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::drive::layout::DrivePaths;
 
@@ -32,9 +33,11 @@ pub(crate) fn names(drives: &[PathBuf]) -> String {
 pub(crate) struct DriveFiles {
     pub(crate) engine: Engine,
     pub(crate) endpoints: Endpoints,
+    pub(crate) access: Arc<Access>,
+    /// The key that the files have.
     pub(crate) root_key: Credentials,
     /// A key that is configured is not written.
-    pub(crate) is_configured: bool,
+    pub(crate) configured: Option<Credentials>,
 }
 
 type Written = BTreeMap<PathBuf, Option<Published>>;
@@ -42,12 +45,14 @@ type Written = BTreeMap<PathBuf, Option<Published>>;
 impl DriveFiles {
     /// Writes the files, now and whenever a drive comes into service. Awaiting the result ends that,
     /// and removes `endpoints`.
-    pub(crate) fn keep(self) -> Result<impl Future<Output = ()>, Failure> {
+    pub(crate) fn keep(mut self) -> Result<impl Future<Output = ()>, Failure> {
+        self.warn_of_retired_key();
         let mut written = Written::new();
         self.write(&mut written)?;
         let (stop, stopped) = mpsc::sync_channel::<()>(0);
         let following = tokio::task::spawn_blocking(move || {
             while stopped.recv_timeout(SECOND) == Err(RecvTimeoutError::Timeout) {
+                self.follow_root_key();
                 if let Err(error) = self.write(&mut written) {
                     tracing::warn!(%error, "a drive lacks the credentials file");
                 }
@@ -61,6 +66,36 @@ impl DriveFiles {
         })
     }
 
+    fn warn_of_retired_key(&self) {
+        if let Some(key) = self.configured.as_ref().filter(|key| **key != self.root_key)
+            && is_retired_root_key(&self.engine, key).unwrap_or(false)
+        {
+            tracing::warn!(
+                current = self.root_key.access_key,
+                "the configured root key was rotated out, and is ignored: configure the current one"
+            );
+        }
+    }
+
+    /// Rewrites the credentials files after a rotation.
+    fn follow_root_key(&mut self) {
+        // Finding the root key takes a scan of all keys, and this runs every second.
+        let is_current = self
+            .access
+            .key(&self.root_key.access_key)
+            .is_some_and(|key| key.origin == KeyOrigin::Root && key.secret == self.root_key.secret);
+        if is_current {
+            return;
+        }
+        let Some(key) = self.access.root_key() else { return };
+        for drive in self.engine.drive_folders() {
+            if let Err(error) = credentials::synchronize(&drive, &key, self.configured.is_some()) {
+                tracing::warn!(%error, "a drive lacks the new root key until the next start");
+            }
+        }
+        self.root_key = key;
+    }
+
     /// Fails if the only drive cannot get the credentials file.
     fn write(&self, written: &mut Written) -> Result<(), Failure> {
         let drives = self.engine.drive_folders();
@@ -72,7 +107,7 @@ impl DriveFiles {
                 continue;
             }
             let published = written.entry(drive.clone()).or_default();
-            match credentials::synchronize(drive, &self.root_key, self.is_configured) {
+            match credentials::synchronize(drive, &self.root_key, self.configured.is_some()) {
                 Err(error) if drives.len() == 1 => return Err(Failure::from_error(&error)),
                 Err(error) => tracing::warn!(%error, "a drive lacks the credentials file"),
                 Ok(()) => {}

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use aws_lc_rs::digest::{Context, SHA256};
-use coffer_access::{Access, Audit, Credentials, People};
+use coffer_access::{Access, Audit, Credentials, People, is_retired_root_key};
 use coffer_cluster::{Agreement, Node};
 use coffer_storage_engine::StartReport;
 use coffer_types::AccountId;
@@ -155,7 +155,14 @@ impl ClusterAccounts {
             self.access.key(&key.access_key).is_some_and(|stored| stored.secret == key.secret)
         };
         let accounts = self.settings.bootstrap_accounts.iter().map(|account| &account.credentials);
-        self.access.refresh().is_ok() && accounts.chain(&self.settings.root).all(works)
+        // A root key that was rotated out will never be applied.
+        let engine = self.member.node.engine();
+        let root = self
+            .settings
+            .root
+            .iter()
+            .filter(|key| !is_retired_root_key(engine, key).unwrap_or(false));
+        self.access.refresh().is_ok() && accounts.chain(root).all(works)
     }
 
     /// A node that is away never agrees, so a key that the operator has replaced keeps working.
@@ -205,5 +212,5 @@ impl ClusterAccounts {
 fn is_per_node(key: &str) -> bool {
     const PREFIXES: [&str; 6] = ["drives", "segment_size", "accept_", "cluster.", "tls.", "log."];
     PREFIXES.iter().any(|prefix| key.starts_with(prefix))
-        || ["listen", "_file"].iter().any(|suffix| key.ends_with(suffix))
+        || ["listen", "_file", ".file"].iter().any(|suffix| key.ends_with(suffix))
 }

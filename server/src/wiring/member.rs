@@ -7,9 +7,10 @@ use std::time::Instant;
 use coffer_access::Access;
 use coffer_cluster::{Node, NodeConfig};
 use coffer_runtime::system_world;
+use coffer_storage_engine::StoreKeySource;
 use coffer_storage_engine::ports::network::Network;
 
-use super::{Foundation, OpenStore, cluster_accounts};
+use super::{Foundation, OpenStore, cluster_accounts, store_key};
 use crate::config::{ClusterSettings, Settings};
 use crate::failure::Failure;
 use crate::routes::cluster::Router;
@@ -33,7 +34,12 @@ pub(crate) async fn start_node(
     let mut config = NodeConfig::new(cluster.peers.clone(), cluster.advertise.clone());
     config.settings_digest = Some(cluster_accounts::digest(settings));
     config.lifecycle_day = settings.buckets.lifecycle_day;
-    let node = Node::start(config, super::engine_config(settings), system_world(), network);
+    let mut engine = super::engine_config(settings);
+    // The key may have been rotated since this process started.
+    if let Some(key) = store_key::configured(settings).await {
+        engine.store_key = StoreKeySource::Given(key);
+    }
+    let node = Node::start(config, engine, system_world(), network);
     Box::pin(node).await.map_err(|error| Failure::of_start(&error))
 }
 

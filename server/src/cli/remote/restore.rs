@@ -19,6 +19,7 @@ use zeroize::Zeroizing;
 use super::backup_job::JobArgs;
 use super::passphrase;
 use crate::backup::messages::{self, JobOutcome, SETTING};
+use crate::cli::output::note;
 use crate::cli::values::time;
 use crate::config::{Flags, Location, Settings};
 use crate::failure::Failure;
@@ -106,12 +107,29 @@ impl RestoreArgs {
         {
             settings.store_key = Some(Zeroizing::new(*passphrase::open(file, backup)?.as_bytes()));
         }
-        let opens = settings.store_key.clone().map(|key| backup.opens_with(&StoreKey::new(key)));
-        if opens != Some(true) && !self.without_store_key {
-            return Err(ask_for_key(opens.is_some(), backup.has_key()));
-        }
         // A key that the settings name stays away from the drive, as it does for a server.
         let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
+        if let Some(given) = settings.store_key.clone().map(StoreKey::new)
+            && let Some(earlier) = backup.key_from(&given).await?.filter(|key| *key != given)
+        {
+            // The restored store needs the earlier key, so that key has to end up somewhere.
+            if !writes_key {
+                return Err(Failure::usage(
+                    "this backup was made before the store key was rotated: configure the earlier \
+                     key, or pass the current one with --store-key-file, which writes the earlier \
+                     key to the drive. Nothing was changed",
+                ));
+            }
+            note(
+                "This backup was made before the store key was rotated. The restored store has the \
+                 earlier key in its store.key: start it with that key, and rotate again.",
+            );
+            settings.store_key = Some(Zeroizing::new(*earlier.as_bytes()));
+        }
+        let opens = settings.store_key.clone().map(|key| backup.opens_with(&StoreKey::new(key)));
+        if opens != Some(true) && !self.without_store_key {
+            return Err(ask_for_key(opens.is_some(), backup));
+        }
         let config =
             EngineConfig { drives: self.drive.clone(), ..wiring::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
@@ -140,16 +158,18 @@ impl RestoreArgs {
     }
 }
 
-fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
+fn ask_for_key(was_given: bool, backup: &Backup) -> Failure {
     let what = if was_given {
         "this is not the store key of the backup"
     } else {
         "the store key is required"
     };
-    let or = if is_in_backup { ", or the backup's passphrase with --passphrase-file" } else { "" };
+    let id = backup.key_id();
+    let or =
+        if backup.has_key() { ", or the backup's passphrase with --passphrase-file" } else { "" };
     Failure::usage(format!(
-        "{what}: pass your copy of store.key with --store-key-file{or}. If it is lost, \
-         --without-store-key restores everything except users, access keys, share links and the \
+        "{what}: pass your copy of store.key with --store-key-file{or}. Its ID is {id}. If it \
+         is lost, --without-store-key restores everything except users, access keys, share links and the \
          upstream settings of repositories, and leaves objects encrypted with SSE-S3 or SSE-KMS \
          unreadable. Nothing was changed"
     ))

@@ -1,0 +1,40 @@
+//! The feature bits that the drives need before a document is written. A kind or version that is
+//! not listed gets the newest bit, so that no older program overlooks it.
+
+use coffer_storage_engine::documents::PutDocument;
+use coffer_storage_engine::format::identity::{ROTATED_KEY, SIGN_ON, TENANCY};
+
+use crate::record::job::JOB;
+use crate::record::retired_root_key::RETIRED_ROOT_KEY;
+use crate::record::share::{SHARE, SHARE_GUARD};
+use crate::record::{
+    ACCESS_KEY, ACCOUNT, BACKUP, BACKUP_REMOTE, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS,
+    ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY, ROLE, SESSION,
+    SETTINGS, SIGNING_KEY, USER,
+};
+
+/// The bits beyond those that every start sets.
+pub(crate) fn needed_by(puts: &[PutDocument]) -> u64 {
+    let of_put = |put: &PutDocument| {
+        let version = put.bytes.as_ref()?.first().copied().unwrap_or(1);
+        Some(of_record(put.kind, version))
+    };
+    puts.iter().filter_map(of_put).fold(0, |all, bit| all | bit)
+}
+
+fn of_record(kind: &str, version: u8) -> u64 {
+    match (kind, version) {
+        (
+            ACCOUNT | BACKUP | BACKUP_REMOTE | CONNECTIONS | GROUP | LINK | POLICY | POLICY_HISTORY
+            | SESSION | SETTINGS | SHARE | SHARE_GUARD,
+            1,
+        )
+        | (BUCKET_RULES | JOB | REPOSITORY, ..=2)
+        | (ACCESS_KEY, ..=3)
+        | (USER, ..=4) => 0,
+        (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
+        | (POLICY_HISTORY, 2) => TENANCY,
+        (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
+        _ => SIGN_ON,
+    }
+}
