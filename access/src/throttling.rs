@@ -1,9 +1,10 @@
 //! Applies the rate limits to requests.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_types::Timestamp;
+use coffer_types::{Clock, Timestamp};
 
 use crate::action::ListLimits;
 use crate::directory::Directory;
@@ -27,10 +28,20 @@ impl Access {
         principal: &Principal,
         sent: &Sent,
     ) -> Result<Option<Bandwidth>, RateExceeded> {
+        self.count_for_all(&[principal], sent)
+    }
+
+    /// The same for a request that has to fit the limits of several callers.
+    pub(crate) fn count_for_all(
+        &self,
+        callers: &[&Principal],
+        sent: &Sent,
+    ) -> Result<Option<Bandwidth>, RateExceeded> {
         let directory = self.glance();
         let rules = &*directory.rate_limits;
-        let subjects =
-            rules.scopes().filter_map(|scope| subject_of(&directory, scope, principal, sent));
+        let subjects = rules.scopes().filter_map(|scope| {
+            callers.iter().find_map(|caller| subject_of(&directory, scope, caller, sent))
+        });
         let mut subjects: Vec<_> = subjects.filter(|it| rules.rate_of(it).is_some()).collect();
         if subjects.is_empty() {
             return Ok(None);
@@ -40,9 +51,16 @@ impl Access {
         Ok((!subjects.is_empty()).then_some(Bandwidth(subjects)))
     }
 
-    /// Counts bytes of a body, and returns how long they have to wait.
-    pub fn count_bytes(&self, bandwidth: &Bandwidth, bytes: u64, now: Timestamp) -> Duration {
-        self.meters.charge(&self.glance().rate_limits, &bandwidth.0, bytes, now)
+    /// A function that counts bytes of a body, and returns how long they have to wait.
+    pub fn byte_meter(
+        self: &Arc<Self>,
+        bandwidth: Bandwidth,
+        clock: Arc<dyn Clock>,
+    ) -> impl Fn(u64) -> Duration + Send + Sync + use<> {
+        let access = Arc::clone(self);
+        move |bytes| {
+            access.meters.charge(&access.glance().rate_limits, &bandwidth.0, bytes, clock.wall())
+        }
     }
 
     /// What was used on this node since the last call, to be sent to the other nodes.

@@ -5,6 +5,7 @@ pub mod budget;
 pub mod conditions;
 mod gather;
 pub mod metadata;
+pub mod paced;
 pub mod zip;
 
 pub use gather::Gathered;

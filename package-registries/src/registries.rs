@@ -21,6 +21,7 @@ use crate::format::Format;
 use crate::service::{self, Answer, BoxError, Call, Exchange, Inbound, Mount};
 use crate::shared::{Formats, RegistriesConfig, Shared};
 use crate::store::Asker;
+use crate::throttle::callers;
 use crate::{cargo, declarative, files, mail, npm, oci, pypi, site, throttle};
 
 /// What an answer belongs to. It is in its extensions.
@@ -88,7 +89,7 @@ impl Registries {
             self.route(&mount, (&head, &mut body), sent, (&origin, &operation), &mut actor).await;
         let operation = operation.get().copied().unwrap_or("Registry");
         let (mut answer, code) = match answered {
-            Ok(answer) => (answer, None),
+            Ok(answer) => (callers::pace(answer, body.pacer()), None),
             Err(failure) => {
                 let format = mount.format().map(format_of);
                 let request =
@@ -128,6 +129,11 @@ impl Registries {
         {
             let _ = operation.set(name);
             return service::only_reads(&head.method).and(answer);
+        }
+        if !callers::needs_token(&credentials.principal, mount.repository.as_deref())
+            && let Some(pacer) = callers::admit(&self.shared, &credentials.principal, &sent)?
+        {
+            body.pace(pacer);
         }
         let sender = (credentials.principal.clone(), sent, policy_headers(head));
         let exchange = Exchange { shared: &self.shared, head };

@@ -12,6 +12,7 @@ use coffer_access::policy::AccountNumber;
 use coffer_access::{
     Access, Authorized, Client, People, Principal, Resource, SeenPolicy, Sent, Store, Subject,
 };
+use coffer_http_common::paced::Pacer;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::{ObjectError, VersionId};
@@ -25,8 +26,7 @@ pub(crate) use self::policy_context::Asking;
 pub(crate) use self::signing::signature_of;
 use crate::config::{DEFAULT_REGION, Region};
 use crate::error::{Code, Failure};
-use crate::pacer::{Pacer, RateLimited};
-use crate::request::{RequestState, Visitor};
+use crate::request::{RateLimited, RequestState, Visitor};
 
 /// What operations work with.
 pub(crate) struct Api {
@@ -114,12 +114,8 @@ impl Api {
                 .header(RETRY_AFTER, HeaderValue::from_static("1"))
         })?;
         if let Some(bandwidth) = bandwidth {
-            state.pacer.get_or_init(|| Pacer {
-                bandwidth,
-                access: Arc::clone(&self.access),
-                clock: Arc::clone(&self.clock),
-                runtime: Arc::clone(&self.runtime),
-            });
+            let meter = self.access.byte_meter(bandwidth, Arc::clone(&self.clock));
+            state.pacer.get_or_init(|| Pacer::new(meter, Arc::clone(&self.runtime)));
         }
         Ok(())
     }

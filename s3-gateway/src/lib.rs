@@ -36,8 +36,6 @@ mod location;
 mod object_lock;
 mod operation;
 mod ops;
-mod paced;
-mod pacer;
 mod parts;
 mod query;
 mod read;
@@ -60,7 +58,7 @@ pub use config::{
     InvalidRegion, Region,
 };
 pub use operation::OperationName;
-pub use pacer::RateLimited;
+pub use request::RateLimited;
 pub use request::Visitor;
 /// The body of an answer.
 pub use s3s::Body as ResponseBody;

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use coffer_access::{Principal, Signature};
+use coffer_http_common::paced::{Pacer, PacerSource};
 use coffer_types::{RequestId, SessionId};
 use hyper::header::{HeaderMap, HeaderName, REFERER, USER_AGENT};
 use hyper::http::Extensions;
@@ -16,7 +17,6 @@ use s3s::S3Request;
 
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
-use crate::pacer::{Pacer, RateLimited};
 use coffer_http_common::budget::{Budget, Claim};
 
 /// Somebody who is signed in to the console, in the extensions of a request. The server has checked
@@ -73,6 +73,16 @@ struct Inner {
     /// Further elements of the error response. Set once the request was refused here, and not by
     /// the library.
     elements: Option<Vec<(&'static str, String)>>,
+}
+
+/// In the extensions of a response whose request was over a rate limit.
+#[derive(Clone, Copy, Debug)]
+pub struct RateLimited;
+
+impl PacerSource for RequestState {
+    fn pacer(&self) -> Option<&Pacer> {
+        self.pacer.get()
+    }
 }
 
 impl RequestState {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use coffer_access::{Access, Client, People, Store};
+use coffer_http_common::paced::Paced;
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
 use hyper::header::{CONNECTION, HeaderMap, HeaderValue, ORIGIN};
@@ -27,7 +28,6 @@ use crate::error::{Code, Failure};
 use crate::form::{self, FormRequest};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
-use crate::paced::Paced;
 use crate::query;
 use crate::read::Target;
 use crate::request::{RequestState, Visitor};

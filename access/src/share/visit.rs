@@ -1,6 +1,7 @@
 //! Opens a share for one request of a visitor.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::object::ObjectError;
@@ -12,7 +13,7 @@ use super::headers::as_presigned;
 use super::{Credential, Inner, Share, ShareId, Shares, TOKEN_LIFETIME, VisitError, password};
 use crate::action::Action;
 use crate::identity::Who;
-use crate::{ApiHeaders, Authorized, Headers, Principal, Secret, Sent, Subject};
+use crate::{ApiHeaders, Authorized, Headers, Principal, RateExceeded, Secret, Sent, Subject};
 
 /// A request whose link and password are valid. Its methods act as the share's creator, within the
 /// share's scope.
@@ -81,6 +82,17 @@ impl Visit {
     /// The share, as it was when it was opened.
     pub fn share(&self) -> &Share {
         &self.share
+    }
+
+    /// Counts the request against the rate limits of the share's creator, like a presigned URL, and
+    /// against those of the visitor's address. Returns the meter for its bytes, if they are limited.
+    pub fn count_request(
+        &self,
+    ) -> Result<Option<impl Fn(u64) -> Duration + Send + Sync + use<>>, RateExceeded> {
+        let Inner { access, world, .. } = &*self.shares;
+        let bandwidth =
+            access.count_for_all(&[&self.creator, &Principal::Anonymous], &self.sent)?;
+        Ok(bandwidth.map(|bandwidth| access.byte_meter(bandwidth, Arc::clone(&world.clock))))
     }
 
     /// When the link stops working.

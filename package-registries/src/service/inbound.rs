@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use coffer_http_common::Gathered;
 use coffer_http_common::budget::{Claim, FREE, Holding};
+use coffer_http_common::paced::{Paced, Pacer};
 use futures::future::{BoxFuture, poll_fn};
 use futures::{FutureExt, Stream, StreamExt, TryStreamExt};
 use http_body_util::combinators::UnsyncBoxBody;
@@ -24,6 +25,8 @@ use crate::shared::Shared;
 /// How long a body may take that holds room for a document, and one more second for so many bytes:
 /// others may be waiting for that room.
 const HOLD_TIME: (Duration, u64) = (Duration::from_mins(1), 256 << 10);
+/// In place of that rate, for a body that the server slows down: the lowest bandwidth limit.
+const PACED_RATE_MIN: u64 = 64 << 10;
 /// So many bytes of a refused body are read, because most clients read an answer only after they have
 /// sent everything.
 const DRAIN_MAX: u64 = 64 << 20;
@@ -40,6 +43,7 @@ pub(crate) struct Inbound {
     signed: Option<(Hasher, String)>,
     /// Room for a document, and the end of its time.
     held: Option<(Claim, BoxFuture<'static, ()>)>,
+    pacer: Option<Pacer>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,11 +74,23 @@ impl Inbound {
             unread: None,
             signed: None,
             held: None,
+            pacer: None,
         }
     }
 
     pub(crate) fn expect_sha256(&mut self, hex: Option<String>) {
         self.signed = hex.map(|hex| (Hasher::new(Algorithm::Sha256), hex));
+    }
+
+    /// Slows it down to the caller's bandwidth limit.
+    pub(crate) fn pace(&mut self, pacer: Pacer) {
+        self.pacer = Some(pacer);
+        self.inner = UnsyncBoxBody::new(Paced::new(std::mem::take(&mut self.inner), self.pacer()));
+    }
+
+    /// That limit, which also applies to the response.
+    pub(crate) fn pacer(&self) -> Option<Pacer> {
+        self.pacer.clone()
     }
 
     /// Its announced length.
@@ -91,7 +107,8 @@ impl Inbound {
         // Twice: for the text, and for the values that it is parsed into.
         let mut claim = self.shared.config.budget.claim(Holding::Document, 2 * bytes as u64);
         poll_fn(|cx| claim.poll_held(cx)).await;
-        let more = Duration::from_secs((self.length.unwrap_or(0) / HOLD_TIME.1).min(3_600));
+        let rate = if self.pacer.is_some() { PACED_RATE_MIN } else { HOLD_TIME.1 };
+        let more = Duration::from_secs((self.length.unwrap_or(0) / rate).min(3_600));
         self.held = Some((claim, self.shared.config.world.runtime.sleep(HOLD_TIME.0 + more)));
     }
 

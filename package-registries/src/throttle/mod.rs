@@ -1,8 +1,9 @@
-//! Rate and bandwidth limits. Each process counts for itself, in memory.
+//! Rate and bandwidth limits. Each process counts those of a repository for itself, in memory.
 //!
 //! `window` and `pacer` are the algorithms, and know nothing about repositories.
 
 mod bandwidth;
+pub(crate) mod callers;
 mod pacer;
 mod requests;
 mod window;

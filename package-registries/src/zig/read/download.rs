@@ -12,6 +12,7 @@ use crate::failure::Failure;
 use crate::record::{File, Version, no_version};
 use crate::service::{self, Answer, Call, Lifetime, set};
 use crate::text::hex;
+use crate::throttle::callers;
 use crate::usage;
 use crate::zig::conventions::file_name;
 use crate::zig::name::{PackageName, parse_version};
@@ -84,6 +85,11 @@ pub(super) async fn serve(
         LATEST => None,
         tag => service::link_issuer(call, package, &parse_version(tag)?.to_string())?,
     };
+    // The request is anonymous, but a link counts against the limits of its issuer.
+    let pacer = match &issuer {
+        Some(issuer) => callers::admit(call.shared, &issuer.principal, &issuer.sent)?,
+        None => None,
+    };
     let caller = issuer.as_ref().unwrap_or(&call.asker);
     let record = visible_record(caller, package, Drafts::ForPublishers).await?;
     let version = find_version(&record, target.tag)?;
@@ -112,7 +118,7 @@ pub(super) async fn serve(
     } else if !target.is_signature {
         usage::count_download(call, &mut response, package, &version.version);
     }
-    Ok(response)
+    Ok(callers::pace(response, pacer))
 }
 
 fn set_file_name(response: &mut Answer, name: &str) {

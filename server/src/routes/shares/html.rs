@@ -31,7 +31,7 @@ static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
 
 /// Text for an element or a quoted attribute. Characters that are invisible or change the direction
 /// of text, and so could disguise a file's extension, are replaced.
-pub(super) struct Escaped<'a>(pub(super) &'a str);
+pub(crate) struct Escaped<'a>(pub(crate) &'a str);
 
 impl fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -46,7 +46,7 @@ impl fmt::Display for Escaped<'_> {
 }
 
 /// A page. `title` is text; `content` is HTML.
-pub(super) fn page(status: StatusCode, title: &str, content: &str) -> Response<ResponseBody> {
+pub(crate) fn page(status: StatusCode, title: &str, content: &str) -> Response<ResponseBody> {
     let title = Escaped(title);
     let html = format!(
         r#"<!doctype html>

@@ -14,7 +14,7 @@
 mod cursor;
 mod download;
 mod folder;
-mod html;
+pub(super) mod html;
 mod link;
 mod pages;
 mod rejection;
@@ -27,7 +27,10 @@ use std::sync::Arc;
 use coffer_access::share::{Scope, Shares, Visit, VisitError};
 use coffer_access::{ApiHeaders, Client, Sent};
 use coffer_http_common::budget::Budget;
+use coffer_http_common::paced::{Paced, Pacer};
+use coffer_runtime::TokioRuntime;
 use coffer_types::{Clock, RequestId};
+use http_body_util::BodyExt;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Method, Request, Response};
 
@@ -127,8 +130,26 @@ impl ShareSite {
         };
         let visit =
             self.shares.open(request.secret, credential, request.sent.clone(), &headers).await?;
+        // The limit's name is not for visitors.
+        let meter = visit.count_request().map_err(|_| Rejection::RateLimited)?;
+        let pacer = meter.map(|meter| Pacer::new(meter, Arc::new(TokioRuntime::current())));
+        let response =
+            self.serve(request, visit, Paced::new(body, pacer.clone()), operation).await?;
+        if pacer.is_none() {
+            return Ok(response);
+        }
+        Ok(response.map(|body| Paced::new(body, pacer).boxed_unsync()))
+    }
+
+    async fn serve(
+        &self,
+        request: &LinkRequest<'_>,
+        visit: Visit,
+        body: Paced<&mut RequestBody>,
+        operation: &mut &'static str,
+    ) -> Outcome {
         let path = request.path().ok_or(VisitError::NotFound)?;
-        match (method, &visit.share().scope) {
+        match (request.method(), &visit.share().scope) {
             (&Method::POST, _) => Ok(unlock::redirect(request, &visit)),
             (&Method::PUT, _) => upload::receive(request, &visit, &path, body, &self.budget).await,
             (_, Scope::Upload { .. }) if path.is_empty() => pages::upload(request, &visit),

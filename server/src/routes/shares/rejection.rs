@@ -38,6 +38,8 @@ pub(super) enum Rejection {
     FileTooLarge,
     #[error("There is no space for this file. Tell the owner of the link.")]
     QuotaExceeded,
+    #[error("There are too many requests at the moment. Try again in a second.")]
+    RateLimited,
     #[error("The upload was interrupted. Try again.")]
     Incomplete,
     #[error("Another upload was stored at the same moment. Try again.")]
@@ -90,6 +92,7 @@ impl Rejection {
             Self::LengthRequired => (StatusCode::LENGTH_REQUIRED, "MissingContentLength"),
             Self::FileTooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "EntityTooLarge"),
             Self::QuotaExceeded => (StatusCode::FORBIDDEN, "QuotaExceeded"),
+            Self::RateLimited => (StatusCode::TOO_MANY_REQUESTS, "SlowDown"),
             Self::Incomplete => (StatusCode::BAD_REQUEST, "IncompleteBody"),
             Self::Conflict => (StatusCode::CONFLICT, "Conflict"),
             Self::Range { .. } => (StatusCode::RANGE_NOT_SATISFIABLE, "InvalidRange"),
@@ -113,7 +116,7 @@ impl Rejection {
             Self::Visit(VisitError::Throttled { retry_after }) => {
                 (header::RETRY_AFTER, (retry_after.as_secs() + 1).into())
             }
-            Self::Visit(VisitError::Busy) => (header::RETRY_AFTER, 1.into()),
+            Self::Visit(VisitError::Busy) | Self::RateLimited => (header::RETRY_AFTER, 1.into()),
             Self::Method => (header::ALLOW, HeaderValue::from_static("GET, HEAD, POST, PUT")),
             Self::Range { size } => {
                 (header::CONTENT_RANGE, format!("bytes */{size}").try_into().ok()?)

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use coffer_access::share::{Scope, Visit, VisitError};
 use coffer_http_common::Gathered;
 use coffer_http_common::budget::{Budget, Claim, FREE, Holding, OBJECT_MAX, Recall};
+use coffer_http_common::paced::Paced;
 use coffer_storage_engine::object::StoredHeader;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use http_body_util::BodyExt;
@@ -44,7 +45,7 @@ pub(super) async fn receive(
     request: &LinkRequest<'_>,
     visit: &Visit,
     name: &str,
-    body: &mut RequestBody,
+    body: Paced<&mut RequestBody>,
     budget: &Arc<Budget>,
 ) -> Outcome {
     if !matches!(visit.share().scope, Scope::Upload { .. }) {
@@ -86,7 +87,7 @@ pub(super) async fn drain(headers: &HeaderMap, body: &mut RequestBody) {
 
 /// A request body whose chunks hold their share of the budget until the engine drops them.
 struct BudgetedBody<'a> {
-    inner: &'a mut RequestBody,
+    inner: Paced<&'a mut RequestBody>,
     budget: &'a Budget,
     recall: Recall,
     gathered: Gathered,
@@ -97,7 +98,7 @@ struct BudgetedBody<'a> {
 
 impl BudgetedBody<'_> {
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
-        while let Some(frame) = ready!(Pin::new(&mut *self.inner).poll_frame(cx)?) {
+        while let Some(frame) = ready!(Pin::new(&mut self.inner).poll_frame(cx)?) {
             let chunk = frame.into_data().unwrap_or_default();
             if let Some(chunk) = self.gathered.push(chunk, self.inner.is_end_stream()) {
                 return Poll::Ready(Some(Ok(chunk)));
