@@ -208,7 +208,10 @@ impl<F: Backend> S3Handler<F> {
         let id = self.requests.next();
         let mut exchange = Exchange::begin(Arc::clone(&self.metrics), &request, id, client);
         request.extensions_mut().insert(client);
-        let mut response = self.respond(request, client, id, exchange.progress()).await;
+        exchange.trace(self.lifecycle.traces.as_ref(), &request);
+        let mut response = exchange
+            .in_span(std::pin::pin!(self.respond(request, client, id, exchange.progress())))
+            .await;
         if !response.headers().contains_key(REQUEST_ID_HEADER) {
             response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
         }
