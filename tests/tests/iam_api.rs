@@ -18,10 +18,15 @@ fn bad_and_unauthorized_calls_are_rejected() {
 
 #[test]
 fn quotas_and_rate_limits() {
-    iam_script("limits.py").passes(8, LIMIT);
+    iam_script("limits.py").passes(10, LIMIT);
 }
 
 #[test]
 fn through_any_node() {
     iam_script("three_nodes.py").passes(3, LIMIT);
+}
+
+#[test]
+fn two_factor_authentication() {
+    iam_script("totp.py").arg("OneNode").passes(6, LIMIT);
 }

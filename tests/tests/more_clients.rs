@@ -257,6 +257,50 @@ fn cluster_manual() {
 }
 
 #[test]
+fn one_time_codes_in_a_cluster() {
+    coffer_tests::iam_script("totp.py").arg("ThreeNodes").passes(1, LIMIT);
+}
+
+#[test]
+fn ldap_sign_in() {
+    if !std::path::Path::new("/usr/sbin/slapd").exists() {
+        return skip("Debian's slapd and ldap-utils are not installed");
+    }
+    let Some(chromium) = client_if_any("chromium", "chromium") else { return };
+    let script = coffer_tests::iam_script("directory.py").env("CHROMIUM", &chromium);
+    script.env("CLIENT", &installed("console")).passes(12, LIMIT);
+}
+
+#[test]
+fn traces_across_nodes_and_with_a_failing_collector() {
+    cluster_script("traces.py").arg("Failures").arg("Forwarding").passes(3, LIMIT);
+}
+
+#[test]
+fn certificates_from_pebble() {
+    if client_if_any("pebble", "bin/pebble").is_some() {
+        cluster_script("acme.py").passes(10, 2 * LIMIT);
+    }
+}
+
+#[test]
+fn oidc_with_outages_and_in_a_cluster() {
+    coffer_tests::oidc_script("sign_in.py").arg("Slow").passes(4, LIMIT);
+    coffer_tests::oidc_script("web_identity.py").arg("Slow").passes(2, LIMIT);
+}
+
+#[test]
+fn oidc_provider_in_a_browser() {
+    let Some(chromium) = client_if_any("chromium", "chromium") else { return };
+    coffer_tests::oidc_script("sign_in.py")
+        .arg("RealProvider")
+        .env("CHROMIUM", &chromium)
+        .env("CLIENT", &installed("console"))
+        .env("OIDC_PROVIDER", &installed("oidc"))
+        .passes(1, LIMIT);
+}
+
+#[test]
 fn aws_cli_manages_iam() {
     coffer_tests::iam_script("tools.py").arg("AwsCli").passes(1, LIMIT);
 }

@@ -23,6 +23,11 @@ fn policies() {
 }
 
 #[test]
+fn two_factor_authentication() {
+    plays("totp", 1);
+}
+
+#[test]
 fn sessions() {
     plays("sessions", 2);
 }

@@ -8,9 +8,11 @@ mod community;
 mod declarative;
 mod objects;
 mod repositories;
+mod rotation;
 mod s3;
 mod settings;
 mod temporary;
+mod totp;
 
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
@@ -125,8 +127,10 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     let body = |body: Value| (String::new(), body.to_string());
     match line.name.as_str() {
         "ChangePassword" => body(json!({ "old": PASSWORD, "new": PASSWORD })),
+        _ if line.path.starts_with(totp::OWN) => (String::new(), totp::body(&line.name, "000000")),
+        "ListSignInProviders" => (String::new(), String::new()),
         "CreateUser" | "CreateGroup" => body(json!({ "name": format!("one-{number}") })),
-        "GetUser" | "DeleteUser" | "ChangeUser" | "SetPassword" => {
+        "GetUser" | "DeleteUser" | "ChangeUser" | "SetPassword" | "ResetTotp" => {
             let user = json!({ "name": format!("user-{number}") });
             let body = match line.name.as_str() {
                 "ChangeUser" => json!({ "active": true, "groups": [], "policies": [] }).to_string(),
@@ -246,6 +250,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         }
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket or repository of the root account.
+            None if line.name == "GetAuditStatus" => 403,
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
             None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS]
                 .iter()
@@ -256,7 +261,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
             Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,
-            None if line.name == "ChangePassword" => 400,
+            None if line.path.starts_with("/api/v1/me/") => 400,
             None => line.status,
         },
         // They get as far as the engine, which knows no such drive, and has only one.
@@ -265,9 +270,10 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         _ if line.path.starts_with(NODES) && line.method == "POST" => 409,
         // The key is not scheduled for deletion, and no test can wait for that.
         _ if line.name == "DeleteKmsKey" => 409,
+        _ if line.name == "RotateRootKey" => 400,
         Caller::Administrator => line.status,
         // Access keys have no passwords.
-        _ if line.name == "ChangePassword" => 400,
+        _ if line.path.starts_with("/api/v1/me/") => 400,
         _ => line.status,
     }
 }
@@ -275,6 +281,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
 fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: usize) -> Response {
     let request =
         community::valid(server, line, caller).or_else(|| temporary::valid(server, line, number));
+    let request = request.or_else(|| rotation::valid(server, line));
     let (at, body) = request.unwrap_or_else(|| valid(server, line, number));
     let (at, query) = at
         .split_once('?')
@@ -292,6 +299,9 @@ fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: u
             let visitor = signed_in();
             assert_eq!(visitor.ask("DELETE", "/api/v1/session", "").status, 204);
             visitor.ask(method, &path, &body)
+        }
+        Caller::Administrator if path.starts_with(totp::OWN) => {
+            totp::call_as_administrator(server, line)
         }
         Caller::Administrator => {
             Visitor::signed_in(server, ANNA, PASSWORD).ask(method, &path, &body)
