@@ -134,6 +134,49 @@ class Rates(IamCase):
         self.assertEqual(s3.get_object(Bucket=self.name, Key="a")["Body"].read(), body)
         self.assertGreater(self.throttled()[subject]["delayedBytes"], after_upload)
 
+    def assert_limited(self, subject, send):
+        self.store.coffer("limit", "set", subject, "--requests", "1")
+        responses = [send().expect(200, 429) for _ in range(10)]
+        self.store.coffer("limit", "delete", subject)
+        self.assertIn("1", [response.headers["Retry-After"] for response in responses], subject)
+
+    def assert_delayed(self, subject, *transfers):
+        self.limit(subject, "--bandwidth", "100kB")
+        for transfer in transfers:
+            before = self.throttled().get(subject, {}).get("delayedBytes", 0)
+            transfer().expect(200, 201)
+            self.assertGreater(self.throttled()[subject]["delayedBytes"], before)
+
+    def test_registries_count(self):
+        files, key = Files(self.store), self.store.user(self.name, "administrator")
+        path = files.download("tool", "1.0.0")
+        self.assert_delayed(
+            f"key:{key.access}",
+            lambda: files.publish("tool", "1.0.0", size=150_000, key=key),
+            lambda: self.store.ask("GET", path, key=key),
+        )
+        self.assert_limited(f"user:{self.name}", lambda: self.store.ask("HEAD", path, key=key))
+        self.limit("address:*", "--requests", "1")
+        self.assertEqual({self.store.ask("GET", path, key=None).status for _ in range(5)}, {401})
+
+    def test_share_links_count_for_creator_and_visitor(self):
+        key = self.store.user(self.name, "administrator")
+        self.s3.create_bucket(Bucket=self.name)
+
+        def link(kind):
+            terms = {"kind": kind, "key": "in/"}
+            created = self.store.manage("POST", f"buckets/{self.name}/shares", terms, key)
+            return created.expect(201).json()["url"].removeprefix(self.store.url).rstrip("/")
+
+        upload, folder = link("upload"), link("folder")
+        self.assert_delayed(
+            f"key:{key.access}",
+            lambda: self.store.ask("PUT", f"{upload}/file", bytes(150_000), key=None),
+            lambda: self.store.ask("GET", f"{folder}/?zip", key=None),
+        )
+        for subject in (f"user:{self.name}", "address:127.0.0.1"):
+            self.assert_limited(subject, lambda: self.store.ask("GET", f"{folder}/", key=None))
+
     def test_bad_limits_are_rejected(self):
         for subject in (
             "anna",

@@ -1,0 +1,33 @@
+//! Rotating the store key and the root key, and the feature bits that are set at first use. The
+//! scripts are in `tests/clients/iam/`.
+
+use std::time::Duration;
+
+use coffer_tests::iam_script;
+
+const LIMIT: Duration = Duration::from_mins(5);
+
+#[test]
+fn store_key() {
+    iam_script("key_rotation.py").arg("StoreKey").passes(4, LIMIT);
+}
+
+#[test]
+fn root_key() {
+    iam_script("key_rotation.py").arg("RootKey").passes(3, LIMIT);
+}
+
+#[test]
+fn after_failures() {
+    iam_script("key_rotation.py").arg("Failures").passes(3, LIMIT);
+}
+
+#[test]
+fn in_a_cluster() {
+    iam_script("key_rotation_cluster.py").passes(4, LIMIT);
+}
+
+#[test]
+fn feature_bits_are_set_at_first_use() {
+    iam_script("feature_bits.py").passes(2, LIMIT);
+}
