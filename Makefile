@@ -9,7 +9,8 @@ SHELL := /usr/bin/env bash
 .PHONY: help run release package toolchain build-tests test test-rust test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
-        test-image test-deploy soak-cluster vet
+        test-image test-deploy soak-cluster vet mypy actionlint qualify test-qualify \
+        scan-dependencies scan-image
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -27,6 +28,10 @@ CARGO_FUZZ_VERSION := 0.13.2
 RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
 HELM_VERSION       := v3.19.0
+ACTIONLINT_VERSION := 1.7.12
+LLVM_COV_VERSION   := 0.8.5
+MYPY_VERSION       := 2.5.0
+TRIVY_VERSION      := 0.70.0
 
 JOBS := $(shell nproc)
 # The black-box tests spend much of their time waiting, so more run at once than there are cores.
@@ -59,6 +64,7 @@ help:
 	@echo 'make test      unit tests, simulated power cuts, real clients, the console in a browser'
 	@echo 'make test-all  check, test, more clients, a small drive, deployment, installation, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
+	@echo 'make qualify   load, soak, faults, coverage and an SBOM, in one report; takes hours'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
 # --- Running ---------------------------------------------------------------------------------
@@ -95,7 +101,7 @@ toolchain:
 
 # --- Checking --------------------------------------------------------------------------------
 
-check: fmt ruff biome shellcheck vet deny clippy doc tidy
+check: fmt ruff mypy biome shellcheck actionlint vet deny clippy doc tidy
 
 vet:
 	@$(call without,go); cd tests/linearizability; gofmt -d . | (! grep .); \
@@ -114,6 +120,16 @@ ruff: $(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff
 $(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff:
 	$(PYTHON) -m venv $(TOOLS)/ruff-$(RUFF_VERSION)
 	$(@D)/python -m pip install --quiet --disable-pip-version-check ruff==$(RUFF_VERSION)
+
+mypy: $(TOOLS)/mypy-$(MYPY_VERSION)/bin/mypy
+	$< --config-file tests/lint/mypy.ini --cache-dir $(TARGET)/mypy
+
+$(TOOLS)/mypy-$(MYPY_VERSION)/bin/mypy:
+	$(PYTHON) -m venv $(TOOLS)/mypy-$(MYPY_VERSION)
+	$(@D)/python -m pip install --quiet --disable-pip-version-check --no-compile mypy==$(MYPY_VERSION)
+
+actionlint: $(TOOLS)/bin/actionlint-$(ACTIONLINT_VERSION)
+	@$(call without,$<); $< .github/workflows/*.yaml
 
 fmt: toolchain
 	cargo fmt --all --check
@@ -134,7 +150,7 @@ doc: toolchain
 	  --document-private-items
 
 # Advisories are left out on purpose: their database is a git repository that CI cannot reach.
-# Run `cargo deny check advisories` by hand where there is a network.
+# Run `make scan-dependencies` where there is a network.
 deny: $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION)
 	$< --manifest-path Cargo.toml check bans licenses sources
 
@@ -160,6 +176,15 @@ endif
 
 $(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION): | toolchain
 	$(call compiled,cargo-deb,$(CARGO_DEB_VERSION))
+
+$(TOOLS)/bin/actionlint-$(ACTIONLINT_VERSION):
+ifdef MICROMAMBA
+	$(call prebuilt,actionlint=$(ACTIONLINT_VERSION),actionlint)
+else
+	@$(call without,go); \
+	GOBIN=$(@D) go install github.com/rhysd/actionlint/cmd/actionlint@v$(ACTIONLINT_VERSION); \
+	mv $(@D)/actionlint $@
+endif
 
 # --- Testing ---------------------------------------------------------------------------------
 
@@ -224,7 +249,7 @@ pictures: test-console
 # Clients that take too long to install to be tested in every run.
 test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
-                   $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed \
+                   $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed $(TOOLS)/oidc/.installed \
                    $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
 	$(CARGO_TEST) --test more_clients $(SUMMARY)
 
@@ -246,7 +271,7 @@ DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH
 # The chart, the unit with docs/operations, the proxies and the alerts. What needs a program that is
 # missing, or root, is skipped with a message.
 test-deploy: build-tests $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm
-	$(DEPLOY_TESTS) chart chart_cluster service proxies monitoring
+	$(DEPLOY_TESTS) chart chart_cluster service proxies caprover monitoring
 
 # Installs the tarball, the Debian package, and the last commit with `cargo install --git`.
 test-install: package build-tests $(TOOLS)/deploy/.installed
@@ -262,7 +287,7 @@ $(TOOLS)/bin/helm:
 	CGO_ENABLED=0 GOBIN=$(@D) go install helm.sh/helm/v3/cmd/helm@$(HELM_VERSION)
 
 # `make bench` is not included: its results depend on the machine, and a person has to judge them.
-SLOW_TESTS := test-more-clients test-small-drive test-deploy test-install soak
+SLOW_TESTS := test-more-clients test-small-drive test-deploy test-install test-qualify soak
 test-all: check test $(SLOW_TESTS)
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
@@ -320,7 +345,8 @@ $(TOOLS)/lint/.installed: tests/lint/package.json tests/lint/package-lock.json
 $(TOOLS)/npm/.installed: $(wildcard tests/clients/packages/npm/package*.json)
 $(TOOLS)/yarn/.installed: $(wildcard tests/clients/packages/yarn/package*.json)
 $(TOOLS)/npm12/.installed: $(wildcard tests/clients/packages/npm12/package*.json)
-$(patsubst %,$(TOOLS)/%/.installed,js console lint npm npm12 yarn):
+$(TOOLS)/oidc/.installed: $(wildcard tests/clients/oidc/package*.json)
+$(patsubst %,$(TOOLS)/%/.installed,js console lint npm npm12 oidc yarn):
 	@$(call without,npm); \
 	rm -rf $(@D); mkdir -p $(@D); cp $^ $(@D); \
 	npm --prefix $(@D) ci --no-audit --no-fund --ignore-scripts --loglevel=error; \
@@ -423,6 +449,50 @@ $(VERSITYGW):
 	else \
 	  echo 'versitygw could not be installed; nothing is compared with it' >&2; \
 	fi
+
+# --- Releasing -------------------------------------------------------------------------------
+
+LLVM_COV := $(TOOLS)/bin/cargo-llvm-cov-$(LLVM_COV_VERSION)
+QUALIFY  := COFFER=$(TARGET)/release/coffer $(VENV)/bin/python -B tests/qualify/qualify.py \
+  --output $(TARGET)/qualify --generator $(TARGET)/release/coffer-load --llvm-cov $(LLVM_COV)
+
+# $(call faults,FILTERS) runs black-box tests against the release binary.
+faults = COFFER_BIN=$(TARGET)/release/coffer $(CARGO_TEST) --test blackbox \
+  --test more_clients -- --test-threads 1 $(1) $(SUMMARY)
+
+# See tests/qualify/README.md.
+qualify: release tools build-tests test-qualify $(LLVM_COV)
+	cargo build --locked --release --package coffer-benches --bin coffer-load
+	rustup component add llvm-tools --toolchain $(TOOLCHAIN)
+	rm -rf $(TARGET)/qualify
+	$(QUALIFY) $(QUALIFY_FLAGS) \
+	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
+	  --suite faults-3 '$(call faults,cluster:: cluster_failures cluster_repairs is_cut_off)'
+
+test-qualify:
+	cd tests/qualify && $(PYTHON) -B -m unittest --buffer
+
+$(LLVM_COV): | toolchain
+ifdef MICROMAMBA
+	$(call prebuilt,cargo-llvm-cov=$(LLVM_COV_VERSION),cargo-llvm-cov)
+else
+	$(call compiled,cargo-llvm-cov,$(LLVM_COV_VERSION))
+endif
+
+# Both scans download their databases.
+scan-dependencies: $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION)
+	$< --manifest-path Cargo.toml check advisories
+
+# The image has no package list, so its crates are scanned in the lock file.
+TRIVY_FLAGS := --exit-code 1 --severity HIGH,CRITICAL --disable-telemetry
+scan-image: $(TOOLS)/bin/trivy-$(TRIVY_VERSION)
+	$< image $(TRIVY_FLAGS) --image-src docker --scanners vuln,secret \
+	  --image-config-scanners misconfig,secret $(IMAGE)
+	$< filesystem $(TRIVY_FLAGS) --scanners vuln Cargo.lock
+
+$(TOOLS)/bin/trivy-$(TRIVY_VERSION):
+	@command -v micromamba >/dev/null || { echo 'installing trivy needs micromamba' >&2; exit 1; }
+	$(call prebuilt,trivy=$(TRIVY_VERSION),trivy)
 
 clean-tools:
 	rm -rf $(TOOLS)

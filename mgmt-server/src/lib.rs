@@ -30,6 +30,7 @@ mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
 pub use cluster::{ClusterService, NodeChange, NodeChangeError, RunsOn, runs_on};
+pub use handlers::audit::shown_audit_entry;
 pub use handlers::declarative::{schema_report, schema_templates};
 pub use handlers::drives::{shown_drain, shown_drives};
 pub use objects::BrowserState;

@@ -33,7 +33,7 @@ pub use drive::{Segment, SegmentUse, bytes_in, files_in, flip_a_byte, offline, s
 pub use payload::{base64, crc32_header, pattern};
 pub use python::{
     Script, Talk, client_if_any, client_program, client_script, cluster_script, iam_script,
-    installed, package_script, skip, tests_in, with_client, with_server,
+    installed, oidc_script, package_script, skip, tests_in, with_client, with_server,
 };
 pub use server::{Keys, Launch, Server, free_port, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};

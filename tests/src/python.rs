@@ -39,6 +39,11 @@ pub fn iam_script(name: &str) -> Script {
     script_with_binary(&format!("iam/{name}"))
 }
 
+/// The same for a script of `tests/clients/oidc/`.
+pub fn oidc_script(name: &str) -> Script {
+    script_with_binary(&format!("oidc/{name}"))
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

@@ -135,3 +135,13 @@ fn a_flood_of_refusals_or_sign_ins_pushes_no_change_out() {
     }
     server.stop();
 }
+
+#[test]
+fn the_file_is_complete_and_verifiable() {
+    coffer_tests::iam_script("audit_file.py").passes(6, std::time::Duration::from_mins(5));
+}
+
+#[test]
+fn the_file_survives_faults() {
+    coffer_tests::iam_script("audit_faults.py").passes(5, std::time::Duration::from_mins(5));
+}

@@ -44,6 +44,12 @@ fn a_backup_restores_to_one_machine() {
 }
 
 #[test]
+fn traces_and_acme_settings() {
+    cluster_script("traces.py").arg("Contents").passes(5, LIMIT);
+    cluster_script("acme.py").arg("Settings").passes(1, LIMIT);
+}
+
+#[test]
 fn forwarding_and_settings() {
     cluster_script("forwarding.py").passes(9, LIMIT);
 }

@@ -197,6 +197,8 @@ impl Access {
             action::ListLimits.name(),
             action::SetBucketQuota.name(),
             action::SetRateLimit.name(),
+            action::ListAuditFiles.name(),
+            action::SetBucketAudit.name(),
             action::ListSettings.name(),
             action::AddDrive.name(),
             action::DrainDrive.name(),
@@ -216,6 +218,9 @@ impl Access {
             action::ApproveUpstream.name(),
             action::ListSigningKeys.name(),
             action::RotateSigningKey.name(),
+            action::GetStoreKeyStatus.name(),
+            action::RotateStoreKey.name(),
+            action::RotateRootKey.name(),
         ]
         .contains(&action);
         if only_root && !principal.account().is_some_and(|account| account.root) {

@@ -12,6 +12,7 @@ use crate::account::{AccessKey, Account, KeyOrigin};
 use crate::connections::RepositoryConnections;
 use crate::documents::DocumentStore;
 use crate::rate::RateRules;
+use crate::record::audit_file::{AUDITED_BUCKETS, decode_buckets};
 use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT,
     ENTITY_DETAILS, GROUP, LINK, OWNERSHIP, POLICY, PUBLIC_ACCESS, RATE_LIMITS, REPOSITORY, ROLE,
@@ -87,9 +88,7 @@ impl Directory {
         if is_stale(&[ENTITY_DETAILS]) {
             self.details = Arc::new(each(store, ENTITY_DETAILS, |it| decode_details(&it.bytes))?);
         }
-        if is_stale(&[RATE_LIMITS]) {
-            self.rate_limits = read_rate_limits(store)?;
-        }
+        self.update_operator_settings(store, &mut is_stale)?;
         if is_stale(&[BUCKET_RULES, DELETED_DEFAULT]) {
             self.rules = Arc::new(read_rules(store)?);
         }
@@ -133,6 +132,23 @@ impl Directory {
             self.signing_keys = Arc::new(each(store, SIGNING_KEY, |document| {
                 Ok((document.name.clone(), record::decode_signing_key(&document.bytes)?))
             })?);
+        }
+        Ok(())
+    }
+
+    /// The part of [`Self::update`] for what the operator sets for all accounts.
+    fn update_operator_settings(
+        &mut self,
+        store: &impl DocumentSource,
+        mut is_stale: impl FnMut(&[&str]) -> bool,
+    ) -> Result<(), AccessError> {
+        if is_stale(&[RATE_LIMITS]) {
+            self.rate_limits = read_rate_limits(store)?;
+        }
+        if is_stale(&[AUDITED_BUCKETS]) {
+            let mut lists: Vec<_> =
+                each(store, AUDITED_BUCKETS, |document| decode_buckets(&document.bytes))?;
+            self.audited_buckets = Arc::new(lists.pop().unwrap_or_default());
         }
         Ok(())
     }

@@ -20,7 +20,9 @@ mod protection;
 mod quotas;
 mod repositories;
 mod scrub;
+pub(crate) mod store_key;
 mod uploads;
+mod write_audit;
 
 use std::sync::Arc;
 

@@ -75,7 +75,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
             "Tags, CORS, websites, ACLs, lifecycle, lock, encryption",
             bucket_settings::OPERATIONS,
         ),
-        ("Keys", "Named encryption keys", keys::OPERATIONS),
+        ("Keys", "Named encryption keys, the store key and the root key", keys::OPERATIONS),
         ("Limits", "Bucket quotas and rate limits", limits::OPERATIONS),
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),

@@ -1,5 +1,8 @@
 //! The endpoints for health, metrics, settings, nodes, drives, backups and the audit log.
 
+use coffer_types::BucketName;
+
+use crate::audit::{AuditStatus, GetAuditStatus, SetBucketAudit};
 use crate::{
     AddDrive, AuditEntries, BackupJob, BackupState, Backups, BeginScrub, CancelBackupJob,
     CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode, CreateBackup, Drain, DrainDrive,
@@ -55,4 +58,8 @@ endpoints! {
         Needs::Action("coffer:SetBackupRemote"), "Set the endpoint and key of s3:// targets";
     ListAuditEntries: Get "/api/v1/audit", () => 200 AuditEntries,
         Needs::Action("coffer:ListAuditEntries"), "List the audit log, newest first";
+    GetAuditStatus: Get "/api/v1/audit/status", () => 200 AuditStatus,
+        Needs::Action("coffer:ListAuditFiles"), "Get the audit files' heads and the audited buckets";
+    SetBucketAudit: Put "/api/v1/buckets/{bucket}/audit", BucketName => 204 (),
+        Needs::Action("coffer:SetBucketAudit"), "Turn the auditing of object writes on or off";
 }

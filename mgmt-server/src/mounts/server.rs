@@ -28,4 +28,6 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::CancelBackupJob>();
     routes.mount::<api::SetBackupRemote>();
     routes.mount::<api::ListAuditEntries>();
+    routes.mount::<api::GetAuditStatus>();
+    routes.mount::<api::SetBucketAudit>();
 }

@@ -100,6 +100,8 @@ texts! {
     not_encrypted = "This connection is not encrypted.";
     not_encrypted_why = "Your session can be intercepted on the network. Configure a TLS \
         certificate.";
+    certificate_alert = "Certificate alert.";
+    certificate_help = "Check the DNS records, the firewall and the ACME settings. The server retries every hour, and after a restart.";
     set_up_tls = "Set up TLS";
     tls_certificate = "In coffer.toml, with your certificate";
     tls_or_proxy = "Then restart the server. Alternatively, terminate TLS at a reverse proxy and \
@@ -145,6 +147,8 @@ texts! {
     download_lines = "Export as JSON Lines";
     not_saved = "the browser could not save the file: use `coffer audit --json`";
     topic = "Category";
+    audit_writes = "Object writes";
+    audit_file_behind = "The audit file is behind";
     audit_source_ip = "Source IP";
     identity = "Users, keys, policies";
     refusals = "Denied requests";

@@ -25,7 +25,7 @@ use self::output::print;
 use self::remote::{
     ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
     GroupCommand, JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, PolicyCommand,
-    RestoreArgs, RoleCommand, ScrubArgs, ShareCommand, StatusArgs, TokenCommand, UserCommand,
+    RestoreArgs, RoleCommand, RootKeyCommand, StoreKeyCommand, ScrubArgs, ShareCommand, StatusArgs, TokenCommand, UserCommand,
 };
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
@@ -73,6 +73,10 @@ enum Command {
     Token(Box<CommandGroup<TokenCommand>>),
     /// Create, rotate, disable and delete the keys that encrypt objects
     Kms(Box<CommandGroup<KmsCommand>>),
+    /// Rotate the root access key
+    RootKey(Box<CommandGroup<RootKeyCommand>>),
+    /// Rotate the store key, which encrypts secrets
+    StoreKey(Box<CommandGroup<StoreKeyCommand>>),
     /// Limit requests and bandwidth, and see quotas and who is throttled
     Limit(Box<CommandGroup<LimitCommand>>),
     /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
@@ -146,7 +150,7 @@ enum Command {
     },
     /// Print environment variables for the AWS CLI and SDKs, for use as eval "$(coffer env ./data)"
     Env(DriveArgs),
-    /// List the audit log of a running server, newest first
+    /// List the audit log of a running server, newest first, or verify its audit file
     Audit(Box<AuditArgs>),
     /// Call an endpoint of the management API; without arguments, list all endpoints
     Api(Box<ApiArgs>),
@@ -337,6 +341,8 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Key(group) => group.run(),
         Command::Role(group) => group.run(),
         Command::Token(group) => group.run(),
+        Command::RootKey(group) => group.run(),
+        Command::StoreKey(group) => group.run(),
         Command::Limit(group) => group.run(),
         Command::Kms(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
@@ -408,8 +414,7 @@ fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf)
 }
 
 fn begin_log(loaded: &Loaded, log: &StreamWriter) -> Result<(), Failure> {
-    logging::begin(loaded.settings.log_format, &loaded.settings.log_level, log)
-        .map_err(|error| Failure::from_error(&error))?;
+    logging::begin(&loaded.settings, log).map_err(|error| Failure::from_error(&error))?;
     for warning in &loaded.warnings {
         tracing::warn!("{warning}");
     }
@@ -422,6 +427,9 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
     if let Some(files) = loaded.settings.tls.clone() {
         Certificate::load(files)
             .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
+    }
+    if let Some(acme) = &loaded.settings.acme {
+        crate::acme::authority(acme).map_err(|error| Failure::found(error.to_string()))?;
     }
     if let Some(cluster) = &loaded.settings.cluster {
         cluster_key::read(&cluster.key_file).map_err(|error| Failure::found(error.to_string()))?;

@@ -58,6 +58,8 @@ pub(crate) enum ValueError {
     Schedule { text: String, error: Box<Self> },
     #[error("the interval must be between a second and a year")]
     ScheduleRange,
+    #[error("expected an http:// or https:// URL without a user name, password or query")]
+    ServiceUrl,
 }
 
 impl ValueError {

@@ -50,7 +50,7 @@ impl MailSettings {
     }
 }
 
-fn require_with(layers: &mut Layers, key: &str, needed: &str) {
+pub(super) fn require_with(layers: &mut Layers, key: &str, needed: &str) {
     let is_set = |key| {
         layers.written(key).is_some_and(|entry| entry.texts.iter().any(|text| !text.is_empty()))
     };

@@ -36,7 +36,7 @@ pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
         let why = match need {
             // What stops the writes of the whole cluster is reported by every node.
             Need::WritesRefused { .. } if total.needs.contains(&need) => continue,
-            Need::WritesRefused { why } | Need::Drives { why } => why,
+            Need::WritesRefused { why } | Need::Drives { why } | Need::AuditFile { why } => why,
             Need::DriveFull { percent } => format!("storage is {percent} % full"),
             // Only the leader names lost objects, and the user may reach it only through a balancer.
             Need::Damaged { found, count } => {

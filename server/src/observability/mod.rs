@@ -7,4 +7,5 @@ pub(crate) mod metrics;
 pub(crate) mod overview;
 pub(crate) mod process;
 pub(crate) mod supervisor;
+pub(crate) mod traces;
 pub(crate) mod traffic;

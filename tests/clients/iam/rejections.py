@@ -40,6 +40,7 @@ class Rejections(IamCase):
             "PolicyDocument": policy(),
             "AssumeRolePolicyDocument": self.trust,
             "AccessKeyId": target.access,
+            "OpenIDConnectProviderArn": "unknown",
             "Status": "Active",
             "VersionId": "v1",
             "Password": "short",
@@ -48,7 +49,7 @@ class Rejections(IamCase):
         bodies = {
             it: urlencode({"Action": it, **arguments}).encode() for it in documented_actions()
         }
-        self.assertEqual(len(bodies), 76)
+        self.assertEqual(len(bodies), 77)
         of_own_account = (
             r"Create(User|Group|Role|Policy)|List(Users|Groups|Roles|Policies|Virtual.*|Open.*)"
         )

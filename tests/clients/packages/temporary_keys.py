@@ -220,7 +220,8 @@ secret_key = "{OTHER.secret}"
             (trust("*", Resource="*"), "Resource"),
             (policy("sts:AssumeRole", None), "Principal"),
             (policy("sts:AssumeRole", None, NotPrincipal="*"), "NotPrincipal"),
-            (trust("*", Action="sts:AssumeRoleWithWebIdentity"), "not supported"),
+            (trust("*", Action="sts:AssumeRoleWithWebIdentity"), "Federated"),
+            (trust("*", Action="sts:AssumeRoleWithSAML"), "not supported"),
             (trust(arn(store, "user/nobody")), "does not exist"),
             ("[" * 4000, "line 1"),
         ):

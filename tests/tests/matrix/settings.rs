@@ -38,7 +38,8 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         | "GetLifecycleStatus"
         | "DeleteBucketEncryption" => (CONFIGURED.to_owned(), String::new()),
         "SetBucketQuota" => configured(json!({ "bytes": 1 << 30 })),
-        "ListLimits" => (String::new(), String::new()),
+        "SetBucketAudit" => configured(json!({ "writes": true })),
+        "ListLimits" | "GetAuditStatus" => (String::new(), String::new()),
         "SetRateLimit" => {
             let limit = json!({ "subject": "key:*", "requestsPerSecond": 0, "bytesPerSecond": 0 });
             (String::new(), limit.to_string())

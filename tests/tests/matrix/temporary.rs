@@ -81,7 +81,7 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
     let action = line.needs["action"].as_str().unwrap_or_default();
     let reads = ["iam:Get", "iam:List", "iam:Simulate"].iter().any(|it| action.starts_with(it));
     let outlives = (action.starts_with("iam:") && !reads)
-        || action == "coffer:CreateShare"
+        || matches!(action, "coffer:CreateShare" | "coffer:RotateStoreKey" | "coffer:RotateRootKey")
         || ["CreateSignInLink", "CreateBackup", "SetBackupRemote", "RotateSigningKey"]
             .contains(&&*line.name);
     match caller {
@@ -92,6 +92,8 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
         Caller::RoleSession if line.name == "EditComment" => Caller::Denied,
         Caller::BearerToken | Caller::OtherAccount if line.name == "AssumeRole" => Caller::Denied,
         Caller::OtherAccount if line.name.contains("SigningKey") => Caller::Denied,
+        Caller::OtherAccount if line.name.contains("StoreKey") => Caller::Denied,
+        Caller::OtherAccount if line.name == "RotateRootKey" => Caller::Denied,
         Caller::RoleSession | Caller::BearerToken => Caller::RootKey,
         other => other,
     }

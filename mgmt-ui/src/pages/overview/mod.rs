@@ -72,10 +72,21 @@ fn state(overview: &Overview) -> (String, Mood, String) {
         State::Degraded if matches!(overview.needs.first(), Some(Need::Nodes { .. })) => {
             (text::cluster_degraded(), Mood::Warning, text::degraded())
         }
+        State::Degraded if matches!(overview.needs.first(), Some(Need::Certificate { .. })) => {
+            (text::certificate_alert(), Mood::Warning, text::degraded())
+        }
+        State::Degraded if is_audit_file_the_cause(&overview.needs) => {
+            (text::audit_file_behind(), Mood::Warning, text::degraded())
+        }
         State::Degraded => (text::something_is_damaged(), Mood::Warning, text::degraded()),
         // A failed store always says why it rejects writes. This is a node without its cluster.
         State::Failed if !refused => (text::node_unavailable(), Mood::Bad, text::failed()),
         State::Failed => (text::nothing_is_written(), Mood::Bad, text::failed()),
         State::Stopping => (text::it_is_stopping(), Mood::Plain, text::stopping()),
     }
+}
+
+fn is_audit_file_the_cause(needs: &[Need]) -> bool {
+    needs.iter().any(|need| matches!(need, Need::AuditFile { .. }))
+        && !matches!(needs.first(), Some(Need::Damaged { .. }))
 }

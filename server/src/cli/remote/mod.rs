@@ -10,6 +10,7 @@ mod acl;
 mod api;
 mod archive;
 mod audit;
+mod audit_admin;
 mod backup;
 mod backup_job;
 mod bucket;
@@ -24,6 +25,7 @@ mod credentials;
 mod iam;
 mod interrupt;
 mod job;
+mod key_rotation;
 mod kms;
 mod limit;
 mod new_file;
@@ -63,6 +65,7 @@ pub(crate) use self::iam::{
     GroupCommand, KeyCommand, PolicyCommand, RoleCommand, TokenCommand, UserCommand,
 };
 pub(crate) use self::job::JobCommand;
+pub(crate) use self::key_rotation::{RootKeyCommand, StoreKeyCommand};
 pub(crate) use self::kms::KmsCommand;
 pub(crate) use self::limit::LimitCommand;
 pub(crate) use self::node::NodeCommand;
