@@ -6,7 +6,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run release package toolchain build-tests test test-rust test-clients test-console \
+.PHONY: help run release package toolchain build-tests test test-rust test-slow test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
         test-image test-deploy soak-cluster vet
@@ -57,7 +57,7 @@ help:
 	@echo 'make image     the container image $(IMAGE); make test-image tries it'
 	@echo 'make check     formatting, linters, repository rules, doc links, licences'
 	@echo 'make test      unit tests, simulated power cuts, real clients, the console in a browser'
-	@echo 'make test-all  check, test, more clients, a small drive, deployment, installation, soak'
+	@echo 'make test-all  check, test, slow tests, more clients, a small drive, deployment, installation, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
@@ -180,9 +180,10 @@ simulate = if nice -n 19 $(TARGET)/debug/simulator --jobs 1 $(2); then \
 CHECKER   := $(TOOLS)/bin/linearizability
 HISTORIES := $(TARGET)/histories
 
-# Tests of the simulator that keep one core busy for minutes.
-LONG_SIMULATIONS := every_place_is_struck nothing_acknowledged_is_lost_and_nothing_torn \
-                    rot_is_named_never_served_and_takes_nothing_with_it
+# A test of the simulator that keeps one core busy for minutes.
+LONG_SIMULATIONS := nothing_acknowledged_is_lost_and_nothing_torn
+# The tests that `make test` leaves to `make test-slow`.
+SLOW_CASES := $(shell grep '^[a-z]' tests/slow.txt 2>/dev/null)
 
 # Unit and property tests, the conformance suites, and real clients against the real binary.
 # Simulations do not depend on real time, so they run at low priority while the other tests wait.
@@ -193,14 +194,17 @@ test: tools build-tests
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
 	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
 	   } > $(TARGET)/seeds.log 2>&1 & \
-	  { nice -n 19 $(CARGO_TEST) --test histories --test rot -- --exact $(LONG_SIMULATIONS) \
+	  { nice -n 19 $(CARGO_TEST) --test histories -- --exact $(LONG_SIMULATIONS) \
 	      || echo 'BROKEN: long simulations'; \
 	  } > $(TARGET)/simulations.log 2>&1 & \
 	  $(CARGO_TEST) -- --test-threads $(TEST_THREADS) --exact $(LONG_SIMULATIONS:%=--skip %) \
-	    || echo 'BROKEN: cargo test'; \
+	    $(SLOW_CASES:%=--skip %) || echo 'BROKEN: cargo test'; \
 	  echo 'waiting for the simulations'; wait; cat $(TARGET)/seeds.log $(TARGET)/simulations.log; \
 	  echo 'NOT RUN: make $(SLOW_TESTS) (in make test-all), and make test-image'; \
 	} $(SUMMARY)
+
+test-slow: tools build-tests
+	$(CARGO_TEST) -- --test-threads $(TEST_THREADS) --exact $(SLOW_CASES) $(SUMMARY)
 
 # Without the black-box tests; needs nothing but the toolchain.
 test-rust: toolchain
@@ -262,7 +266,7 @@ $(TOOLS)/bin/helm:
 	CGO_ENABLED=0 GOBIN=$(@D) go install helm.sh/helm/v3/cmd/helm@$(HELM_VERSION)
 
 # `make bench` is not included: its results depend on the machine, and a person has to judge them.
-SLOW_TESTS := test-more-clients test-small-drive test-deploy test-install soak
+SLOW_TESTS := test-slow test-more-clients test-small-drive test-deploy test-install soak
 test-all: check test $(SLOW_TESTS)
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
