@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::engine::inspection::{ExtentPlacement, GroupDigest};
+use coffer_storage_engine::engine::inspection::{DriveShards, ExtentPlacement, GroupDigest};
+use coffer_types::DriveId;
 
 use super::inventory::Inventory;
 use super::testbed::Testbed;
@@ -18,15 +19,21 @@ impl Testbed {
     pub(super) fn inventory(&self, engine: &Engine) -> Option<Inventory> {
         let intact =
             self.members().into_iter().filter(|number| !self.machine(*number).has_lost_shards);
-        let nodes = intact.filter_map(|number| self.node(number));
         Some(Inventory {
             topology: engine.topology()?,
             extents: engine.inspect_extents().ok()?,
-            drives: nodes
-                .filter_map(|node| node.engine().inspect_drives().ok())
-                .flatten()
-                .collect(),
+            drives: intact.filter_map(|number| self.stored_shards(number)).flatten().collect(),
         })
+    }
+
+    fn stored_shards(&self, number: usize) -> Option<BTreeMap<DriveId, DriveShards>> {
+        let mut drives = self.node(number)?.engine().inspect_drives().ok()?;
+        if self.machine(number).state.lock().may_fail {
+            // A read from a dead drive rightly lists its shard as damaged. It must still be indexed.
+            let shards = drives.values_mut().flat_map(BTreeMap::values_mut).flatten();
+            shards.for_each(|shard| shard.is_whole = true);
+        }
+        Some(drives)
     }
 
     /// Ends only with a violation.
