@@ -76,7 +76,7 @@ impl StartError {
 /// Why a running node must be stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// It has received a snapshot, which the next start installs.
+    /// It has received a snapshot, which the next start installs, or its drives have space again.
     Reopen,
     /// It was drained or removed while it served. It will not start again.
     Removed,

@@ -208,7 +208,7 @@ fn cluster_repairs() {
 
 #[test]
 fn cluster_outlasts_a_full_node() {
-    cluster_script("full_node.py").passes(1, LIMIT);
+    cluster_script("full_node.py").passes(2, LIMIT);
 }
 
 #[test]

@@ -56,7 +56,10 @@ impl PeerRecord {
     }
 
     pub(super) fn state(&self) -> PeerState {
-        let is_log_full = self.current().is_some_and(|report| report.is_log_full);
+        // Rejecting uploads keeps a full node in the cluster. It does not help one that has dropped out.
+        let is_log_full = self
+            .current()
+            .is_some_and(|report| report.is_log_full && report.condition != Condition::Failed);
         PeerState { away_since: self.away_since, is_log_full }
     }
 

@@ -1,4 +1,5 @@
-//! Watches for what ends a run of a node: its removal, a level that it lacks, or its need for a snapshot.
+//! Watches for what ends a run of a node: its removal, a level that it lacks, its need for a snapshot,
+//! or space on drives that were full at its start.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use crate::tasks::lock;
 
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 const SEARCH_EVERY: Duration = Duration::from_secs(3);
+const SPACE_CHECK_EVERY: Duration = Duration::from_secs(10);
 /// A node may have shards of writer epochs whose opening it has not applied. A recovery skips far more.
 const UNAPPLIED_EPOCHS_MAX: u32 = 1 << 16;
 
@@ -43,6 +45,18 @@ pub(super) async fn run(member: Arc<Member>) {
         Err(error) => Exit::Failed(error.to_string()),
     };
     member.request_exit(exit);
+}
+
+/// A node that started with no byte free only reads. It returns unaided once there is space.
+pub(super) async fn reopen_with_space(member: Arc<Member>) {
+    loop {
+        member.sleep(SPACE_CHECK_EVERY).await;
+        if member.engine.has_regained_space().await {
+            tracing::info!("the drives have space again, so this node reopens its store");
+            member.raft.stop().await;
+            return member.request_exit(Exit::Reopen);
+        }
+    }
 }
 
 fn check_membership(member: &Member) -> Result<(), StartError> {

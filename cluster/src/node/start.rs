@@ -212,6 +212,7 @@ fn spawn_tasks(member: &Arc<Member>) {
     tasks.spawn("pings", pings::run(Arc::clone(member)));
     tasks.spawn("topology", leader::run(Arc::clone(member)));
     tasks.spawn("node-monitor", monitor::run(Arc::clone(member)));
+    tasks.spawn("space-monitor", monitor::reopen_with_space(Arc::clone(member)));
     tasks.spawn("peer-search", monitor::search_peers(Arc::clone(member)));
     tasks.spawn("successor-search", monitor::search_successor(Arc::clone(member)));
     tasks.spawn("cluster-warnings", warnings::log(Arc::clone(member)));

@@ -101,7 +101,12 @@ fn node_problem(member: &Member, record: &PeerRecord) -> Option<String> {
         let reason = advice(record.error.as_ref()?).replacen("the node ", "it ", 1);
         return Some(format!("is away: {reason}"));
     };
-    if report.is_log_full {
+    if report.is_log_full && report.condition == Condition::Failed {
+        Some(
+            "is full and cannot write its log: free space on its drives, or stop and remove it"
+                .to_owned(),
+        )
+    } else if report.is_log_full {
         // A second drive would only mirror the full one.
         Some("is full, so writes are rejected: free space on its drives, delete objects, or drain or stop it".to_owned())
     } else if report.condition == Condition::Failed {

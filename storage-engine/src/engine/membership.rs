@@ -1,10 +1,13 @@
 //! What the cluster needs from an engine to add, resynchronize, remove and recover nodes.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use coffer_types::{StoreId, WriterEpoch};
+use futures::future::join_all;
 
 use super::{Engine, OpenError};
+use crate::drive::pool::SegmentPool;
 use crate::start::install;
 pub use crate::start::install::{
     Invitation, Readability, SnapshotError, SnapshotSink, SnapshotSource, StoredNode,
@@ -20,6 +23,17 @@ impl Engine {
     /// Bytes of shards on this node. Touches no file.
     pub fn stored_bytes(&self) -> u64 {
         self.store.drives().serving().iter().map(|drive| drive.shards().live_bytes()).sum()
+    }
+
+    /// Whether the store opened read-only, but all its drives are there and have space by now. Then
+    /// opening it again makes it writable.
+    pub async fn has_regained_space(&self) -> bool {
+        let members = Arc::clone(&self.store.drives().members());
+        if !self.store.drives().set().is_read_only() || members.away().next().is_some() {
+            return false;
+        }
+        let checks = members.in_service().map(|pool| pool.run("space", has_space));
+        join_all(checks).await.into_iter().all(|result| result == Some(true))
     }
 
     /// What an empty node needs to join this store.
@@ -61,4 +75,9 @@ impl Engine {
     pub async fn keep_orphans(&self, epoch: WriterEpoch) -> Result<(), OpenError> {
         install::keep_orphans(&self.store, epoch).await
     }
+}
+
+/// Whether the file system has space for another segment. Blocks.
+fn has_space(pool: &SegmentPool) -> bool {
+    pool.refresh_space().is_ok() && pool.available() >= pool.identity().segment_len
 }

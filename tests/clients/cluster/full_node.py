@@ -5,6 +5,7 @@ import subprocess
 import threading
 import unittest
 from pathlib import Path
+from shutil import disk_usage
 
 from failures import BUCKET, SMALL, content, get, prepare, put
 from nodes import Cluster, Request, wait
@@ -34,15 +35,39 @@ def filled(drive):
 
 
 class FullNode(unittest.TestCase):
+    def small_drive(self, path, mounts):
+        drive = Path(path)
+        drive.mkdir()
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={DRIVE_MIB}m", "none", drive]
+        if subprocess.run(mount, check=False).returncode != 0:
+            self.skipTest("a small drive needs the right to mount")
+        mounts.callback(subprocess.run, ["umount", "--lazy", drive], check=True)
+        return drive
+
+    def test_a_node_that_starts_without_space_blocks_nothing_and_returns_unaided(self):
+        with Cluster(4, drives=2, start=False) as cluster, contextlib.ExitStack() as mounts:
+            full, other, *_ = cluster.nodes
+            first, second = (self.small_drive(path, mounts) for path in full.drives)
+            cluster.start()
+            prepare(cluster)
+            cluster.announce("full", "space", "only reads")
+            full.kill()
+            with filled(first), filled(second):
+                wait("no byte is free", lambda: not any(disk_usage(it).free for it in full.drives))
+                full.launch()
+
+                def uploads_pass_without_it():
+                    status = put(other, "new", content("new", SMALL)).status
+                    return status == 200 and "cannot write its log" in str(other.status())
+
+                wait("uploads pass without the node", uploads_pass_without_it)
+            cluster.wait_healthy()
+            self.assertEqual(get(full, "new").expect(200).body, content("new", SMALL))
+
     def test_only_deletes_pass_until_it_has_space_and_it_misses_none(self):
         with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
             full, other, _ = cluster.nodes
-            drive = Path(full.drives[0])
-            drive.mkdir()
-            mount = ["mount", "-t", "tmpfs", "-o", f"size={DRIVE_MIB}m", "none", drive]
-            if subprocess.run(mount, check=False).returncode != 0:
-                self.skipTest("a small drive needs the right to mount")
-            mounts.callback(subprocess.run, ["umount", "--lazy", drive], check=True)
+            drive = self.small_drive(full.drives[0], mounts)
             cluster.start()
             prepare(cluster)
             cluster.announce("full", "space")
