@@ -83,7 +83,7 @@ pub(super) fn is_for_forwarding(incoming: &Incoming) -> bool {
     incoming.orig_dst_cid().starts_with(FORWARDING_PREFIX)
 }
 
-/// `[::]` means both families, or IPv4 if the kernel has no IPv6, as it does for the HTTP ports.
+/// `[::]` means both families, or IPv4 if the kernel has no IPv6, as it does for the other ports.
 fn socket(address: SocketAddr) -> io::Result<UdpSocket> {
     let socket = match Socket::new(Domain::for_address(address), Type::DGRAM, None) {
         Err(_) if address.ip() == Ipv6Addr::UNSPECIFIED => {
