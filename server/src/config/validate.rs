@@ -89,19 +89,12 @@ pub(super) fn settings(
         limits: limits(&mut layers),
         upload_budget: layers.value("limits.upload_budget", upload_budget),
         audit_file: layers.path("audit.file"),
-        audit: Retention {
-            age: layers.value("audit.max_age", audit_age),
-            entries: layers.value("audit.max_entries", audit_entries),
-        },
+        audit: audit_retention(&mut layers),
         backup: BackupSettings::of(&mut layers),
         scrub_every: layers.value("scrub.every", scrub_every),
         shown: shown::all(&layers),
     };
-    if settings.s3_listen == settings.management_listen && settings.s3_listen.port() != 0 {
-        let origin = layers.origin("management.listen");
-        let text = "management.listen and s3.listen are the same address: change one of them";
-        layers.problem(origin, text);
-    }
+    check_distinct_ports(&mut layers, &settings);
     if layers.has_problems() { Err(layers.into_problems()) } else { Ok((settings, warnings)) }
 }
 
@@ -111,6 +104,21 @@ fn packages(layers: &mut Layers) -> PackageSettings {
         keep_deleted: layers.value("packages.keep_deleted", positive_span),
         keep_unused: layers.value("packages.keep_unused", positive_span),
         cache_size: layers.value("packages.cache_size", value::size),
+    }
+}
+
+fn check_distinct_ports(layers: &mut Layers, settings: &Settings) {
+    if settings.s3_listen == settings.management_listen && settings.s3_listen.port() != 0 {
+        let origin = layers.origin("management.listen");
+        let text = "management.listen and s3.listen are the same address: change one of them";
+        layers.problem(origin, text);
+    }
+}
+
+fn audit_retention(layers: &mut Layers) -> Retention {
+    Retention {
+        age: layers.value("audit.max_age", audit_age),
+        entries: layers.value("audit.max_entries", audit_entries),
     }
 }
 
