@@ -79,10 +79,11 @@ impl OAuthSettings {
     }
 }
 
-/// Every setting of a section needs `main`, which in turn needs `others`.
+/// The settings of a section need `main`, which in turn needs `others`.
 fn require_in_section(layers: &mut Layers, main: &str, others: &[&str]) {
     let section = main.split('.').next();
-    for setting in SETTINGS.iter().filter(|setting| setting.key.split('.').next() == section) {
+    let without_default = SETTINGS.iter().filter(|setting| setting.default.is_empty());
+    for setting in without_default.filter(|setting| setting.key.split('.').next() == section) {
         require_with(layers, setting.key, main);
     }
     for other in others {

@@ -301,7 +301,9 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("oidc.issuer", None, "")
         .about("Issuer URL of the OpenID Connect provider for the console")
         .details("Exactly as in its tokens. See [single sign-on](../sso.md)."),
-    one("oidc.client_id", None, "").about("Client ID at the OpenID Connect provider"),
+    one("oidc.client_id", None, "")
+        .about("Client ID at the OpenID Connect provider")
+        .details("Required with `oidc.issuer`."),
     one("oidc.client_secret_file", None, "")
         .about("File with the OpenID Connect client secret")
         .details("One line, read at startup. A public client has none."),
@@ -322,7 +324,9 @@ pub(crate) const SETTINGS: &[Setting] = &[
         "Each is `NAME=VALUE`. `prompt=` removes the `prompt=consent` that is sent with \
          `offline_access`.",
     ),
-    one("oidc.label", None, "SSO").about("Name of the provider on the sign-in page"),
+    one("oidc.label", None, "SSO")
+        .about("Name of the provider on the sign-in page")
+        .details("It follows the words `Sign in with`."),
     one("github.client_id", None, "")
         .about("Client ID of the GitHub OAuth app for the console")
         .details("See [single sign-on](../sso.md#github)."),
@@ -333,7 +337,8 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .about("Policies for GitHub organizations, teams and users")
         .details("Each is `ORG=POLICY`, `ORG/TEAM=POLICY` or `user:ID=POLICY`."),
     one("github.url", None, "https://github.com")
-        .about("URL of GitHub or GitHub Enterprise Server"),
+        .about("URL of GitHub or GitHub Enterprise Server")
+        .details("The API of the latter is below `/api/v3`."),
     many("web_identity.issuers", None)
         .about("Issuer URLs whose tokens may assume roles")
         .details("Exactly as in their tokens. See [web identity](../web-identity.md)."),

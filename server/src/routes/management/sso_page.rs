@@ -9,11 +9,15 @@ use crate::routes::shares::html::{Escaped, page};
 /// Replaces the body of a problem. Other responses are unchanged.
 pub(super) fn render(response: Response<ResponseBody>) -> Response<ResponseBody> {
     let Some(problem) = response.extensions().get::<Problem>() else { return response };
+    let mut sentence = format!("{}.", problem.detail.trim_end_matches('.'));
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
     let content = format!(
         r#"<p role="alert">{}</p>
 <p class="sub">{}, request {}</p>
 <p><a class="btn main" href="/signin">Back to sign-in</a></p>"#,
-        Escaped(&problem.detail),
+        Escaped(&sentence),
         Escaped(&problem.code),
         Escaped(&problem.request_id),
     );
