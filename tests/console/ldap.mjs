@@ -17,7 +17,7 @@ walk("a user gets the policies of her groups until she is removed", async (open)
   await dialog.getByRole("textbox", { name: "Description" }).fill("laptop");
   await dialog.getByRole("button", { name: "Create" }).click();
   const created = page.getByRole("region", { name: "Access key created" });
-  const lines = await created.locator("pre").textContent();
+  const lines = (await created.locator("pre").textContent()).match(/^export .*/gm).join("\n");
   assert.match(await paste(`${lines}\naws s3 ls`), /photos/);
   await assert.rejects(paste(`${lines}\naws s3 rm s3://photos/a`), /AccessDenied/);
 
@@ -28,7 +28,7 @@ walk("a user gets the policies of her groups until she is removed", async (open)
 
   await paste(process.env.REMOVE_USER);
   await heading(page, "Sign in");
-  await assert.rejects(paste(lines), /InvalidAccessKeyId/);
+  await assert.rejects(paste(`${lines}\naws s3 ls`), /InvalidAccessKeyId/);
   await signIn(page, ANNA);
   await page.getByText(/incorrect username or password/i).waitFor();
   await admin.getByText("Suspended").waitFor();

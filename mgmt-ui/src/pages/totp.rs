@@ -105,7 +105,9 @@ impl Form {
 
     fn password_field(self) -> AnyView {
         let input = Input::new("old-password", text::present_password());
-        parts::field(self.password, Input { fill: "current-password", first: true, ..input })
+        let input = Input { fill: "current-password", first: true, ..input };
+        let name = self.session.me.get_untracked().map(|me| me.name).unwrap_or_default();
+        (parts::known_name(name), parts::field(self.password, input)).into_any()
     }
 
     fn fields(self) -> Vec<(&'static str, Field)> {

@@ -248,22 +248,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         {
             404
         }
-        Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
-            // The server's state, and a bucket or repository of the root account.
-            None if line.name == "GetAuditStatus" => 403,
-            None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-            None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS]
-                .iter()
-                .any(|it| line.path.starts_with(it)) =>
-            {
-                403
-            }
-            Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
-            // Other accounts do not learn whether there is such a user, or anything else.
-            Some(_) => 404,
-            None if line.path.starts_with("/api/v1/me/") => 400,
-            None => line.status,
-        },
+        Caller::OtherAccount => expected_for_other_account(line),
         // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
         // The server has no peers.
@@ -275,6 +260,25 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         // Access keys have no passwords.
         _ if line.path.starts_with("/api/v1/me/") => 400,
         _ => line.status,
+    }
+}
+
+fn expected_for_other_account(line: &Line) -> u16 {
+    match line.path.rsplit_once('{').map(|(_, name)| name) {
+        // The server's state, and a bucket or repository of the root account.
+        None if line.name == "GetAuditStatus" => 403,
+        None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
+        None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS]
+            .iter()
+            .any(|it| line.path.starts_with(it)) =>
+        {
+            403
+        }
+        Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
+        // Other accounts do not learn whether there is such a user, or anything else.
+        Some(_) => 404,
+        None if line.path.starts_with("/api/v1/me/") => 400,
+        None => line.status,
     }
 }
 
