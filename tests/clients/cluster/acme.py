@@ -25,7 +25,7 @@ def certificate_check(node):
 
 
 def is_failing(node):
-    return "coffer_acme_failing 1" in fetch(node.management, "/metrics")
+    return "coffer_acme_failing 1\n" in fetch(node.management, "/metrics")
 
 
 class Case(unittest.TestCase):
@@ -209,7 +209,7 @@ class ThreeNodes(Case):
 
     def test_a_follower_is_validated_and_the_next_leader_renews(self):
         def leads(node):
-            return "coffer_cluster_is_leader 1" in fetch(node.management, "/metrics")
+            return "coffer_cluster_is_leader 1\n" in fetch(node.management, "/metrics")
 
         nodes = self.cluster.nodes
         self.cluster.announce(WARNING)
