@@ -493,7 +493,9 @@ impl OpenStore {
             bucket_activity: Box::new(move || BucketActivity {
                 lifecycle: counting.lifecycle_counters(),
                 encryption: counting.encryption_counters(),
-                store_key_overlaps: counting.store_key_status().is_ok_and(|key| key.previous.is_some()),
+                store_key_overlaps: counting
+                    .store_key_status()
+                    .is_ok_and(|key| key.previous.is_some()),
                 throttled_requests: limiter.throttled_requests(),
             }),
             audit_file: None,

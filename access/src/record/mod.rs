@@ -131,8 +131,17 @@ pub(crate) const OWNERSHIP: &str = "ownershipControls";
 pub(crate) const ACME: &str = "acme";
 
 /// The kinds that hold secrets.
-pub(crate) const SEALED: &[&str] =
-    &[ACCESS_KEY, ACME, USER, BACKUP_REMOTE, CONNECTIONS, retired_root_key::RETIRED_ROOT_KEY, share::SHARE, BEARER_TOKEN, SIGNING_KEY];
+pub(crate) const SEALED: &[&str] = &[
+    ACCESS_KEY,
+    ACME,
+    USER,
+    BACKUP_REMOTE,
+    CONNECTIONS,
+    retired_root_key::RETIRED_ROOT_KEY,
+    share::SHARE,
+    BEARER_TOKEN,
+    SIGNING_KEY,
+];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {

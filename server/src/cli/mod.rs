@@ -25,7 +25,8 @@ use self::output::print;
 use self::remote::{
     ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
     GroupCommand, JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, PolicyCommand,
-    RestoreArgs, RoleCommand, RootKeyCommand, StoreKeyCommand, ScrubArgs, ShareCommand, StatusArgs, TokenCommand, UserCommand,
+    RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs, ShareCommand, StatusArgs, StoreKeyCommand,
+    TokenCommand, UserCommand,
 };
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;

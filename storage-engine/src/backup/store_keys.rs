@@ -24,10 +24,10 @@ impl Backup {
             if listed.number <= self.number {
                 break;
             }
-            match self.key_through(listed.number, key).await {
-                result @ (Ok(Some(_)) | Err(BackupError::Target(_))) => return result,
-                // Damage in a later backup may be why this one is restored.
-                Ok(None) | Err(_) => {}
+            let result = self.key_through(listed.number, key).await;
+            // Other errors are skipped: damage in a later backup may be why this one is restored.
+            if matches!(result, Ok(Some(_)) | Err(BackupError::Target(_))) {
+                return result;
             }
         }
         Ok(None)

@@ -81,7 +81,10 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
     let action = line.needs["action"].as_str().unwrap_or_default();
     let reads = ["iam:Get", "iam:List", "iam:Simulate"].iter().any(|it| action.starts_with(it));
     let outlives = (action.starts_with("iam:") && !reads)
-        || matches!(action, "coffer:CreateShare" | "coffer:RotateStoreKey" | "coffer:RotateRootKey")
+        || matches!(
+            action,
+            "coffer:CreateShare" | "coffer:RotateStoreKey" | "coffer:RotateRootKey"
+        )
         || ["CreateSignInLink", "CreateBackup", "SetBackupRemote", "RotateSigningKey"]
             .contains(&&*line.name);
     match caller {

@@ -49,9 +49,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         }
         Need::AuditFile { why } => (text::audit_file_behind(), parts::words(why), text::audit()),
         Need::OneCopy => (text::one_copy(), shown(text::one_copy_why()), text::back_up()),
-        Need::Provider { why } => {
-            (text::identity_provider(), parts::words(why), text::settings())
-        }
+        Need::Provider { why } => (text::identity_provider(), parts::words(why), text::settings()),
         Need::Backup { why } => (text::backup_needs_you(), parts::words(why), text::back_up()),
         Need::KeysUnused { keys } => {
             (text::keys_unused(keys.len()), shown(text::keys_unused_why()), text::show_keys())
