@@ -21,6 +21,7 @@ from key_rotation_fixture import (
 class Rotation(unittest.TestCase):
     def test_a_node_that_is_away_holds_the_overlap_open(self):
         with Cluster(3) as cluster:
+            cluster.announce("is away")
             node, away = cluster.followers()
             before = Secrets(node)
             away.kill()
@@ -39,7 +40,7 @@ class Rotation(unittest.TestCase):
 
     def test_a_node_that_has_missed_the_overlap_needs_a_copy(self):
         with Cluster(3) as cluster:
-            cluster.announce("consensus log", "store key")
+            cluster.announce("is away", "consensus log", "store key")
             node, away = cluster.followers()
             data = Secrets(node)
             away.kill()
@@ -54,7 +55,7 @@ class Rotation(unittest.TestCase):
 
     def test_a_key_off_the_drives(self):
         with Cluster(3, start=False) as cluster:
-            cluster.announce("consensus log")
+            cluster.announce("is away", "consensus log")
             file = write_secret(f"{cluster.folder}/key")
             for node in cluster.nodes:
                 node.environment["COFFER_STORE_KEY_FILE"] = file
@@ -78,7 +79,7 @@ class Rotation(unittest.TestCase):
 
     def test_no_election_brings_the_root_key_back(self):
         with Cluster(3) as cluster:
-            cluster.announce("was rotated out")
+            cluster.announce("is away", "was rotated out")
             leader = cluster.leader()
             node, away = cluster.followers()
             away.kill()
