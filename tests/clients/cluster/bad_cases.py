@@ -3,7 +3,6 @@
 import os
 import secrets
 import shutil
-import subprocess
 import time
 import unittest
 from contextlib import ExitStack, contextmanager
@@ -11,6 +10,7 @@ from pathlib import Path
 
 from founding import assert_fails, create_store, is_formatted, wait_for_log
 from nodes import Cluster, Key, Request, unused_port, wait
+from small_drives import small_drive
 
 
 class Objects:
@@ -234,11 +234,7 @@ class Members(unittest.TestCase):
         with Cluster(4, start=False) as cluster, ExitStack() as mounts:
             cluster.announce("full", "space")
             for node, size in zip(cluster.nodes, [160, 192, 192, 192], strict=True):
-                os.mkdir(node.drives[0])
-                mount = ["mount", "-t", "tmpfs", "-o", f"size={size}m", "none", node.drives[0]]
-                if subprocess.run(mount, check=False).returncode != 0:
-                    self.skipTest("small drives need the right to mount")
-                mounts.callback(subprocess.run, ["umount", "--lazy", node.drives[0]], check=True)
+                small_drive(node.drives[0], size, mounts)
             cluster.start()
             for node in cluster.nodes:
                 mounts.callback(node.kill)

@@ -1,14 +1,13 @@
 """Another program takes all space on the leader's drive, so that its logs cannot grow."""
 
 import contextlib
-import subprocess
 import threading
 import unittest
-from pathlib import Path
 from shutil import disk_usage
 
 from failures import BUCKET, SMALL, content, get, prepare, put
 from nodes import Cluster, Request, wait
+from small_drives import small_drive
 
 DRIVE_MIB = 160
 
@@ -35,19 +34,10 @@ def filled(drive):
 
 
 class FullNode(unittest.TestCase):
-    def small_drive(self, path, mounts):
-        drive = Path(path)
-        drive.mkdir()
-        mount = ["mount", "-t", "tmpfs", "-o", f"size={DRIVE_MIB}m", "none", drive]
-        if subprocess.run(mount, check=False).returncode != 0:
-            self.skipTest("a small drive needs the right to mount")
-        mounts.callback(subprocess.run, ["umount", "--lazy", drive], check=True)
-        return drive
-
     def test_a_node_that_starts_without_space_blocks_nothing_and_returns_unaided(self):
         with Cluster(4, drives=2, start=False) as cluster, contextlib.ExitStack() as mounts:
             full, other, *_ = cluster.nodes
-            first, second = (self.small_drive(path, mounts) for path in full.drives)
+            first, second = (small_drive(path, DRIVE_MIB, mounts) for path in full.drives)
             cluster.start()
             prepare(cluster)
             cluster.announce("full", "space", "only reads")
@@ -67,7 +57,7 @@ class FullNode(unittest.TestCase):
     def test_only_deletes_pass_until_it_has_space_and_it_misses_none(self):
         with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
             full, other, _ = cluster.nodes
-            drive = self.small_drive(full.drives[0], mounts)
+            drive = small_drive(full.drives[0], DRIVE_MIB, mounts)
             cluster.start()
             prepare(cluster)
             cluster.announce("full", "space")

@@ -2,12 +2,12 @@
 
 import contextlib
 import itertools
-import subprocess
 import unittest
 from pathlib import Path
 
 from failures import BUCKET, LARGE, SMALL, content, get, prepare, put, stored
 from nodes import Cluster, Request, wait
+from small_drives import small_drive
 
 MIB = 1 << 20
 
@@ -75,11 +75,7 @@ class Shards(unittest.TestCase):
     def test_a_full_cluster_rejects_uploads_until_objects_are_deleted(self):
         with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
             for node, size in zip(cluster.nodes, [160, 224, 224], strict=True):
-                Path(node.drives[0]).mkdir()
-                mount = ["mount", "-t", "tmpfs", "-o", f"size={size}m", "none", node.drives[0]]
-                if subprocess.run(mount, check=False).returncode != 0:
-                    self.skipTest("small drives need the right to mount")
-                mounts.callback(subprocess.run, ["umount", "--lazy", node.drives[0]], check=True)
+                small_drive(node.drives[0], size, mounts)
             cluster.start()
             prepare(cluster)
             cluster.announce("full", "space")
