@@ -108,6 +108,6 @@ impl Params {
 }
 
 /// A value that XML cannot hold would break every listing that shows it.
-fn fits_xml(character: char) -> bool {
+pub(super) fn fits_xml(character: char) -> bool {
     matches!(character, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..)
 }

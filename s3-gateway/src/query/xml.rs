@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use coffer_types::{RequestId, Timestamp};
 
+use super::params::fits_xml;
 use crate::xml::escape_into;
 
 /// A sequence of elements.
@@ -19,7 +20,9 @@ impl Xml {
 
     /// Text inside the current element.
     pub(super) fn content(&mut self, value: impl Display) {
-        escape_into(&mut self.0, &format!("{value}"));
+        // Text from the management API or from a token may hold characters that XML forbids even
+        // as references, and clients would reject the whole response.
+        escape_into(&mut self.0, &format!("{value}").replace(|c| !fits_xml(c), "\u{fffd}"));
     }
 
     pub(super) fn text(&mut self, name: &str, value: impl Display) {
