@@ -188,6 +188,8 @@ impl S3Gateway {
         {
             let body = Inbound::new(body, Arc::clone(state), Arc::clone(&shared.runtime));
             Box::pin(query::respond(&shared.api, state, &head, Body::http_body_unsync(body))).await
+        } else if query::control::is_tagging(&head) {
+            query::control::reject(state.id)
         } else if let Some(bucket) = shared.form_bucket(&head) {
             let stored = Box::pin(shared.post_form(&head, &bucket, body, state)).await;
             stored.unwrap_or_else(|failure| {

@@ -4,6 +4,7 @@
 //! that the signature names selects the API.
 
 mod call;
+pub(crate) mod control;
 mod error;
 mod iam;
 mod params;
@@ -121,7 +122,12 @@ async fn accept<'a>(
         Service::Sts => sts::ACTIONS.iter().copied().find(|known| *known == name),
     };
     let action = action.ok_or_else(|| {
-        let message = format!("the action \"{name:.64}\" is not supported by this service");
+        let advice = if name.contains("OpenIDConnectProvider") {
+            ": the operator lists providers in the setting web_identity.issuers"
+        } else {
+            ""
+        };
+        let message = format!("the action \"{name:.64}\" is not supported by this service{advice}");
         QueryError::new(StatusCode::BAD_REQUEST, "InvalidAction", message)
     })?;
     let account = principal.account().cloned().expect("every key has an account");
