@@ -79,13 +79,14 @@ fn check(statement: &Statement, account: AccountNumber, issuers: &[String]) -> R
         let Principal::Federated(arn) = principal else { continue };
         let Some(issuer) = issuers.iter().find(|name| issuer_arn(account, name) == **arn) else {
             return Err(Problem::Refused(format!(
-                "{arn:?} is not an issuer in the setting web_identity.issuers, written as {example}"
+                "{arn:?} is not an issuer in the setting web_identity.issuers, written without \
+                 the scheme and a final slash, as in {example}"
             )));
         };
         if allows && !restricts(statement, issuer) {
             return Err(Problem::Refused(format!(
                 "this would trust every token of the issuer: add a StringEquals or StringLike \
-                 condition on \"{issuer}:sub\""
+                 condition on \"{issuer}:sub\" that names your organization or workload"
             )));
         }
         names_issuer = true;

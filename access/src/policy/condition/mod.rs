@@ -121,9 +121,7 @@ impl Condition {
             return None;
         };
         let holds_without_claim = self.negated || self.if_exists || self.values == Values::All;
-        let is_specific = patterns
-            .iter()
-            .all(|pattern| pattern.widest().iter().any(|byte| ![MANY, ONE].contains(byte)));
+        let is_specific = patterns.iter().all(|pattern| names_someone(&pattern.widest()));
         (self.key == Key::Claim && !holds_without_claim && is_specific).then_some(&self.tag)
     }
 
@@ -137,4 +135,13 @@ impl Condition {
     pub(super) fn is_known_early(&self) -> bool {
         self.key.is_known_early() && self.test.is_known_early()
     }
+}
+
+/// Whether a pattern for a claim excludes an issuer's other customers. The subjects of GitHub and
+/// GitLab have the owner after a fixed prefix, so `repo:*` and `repo:*/tool:*` do not.
+fn names_someone(pattern: &[u8]) -> bool {
+    let prefixes = ["repo:", "project_path:"];
+    let rest = prefixes.iter().find_map(|prefix| pattern.strip_prefix(prefix.as_bytes()));
+    let owner = rest.and_then(|rest| rest.split(|byte| b"/:".contains(byte)).next());
+    owner.unwrap_or(pattern).iter().any(|byte| ![MANY, ONE].contains(byte))
 }
