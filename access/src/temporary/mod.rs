@@ -23,7 +23,10 @@ pub enum TokenError {
     #[error("the access key or its user is locked, or the key has expired")]
     UnknownKey,
     /// A temporary key came without its session token.
-    #[error("a temporary access key needs its session token: set AWS_SESSION_TOKEN")]
+    #[error(
+        "a temporary access key needs its session token: set AWS_SESSION_TOKEN, or give a package \
+         tool KEY:SECRET:SESSION-TOKEN as its token or password"
+    )]
     Missing,
     /// This store did not issue the token for this use, or no longer has its signing key.
     #[error("the token is not valid here: check it, or request a new one")]
