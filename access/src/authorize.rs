@@ -15,6 +15,7 @@ mod grants;
 mod guests;
 mod headers;
 mod key_values;
+mod labels;
 mod missing;
 mod object_acls;
 mod own_keys;
@@ -36,6 +37,7 @@ use self::headers::RetainedHeaders;
 pub use self::headers::{
     ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
+pub(crate) use self::labels::Labeled;
 use self::stored::Stored;
 use crate::acl::Acl;
 use crate::action::{Action, BucketSetting, ChangePassword};

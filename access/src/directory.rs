@@ -291,7 +291,8 @@ impl Directory {
     fn grants_of_role(&self, role: &Role) -> Arc<[Grant]> {
         let attached = role.policies.iter().map(|name| {
             let own = || Some(&self.policies.get(&(role.account, name.clone()))?.written);
-            let written = grant::ready(name).or_else(own).unwrap_or(&grant::LOST);
+            let written =
+                self.built_in_policy(role.account, name).or_else(own).unwrap_or(&grant::LOST);
             Grant {
                 policy: name.clone(),
                 group: None,
@@ -325,7 +326,8 @@ impl Directory {
         let account = user.account.id;
         let grant = |policy: &PolicyName, group: Option<&GroupName>| {
             let own = || Some(&self.policies.get(&(account, policy.clone()))?.written);
-            let written = grant::ready(policy).or_else(own).unwrap_or(&grant::LOST);
+            let written =
+                self.built_in_policy(account, policy).or_else(own).unwrap_or(&grant::LOST);
             let (policy, group) = (policy.clone(), group.cloned());
             Grant { policy, group, is_inline: false, written: Arc::clone(written) }
         };

@@ -40,14 +40,18 @@ impl Borrow<Policy> for Grant {
 }
 
 /// The ready policies, compiled, in the order of [`ready::ALL`].
-pub(crate) static READY: LazyLock<Vec<(PolicyName, Arc<WrittenPolicy>)>> = LazyLock::new(|| {
-    let compile = |ready: ready::Ready| {
-        let name = PolicyName::parse(ready.name).expect("each ready policy has a valid name");
-        let written = WrittenPolicy::parse(ready.text).expect("each ready policy is valid");
-        (name, Arc::new(written))
-    };
-    ready::ALL.map(compile).to_vec()
-});
+pub(crate) static READY: LazyLock<Vec<(PolicyName, Arc<WrittenPolicy>)>> =
+    LazyLock::new(|| ready::ALL.map(compile).to_vec());
+
+/// The same for [`ready::OF_AWS`].
+pub(crate) static OF_AWS: LazyLock<Vec<(PolicyName, Arc<WrittenPolicy>)>> =
+    LazyLock::new(|| ready::OF_AWS.map(compile).to_vec());
+
+fn compile(ready: ready::Ready) -> (PolicyName, Arc<WrittenPolicy>) {
+    let name = PolicyName::parse(ready.name).expect("each ready policy has a valid name");
+    let written = WrittenPolicy::parse(ready.text).expect("each ready policy is valid");
+    (name, Arc::new(written))
+}
 
 /// Stands for a policy that was lost with damaged metadata: it may have denied anything.
 pub(crate) static LOST: LazyLock<Arc<WrittenPolicy>> = LazyLock::new(|| {

@@ -85,9 +85,9 @@ pub use entry::{Actor, Entry, Properties};
 pub use grant::{Grant, publisher_policy};
 pub use identity::{
     AssumeRole, Attached, BearerToken, EmailStatus, Entity, EntityDetails, EntityKind, EntityOf,
-    External, Group, GroupOf, InlinePolicies, KeyOf, Labels, ListKeys, ListUsers, NewKey, NewToken,
-    NewUser, PeopleOf, PolicyOf, PolicyVersion, Registration, Role, RoleName, RoleOf, RoleSession,
-    Server, SessionOf, SigningKey, TemporaryKey, User, UserOf,
+    External, Group, GroupOf, InlinePolicies, KeyOf, LabelChange, Labels, ListKeys, ListUsers,
+    NewKey, NewToken, NewUser, PeopleOf, PolicyOf, PolicyVersion, Registration, Role, RoleName,
+    RoleOf, RoleSession, Server, SessionOf, SigningKey, TemporaryKey, User, UserOf,
 };
 pub use lookup::Lookup;
 pub use lost_key::{Forgotten, forget_secrets};

@@ -19,8 +19,8 @@ use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, Uplo
 use crate::acl::{AclRequest, SetBucketAcl, SetObjectAcl};
 use crate::action::{Bucket, Object, Package, Service};
 use crate::identity::{
-    Entity, EntityOf, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewToken, NewUser, PeopleOf,
-    PolicyOf, RoleName, RoleOf, Server, SessionOf, UserOf,
+    Entity, EntityOf, GroupOf, KeyOf, LabelChange, ListKeys, ListUsers, NewKey, NewToken, NewUser,
+    PeopleOf, PolicyOf, RoleName, RoleOf, Server, SessionOf, UserOf,
 };
 use crate::new_bucket::NewBucket;
 use crate::repository::{PackageOf, Repository};
@@ -118,7 +118,7 @@ pub enum Identity<'a> {
 }
 
 impl<'a> Identity<'a> {
-    /// The last part of its ARN.
+    /// The last part of its ARN, without a path.
     pub(crate) fn text(self) -> Cow<'a, str> {
         match self {
             Self::All => "*".into(),
@@ -127,6 +127,16 @@ impl<'a> Identity<'a> {
             Self::Group(name) => format!("group/{name}").into(),
             Self::Policy(name) => format!("policy/{name}").into(),
             Self::Role(name) => format!("role/{name}").into(),
+        }
+    }
+
+    pub(crate) fn entity(self) -> Option<Entity> {
+        match self {
+            Self::All | Self::Account => None,
+            Self::User(name) => Some(Entity::User(name.clone())),
+            Self::Group(name) => Some(Entity::Group(name.clone())),
+            Self::Policy(name) => Some(Entity::Policy(name.clone())),
+            Self::Role(name) => Some(Entity::Role(name.clone())),
         }
     }
 
@@ -164,6 +174,8 @@ pub struct Details<'a> {
     pub requested: Requested<'a>,
     /// For a copy: whether it takes the tags of its source, which are not known yet.
     pub copies_tags: bool,
+    /// The path and the tags that a call of the IAM API sets.
+    pub labels: Option<&'a LabelChange>,
 }
 
 /// What a call sets beyond the bytes of an object. It decides which further actions the call needs,

@@ -17,13 +17,18 @@ fn bad_and_unauthorized_calls_are_rejected() {
 }
 
 #[test]
+fn paths_tags_and_managed_policies() {
+    iam_script("aws_conventions.py").passes(11, LIMIT);
+}
+
+#[test]
 fn quotas_and_rate_limits() {
     iam_script("limits.py").passes(10, LIMIT);
 }
 
 #[test]
 fn through_any_node() {
-    iam_script("three_nodes.py").passes(3, LIMIT);
+    iam_script("three_nodes.py").passes(4, LIMIT);
 }
 
 #[test]

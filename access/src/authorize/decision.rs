@@ -4,7 +4,7 @@ use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use coffer_types::{Timestamp, UserId};
+use coffer_types::UserId;
 
 use super::facts::Facts;
 use super::grants::Grants;
@@ -20,7 +20,7 @@ use crate::policy::{
     Statement, Target, Verdict,
 };
 use crate::repository::Repository;
-use crate::resource::Resource;
+use crate::resource::{Identity, Resource};
 use crate::rules::BucketRules;
 
 /// What emptying a bucket does to its objects.
@@ -37,8 +37,7 @@ pub(super) struct Decision<'a> {
     policies: Policies<'a, Grant>,
     /// The access control lists, if the bucket has them enabled.
     grants: Option<Grants<'a>>,
-    /// When the caller's temporary credentials were issued.
-    issued: Option<Timestamp>,
+    principal: &'a Principal,
 }
 
 impl<'a> Decision<'a> {
@@ -54,7 +53,7 @@ impl<'a> Decision<'a> {
         let identity = identity.map_or(&[][..], |all| all);
         Self {
             directory,
-            issued: if let Principal::Temporary(key) = principal { Some(key.issued) } else { None },
+            principal,
             caller: caller(principal, &directory.users),
             owner: directory.owner_of(resource, principal).map(|owner| account(owner)),
             policies: Policies {
@@ -79,7 +78,7 @@ impl<'a> Decision<'a> {
         facts: &Facts<'_>,
     ) -> Option<Verdict<'a>> {
         const NOTHING: Verdict<'_> = Verdict::Missing { identity: true, key: false, bucket: false };
-        let values = KeyValues::new(facts, self.directory, action, resource, self.issued);
+        let values = KeyValues::new(facts, self.directory, action, resource, self.principal);
         let context = self.context(&values);
         let name = resource.bucket().map_or("", |bucket| bucket.name().as_str());
         let area = match resource {
@@ -97,8 +96,8 @@ impl<'a> Decision<'a> {
             Resource::BucketsOf(_) => Target::Buckets,
             Resource::Package(of, None) => Target::Repository(of.name.as_str()),
             Resource::Package(of, Some(name)) => Target::Package(of.name.as_str(), name),
-            Resource::Identity(_, of) => {
-                identity = of.text();
+            Resource::Identity(owner, of) => {
+                identity = self.directory.arn_name(owner, of, facts.details.labels);
                 Target::Identity(&identity)
             }
             Resource::Service | Resource::Server => Target::Identity("*"),
@@ -116,8 +115,8 @@ impl<'a> Decision<'a> {
     /// What the caller's policies and a role's trust policy say about assuming it.
     pub(super) fn trust_verdict(&self, role: &'a Role, facts: &Facts<'_>) -> Verdict<'a> {
         let action = ActionName::find(action::AssumeRole.name()).expect("it is in the table");
-        let values = self.general_values(facts);
-        let name = format!("role/{}", role.name);
+        let values = self.role_values(role, facts);
+        let name = self.directory.arn_name(role.account, Identity::Role(&role.name), None);
         let context = self.context(&values);
         role.trust
             .decide(&self.policies, &Request { action, target: Target::Identity(&name), context })
@@ -125,15 +124,21 @@ impl<'a> Decision<'a> {
 
     /// Whether a role's trust policy allows the web identity in `facts`, which has this issuer.
     pub(super) fn trusts_web_identity(&self, role: &Role, issuer: &str, facts: &Facts<'_>) -> bool {
-        let values = self.general_values(facts);
+        let values = self.role_values(role, facts);
         let context = self.context(&values);
         self.owner
             .is_some_and(|owner| role.trust.allows_web_identity(owner.number, issuer, &context))
     }
 
+    /// For a request to assume a role.
+    fn role_values<'b>(&'b self, role: &Role, facts: &'b Facts<'b>) -> KeyValues<'b> {
+        let resource = Resource::Identity(role.account, Identity::Role(&role.name));
+        KeyValues::new(facts, self.directory, "", resource, self.principal)
+    }
+
     /// For questions about no particular action or resource.
     fn general_values<'b>(&'b self, facts: &'b Facts<'b>) -> KeyValues<'b> {
-        KeyValues::new(facts, self.directory, "", Resource::Service, self.issued)
+        KeyValues::new(facts, self.directory, "", Resource::Service, self.principal)
     }
 
     fn granted_actions(&self) -> Vec<ActionName> {
@@ -172,7 +177,7 @@ impl<'a> Decision<'a> {
         facts: &Facts<'_>,
     ) -> bool {
         let resource = Resource::Package(repository, None);
-        let values = KeyValues::new(facts, self.directory, action, resource, self.issued);
+        let values = KeyValues::new(facts, self.directory, action, resource, self.principal);
         let action = ActionName::find(action).expect("it is in the table");
         let (context, name) = (self.context(&values), repository.name.as_str());
         policy::allows_packages(&self.policies, &context, action, name, extent)

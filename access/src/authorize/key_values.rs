@@ -1,5 +1,7 @@
 //! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
 
+use std::collections::BTreeMap;
+
 use coffer_storage_engine::object::{TagCondition, VersionId};
 use coffer_types::Timestamp;
 
@@ -8,7 +10,9 @@ use super::facts::{Facts, time};
 use super::headers::AuthType;
 use crate::client::{Client, TlsVersion};
 use crate::directory::Directory;
-use crate::policy::{self, Key, Value};
+use crate::identity::Labels;
+use crate::policy::{self, AttributeKey, Key, Value, issuer_arn};
+use crate::principal::Principal;
 use crate::resource::Resource;
 
 /// The facts of a request, together with those of the server.
@@ -17,6 +21,9 @@ pub(super) struct KeyValues<'a> {
     directory: &'a Directory,
     version: Option<VersionId>,
     attributes: AttributeKeys<'a>,
+    principal: &'a Principal,
+    /// Present if the resource is a user, role or policy that has any.
+    resource_labels: Option<&'a Labels>,
     /// When the caller's temporary credentials were issued.
     issued: Option<Timestamp>,
 }
@@ -28,16 +35,26 @@ impl<'a> KeyValues<'a> {
         directory: &'a Directory,
         action: &'a str,
         resource: Resource<'_>,
-        issued: Option<Timestamp>,
+        principal: &'a Principal,
     ) -> Self {
         let version = if let Resource::Object(_, _, version) = resource { version } else { None };
         let region = directory.deployment.region.get().map_or("", |region| region);
         let attributes = AttributeKeys::new(facts, action, resource.owner(), region);
-        Self { facts, directory, version, attributes, issued }
+        let issued =
+            if let Principal::Temporary(key) = principal { Some(key.issued) } else { None };
+        let resource_labels = match resource {
+            Resource::Identity(account, identity) => directory.labels_of(account, identity),
+            _ => None,
+        };
+        Self { facts, directory, version, attributes, principal, resource_labels, issued }
     }
 }
 
 impl policy::Facts for KeyValues<'_> {
+    fn caller_path(&self) -> Option<&str> {
+        Some(&self.directory.caller_labels(self.principal)?.path)
+    }
+
     fn value(&self, key: Key, tag: &str) -> Value<'_> {
         let Facts { sent, headers, details, assume_role, .. } = self.facts;
         let text = |text| Value::optional(Some(text));
@@ -53,13 +70,7 @@ impl policy::Facts for KeyValues<'_> {
             Key::UserAgent => text(headers.header("user-agent").unwrap_or_default()),
             Key::Referer => self.header("referer"),
             Key::Header(name) => self.header(name),
-            Key::AuthType => headers.signature().map_or(Value::Absent, |signature| {
-                text(match signature.auth_type {
-                    AuthType::Header => "REST-HEADER",
-                    AuthType::Query => "REST-QUERY-STRING",
-                    AuthType::Post => "POST",
-                })
-            }),
+            Key::AuthType => self.auth_type(),
             Key::SignatureVersion => headers.signature().map_or(Value::Absent, |signature| {
                 text(if signature.is_v4 { "AWS4-HMAC-SHA256" } else { "AWS" })
             }),
@@ -90,7 +101,10 @@ impl policy::Facts for KeyValues<'_> {
             Key::VersionId => self
                 .version
                 .map_or(Value::Absent, |version| Value::Text(version.to_string().into())),
-            Key::Attribute(key) => self.attributes.value(key, tag),
+            Key::Attribute(key) => self.attribute(key, tag),
+            Key::PrincipalTag => label(self.directory.caller_labels(self.principal), tag),
+            Key::ResourceTag => label(self.resource_labels, tag),
+            Key::FederatedProvider => self.federated_provider(),
             // No wildcard, so that a new key cannot be left without a value by accident. These
             // follow from the caller, so they do not get here.
             Key::Absent(_)
@@ -134,6 +148,33 @@ impl KeyValues<'_> {
         }
     }
 
+    fn auth_type(&self) -> Value<'_> {
+        Value::optional(self.facts.headers.signature().map(|signature| match signature.auth_type {
+            AuthType::Header => "REST-HEADER",
+            AuthType::Query => "REST-QUERY-STRING",
+            AuthType::Post => "POST",
+        }))
+    }
+
+    fn attribute(&self, key: AttributeKey, tag: &str) -> Value<'_> {
+        match (key, self.facts.details.labels) {
+            (AttributeKey::RequestTag, Some(change)) => tag_value(&change.tags, tag),
+            (AttributeKey::TagKeys, Some(change)) => Value::List(
+                change.tags.keys().chain(&change.removed_tags).map(String::as_str).collect(),
+            ),
+            _ => self.attributes.value(key, tag),
+        }
+    }
+
+    /// Only the session that a web identity obtained itself has a value, not one chained to it.
+    fn federated_provider(&self) -> Value<'_> {
+        let Principal::Temporary(key) = self.principal else { return Value::Absent };
+        let issuer = key.web_issuer.as_ref().filter(|_| key.roles.len() == 1);
+        issuer.map_or(Value::Absent, |name| {
+            Value::Text(issuer_arn(key.account.number(), name).into())
+        })
+    }
+
     fn claim(&self, key: &str) -> Value<'_> {
         let values = self.facts.web_identity.and_then(|identity| identity.values(key));
         values.map_or(Value::Absent, Value::List)
@@ -157,4 +198,15 @@ impl KeyValues<'_> {
             }
         }
     }
+}
+
+fn label<'a>(labels: Option<&'a Labels>, tag: &str) -> Value<'a> {
+    labels.map_or(Value::Absent, |labels| tag_value(&labels.tags, tag))
+}
+
+/// An entity cannot have two keys that differ only in case, so at most one matches.
+fn tag_value<'a>(tags: &'a BTreeMap<String, String>, name: &str) -> Value<'a> {
+    let name = name.to_lowercase();
+    let found = tags.iter().find(|(key, _)| key.to_lowercase() == name);
+    Value::optional(found.map(|(_, value)| value.as_str()))
 }

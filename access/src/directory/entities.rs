@@ -1,16 +1,29 @@
-//! The inline policies of users, groups and roles.
+//! The built-in and the inline policies of users, groups and roles.
 
 use std::sync::Arc;
 
-use coffer_types::AccountId;
+use coffer_types::{AccountId, PolicyName};
 
 use super::Directory;
-use crate::grant::Grant;
+use crate::grant::{self, Grant};
 use crate::identity::{Entity, EntityDetails, EntityOf, User};
+use crate::policy::WrittenPolicy;
 
 impl Directory {
     pub(crate) fn details_of(&self, entity: &EntityOf) -> Arc<EntityDetails> {
         self.details.get(entity).cloned().unwrap_or_default()
+    }
+
+    /// The built-in policy that this name means in an account.
+    pub(crate) fn built_in_policy(
+        &self,
+        account: AccountId,
+        name: &PolicyName,
+    ) -> Option<&'static Arc<WrittenPolicy>> {
+        grant::ready(name).or_else(|| {
+            let (_, written) = grant::OF_AWS.iter().find(|(known, _)| known == name)?;
+            (!self.policies.contains_key(&(account, name.clone()))).then_some(written)
+        })
     }
 
     /// The inline policies of one entity.

@@ -80,16 +80,26 @@ impl Entity {
         }
     }
 
+    /// The end of its ARN, if it has this path: `user/team/anna`.
+    pub(crate) fn at_path(&self, path: &str) -> String {
+        format!("{}{path}{}", self.kind().to_string().to_lowercase(), self.name())
+    }
+
+    /// Its position in listings: by name without case. The exact name breaks ties.
+    pub fn sort_key(&self) -> String {
+        format!("{} {}", self.name().to_ascii_lowercase(), self.name())
+    }
+
     /// The entity of this name in an account.
     pub fn of(self, account: AccountId) -> EntityOf {
         EntityOf { account, entity: self }
     }
 }
 
-/// As at the end of its ARN: `user/anna`.
+/// Its kind and name: `user/anna`.
 impl fmt::Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.kind().to_string().to_lowercase(), self.name())
+        f.write_str(&self.at_path("/"))
     }
 }
 
@@ -102,10 +112,10 @@ pub struct EntityOf {
     pub entity: Entity,
 }
 
-/// What describes an entity. None of it affects permissions.
+/// What describes an entity. Policies can refer to the path and the tags.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Labels {
-    /// By which listings can be filtered.
+    /// Part of its ARN. It begins and ends with a slash.
     pub path: String,
     /// Of a managed policy.
     pub description: String,
@@ -116,6 +126,24 @@ pub struct Labels {
 impl Default for Labels {
     fn default() -> Self {
         Self { path: "/".to_owned(), description: String::new(), tags: BTreeMap::new() }
+    }
+}
+
+/// What a call does to the path and the tags of an entity.
+#[derive(Clone, Debug, Default)]
+pub struct LabelChange {
+    /// The path that it sets.
+    pub path: Option<String>,
+    /// The tags that it sets.
+    pub tags: BTreeMap<String, String>,
+    /// The keys of the tags that it removes.
+    pub removed_tags: Vec<String>,
+}
+
+impl LabelChange {
+    /// Of a call that creates an entity with these labels.
+    pub fn creating(labels: &Labels) -> Self {
+        Self { path: Some(labels.path.clone()), tags: labels.tags.clone(), ..Self::default() }
     }
 }
 

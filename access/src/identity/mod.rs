@@ -16,7 +16,9 @@ mod temporary;
 mod totp;
 mod user;
 
-pub use self::entity::{Entity, EntityDetails, EntityKind, EntityOf, InlinePolicies, Labels};
+pub use self::entity::{
+    Entity, EntityDetails, EntityKind, EntityOf, InlinePolicies, LabelChange, Labels,
+};
 pub use self::external::External;
 pub use self::group::Group;
 pub use self::inputs::{

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, PolicyName, Timestamp, UserId, UserName};
 
-use crate::policy::{AccountNumber, TrustPolicy};
+use crate::policy::TrustPolicy;
 
 /// IAM has the same rule for the names of users and roles.
 pub type RoleName = UserName;
@@ -34,13 +34,6 @@ pub struct Role {
     pub(crate) trusted_ids: Vec<UserId>,
     /// Sessions of an earlier generation are revoked.
     pub(crate) generation: u64,
-}
-
-impl Role {
-    /// Its name in policies.
-    pub fn arn(&self) -> String {
-        format!("arn:aws:iam::{}:role/{}", AccountNumber::of(self.account.as_bytes()), self.name)
-    }
 }
 
 /// A role of an account, by name.

@@ -15,7 +15,7 @@ use crate::identity::{Entity, Group, GroupOf, Labels, PeopleOf, User};
 use crate::{Authorized, DocumentStore, action};
 
 /// Groups that an account may have.
-const GROUPS_MAX: usize = 1_000;
+pub(super) const GROUPS_MAX: usize = 1_000;
 
 impl<S: DocumentStore> People<S> {
     /// The groups of an account by name, each with the number of its members.

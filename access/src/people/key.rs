@@ -19,7 +19,7 @@ use crate::{
 /// After this time without use, a key is reported.
 const UNUSED_AFTER: Duration = Duration::from_hours(90 * 24);
 /// Keys that a user, or an account itself, may have.
-const KEYS_MAX: usize = 100;
+pub(super) const KEYS_MAX: usize = 100;
 /// Characters that may say what a key is for.
 const ABOUT_MAX: usize = 200;
 /// The year 3000, in milliseconds.

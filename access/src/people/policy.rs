@@ -18,7 +18,7 @@ use crate::record::{self, POLICY_HISTORY};
 use crate::{Authorized, DocumentStore, action};
 
 /// Policies that an account may have.
-const POLICIES_MAX: usize = 1_500;
+pub(super) const POLICIES_MAX: usize = 1_500;
 /// Earlier versions that are kept of each policy.
 pub(super) const VERSIONS_MAX: usize = 5;
 
@@ -41,13 +41,22 @@ pub struct PolicyInfo {
     pub roles: Vec<RoleName>,
 }
 
+impl PolicyInfo {
+    fn is_attached(&self) -> bool {
+        !self.users.is_empty() || !self.groups.is_empty() || !self.roles.is_empty()
+    }
+}
+
 impl<S: DocumentStore> People<S> {
     /// The policies that can be attached: the ready ones, then those of the account by name.
     pub fn policies(&self, list: &Authorized<action::ListPolicies, PeopleOf>) -> Vec<PolicyInfo> {
         let (directory, account) = (self.0.access.snapshot(), list.input().0);
         let own = directory.policies.values().filter(|policy| policy.account == account);
-        let all = all_ready().chain(own.map(|policy| of_account(policy)));
-        with_attached(&directory, account, all.collect())
+        let all = all_ready(&directory, account).chain(own.map(|policy| of_account(policy)));
+        let mut all = with_attached(&directory, account, all.collect());
+        // AWS's names nearly repeat the ready policies, so they are listed only once they are used.
+        all.retain(|it| it.about.is_none() || grant::ready(&it.name).is_some() || it.is_attached());
+        all
     }
 
     /// A policy.
@@ -56,7 +65,7 @@ impl<S: DocumentStore> People<S> {
         get: &Authorized<action::GetPolicy, PolicyOf>,
     ) -> Result<PolicyInfo, PeopleError> {
         let (directory, PolicyOf { account, name }) = (self.0.access.snapshot(), get.input());
-        let ready = all_ready().find(|ready| ready.name == *name);
+        let ready = all_ready(&directory, *account).find(|ready| ready.name == *name);
         let own = || directory.policies.get(&(*account, name.clone())).map(|own| of_account(own));
         let found = ready.or_else(own).ok_or(PeopleError::Missing(Missing::Policy))?;
         Ok(with_attached(&directory, *account, vec![found]).remove(0))
@@ -67,7 +76,8 @@ impl<S: DocumentStore> People<S> {
         &self,
         get: &Authorized<action::GetPolicy, PolicyOf>,
     ) -> Result<Vec<PolicyVersion>, PeopleError> {
-        if grant::ready(&get.input().name).is_some() {
+        if self.0.access.glance().built_in_policy(get.input().account, &get.input().name).is_some()
+        {
             return Ok(Vec::new());
         }
         Ok(self.0.history(find(&self.0.access.snapshot(), get.input())?)?.others)
@@ -129,6 +139,12 @@ impl<S: DocumentStore> Inner<S> {
         let same = |other: &PolicyName| other.as_str().eq_ignore_ascii_case(name.as_str());
         let mut own = policies.keys().filter(|(owner, _)| *owner == account);
         if grant::READY.iter().any(|(name, _)| same(name)) || own.any(|(_, name)| same(name)) {
+            return Err(PeopleError::NameTaken("policy", name.to_string()));
+        }
+        // Hiding one of AWS's policies would change the permissions of those who have it.
+        let hidden: Vec<_> =
+            all_ready(&draft.directory, account).filter(|it| it.name == name).collect();
+        if !hidden.is_empty() && with_attached(&draft.directory, account, hidden)[0].is_attached() {
             return Err(PeopleError::NameTaken("policy", name.to_string()));
         }
         if policies.keys().filter(|(owner, _)| *owner == account).count() >= POLICIES_MAX {
@@ -205,10 +221,7 @@ impl<S: DocumentStore> Inner<S> {
         let mut draft = self.draft();
         let policy = Arc::clone(find(&draft.directory, delete.input())?);
         let info = with_attached(&draft.directory, policy.account, vec![of_account(&policy)]);
-        if info
-            .iter()
-            .any(|info| !info.users.is_empty() || !info.groups.is_empty() || !info.roles.is_empty())
-        {
+        if info.iter().any(PolicyInfo::is_attached) {
             return Err(PeopleError::InUse);
         }
         draft.remove_policy(&policy);
@@ -220,7 +233,7 @@ pub(super) fn find<'a>(
     directory: &'a Directory,
     wanted: &PolicyOf,
 ) -> Result<&'a Arc<NamedPolicy>, PeopleError> {
-    if grant::ready(&wanted.name).is_some() {
+    if directory.built_in_policy(wanted.account, &wanted.name).is_some() {
         return Err(PeopleError::Fixed(
             "built-in policies cannot be changed: copy it to a new policy",
         ));
@@ -229,9 +242,13 @@ pub(super) fn find<'a>(
     found.ok_or(PeopleError::Missing(Missing::Policy))
 }
 
-/// The policies that every store has.
-fn all_ready() -> impl Iterator<Item = PolicyInfo> {
-    ready::ALL.iter().zip(grant::READY.iter()).map(|(ready, (name, written))| PolicyInfo {
+/// The built-in policies that an account can attach.
+fn all_ready(directory: &Directory, account: AccountId) -> impl Iterator<Item = PolicyInfo> {
+    let compiled = grant::READY.iter().chain(grant::OF_AWS.iter());
+    let all = ready::ALL.into_iter().chain(ready::OF_AWS).zip(compiled);
+    let visible =
+        all.filter(move |(_, (name, _))| directory.built_in_policy(account, name).is_some());
+    visible.map(|(ready, (name, written))| PolicyInfo {
         name: name.clone(),
         about: Some(ready.about),
         changed: Timestamp::default(),

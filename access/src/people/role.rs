@@ -17,7 +17,7 @@ use crate::identity::{PeopleOf, Role, RoleName, RoleOf};
 use crate::policy::{AccountNumber, Principal, TrustPolicy};
 use crate::{Authorized, DocumentStore, action};
 
-const ROLES_MAX: usize = 1_000;
+pub(super) const ROLES_MAX: usize = 1_000;
 const DESCRIPTION_MAX: usize = 1_000;
 const TRUST_BYTES_MAX: usize = 4_096;
 /// The values that a role's longest session may have.

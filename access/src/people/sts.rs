@@ -158,6 +158,8 @@ impl<S: DocumentStore> Inner<S> {
 pub(super) fn parse_arn(arn: &str) -> Result<(AccountNumber, RoleName), PeopleError> {
     let parse = || {
         let (number, name) = arn.strip_prefix("arn:aws:iam::")?.split_once(":role/")?;
+        // Policies are evaluated with the stored path, whichever one the caller gives.
+        let name = name.rsplit('/').next()?;
         Some((AccountNumber::parse(number)?, RoleName::parse(name).ok()?))
     };
     parse().ok_or_else(|| {

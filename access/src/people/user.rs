@@ -12,7 +12,7 @@ use crate::account::LastUse;
 use crate::action::Action;
 use crate::credentials::draw_id;
 use crate::directory::Directory;
-use crate::grant::{self, Grant};
+use crate::grant::Grant;
 use crate::identity::{Attached, Entity, GroupOf, Labels, ListUsers, NewUser, User, UserOf};
 use crate::policy::Principal;
 use crate::{AccessKey, Account, Authorized, DocumentStore, KeyTerms, Secret, Subject, action};
@@ -345,7 +345,8 @@ pub(super) fn check_policies(
         return Err(PeopleError::TooMany("policies per user or group", ATTACHED_MAX));
     }
     let exists = |name: &PolicyName| {
-        grant::ready(name).is_some() || directory.policies.contains_key(&(account, name.clone()))
+        directory.built_in_policy(account, name).is_some()
+            || directory.policies.contains_key(&(account, name.clone()))
     };
     let all = policies.iter().all(exists);
     if all { Ok(()) } else { Err(PeopleError::Missing(Missing::Policy)) }

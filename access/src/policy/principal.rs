@@ -145,12 +145,14 @@ fn arn(text: &str) -> Option<Principal> {
     if partition.is_empty() || name.contains(['*', '?']) {
         return None;
     }
+    // Names are unique without their path, and a statement has to keep applying when that changes.
+    let last = name.rsplit('/').next().unwrap_or_default();
     match (service, name.split_once('/')) {
         ("iam", None) if name == "root" => Some(Principal::Account(number)),
         ("iam", Some(("user", user))) if !user.is_empty() => {
-            Some(Principal::User(number, user.into()))
+            Some(Principal::User(number, last.into()))
         }
-        ("iam", Some(("role", role))) => Some(Principal::Role(number, role.into())),
+        ("iam", Some(("role", _))) => Some(Principal::Role(number, last.into())),
         ("sts", Some(("assumed-role", rest))) => {
             let (role, session) = rest.split_once('/').unwrap_or((rest, ""));
             Some(Principal::RoleSession { number, role: role.into(), session: session.into() })

@@ -98,3 +98,41 @@ pub const AUDITOR: Ready = Ready {
   }
 }"#,
 };
+
+/// Equivalents of AWS's managed policies, which scripts and Terraform modules attach by name. These
+/// names are not reserved: an account's own policy hides its namesake here.
+pub const OF_AWS: [Ready; 5] = [
+    Ready { name: "AdministratorAccess", ..ADMINISTRATOR },
+    Ready {
+        name: "AmazonS3FullAccess",
+        about: "Full access to buckets and objects.",
+        text: r#"{
+  "Version": "2012-10-17",
+  "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]
+}"#,
+    },
+    Ready {
+        name: "AmazonS3ReadOnlyAccess",
+        about: "List and read buckets, their settings and objects.",
+        text: r#"{
+  "Version": "2012-10-17",
+  "Statement": [{"Effect": "Allow", "Action": ["s3:Get*", "s3:List*"], "Resource": "*"}]
+}"#,
+    },
+    Ready {
+        name: "IAMFullAccess",
+        about: "Manage users, groups, roles, policies and access keys.",
+        text: r#"{
+  "Version": "2012-10-17",
+  "Statement": [{"Effect": "Allow", "Action": "iam:*", "Resource": "*"}]
+}"#,
+    },
+    Ready {
+        name: "IAMReadOnlyAccess",
+        about: "View users, groups, roles, policies and access keys.",
+        text: r#"{
+  "Version": "2012-10-17",
+  "Statement": [{"Effect": "Allow", "Action": ["iam:Get*", "iam:List*", "iam:Simulate*"], "Resource": "*"}]
+}"#,
+    },
+];

@@ -147,6 +147,11 @@ pub trait Facts {
     /// The value of a key. `tag` is the name of the tag for `s3:ExistingObjectTag/…` and
     /// `s3:RequestObjectTag/…`, to be compared without case, and empty for other keys.
     fn value(&self, key: Key, tag: &str) -> Value<'_>;
+
+    /// The path of the caller's user or role, if one is stored.
+    fn caller_path(&self) -> Option<&str> {
+        None
+    }
 }
 
 /// The value that a request has for a condition key.
@@ -191,6 +196,7 @@ impl Context<'_> {
     /// The value of a condition key.
     pub(super) fn value(&self, key: Key, tag: &str) -> Value<'_> {
         let number = |account: AccountRef<'_>| Value::Text(account.number.to_string().into());
+        let path = || self.facts.caller_path().unwrap_or("/");
         match (key, self.caller) {
             (Key::Absent(_), _)
             | (Key::Username | Key::PrincipalArn | Key::PrincipalIsAwsService, Caller::Anonymous)
@@ -218,14 +224,14 @@ impl Context<'_> {
                 Value::Text(format!("arn:aws:iam::{}:root", account.number).into())
             }
             (Key::PrincipalArn, Caller::User { account, name, .. }) => {
-                Value::Text(format!("arn:aws:iam::{}:user/{name}", account.number).into())
+                Value::Text(format!("arn:aws:iam::{}:user{}{name}", account.number, path()).into())
             }
             (Key::PrincipalType, Caller::Role { .. }) => Value::optional(Some("AssumedRole")),
             (Key::UserId, Caller::Role { id, session, .. }) => {
                 Value::Text(format!("{id}:{session}").into())
             }
             (Key::PrincipalArn, Caller::Role { account, name, .. }) => {
-                Value::Text(format!("arn:aws:iam::{}:role/{name}", account.number).into())
+                Value::Text(format!("arn:aws:iam::{}:role{}{name}", account.number, path()).into())
             }
             _ => self.facts.value(key, tag),
         }

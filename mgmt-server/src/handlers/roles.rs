@@ -105,7 +105,7 @@ fn to_api(api: &Api, role: &access::Role) -> Role {
     let of = EntityOf { account: role.account, entity: Entity::Role(role.name.clone()) };
     Role {
         name: role.name.clone(),
-        arn: role.arn(),
+        arn: api.access.arn_of(&of),
         description: role.description.clone(),
         trust_policy: role.trust.text().to_owned(),
         policies: role.policies.clone(),

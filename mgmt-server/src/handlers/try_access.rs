@@ -89,13 +89,17 @@ enum Named {
     User(UserName),
     Group(GroupName),
     Policy(PolicyName),
+    Role(UserName),
 }
 
 impl Named {
     fn parse(resource: &str) -> Result<Self, InvalidText> {
         // What stands before the last colon of an ARN is the account.
         let name = resource.trim().rsplit(':').next().unwrap_or_default();
-        Ok(match name.split_once('/') {
+        // The decision uses the stored path, so one between the kind and the name is skipped.
+        let kind = name.split_once('/').map(|(kind, _)| kind);
+        Ok(match kind.zip(name.rsplit('/').next()) {
+            Some(("role", name)) => Self::Role(UserName::parse(name)?),
             Some(("group", name)) => Self::Group(GroupName::parse(name)?),
             Some(("policy", name)) => Self::Policy(PolicyName::parse(name)?),
             Some((_, name)) => Self::User(UserName::parse(name)?),
@@ -110,6 +114,7 @@ impl Named {
             Self::User(name) => Identity::User(name),
             Self::Group(name) => Identity::Group(name),
             Self::Policy(name) => Identity::Policy(name),
+            Self::Role(name) => Identity::Role(name),
         }
     }
 }

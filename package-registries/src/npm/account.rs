@@ -182,7 +182,9 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
     };
     let repository = &asker.repository.name;
     let actions = ["coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage"];
-    let own = format!("arn:aws:iam::{}:user/{}", user.account.number(), user.name);
+    // The user's path can change while the key lives.
+    let own = ["/", "/*/"]
+        .map(|path| format!("arn:aws:iam::{}:user{path}{}", user.account.number(), user.name));
     let policy = json!({"Version": "2012-10-17", "Statement": [
         {
             "Effect": "Allow",

@@ -1,6 +1,6 @@
 //! The actions of the Security Token Service.
 
-use coffer_access::{AssumeRole, Principal, Secret, TemporaryKey};
+use coffer_access::{AssumeRole, Entity, Principal, Secret, TemporaryKey};
 
 use super::call::Call;
 use super::error::QueryError;
@@ -71,14 +71,15 @@ pub(super) fn write_identity(
     id_element: &'static str,
     out: &mut Xml,
 ) {
-    let number = principal.account().expect("every key has an account").number();
+    let account = principal.account().expect("every key has an account");
+    let number = account.number();
     if let Some(role) = principal.role() {
         let session = &role.session_name;
         out.text("Arn", format!("arn:aws:sts::{number}:assumed-role/{}/{session}", role.name));
         out.text(id_element, format!("{}:{session}", role.id));
     } else if let Some(id) = principal.user_id() {
-        let name = api.people.own_name(principal).map(String::from).unwrap_or_default();
-        out.text("Arn", format!("arn:aws:iam::{number}:user/{name}"));
+        let user = api.people.own_name(principal).map(|name| Entity::User(name).of(account.id));
+        out.text("Arn", user.map(|user| api.access.arn_of(&user)).unwrap_or_default());
         out.text(id_element, id);
     } else {
         out.text("Arn", format!("arn:aws:iam::{number}:root"));

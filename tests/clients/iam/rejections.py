@@ -49,9 +49,10 @@ class Rejections(IamCase):
         bodies = {
             it: urlencode({"Action": it, **arguments}).encode() for it in documented_actions()
         }
-        self.assertEqual(len(bodies), 77)
+        self.assertEqual(len(bodies), 78)
         of_own_account = (
             r"Create(User|Group|Role|Policy)|List(Users|Groups|Roles|Policies|Virtual.*|Open.*)"
+            r"|GetAccountSummary"
         )
         for action, body in bodies.items():
             self.assertEqual(self.send(body, None), "MissingAuthenticationToken", action)
@@ -126,8 +127,7 @@ class Rejections(IamCase):
         self.assertEqual(self.send(b""), "InvalidAction")
         self.assertEqual(self.send(b"Action=CreateInstanceProfile"), "InvalidAction")
         self.assertEqual(self.send(b"a" * 140_000), "RequestEntityTooLarge")
-        by_path = policy("iam:*", "Deny", "arn:aws:iam::*:user/admins/*")
-        for text in ("", "{", "[" * 5000, policy(effect="Maybe"), by_path):
+        for text in ("", "{", "[" * 5000, policy(effect="Maybe")):
             self.fails(
                 "MalformedPolicyDocument",
                 self.iam.create_policy,

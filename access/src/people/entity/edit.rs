@@ -8,15 +8,16 @@ use coffer_types::{AccountId, GroupName, PolicyName, UserName};
 use super::read::View;
 use super::{EntityError, EntityInfo, Proof, expect_action, labels};
 use crate::action::Action;
+use crate::authorize::Labeled;
 use crate::identity::{
-    Entity, EntityKind, Group, GroupOf, InlinePolicies, Role, User, UserOf, Who,
+    Entity, EntityKind, Group, GroupOf, InlinePolicies, LabelChange, Role, User, UserOf, Who,
 };
 use crate::people::draft::{Draft, next};
 use crate::people::target::Target;
 use crate::people::user::{ATTACHED_MAX, check_policies};
 use crate::people::{Inner, People, PeopleError, group, user};
 use crate::policy::{BYTES_MAX, WrittenPolicy};
-use crate::{DocumentStore, Secret, grant};
+use crate::{DocumentStore, Secret};
 
 /// A change of an entity.
 #[derive(Debug)]
@@ -145,6 +146,11 @@ impl<S: DocumentStore> Inner<S> {
         edit: EntityEdit,
     ) -> Result<(), EntityError> {
         let of = proof.input();
+        if let EntityEdit::SetPath(path) = &edit {
+            // A move needs the permission at both paths.
+            let change = LabelChange { path: Some(path.clone()), ..LabelChange::default() };
+            self.also(&proof, proof.action(), Labeled { input: of, change: &change })?;
+        }
         let mut draft = self.draft();
         if matches!(edit, EntityEdit::Detach(_) | EntityEdit::DeleteInline(_)) {
             draft.use_reserve();
@@ -180,7 +186,7 @@ impl<S: DocumentStore> Inner<S> {
                 let role = Arc::unwrap_or_clone(role.expect("a role has its record"));
                 draft.put_role(Role { changed, policies, ..role });
             }
-            Entity::Policy(name) if grant::ready(&name).is_some() => {
+            Entity::Policy(name) if draft.directory.built_in_policy(account, &name).is_some() => {
                 return Err(PeopleError::Fixed("built-in policies cannot be changed"));
             }
             Entity::Policy(_) => {}

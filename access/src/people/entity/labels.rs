@@ -1,7 +1,10 @@
 //! Checks paths, descriptions and tags, and gives a new entity its own.
 
+use std::collections::BTreeSet;
+
 use crate::action::{Action, IamAction};
-use crate::identity::{Entity, EntityDetails, EntityKind, Labels};
+use crate::authorize::Labeled;
+use crate::identity::{Entity, EntityDetails, EntityKind, LabelChange, Labels};
 use crate::people::draft::Draft;
 use crate::people::{Inner, PeopleError};
 use crate::{Authorized, DocumentStore, Subject};
@@ -22,6 +25,10 @@ pub(super) fn check(labels: &Labels) -> Result<(), PeopleError> {
     }
     if tags.len() > TAGS_MAX {
         return Err(PeopleError::TooMany("tags", TAGS_MAX));
+    }
+    // Policies find tags without case.
+    if tags.keys().map(|key| key.to_lowercase()).collect::<BTreeSet<_>>().len() < tags.len() {
+        return invalid("two tags have keys that differ only in case: remove one of them");
     }
     let fits = |text: &str, longest| {
         text.chars().count() <= longest
@@ -52,7 +59,11 @@ impl<S: DocumentStore> Inner<S> {
         if !labels.tags.is_empty() {
             let tag = IamAction::find(&format!("Tag{kind}"));
             let tag = tag.ok_or_else(|| PeopleError::Invalid("groups have no tags".to_owned()))?;
-            self.also(create, tag, &of)?;
+            self.also(
+                create,
+                tag,
+                Labeled { input: &of, change: &LabelChange::creating(&labels) },
+            )?;
         }
         let created = matches!(kind, EntityKind::Group | EntityKind::Policy).then(|| self.now());
         draft.put_details(&of, EntityDetails { labels, created, ..EntityDetails::default() });

@@ -6,6 +6,7 @@ mod delete;
 mod edit;
 mod labels;
 mod read;
+mod summary;
 mod versions;
 
 pub use self::create::NewEntity;

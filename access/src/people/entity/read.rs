@@ -47,6 +47,8 @@ pub struct EntityInfo {
 pub struct PolicyState {
     /// The number of the version in effect.
     pub version: u64,
+    /// Whether it comes with the server.
+    pub is_built_in: bool,
     /// To how many users, groups and roles it is attached.
     pub attachments: usize,
 }
@@ -87,7 +89,7 @@ impl<S: DocumentStore> People<S> {
         let view = View { directory: &directory, account: list.input().0 };
         let mut all = view.all(kind);
         all.retain(is_wanted);
-        all.sort_by(|a, b| a.entity.cmp(&b.entity));
+        all.sort_by_cached_key(|info| info.entity.sort_key());
         all.into_iter().take(limit).map(|info| self.0.with_version(view, info)).collect()
     }
 
@@ -232,12 +234,17 @@ impl<'a> View<'a> {
         for name in lists.chain(self.roles().map(|role| &role.policies)).flatten() {
             *counts.entry(name).or_default() += 1;
         }
-        let built_in = grant::READY.iter().map(|(name, _)| (name, Timestamp::default()));
+        let is_built_in =
+            |name: &PolicyName| self.directory.built_in_policy(self.account, name).is_some();
+        let names = grant::READY.iter().chain(grant::OF_AWS.iter()).map(|(name, _)| name);
+        let built_in =
+            names.filter(|name| is_built_in(name)).map(|name| (name, Timestamp::default()));
         let own = self.directory.policies.values().filter(|policy| policy.account == self.account);
         let all = built_in.chain(own.map(|policy| (&policy.name, policy.changed)));
         let infos = all.filter(|(name, _)| is_wanted(name)).map(|(name, changed)| EntityInfo {
             policy: Some(PolicyState {
                 version: 1,
+                is_built_in: is_built_in(name),
                 attachments: counts.get(name).copied().unwrap_or(0),
             }),
             ..self.common(

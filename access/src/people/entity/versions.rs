@@ -5,12 +5,12 @@ use std::sync::Arc;
 use coffer_types::Timestamp;
 
 use super::{EntityError, Proof, expect_action};
+use crate::DocumentStore;
 use crate::identity::{Entity, NamedPolicy, PolicyHistory, PolicyOf, PolicyVersion};
 use crate::people::draft::next;
 use crate::people::target::Target;
 use crate::people::{Inner, People, PeopleError, policy};
 use crate::policy::WrittenPolicy;
-use crate::{DocumentStore, grant};
 
 /// Versions besides the one in effect. AWS allows one less, but the console keeps this many, and
 /// tools delete only one version before they create the next.
@@ -36,11 +36,11 @@ impl<S: DocumentStore> People<S> {
     /// All versions of a policy. The first is the one in effect.
     pub fn numbered_versions(&self, proof: &Proof) -> Result<Vec<PolicyVersion>, EntityError> {
         let named = policy_of(proof);
-        if let Some(built_in) = grant::ready(&named.name) {
+        let directory = self.0.access.snapshot();
+        if let Some(built_in) = directory.built_in_policy(named.account, &named.name) {
             let text = built_in.text().to_owned();
             return Ok(vec![PolicyVersion { number: 1, created: Timestamp::default(), text }]);
         }
-        let directory = self.0.access.snapshot();
         let policy = policy::find(&directory, &named)?;
         let history = self.0.history(policy)?;
         Ok(std::iter::once(history.current_of(policy)).chain(history.others).collect())

@@ -110,7 +110,7 @@ actions! {
     "coffer" on Other: ListSigningKeys RotateSigningKey;
     "coffer" on Other: GetStoreKeyStatus RotateRootKey RotateStoreKey;
     "sts" on Other: AssumeRoleWithWebIdentity;
-    "iam" on Other: GetOpenIDConnectProvider;
+    "iam" on Other: GetAccountSummary GetOpenIDConnectProvider;
     // No request needs any but the first. Tools write the others into policies.
     "sts" on Other: AssumeRole GetCallerIdentity GetSessionToken SetSourceIdentity TagSession;
     "iam" on Other:

@@ -33,6 +33,12 @@ pub enum Key {
     UserId,
     /// `aws:username`
     Username,
+    /// `aws:PrincipalTag/…`: a tag of the caller's user or role.
+    PrincipalTag,
+    /// `aws:ResourceTag/…`, `iam:ResourceTag/…`: a tag of the user, role or policy acted on.
+    ResourceTag,
+    /// `aws:FederatedProvider`: the issuer, in the session of a web identity.
+    FederatedProvider,
     /// `aws:ResourceAccount`, `s3:ResourceAccount`: follows from the owner of the resource.
     ResourceAccount,
     /// `aws:RequestedRegion`: the region of this server.
@@ -131,6 +137,10 @@ impl Key {
                 | Self::PrincipalType
                 | Self::UserId
                 | Self::Username
+                | Self::PrincipalTag
+                | Self::FederatedProvider
+                // Early questions are about buckets and repositories, for which it has no value.
+                | Self::ResourceTag
                 | Self::ResourceAccount
                 | Self::RequestedRegion
                 | Self::ViaAwsService
@@ -151,6 +161,9 @@ impl Key {
             names.iter().filter_map(|name| ActionName::find(name)).any(|it| actions.has(it))
         };
         match self {
+            Self::ResourceTag if ActionName::all().any(|it| it.is_of_s3() && actions.has(it)) => {
+                Some("has a value only for users, roles and policies, not for buckets and objects")
+            }
             Self::Attribute(AttributeKey::ExistingObjectTag)
                 if is_about(&["s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"]) =>
             {
@@ -176,7 +189,7 @@ impl Key {
     pub(in crate::policy) fn caveat(self) -> Option<&'static str> {
         match self {
             Self::MultiFactorAuthPresent => Some(
-                "is never true, because this server has no multi-factor authentication: it is \
+                "is never true, because policies do not see two-factor authentication: it is \
                  false in the console and absent for access keys",
             ),
             Self::Absent(_) => Some(
@@ -209,6 +222,10 @@ const KEYS: &[(&str, Key)] = &[
     ("aws:PrincipalAccount", Key::PrincipalAccount),
     ("aws:PrincipalArn", Key::PrincipalArn),
     ("aws:PrincipalType", Key::PrincipalType),
+    ("aws:PrincipalTag/", Key::PrincipalTag),
+    ("aws:ResourceTag/", Key::ResourceTag),
+    ("iam:ResourceTag/", Key::ResourceTag),
+    ("aws:FederatedProvider", Key::FederatedProvider),
     ("aws:userid", Key::UserId),
     ("aws:username", Key::Username),
     ("aws:ResourceAccount", Key::ResourceAccount),
@@ -272,16 +289,13 @@ const ABSENT: &[&str] = &[
     "aws:CalledVia",
     "aws:CalledViaFirst",
     "aws:CalledViaLast",
-    "aws:FederatedProvider",
     "aws:MultiFactorAuthAge",
     "aws:PrincipalOrgID",
     "aws:PrincipalOrgPaths",
     "aws:PrincipalServiceName",
     "aws:PrincipalServiceNamesList",
-    "aws:PrincipalTag/",
     "aws:ResourceOrgID",
     "aws:ResourceOrgPaths",
-    "aws:ResourceTag/",
     "aws:SourceAccount",
     "aws:SourceArn",
     "aws:SourceIdentity",

@@ -80,10 +80,10 @@ fn keys_and_variables_that_never_have_a_value_get_a_warning() {
         let found = deny(key, "x");
         assert!(found.len() == 1 && found[0].contains(key), "{found:?}");
     }
-    assert_eq!(deny("s3:prefix", "${aws:PrincipalTag/team}").len(), 1);
-    assert_eq!(deny("s3:prefix", "${aws:PrincipalTag/team, 'all'}"), [""; 0]);
+    assert_eq!(deny("s3:prefix", "${aws:SourceIdentity}").len(), 1);
+    assert_eq!(deny("s3:prefix", "${aws:SourceIdentity, 'all'}"), [""; 0]);
     assert_eq!(deny("aws:RequestedRegion", "${aws:username}"), [""; 0]);
-    let resource = "arn:aws:s3:::photos/${aws:PrincipalTag/team}/*";
+    let resource = "arn:aws:s3:::photos/${aws:SourceIdentity}/*";
     let statement = json!({"Effect": "Deny", "Action": "*", "Resource": resource});
     assert_eq!(warnings(&statement, Kind::Identity).len(), 1);
     for ready in ready::ALL {

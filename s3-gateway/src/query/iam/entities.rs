@@ -1,11 +1,10 @@
 //! Creates, reads, lists, labels and deletes entities of every kind.
 
 use coffer_access::{
-    Attached, Entity, EntityEdit, EntityInfo, EntityKind, GroupOf, Labels, NewEntity, NewUser,
-    PeopleOf, PolicyOf, action,
+    Attached, Entity, EntityEdit, EntityInfo, EntityKind, GroupOf, LabelChange, Labels, NewEntity,
+    NewUser, PeopleOf, PolicyOf, action,
 };
 
-use super::input::is_built_in;
 use super::paging::Page;
 use super::{output, policies, roles, users};
 use crate::query::{Call, QueryError, Xml};
@@ -20,6 +19,7 @@ pub(super) async fn create(
     let account = call.account.id;
     let path = params.optional("Path").unwrap_or("/").to_owned();
     let mut labels = Labels { path, tags: call.tags()?, description: String::new() };
+    let change = LabelChange::creating(&labels);
     let new = match kind.parse(params.required(&format!("{kind}Name"))?)? {
         Entity::User(name) => {
             let attached = Attached::default();
@@ -31,16 +31,18 @@ pub(super) async fn create(
                 bucket_access: None,
                 with_key: false,
             };
-            NewEntity::User(call.authorize(action::CreateUser, user)?)
+            NewEntity::User(call.authorize_labeled(action::CreateUser, user, &change)?)
         }
-        Entity::Group(name) => {
-            NewEntity::Group(call.authorize(action::CreateGroup, GroupOf { account, name })?)
-        }
-        Entity::Role(_) => roles::new_role(call)?,
+        Entity::Group(name) => NewEntity::Group(call.authorize_labeled(
+            action::CreateGroup,
+            GroupOf { account, name },
+            &change,
+        )?),
+        Entity::Role(_) => roles::new_role(call, &change)?,
         Entity::Policy(name) => {
             params.optional("Description").unwrap_or_default().clone_into(&mut labels.description);
             NewEntity::Policy(
-                call.authorize(action::CreatePolicy, PolicyOf { account, name })?,
+                call.authorize_labeled(action::CreatePolicy, PolicyOf { account, name }, &change)?,
                 call.policy_document()?,
             )
         }
@@ -69,8 +71,9 @@ pub(super) fn list(call: &Call<'_>, kind: EntityKind, out: &mut Xml) -> Result<(
     let only_attached = call.params.flag("OnlyAttached")?;
     let only_boundaries = policies::wants_boundaries(call)?;
     let is_wanted = |info: &EntityInfo| {
-        let other_scope = if is_built_in(&info.entity) { "Local" } else { "AWS" };
-        page.is_ahead(info.entity.name())
+        let is_built_in = info.policy.is_some_and(|policy| policy.is_built_in);
+        let other_scope = if is_built_in { "Local" } else { "AWS" };
+        page.is_ahead(&info.entity.sort_key())
             && call.wants_path(&info.details.labels.path)
             && scope != Some(other_scope)
             && (!only_attached || info.policy.is_some_and(|policy| policy.attachments > 0))
@@ -103,9 +106,30 @@ pub(super) async fn set_path(call: &Call<'_>, kind: EntityKind) -> Result<(), Qu
     }
 }
 
+pub(super) async fn tag(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
+    let change = LabelChange { tags: call.tags()?, ..LabelChange::default() };
+    let proof = call.authorize_labeled(call.iam_action(), call.named_entity(kind)?, &change)?;
+    Ok(call.api.people.edit_entity(proof, EntityEdit::Tag(change.tags)).await?)
+}
+
 pub(super) async fn untag(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
-    let keys = call.params.members("TagKeys", "").into_iter().map(str::to_owned).collect();
-    call.edit(kind, EntityEdit::Untag(keys)).await
+    let removed_tags = call.params.members("TagKeys", "").into_iter().map(str::to_owned).collect();
+    let change = LabelChange { removed_tags, ..LabelChange::default() };
+    let proof = call.authorize_labeled(call.iam_action(), call.named_entity(kind)?, &change)?;
+    Ok(call.api.people.edit_entity(proof, EntityEdit::Untag(change.removed_tags)).await?)
+}
+
+pub(super) fn summary(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
+    let proof = call.authorize(call.iam_action(), PeopleOf(call.account.id))?;
+    out.element("SummaryMap", |out| {
+        for (key, value) in call.api.people.account_summary(&proof) {
+            out.element("entry", |out| {
+                out.text("key", key);
+                out.text("value", value);
+            });
+        }
+    });
+    Ok(())
 }
 
 pub(super) fn list_tags(

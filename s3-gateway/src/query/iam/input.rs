@@ -11,11 +11,6 @@ use hyper::StatusCode;
 
 use crate::query::{Call, QueryError};
 
-pub(super) fn is_built_in(entity: &Entity) -> bool {
-    entity.kind() == EntityKind::Policy
-        && ready::ALL.iter().any(|ready| ready.name == entity.name())
-}
-
 impl Call<'_> {
     pub(super) fn iam_action(&self) -> IamAction {
         IamAction::find(self.action).expect("policies know every action of the table")
@@ -26,11 +21,15 @@ impl Call<'_> {
         &self,
         kind: EntityKind,
     ) -> Result<Authorized<IamAction, EntityOf>, QueryError> {
+        self.authorize(self.iam_action(), self.named_entity(kind)?)
+    }
+
+    pub(super) fn named_entity(&self, kind: EntityKind) -> Result<EntityOf, QueryError> {
         let entity = match kind {
             EntityKind::Policy => Entity::Policy(self.managed_policy()?),
             _ => kind.parse(&self.name_of(kind)?)?,
         };
-        self.authorize(self.iam_action(), entity.of(self.account.id))
+        Ok(entity.of(self.account.id))
     }
 
     /// `UserName`, `GroupName` or `RoleName`, in the case in which it is stored.
@@ -47,13 +46,8 @@ impl Call<'_> {
         Ok(self.api.people.edit_entity(self.about(kind)?, edit).await?)
     }
 
-    /// An ARN has no path, because policies know entities by name alone.
     pub(super) fn entity_arn(&self, entity: &Entity) -> String {
-        if is_built_in(entity) {
-            format!("arn:aws:iam::aws:{entity}")
-        } else {
-            format!("arn:aws:iam::{}:{entity}", self.account.number())
-        }
+        self.api.access.arn_of(&entity.clone().of(self.account.id))
     }
 
     /// The policy that `PolicyArn` names.
@@ -71,10 +65,11 @@ impl Call<'_> {
         if arn == self.entity_arn(&Entity::Policy(name.clone())) {
             return Ok(name);
         }
-        let built_in = ready::ALL.map(|ready| ready.name).join(", ");
+        let built_in: Vec<_> = ready::ALL.iter().chain(&ready::OF_AWS).map(|it| it.name).collect();
         Err(QueryError::not_found(format!(
-            "{arn} does not exist: ARNs have no path here, and the built-in policies below \
-             arn:aws:iam::aws:policy/ are {built_in}"
+            "{arn} does not exist: check its account and path. Below arn:aws:iam::aws:policy/ \
+             are {}, unless the account has a policy of that name",
+            built_in.join(", ")
         )))
     }
 
@@ -84,7 +79,6 @@ impl Call<'_> {
 
     pub(super) fn policy_document(&self) -> Result<Arc<WrittenPolicy>, QueryError> {
         let policy = WrittenPolicy::parse(self.params.required("PolicyDocument")?)?;
-        super::paths::reject_restrictions(policy.text())?;
         Ok(Arc::new(policy))
     }
 

@@ -6,7 +6,6 @@ mod issuers;
 mod keys;
 mod output;
 mod paging;
-mod paths;
 mod policies;
 mod roles;
 mod table;
@@ -41,7 +40,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
         Op::DeleteInline(kind) => {
             call.edit(kind, EntityEdit::DeleteInline(call.policy_name()?)).await
         }
-        Op::Tag(kind) => call.edit(kind, EntityEdit::Tag(call.tags()?)).await,
+        Op::Tag(kind) => entities::tag(call, kind).await,
         Op::Untag(kind) => entities::untag(call, kind).await,
         Op::ListTags(kind) => entities::list_tags(call, kind, out),
         Op::AddUserToGroup => users::set_member(call, true).await,
@@ -64,6 +63,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
         Op::UpdateRole => roles::update(call).await,
         Op::UpdateRoleDescription => roles::update_description(call, out).await,
         Op::UpdateAssumeRolePolicy => roles::update_trust(call).await,
+        Op::GetAccountSummary => entities::summary(call, out),
         Op::ListIssuers => issuers::list(call, out),
         Op::GetIssuer => issuers::get(call, out),
         Op::ListNone(owner, element) => entities::list_none(call, owner, element, out),

@@ -41,7 +41,7 @@ pub(super) fn entities(
     kind: EntityKind,
     all: Vec<EntityInfo>,
 ) -> Result<(), QueryError> {
-    let page = Page::of(call)?.cut(out, all, |info| info.entity.name().to_owned());
+    let page = Page::of(call)?.cut(out, all, |info| info.entity.sort_key());
     let name = if kind == EntityKind::Policy { "Policies".to_owned() } else { format!("{kind}s") };
     out.list(&name, &page, |out, info| summary(call, out, info));
     Ok(())

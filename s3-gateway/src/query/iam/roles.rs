@@ -1,14 +1,14 @@
 //! What only roles have: a trust policy, a description and a longest session.
 
 use coffer_access::{
-    EntityInfo, EntityKind, NewEntity, NewRole, RoleEdit, RoleName, RoleOf, action,
+    EntityInfo, EntityKind, LabelChange, NewEntity, NewRole, RoleEdit, RoleName, RoleOf, action,
 };
 
 use super::output;
 use crate::query::{Call, QueryError, Xml};
 
-pub(super) fn new_role(call: &Call<'_>) -> Result<NewEntity, QueryError> {
-    let create = call.authorize(action::CreateRole, named(call)?)?;
+pub(super) fn new_role(call: &Call<'_>, change: &LabelChange) -> Result<NewEntity, QueryError> {
+    let create = call.authorize_labeled(action::CreateRole, named(call)?, change)?;
     let role = NewRole {
         trust: call.params.required("AssumeRolePolicyDocument")?.to_owned(),
         description: call.params.optional("Description").unwrap_or_default().to_owned(),

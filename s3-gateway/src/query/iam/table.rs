@@ -40,6 +40,7 @@ pub(super) enum Op {
     UpdateRole,
     UpdateRoleDescription,
     UpdateAssumeRolePolicy,
+    GetAccountSummary,
     ListIssuers,
     GetIssuer,
     /// Lists, under this element, what cannot be created here. Tools look for it before they delete
@@ -122,6 +123,7 @@ pub(super) const ACTIONS: &[(&str, Op)] = &[
     ("ListSSHPublicKeys", Op::ListNone(Some(User), "SSHPublicKeys")),
     ("ListSigningCertificates", Op::ListNone(Some(User), "Certificates")),
     ("ListServiceSpecificCredentials", Op::ListNone(Some(User), "ServiceSpecificCredentials")),
+    ("GetAccountSummary", Op::GetAccountSummary),
     ("ListOpenIDConnectProviders", Op::ListIssuers),
     ("GetOpenIDConnectProvider", Op::GetIssuer),
     ("ListVirtualMFADevices", Op::ListNone(None, "VirtualMFADevices")),
