@@ -15,3 +15,13 @@ fn users_sign_in_at_a_provider() {
 fn jobs_assume_roles_with_a_token() {
     oidc_script("web_identity.py").arg("Quick").passes(6, LIMIT);
 }
+
+#[test]
+fn providers_differ() {
+    oidc_script("dialects.py").arg("Dialects").passes(6, LIMIT);
+}
+
+#[test]
+fn untrusted_text_and_secrets() {
+    oidc_script("untrusted_text.py").passes(5, LIMIT);
+}

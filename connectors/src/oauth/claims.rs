@@ -38,6 +38,12 @@ impl Claims {
         found.map(String::as_str).ok_or(TokenProblem::Audience)
     }
 
+    /// Whether an ID token was issued to this client, and does not merely list it among others.
+    pub fn is_issued_to(&self, client_id: &str) -> bool {
+        let party = self.0.get("azp").filter(|party| !party.is_null());
+        party.or_else(|| self.0.get("aud")).is_some_and(|value| texts(value) == [client_id])
+    }
+
     /// Every claim as a list of texts. Nested ones have names such as `realm_access.roles`.
     pub fn flatten(&self) -> BTreeMap<String, Vec<String>> {
         let mut all = BTreeMap::new();
@@ -67,7 +73,7 @@ impl Claims {
     }
 
     /// A time, which may have a fraction.
-    fn seconds(&self, name: &'static str) -> Result<Option<u64>, TokenProblem> {
+    pub fn seconds(&self, name: &'static str) -> Result<Option<u64>, TokenProblem> {
         let Some(value) = self.0.get(name) else { return Ok(None) };
         let time = value.as_f64().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
         Ok(Some(time.ok_or(TokenProblem::Claim(name))?.as_secs()))

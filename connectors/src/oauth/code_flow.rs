@@ -16,6 +16,7 @@ use oauth2::{
     StandardTokenResponse, TokenResponse, TokenUrl,
 };
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::transport::send;
@@ -23,8 +24,15 @@ use super::{OAuthError, Transport};
 use crate::http::HttpError;
 
 /// Error codes that are about the user's grant. Not all providers use the standard's, the first.
-const GRANT_ERRORS: [&str; 4] =
-    ["invalid_grant", "invalid_request", "access_denied", "bad_verification_code"];
+const GRANT_ERRORS: [&str; 7] = [
+    "invalid_grant",
+    "invalid_request",
+    "access_denied",
+    "bad_verification_code",
+    "interaction_required",
+    "login_required",
+    "consent_required",
+];
 /// Generous, because giving up can lose a refresh token whose predecessor is already spent.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Tokens are stored with their user.
@@ -194,7 +202,15 @@ fn classify(response: HttpResponse) -> Result<HttpResponse, OAuthError> {
             Err(OAuthError::GrantRejected)
         }
         Some(Rejection { error }) => Err(OAuthError::ClientRejected(format!("{error:.40}"))),
-        None if status == StatusCode::OK => Ok(response),
+        None if status == StatusCode::OK => Ok(response.map(without_unused_fields)),
         None => Err(OAuthError::Status(status.as_u16())),
     }
+}
+
+/// The library rejects a whole response for a lifetime in quotes, or for scopes in a list.
+fn without_unused_fields(body: Vec<u8>) -> Vec<u8> {
+    let Ok(Value::Object(mut fields)) = serde_json::from_slice::<Value>(&body) else { return body };
+    fields.remove("expires_in");
+    fields.remove("scope");
+    Value::Object(fields).to_string().into_bytes()
 }

@@ -23,7 +23,7 @@ pub enum OAuthError {
     /// Discovery names a URL that must not be used.
     #[error("the provider names an endpoint that is not an https URL")]
     InsecureUrl,
-    /// The code or the refresh token does not work, and never will.
+    /// The user's code or token no longer works.
     #[error("the provider has rejected the authorization")]
     GrantRejected,
     /// The token endpoint returned this other error code.

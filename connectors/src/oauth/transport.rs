@@ -16,6 +16,8 @@ use crate::tls::Trust;
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RESPONSE_MAX: usize = 1 << 20;
 const JSON: &str = "application/json";
+/// Kubernetes serves its keys only under the second type (RFC 7517, section 8.5).
+const ACCEPTED_TYPES: &str = "application/json, application/jwk-set+json";
 
 /// Sends requests to the endpoints of one provider.
 #[derive(Clone)]
@@ -53,11 +55,14 @@ impl Transport {
         bearer: Option<&str>,
         what: &'static str,
     ) -> Result<T, OAuthError> {
-        let mut request = self.client.get(self.check(url)?).header(ACCEPT, JSON);
+        let mut request = self.client.get(self.check(url)?).header(ACCEPT, ACCEPTED_TYPES);
         if let Some(token) = bearer {
             request = request.bearer_auth(token);
         }
         let response = send(request, TIMEOUT).await?;
+        if bearer.is_some() && reports_suspension(&response) {
+            return Err(OAuthError::GrantRejected);
+        }
         if response.status() != StatusCode::OK {
             return Err(OAuthError::Status(response.status().as_u16()));
         }
@@ -69,6 +74,12 @@ impl Transport {
             .is_some_and(|url| url.tls || (self.allows_plain_loopback && url.is_loopback()));
         Url::parse(url).ok().filter(|_| is_safe).ok_or(OAuthError::InsecureUrl)
     }
+}
+
+/// GitHub uses 403 for a suspended user and for its rate limit, so only the message tells them apart.
+fn reports_suspension(response: &Response<Vec<u8>>) -> bool {
+    response.status() == StatusCode::FORBIDDEN
+        && String::from_utf8_lossy(response.body()).contains("Your account was suspended")
 }
 
 /// The response is taken for JSON, whatever type it has.

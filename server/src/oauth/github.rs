@@ -50,11 +50,7 @@ impl GitHub {
             &format!("{url}/login/oauth/access_token"),
         );
         let flow = flow.map_err(|error| Failure::from_error(&error))?.with_secret_in_body();
-        let api_url = match url.as_str() {
-            "https://github.com" => "https://api.github.com".to_owned(),
-            enterprise => format!("{enterprise}/api/v3"),
-        };
-        Ok(Self { client, flow, api_url, policies: settings.policies.clone() })
+        Ok(Self { client, flow, api_url: api_url(url), policies: settings.policies.clone() })
     }
 
     async fn identity(&self, token: &str) -> Result<ExternalIdentity, OAuthError> {
@@ -94,6 +90,16 @@ impl GitHub {
     }
 }
 
+/// The hosted editions have a host for their API, and Enterprise Server has a path.
+fn api_url(url: &str) -> String {
+    match url.strip_prefix("https://") {
+        Some(host) if host == "github.com" || host.ends_with(".ghe.com") => {
+            format!("https://api.{host}")
+        }
+        _ => format!("{url}/api/v3"),
+    }
+}
+
 impl IdentityProvider for GitHub {
     fn id(&self) -> &str {
         &self.client.id
@@ -112,8 +118,10 @@ impl IdentityProvider for GitHub {
             let Some(token) = credential else { return Ok(Recheck::Unknown) };
             match self.identity(token.expose()).await {
                 Ok(identity) if identity.subject == subject => Ok(Recheck::Present(identity)),
-                // Not 403, with which GitHub also reports its rate limit.
-                Ok(_) | Err(OAuthError::Status(401)) => Ok(Recheck::Removed),
+                // Not every 403, with which GitHub also reports its rate limit.
+                Ok(_) | Err(OAuthError::Status(401) | OAuthError::GrantRejected) => {
+                    Ok(Recheck::Removed)
+                }
                 Err(error) => Err(provider_error(&error)),
             }
         })
@@ -147,5 +155,17 @@ impl RedirectProvider for GitHub {
             let identity = self.identity(&token).await?;
             Ok(ExternalIdentity { credential: Some(Secret::new(token.as_str())), ..identity })
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_edition_has_its_api() {
+        assert_eq!(api_url("https://github.com"), "https://api.github.com");
+        assert_eq!(api_url("https://acme.ghe.com"), "https://api.acme.ghe.com");
+        assert_eq!(api_url("https://git.example"), "https://git.example/api/v3");
     }
 }

@@ -4,6 +4,7 @@
 mod client;
 mod github;
 mod oidc;
+mod requirements;
 mod web_identity;
 
 use std::sync::Arc;

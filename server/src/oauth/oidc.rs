@@ -15,6 +15,7 @@ use coffer_types::Clock;
 use futures::future::BoxFuture;
 
 use super::client::{Client, attempt, provider_error};
+use super::requirements;
 use crate::config::OidcSettings;
 use crate::failure::Failure;
 
@@ -79,6 +80,7 @@ impl Oidc {
         if claims.text("nonce") != Some(&challenge.nonce) {
             return Err(TokenProblem::Claim("nonce").into());
         }
+        requirements::check(&self.settings.parameters, &claims, SystemClock::new().wall())?;
         if tokens.refresh.is_none() {
             self.no_refresh_warning.call_once(|| {
                 tracing::warn!(
@@ -116,7 +118,7 @@ impl Oidc {
         let client_id = &self.settings.client.client_id;
         let now = SystemClock::new().wall();
         let claims = self.issuer.verify(token, std::slice::from_ref(client_id), now).await?;
-        if claims.text("azp").is_some_and(|party| party != client_id) {
+        if !claims.is_issued_to(client_id) {
             return Err(TokenProblem::Audience.into());
         }
         Ok(Some(claims))
