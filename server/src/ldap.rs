@@ -110,7 +110,9 @@ fn explain(error: &LdapError) -> ProviderError {
         LdapError::ServiceAccount(_) => "ldap.bind_dn and ldap.bind_password_file",
         LdapError::Search { .. } => "that base and the service account's permissions",
         LdapError::TooManyMatches { .. } => "ldap.user_filter and ldap.group_filter",
-        LdapError::MissingAttribute(_) => "ldap.id_attribute and the service account's permissions",
+        LdapError::MissingAttribute(_) => {
+            "ldap.name_attribute, ldap.id_attribute and the service account's permissions"
+        }
     };
     ProviderError(format!("{error}; check {suspects}"))
 }

@@ -55,7 +55,7 @@ impl LdapSettings {
             require_with(layers, key, "ldap.url");
             require_with(layers, "ldap.url", key);
         }
-        let entries = layers.each("ldap.policies", |text| Ok(text.to_owned()));
+        let entries = layers.each("ldap.policies", rule);
         let policies = PolicyMap::parse(&entries).unwrap_or_else(|error| {
             layers.problem(layers.origin("ldap.policies"), format!("ldap.policies: {error}"));
             PolicyMap::default()
@@ -110,6 +110,13 @@ fn base(text: &str) -> Result<String, ValueError> {
     checked(text, text.contains('='), "a DN such as ou=people,dc=example,dc=com")
 }
 
+/// A group's DN, which other products expect here, would silently match no group.
+fn rule(text: &str) -> Result<String, ValueError> {
+    let group = text.rsplit_once('=').map_or("", |(group, _)| group);
+    let is_dn = group.contains('=') && group.contains(',');
+    checked(text, !is_dn, "GROUP=POLICY with only the group's cn, such as developers=readwrite")
+}
+
 fn attribute(text: &str) -> Result<String, ValueError> {
     let is_valid = text.starts_with(|c: char| c.is_ascii_alphabetic())
         && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
@@ -130,4 +137,15 @@ fn group_filter(text: &str) -> Result<String, ValueError> {
 
 fn checked(text: &str, is_valid: bool, expected: &'static str) -> Result<String, ValueError> {
     if is_valid { Ok(text.to_owned()) } else { Err(ValueError::unexpected(text, expected)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_cannot_name_a_dn() {
+        assert!(rule("Sales, Europe=readonly").is_ok());
+        assert!(rule("cn=sales,ou=groups,dc=example=readonly").is_err());
+    }
 }
