@@ -91,7 +91,16 @@ pub(crate) fn holds(number: u64, summary: &Summary) -> String {
 }
 
 pub(super) fn made(made: &Made) -> JobOutcome {
-    let Made { number, summary, has_key, not_pruned, unavailable, protected, is_versioned } = made;
+    let Made {
+        number,
+        summary,
+        has_key,
+        last_with_key,
+        not_pruned,
+        unavailable,
+        protected,
+        is_versioned,
+    } = made;
     let (backup, copied) = (holds(*number, summary), bytes(summary.written));
     let with = if *has_key { "with" } else { "without" };
     let mut text = vec![format!("{backup} was created {with} the store key; {copied} copied.")];
@@ -108,6 +117,12 @@ pub(super) fn made(made: &Made) -> JobOutcome {
              with `coffer check`, and delete or replace them."
                 .to_owned(),
         );
+    }
+    if let Some(last) = last_with_key {
+        text.push(format!(
+            "The store key was rotated, so the passphrase restores nothing newer than backup \
+             {last}: run `coffer backup` once with --passphrase-file."
+        ));
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
     let state = if text.len() == 1 { JobState::Done } else { JobState::Damaged };

@@ -244,7 +244,8 @@ impl Service {
         let options = BackupOptions { keep: self.settings.keep, continues, notes, ..options };
         let made = snapshot.back_up(&repository, options, progress).await?;
         let time = made.summary.time;
-        let good = (made.summary.lacking == 0).then_some(time).or_else(|| self.last(target)?.good);
+        let is_complete = made.summary.lacking == 0 && made.last_with_key.is_none();
+        let good = is_complete.then_some(time).or_else(|| self.last(target)?.good);
         self.note(target, LastBackup { made: time, good, unfinished: false }).await;
         Ok(messages::made(&made))
     }

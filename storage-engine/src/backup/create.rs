@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 use super::packs::Packer;
 use super::prune::Retention;
 use super::repository::ROWS;
+use super::store_keys::last_with_replaced_key;
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
 use crate::background::index_check;
@@ -44,6 +45,8 @@ pub struct Made {
     pub summary: Summary,
     /// Whether it has the store key, under a passphrase.
     pub has_key: bool,
+    /// If it lacks the key because that was rotated: the last backup that includes its own.
+    pub last_with_key: Option<u64>,
     /// Why older backups were not removed, if they were not.
     pub not_pruned: Option<BackupError>,
     /// How many of the extents that it lacks are on drives that are away, and not known to be damaged.
@@ -99,8 +102,12 @@ impl Snapshot {
             Some(last) => writer.lineage.follow(&last.writer, listed[0].number)?,
             None => None,
         };
-        let retention =
-            Retention { keep: options.keep, protected: link.map_or(0, |link| link.protected) };
+        let keys = self.store.last_keys();
+        let mut retention = Retention {
+            keep: options.keep,
+            protected: link.map_or(0, |link| link.protected),
+            last_with_key: last_with_replaced_key(repository, &listed, &keys).await?,
+        };
         writer.look().await?;
         if let Some(last) = &last {
             writer.sample(last).await?;
@@ -120,7 +127,9 @@ impl Snapshot {
         let had_key = last.as_ref().is_some_and(|last| last.sealed_key.is_some());
         manifest.sealed_key =
             sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
-        if had_key && manifest.sealed_key.is_none() {
+        if manifest.sealed_key.is_some() {
+            retention.last_with_key = None;
+        } else if had_key {
             tracing::warn!(
                 "the store key has changed, so backups to this target no longer include it: run \
                  `coffer backup` once with --passphrase-file"
@@ -135,6 +144,7 @@ impl Snapshot {
         Ok(Made {
             number,
             has_key: manifest.sealed_key.is_some(),
+            last_with_key: retention.last_with_key,
             summary: manifest.summary,
             unavailable,
             protected: *pruned.as_ref().unwrap_or(&0),

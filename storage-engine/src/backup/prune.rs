@@ -17,6 +17,8 @@ pub(super) struct Retention {
     pub(super) keep: usize,
     /// And all up to this number.
     pub(super) protected: u64,
+    /// And this one, which is the last that its passphrase restores.
+    pub(super) last_with_key: Option<u64>,
 }
 
 /// Keeps the newest `keep` backups, the newest that is whole, and the newest that was complete when
@@ -43,7 +45,8 @@ pub(super) async fn prune(
             None => false,
         };
         let is_whole = was_complete && files.iter().all(|file| writer.has(*file));
-        if is_new || (is_whole && !has_whole) || (was_complete && !has_complete) {
+        let has_last_key = retention.last_with_key == Some(listed.number);
+        if is_new || has_last_key || (is_whole && !has_whole) || (was_complete && !has_complete) {
             has_complete |= was_complete;
             has_whole |= is_whole;
             needed.extend(files.iter().map(|(_, blob)| blob.hash));

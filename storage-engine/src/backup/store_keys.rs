@@ -2,12 +2,33 @@
 
 use coffer_types::GroupId;
 
-use super::{Backup, BackupError, Which};
+use super::repository::{Listed, if_whole};
+use super::{Backup, BackupError, Repository, Which};
 use crate::format::key_history::{KeyHistory, StoreKeys};
 use crate::format::store_key::{StoreKey, StoreKeyId};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::store::store_keys::{HISTORY, KIND};
+
+/// The newest backup that includes its store key, if a rotation has replaced that key.
+pub(super) async fn last_with_replaced_key(
+    repository: &Repository,
+    newest_first: &[Listed],
+    keys: &StoreKeys,
+) -> Result<Option<u64>, BackupError> {
+    if keys.earlier.is_empty() {
+        return Ok(None);
+    }
+    for listed in newest_first {
+        if let Some(manifest) = if_whole(repository.manifest(*listed).await)?
+            && manifest.sealed_key.is_some()
+        {
+            let is_replaced = keys.earlier.iter().any(|key| key.id().0 == manifest.key);
+            return Ok(is_replaced.then_some(listed.number));
+        }
+    }
+    Ok(None)
+}
 
 impl Backup {
     /// The store key that it was made with.
