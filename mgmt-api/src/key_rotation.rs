@@ -25,7 +25,7 @@ pub struct RotateStoreKey {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct RetireStoreKey {
-    /// Do so although nodes are pending. They do not start until they are given the new key.
+    /// Do so although nodes are away. They do not serve until they are given the new key.
     pub force: bool,
 }
 

@@ -19,12 +19,12 @@ fn root_key() {
 
 #[test]
 fn after_failures() {
-    iam_script("key_rotation.py").arg("Failures").passes(3, LIMIT);
+    iam_script("key_rotation.py").arg("Failures").passes(6, LIMIT);
 }
 
 #[test]
 fn in_a_cluster() {
-    iam_script("key_rotation_cluster.py").passes(4, LIMIT);
+    iam_script("key_rotation_cluster.py").passes(6, LIMIT);
 }
 
 #[test]

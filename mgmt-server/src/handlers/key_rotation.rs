@@ -88,7 +88,9 @@ impl From<StoreKeyError> for Failure {
             StoreKeyError::InProgress | StoreKeyError::NotInProgress => {
                 conflict("invalid-key-state", "Not possible in the key's state")
             }
-            StoreKeyError::Pending(_) => conflict("key-in-use", "Key in use"),
+            StoreKeyError::Pending(_) | StoreKeyError::NotInstalled(_) => {
+                conflict("key-in-use", "Key in use")
+            }
             StoreKeyError::Missed(_) | StoreKeyError::Drive(_) => Self::unavailable(detail),
             StoreKeyError::Metadata(error) => error.into(),
         }

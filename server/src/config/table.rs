@@ -41,7 +41,8 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .details(
             "One line, `ACCESS-KEY-ID:SECRET`, or a copy of a `credentials` file; meant for \
              Docker, Kubernetes and systemd secrets. Without it the first start generates a key. \
-             To rotate the key, change the file and restart.",
+             To rotate the key, run `coffer root-key rotate`, and put the new one here. A key that \
+             was never used replaces the root key at the next start.",
         ),
     one("store_key_file", Some("--store-key-file"), "")
         .about("File with the store key, which encrypts stored secrets")

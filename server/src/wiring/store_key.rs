@@ -1,6 +1,8 @@
 //! Each node's part in a rotation of the store key.
 
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use coffer_storage_engine::Engine;
@@ -31,6 +33,39 @@ pub(super) async fn configured(settings: &Settings) -> Option<Zeroizing<[u8; 32]
     tokio::task::spawn_blocking(read).await.ok()?
 }
 
+/// Flushes a key file and its name. `cp` and editors do not, so a power cut after the overlap could
+/// bring back the retired key, or leave an empty file.
+fn flush_key_file(file: &Path) -> io::Result<()> {
+    if !file.is_file() {
+        return Ok(());
+    }
+    let link = std::path::absolute(file)?;
+    let target = file.canonicalize()?;
+    // Mounted secrets may not support flushing, and their directory may be unreadable.
+    let impossible = [
+        ErrorKind::InvalidInput,
+        ErrorKind::Unsupported,
+        ErrorKind::ReadOnlyFilesystem,
+        ErrorKind::PermissionDenied,
+    ];
+    for path in [Some(file), target.parent(), link.parent()].into_iter().flatten() {
+        if let Err(error) = File::open(path).and_then(|opened| opened.sync_all())
+            && !impossible.contains(&error.kind())
+        {
+            return Err(error);
+        }
+    }
+    Ok(())
+}
+
+/// Returns once the cluster has retired this node's key. The node then cannot read any secret.
+pub(crate) async fn until_missed(engine: &Engine) {
+    while !matches!(engine.store_key_status(), Err(StoreKeyError::Missed(_))) {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+    tracing::info!("this node has missed a rotation of the store key");
+}
+
 /// The job that follows rotations, and finishes one that a crash has interrupted.
 pub(crate) struct StoreKeyJob {
     engine: Engine,
@@ -59,10 +94,8 @@ impl StoreKeyJob {
         loop {
             match self.step().await {
                 Ok(()) => failures = 0,
-                Err(error @ StoreKeyError::Missed(_)) => {
-                    tracing::error!("{error}");
-                    return;
-                }
+                // The store is about to be closed: see `until_missed`.
+                Err(StoreKeyError::Missed(_)) => return,
                 // The health of the store shows a full drive, or a cluster without a leader.
                 Err(StoreKeyError::Metadata(error)) => {
                     tracing::debug!(%error, "the rotation of the store key has to wait");
@@ -78,6 +111,14 @@ impl StoreKeyJob {
         }
     }
 
+    async fn flush_configured_key(&self) -> Result<(), StoreKeyError> {
+        let Some(file) = self.settings.store_key_file.clone() else { return Ok(()) };
+        let flushed = tokio::task::spawn_blocking(move || flush_key_file(&file)).await;
+        flushed
+            .unwrap_or_else(|error| Err(error.into()))
+            .map_err(|error| StoreKeyError::Drive(format!("cannot flush store_key_file: {error}")))
+    }
+
     async fn step(&mut self) -> Result<(), StoreKeyError> {
         let status = self.engine.store_key_status()?;
         if status.rotated_at.is_none() {
@@ -87,6 +128,9 @@ impl StoreKeyJob {
         let drives = self.engine.drive_folders();
         if status.previous.is_some() || self.written != current || self.drives != drives {
             let configured = configured(&self.settings).await.map(|key| StoreKey::new(key).id());
+            if status.previous.is_some() && configured == current {
+                self.flush_configured_key().await?;
+            }
             self.engine.follow_store_key(configured).await?;
             self.written = current;
             self.drives = drives;

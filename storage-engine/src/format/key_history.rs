@@ -21,7 +21,7 @@ const VERSION: u8 = 1;
 pub(crate) struct KeyHistory {
     current: [u8; 8],
     pub(crate) rotated_at: Timestamp,
-    /// Newest first.
+    /// The previous key first.
     earlier: Vec<EarlierKey>,
 }
 
@@ -67,7 +67,7 @@ impl KeyHistory {
 /// The keys in memory.
 pub(crate) struct StoreKeys {
     pub(crate) current: StoreKey,
-    /// Newest first.
+    /// The previous key first.
     pub(crate) earlier: Vec<StoreKey>,
     /// Seals with the current key, and opens with any.
     pub(crate) sealer: Sealer,
@@ -80,7 +80,18 @@ impl StoreKeys {
         Self { current, earlier, sealer }
     }
 
-    fn all(&self) -> impl Iterator<Item = &StoreKey> {
+    /// The same keys, with the previous one as the current one.
+    pub(crate) fn reverted(&self) -> Self {
+        let mut current = self.current.clone();
+        let mut earlier = self.earlier.clone();
+        if let Some(previous) = earlier.first_mut() {
+            std::mem::swap(previous, &mut current);
+        }
+        Self::new(current, earlier)
+    }
+
+    /// The current key, the previous one, and then the others.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &StoreKey> {
         std::iter::once(&self.current).chain(&self.earlier)
     }
 

@@ -7,7 +7,10 @@
 //! ```
 //!
 //! A confirmation is a document named by the node's id. It holds a version byte (1) and the id of
-//! the key that the node would start with.
+//! the key that the node would start with. That has to hold after a power cut: the node has applied
+//! the rotation, so its log has flushed it, and the key's file is flushed before the confirmation.
+
+use std::sync::Arc;
 
 use coffer_types::{GroupId, NodeId, Timestamp};
 use futures::future::join_all;
@@ -65,11 +68,19 @@ pub enum StoreKeyError {
     NotInProgress,
     /// These nodes could not start without the previous key.
     #[error(
-        "the previous key is still needed by {}: bring back nodes that are away, and put the new \
-         key into store_key_file or COFFER_STORE_KEY where these are set; or use --force",
+        "the previous key is still needed by {}: bring back or remove nodes that are away, and put \
+         the new key into store_key_file or COFFER_STORE_KEY where these are set. --force skips \
+         only nodes that are away; their next start fails and asks for the new key",
         .0.join(", ")
     )]
     Pending(Vec<String>),
+    /// The handover may be the only copy of the new key.
+    #[error(
+        "this server could not start without the previous key: put the key with the ID {0} into \
+         store_key_file, or restart with it if it comes from COFFER_STORE_KEY or a systemd \
+         credential. If that key is lost, run `coffer store-key rotate` with another"
+    )]
+    NotInstalled(StoreKeyId),
     /// The overlap has ended before this node got the key.
     #[error(
         "this node has missed a rotation of the store key: give it the key with the ID {0}, for \
@@ -129,18 +140,69 @@ fn confirmation(key: StoreKeyId) -> Vec<u8> {
     [&[1], &key.0[..]].concat()
 }
 
-fn has_confirmed(store: &Store, node: NodeId, key: StoreKeyId) -> Result<bool, MetadataError> {
+fn stored_confirmation(store: &Store, node: NodeId) -> Result<Option<DocumentRow>, MetadataError> {
     let row_key = document_key(CONFIRMATIONS, &node.to_string());
-    let row = query::get::<DocumentRow>(&store.view(GroupId::SYSTEM), &row_key)?;
-    Ok(row.is_some_and(|row| row.bytes == confirmation(key)))
+    query::get::<DocumentRow>(&store.view(GroupId::SYSTEM), &row_key)
+}
+
+fn has_confirmed(store: &Store, node: NodeId, key: StoreKeyId) -> Result<bool, MetadataError> {
+    Ok(stored_confirmation(store, node)?.is_some_and(|row| row.bytes == confirmation(key)))
+}
+
+/// Records the key that this node would start with. After a lost race, its job tries again.
+async fn confirm(store: &Store, key: StoreKeyId) -> Result<(), MetadataError> {
+    let node = store.identity().node;
+    let stored = stored_confirmation(store, node)?;
+    if stored.as_ref().is_some_and(|row| row.bytes == confirmation(key)) {
+        return Ok(());
+    }
+    let write = DocumentWrite {
+        // Followers may only write with a condition.
+        expected_revision: Some(stored.map_or(0, |row| row.revision)),
+        ..document(CONFIRMATIONS, &node.to_string(), Some(confirmation(key)))
+    };
+    store.propose(GroupId::SYSTEM, Command::WriteBatch(vec![Write::Document(write)])).await?;
+    tracing::debug!(%key, "confirmed the store key for the next start");
+    Ok(())
+}
+
+/// A running node that has not seen the handover yet would lose access to all secrets with it.
+fn running_nodes_have_confirmed(store: &Store, key: StoreKeyId) -> Result<bool, MetadataError> {
+    let Some(cluster) = store.cluster() else { return Ok(true) };
+    for node in cluster.topology().nodes.keys() {
+        if cluster.is_up(*node) && !has_confirmed(store, *node, key)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Whether any node has the current key on its drives or in its settings.
+fn is_installed(store: &Store, status: &StoreKeyStatus) -> Result<bool, MetadataError> {
+    let nodes: Vec<_> = match store.cluster() {
+        Some(cluster) => cluster.topology().nodes.keys().copied().collect(),
+        None => vec![store.identity().node],
+    };
+    for node in nodes {
+        if has_confirmed(store, node, status.current)? {
+            return Ok(true);
+        }
+    }
+    Ok(status.is_on_drives)
 }
 
 pub(crate) async fn rotate(store: &Store, next: Option<StoreKey>) -> Result<(), StoreKeyError> {
     let last = Rotation::read(&store.view(GroupId::SYSTEM))?;
-    if status_of(store, last.as_ref())?.previous.is_some() {
-        return Err(StoreKeyError::InProgress);
+    let status = status_of(store, last.as_ref())?;
+    let mut keys = store.keys()?;
+    if status.previous.is_some() {
+        if is_installed(store, &status)? {
+            return Err(StoreKeyError::InProgress);
+        }
+        // The operator may have lost the new key. The nodes still start with the previous one, so
+        // that one has to open the next handover.
+        keys = Arc::new(keys.reverted());
     }
-    let keys = store.keys()?;
     if keys.earlier.len() >= ROTATIONS_MAX {
         return Err(StoreKeyError::TooMany);
     }
@@ -175,11 +237,8 @@ pub(crate) async fn follow(
         if status.is_on_drives { Some(write_to_drives(store).await?) } else { configured };
     // An unreadable key file withdraws an earlier confirmation.
     let starts_with = starts_with.unwrap_or(StoreKeyId([0; 8]));
-    let node = store.identity().node;
-    if status.previous.is_some() && !has_confirmed(store, node, starts_with)? {
-        let write = document(CONFIRMATIONS, &node.to_string(), Some(confirmation(starts_with)));
-        store.propose(GroupId::SYSTEM, Command::WriteBatch(vec![Write::Document(write)])).await?;
-        tracing::debug!(key = %starts_with, "confirmed the store key for the next start");
+    if status.previous.is_some() {
+        confirm(store, starts_with).await?;
     }
     Ok(())
 }
@@ -192,7 +251,11 @@ pub(crate) async fn retire(store: &Store, is_forced: bool) -> Result<(), StoreKe
     let last = Rotation::read(&store.view(GroupId::SYSTEM))?;
     let status = status_of(store, last.as_ref())?;
     let last = last.filter(|_| status.previous.is_some()).ok_or(StoreKeyError::NotInProgress)?;
-    if !is_forced && !status.pending_nodes.is_empty() {
+    if !is_installed(store, &status)? {
+        return Err(StoreKeyError::NotInstalled(status.current));
+    }
+    let may_force = is_forced && running_nodes_have_confirmed(store, status.current)?;
+    if !may_force && !status.pending_nodes.is_empty() {
         return Err(StoreKeyError::Pending(status.pending_nodes));
     }
     if status.is_on_drives {

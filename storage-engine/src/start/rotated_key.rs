@@ -44,8 +44,17 @@ pub(super) fn find(loaded: &Loaded, config: &EngineConfig) -> Result<StoreKey, O
             .collect(),
     };
     let unlocked = candidates.iter().find_map(|key| Some(rotation.as_ref()?.unlock(key)?.current));
-    let found = unlocked.or_else(|| candidates.into_iter().find(|key| key.id() == needed));
+    let found = unlocked.or_else(|| candidates.iter().find(|key| key.id() == needed).cloned());
     found.ok_or_else(|| {
+        let is_retired = |key: &&StoreKey| history.is_some_and(|all| all.has_replaced(key.id()));
+        if let Some(retired) = candidates.iter().find(is_retired) {
+            return OpenError::Refused(format!(
+                "the store key {} was retired: give the one with the ID {needed}, in a cluster \
+                 from another node. If that is lost for good, move the retired key out of \
+                 store.key and the settings, and see `coffer reset-store-key --help`",
+                retired.id()
+            ));
+        }
         OpenError::Refused(format!(
             "the store key is not the one that these drives need, which has the ID {needed}: give \
              that one. A node that was away during a rotation needs the previous key until it has \

@@ -41,6 +41,11 @@ impl Rotation {
     pub(crate) fn unlock(&self, key: &StoreKey) -> Option<StoreKeys> {
         self.history.unlock(key, self.handover.as_deref())
     }
+
+    /// A rotation that replaces an unfinished one is handed over from the previous key.
+    fn unlock_after(&self, known: &StoreKeys) -> Option<StoreKeys> {
+        known.all().take(2).find_map(|key| self.unlock(key))
+    }
 }
 
 /// The keys that `key` gives access to in a stopped store.
@@ -73,7 +78,7 @@ impl Store {
         if cached.position != position
             && let Some(rotation) = Rotation::read(&system)?
             && rotation.revision != cached.revision
-            && let Some(keys) = rotation.unlock(&cached.keys.current)
+            && let Some(keys) = rotation.unlock_after(&cached.keys)
         {
             cached.revision = rotation.revision;
             cached.keys = Arc::new(keys);

@@ -43,7 +43,7 @@ class StoreKey(NodeCase):
         previous = Path(drive, f"store.key.{first}")
         self.assertEqual(previous.stat().st_mode & 0o777, 0o600)
         node.environment["COFFER_STORE_KEY_FILE"] = str(previous)
-        assert_start_fails(node, rotated["id"])
+        assert_start_fails(node, f"{first} was retired: give the one with the ID {rotated['id']}")
 
     def test_off_the_drive(self):
         file, new = write_secret(self.directory / "key"), write_secret(self.directory / "new")
@@ -66,19 +66,19 @@ class StoreKey(NodeCase):
 
     def test_backups_stay_restorable(self):
         node, target = self.node(), str(self.directory / "backups")
-        node.announced.append("no longer include it")
+        node.announced.append("--passphrase-file")
         data = Secrets(node)
         passphrase = ["--passphrase-file", write_secret(self.directory / "passphrase")]
         node.coffer("backup", target, *passphrase)
         current = f"{node.drives[0]}/store.key"
         previous = f"{current}.{rotate(node)['previousId']}"
-        self.assertIn("without the store key", node.coffer("backup", target))
-        self.assertIn("no longer include it", node.log())
-        rows = b"".join(file.read_bytes() for file in Path(target, "rows").iterdir())
-        self.assertIn(b"history", rows)
-        self.assertNotIn(b"andover", rows)
+        self.assertIn("without the store key", node.coffer("backup", target, code=None))
         node.coffer("restore", target, "unused", "--store-key-file", previous, code=2)
-        data.check(self.restored(target, "--store-key-file", current))
+        restored = self.restored(target, "--store-key-file", current)
+        data.check(restored)
+        # The backup has the history, but not the handover.
+        self.assertTrue(status(restored)["rotatedAt"])
+        self.assertIsNone(status(restored).get("previousId"))
         for key in (["--store-key-file", previous], ["--store-key-file", current], passphrase):
             data.check(self.restored(target, "--number", "1", *key))
         node.coffer("restore", target, "--number", "1", "--bucket", "vault", "--as", "copy")
@@ -98,6 +98,57 @@ class StoreKey(NodeCase):
 
 
 class Failures(NodeCase):
+    def test_a_new_key_that_is_lost_before_it_is_installed(self):
+        file, new = write_secret(self.directory / "key"), self.directory / "new"
+        node = self.node(start=False)
+        node.configure(f'store_key_file = "{file}"')
+        node.start()
+        first, data = status(node)["id"], []
+        for attempt in range(3):
+            rotated = rotate(node, "--new-key-file", write_secret(new))
+            self.assertEqual(rotated["previousId"], first)
+            node.manage("POST", "store-key/retire", {"force": True}).expect(409)
+            data.append(Secrets(node, f"attempt-{attempt}"))
+        node.check()
+        os.replace(new, file)
+        wait("it is installed", lambda: not status(node)["pendingNodes"])
+        node.manage("POST", "store-key/rotate", {"key": "5a" * 32}).expect(409)
+        node.coffer("store-key", "retire")
+        node.check()
+        for secrets in data:
+            secrets.check(node)
+
+    @unittest.skipUnless(shutil.which("strace"), "needs strace")
+    def test_a_key_file_counts_only_once_it_is_flushed(self):
+        file, new = write_secret(self.directory / "key"), write_secret(self.directory / "new")
+        node = self.node(start=False, COFFER_STORE_KEY_FILE=file)
+        node.announced.append("cannot flush store_key_file")
+        node.prefix = [shutil.which("strace"), "-Df", "--seccomp-bpf", "-o/dev/null", "-P", file]
+        node.prefix += ["--trace=fsync", "--inject=fsync:error=EIO"]
+        node.start()
+        rotate(node, "--new-key-file", new)
+        shutil.copy(new, file)
+        node.coffer("store-key", "retire", code=None)
+        wait("the warning", lambda: "cannot flush store_key_file" in node.log())
+
+    def test_the_last_backup_that_a_passphrase_restores_is_kept(self):
+        node, target = self.node(COFFER_BACKUP_KEEP="1"), str(self.directory / "backups")
+        node.announced.append("--passphrase-file")
+        data = Secrets(node)
+        passphrase = ["--passphrase-file", write_secret(self.directory / "passphrase")]
+        node.coffer("backup", target, *passphrase)
+        rotate(node)
+        for _ in range(2):
+            self.assertIn("newer than backup 1", node.coffer("backup", target, code=None))
+        self.assertIn(b"--passphrase-file", node.manage("GET", "overview").body)
+        node.check()
+        self.assertIn(b"is incomplete", node.manage("GET", "overview").body)
+        data.check(self.restored(target, "--number", "1", *passphrase))
+        node.coffer("backup", target, *passphrase)
+        self.assertIn("with the store key", node.coffer("backup", target))
+        self.assertEqual(len(list(Path(target, "backups").iterdir())), 1)
+        data.check(self.restored(target, *passphrase))
+
     def test_kills_during_rotations(self):
         node = self.node(drives=3)
         data, seen = Secrets(node), set()
@@ -187,7 +238,7 @@ class RootKey(NodeCase):
         node.kill()
         node.start()
         self.assertTrue(works(node, first) and works(node, second))
-        node.manage("POST", "root-key/rotate", {"overlapSeconds": 0}, first).expect(403)
+        node.manage("POST", "root-key/rotate", {"overlapSeconds": 0}, first).expect(409)
         node.manage("DELETE", f"access-keys/{first.access}", key=second).expect(204)
         third = rotate_root(node, "1s", second)
         wait("the overlap ends", lambda: not works(node, second))

@@ -53,6 +53,23 @@ class Rotation(unittest.TestCase):
             away.start()
             data.check(*cluster.nodes)
 
+    def test_a_node_that_replays_a_whole_rotation_works_or_stops(self):
+        with Cluster(3) as cluster:
+            cluster.announce("is away")
+            node, away = cluster.followers()
+            data = Secrets(node)
+            away.kill()
+            new = rotate(node)["id"]
+            node.coffer("store-key", "retire", "--force")
+            away.launch()
+            # It learns the key only if it happens to look between the two commands.
+            wait("it stops", lambda: not away.is_running() or key_on(away.drives[0]) == new)
+            if not away.is_running():
+                self.assertIn(new, away.log())
+                shutil.copy(f"{node.drives[0]}/store.key", away.drives[0])
+            cluster.start()
+            data.check(*cluster.nodes)
+
     def test_a_key_off_the_drives(self):
         with Cluster(3, start=False) as cluster:
             cluster.announce("is away", "consensus log")
@@ -63,12 +80,15 @@ class Rotation(unittest.TestCase):
             node, away = cluster.followers()
             data = Secrets(node)
             away.kill()
-            new = write_secret(f"{cluster.folder}/next")
-            rotate(node, "--new-key-file", new)
+            # The second rotation replaces the first, whose key no node has installed.
+            for _ in range(2):
+                new = write_secret(f"{cluster.folder}/next")
+                rotate(node, "--new-key-file", new)
             force_snapshot(away)
             away.start()
             data.check(*cluster.nodes)
             self.assertEqual(len(status(node)["pendingNodes"]), 3)
+            node.manage("POST", "store-key/retire", {"force": True}).expect(409)
             os.replace(new, file)
             wait("all have read it", lambda: not status(node)["pendingNodes"])
             node.coffer("store-key", "retire")
@@ -76,6 +96,16 @@ class Rotation(unittest.TestCase):
             away.start()
             data.check(*cluster.nodes)
             self.assertEqual(list(Path(cluster.folder).rglob("store.key*")), [])
+
+    def test_force_does_not_skip_running_nodes(self):
+        with Cluster(3) as cluster:
+            node, forced = cluster.leader(), {"force": True}
+            data = Secrets(node)
+            for _ in range(3):
+                new = node.manage("POST", "store-key/rotate", {}).expect(200).json()["id"]
+                wait("done", lambda: node.manage("POST", "store-key/retire", forced).status == 200)
+                self.assertEqual({key_on(each.drives[0]) for each in cluster.nodes}, {new})
+            data.check(*cluster.nodes)
 
     def test_no_election_brings_the_root_key_back(self):
         with Cluster(3) as cluster:

@@ -20,7 +20,7 @@ use crate::units::{date_time, span};
 
 /// Nodes look at their key files once a second, so `retire` waits a little for them.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-const POLLS_MAX: usize = 12;
+const POLLS_MAX: usize = 20;
 
 #[derive(Subcommand)]
 pub(crate) enum StoreKeyCommand {
@@ -36,7 +36,7 @@ pub(crate) enum StoreKeyCommand {
     },
     /// End the overlap, so that only the new key opens the store
     Retire {
-        /// Do so although nodes still need the previous key; give them the new one yourself
+        /// Do so although absent nodes still need the previous key; give them the new one yourself
         #[arg(long)]
         force: bool,
     },
@@ -71,9 +71,7 @@ impl Run for StoreKeyCommand {
                 session.print(&status, || next_steps(&status))
             }
             Self::Retire { force } => {
-                if !force {
-                    wait_for_nodes(session);
-                }
+                wait_for_nodes(session);
                 let status = session.call(&(), &RetireStoreKey { force })?;
                 session.report(&status, &format!("Only the key {} opens the store now.", status.id))
             }

@@ -25,6 +25,7 @@ use crate::host::cluster_key;
 use crate::host::shutdown::{Stage, StopRequest};
 use crate::observability::supervisor;
 use crate::wiring::member::{self, Member};
+use crate::wiring::store_key;
 
 /// How long a node accepts requests after it has become unready, so that balancers notice first.
 const UNREADY_PERIOD: Duration = Duration::from_secs(5);
@@ -205,5 +206,7 @@ async fn until_ending(node: &Node, stop: &mut StopRequest) -> Ending {
             tracing::info!(signal, "stopping: running requests finish first");
             Ending::Signal
         }
+        // Opening finds the new key if it is in place by now, and otherwise fails and asks for it.
+        () = store_key::until_missed(node.engine()) => Ending::Node(Exit::Reopen),
     }
 }

@@ -49,27 +49,31 @@ async fn complete_rotation(store: &Store) -> Result<(), StoreKeyError> {
     Ok(())
 }
 
-/// Fails one call to the disk after another, and then cuts the power or kills the process.
+/// Fails one call to the disk after another, and then cuts the power.
 fn interrupt_each(fail_after: impl Fn(&TestWorld, u32)) {
+    let mut interrupted = Vec::new();
     for calls in 0..100 {
         let world = TestWorld::new();
         let store = store_with_secrets(&world);
         let first = store.key();
         fail_after(&world, calls);
         let is_complete = world.runtime.run(complete_rotation(&store)).is_ok();
-        let world =
-            if is_complete { world.after_kill() } else { world.after_power_cut(|_| Fate::Old) };
+        let world = world.after_power_cut(|_| Fate::Old);
         let (store, _) = world.runtime.run(open(config(), world.ports.clone())).expect("opens");
         assert_secrets(&store);
+        assert!(!is_complete || store.key() != first, "the rotation was lost at call {calls}");
         world.runtime.run(complete_rotation(&store)).expect("continues");
         assert_ne!(store.key(), first);
         assert_eq!(store_key::outdated_secrets(&store).expect("counted"), 0);
         assert_secrets(&store);
-        if is_complete {
-            return assert!(calls >= 4, "only {calls} calls were interrupted");
+        // A single failure may hit a background job instead, so one success is not the end.
+        if !is_complete {
+            interrupted.push(calls);
+        } else if interrupted.last().is_some_and(|last| calls > last + 4) {
+            return assert!(interrupted.len() >= 4, "only {interrupted:?} were interrupted");
         }
     }
-    panic!("the rotation never completes");
+    panic!("the rotation was interrupted always or never: {interrupted:?}");
 }
 
 #[test]
@@ -94,9 +98,10 @@ fn the_previous_key_opens_the_store_only_during_the_overlap() {
     let (store, _) = reopen(&store).expect("opens");
     assert_eq!(store.features(), SET_AT_START | ROTATED_KEY);
     assert_secrets(&store);
-    let early = world.runtime.run(store_key::retire(&store, false));
-    assert!(matches!(early, Err(StoreKeyError::Pending(_))), "{early:?}");
-    world.runtime.run(store_key::retire(&store, true)).expect("forced");
+    let early = world.runtime.run(store_key::retire(&store, true));
+    assert!(matches!(early, Err(StoreKeyError::NotInstalled(_))), "{early:?}");
+    world.runtime.run(store_key::follow(&store, Some(store.key().id()))).expect("confirmed");
+    world.runtime.run(store_key::retire(&store, false)).expect("retired");
     let current = store.key().id().to_string();
     let error = reopen(&store).map(drop).expect_err("retired");
     assert!(error.to_string().contains(&current), "{error}");
