@@ -11,7 +11,7 @@ use coffer_storage_engine::Engine;
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{Clock, Timestamp};
 use futures::FutureExt;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::chain::Chain;
 use super::record::{Record, StoredAccount, StoredCertificate};
@@ -39,10 +39,18 @@ pub(super) struct Renewal {
     pub(super) engine: Engine,
 }
 
+/// A certificate that was issued, but is not stored yet.
+struct Unsaved {
+    certificate: StoredCertificate,
+    /// By the monotonic clock, because the wall clock may be the problem.
+    discard_at: Instant,
+}
+
 impl Renewal {
     pub(super) async fn run(&self) {
         let mut retry = RETRY_MIN;
-        // Kept across attempts: a store that rejects writes must not use up the authority's quota.
+        // Kept across attempts: a store that rejects writes, or a clock that is ahead, must not use
+        // up the authority's quota.
         let mut unsaved = None;
         loop {
             match self.renew_if_due(&mut unsaved).await {
@@ -62,7 +70,7 @@ impl Renewal {
     /// Returns the time until the next renewal.
     async fn renew_if_due(
         &self,
-        unsaved: &mut Option<StoredCertificate>,
+        unsaved: &mut Option<Unsaved>,
     ) -> Result<Duration, CertificateError> {
         // A new leader may not have applied its predecessor's certificate yet.
         self.engine.barrier().await.map_err(DocumentError::from)?;
@@ -76,8 +84,9 @@ impl Renewal {
             return Ok(remaining);
         }
 
-        let issued = match unsaved.take() {
-            Some(issued) => issued,
+        unsaved.take_if(|kept| kept.discard_at <= Instant::now());
+        let issued = match unsaved.as_ref() {
+            Some(kept) => kept.certificate.clone(),
             None => {
                 // The library panics on some invalid URLs in a directory.
                 let order = AssertUnwindSafe(self.order(&record)).catch_unwind();
@@ -87,8 +96,13 @@ impl Renewal {
             }
         };
         let chain = self.usable(&issued).ok_or(CertificateError::WrongCertificate)?;
+        let third_of_lifetime =
+            Duration::from_millis(chain.expires_at.as_millis() - chain.renew_at.as_millis());
+        unsaved.get_or_insert_with(|| Unsaved {
+            certificate: issued.clone(),
+            discard_at: Instant::now() + third_of_lifetime,
+        });
         let remaining = time_until(chain.renew_at).ok_or(CertificateError::AlreadyDue)?;
-        *unsaved = Some(issued.clone());
         let domains = &self.settings.domains;
         self.update(Some(domains), |record| {
             record.certificate = Some(issued);

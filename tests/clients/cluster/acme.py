@@ -181,6 +181,17 @@ class Failures(Case):
         self.configure(directory=f"https://127.0.0.1:{self.pebble.management}/roots/0")
         self.fails_with("JSON")
 
+    def test_a_clock_that_is_ahead_orders_only_once(self):
+        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+        if not library:
+            self.skipTest("needs libfaketime")
+        clock = {"FAKETIME": "+2h", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        self.node.environment |= clock | {"LD_PRELOAD": str(library)}
+        self.pebble.start(self.node.port)
+        self.node.launch()
+        wait("a retry has failed", lambda: self.node.log().count("check the clock") > 1, 60)
+        self.assertEqual(self.pebble.issued(), 1)
+
     def test_an_untrusted_authority(self):
         self.pebble.start(self.node.port)
         self.configure(ca_file=str(self.pebble.roots))
