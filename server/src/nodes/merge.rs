@@ -44,6 +44,11 @@ pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
                 total.needs.push(Need::Damaged { found, count });
                 continue;
             }
+            // Only the leader contacts identity providers.
+            Need::Provider { .. } if is_leader && !total.needs.contains(&need) => {
+                total.needs.push(need);
+                continue;
+            }
             _ => continue,
         };
         total.needs.push(Need::Nodes { why: format!("node {address}: {why}") });
