@@ -207,6 +207,11 @@ fn cluster_repairs() {
 }
 
 #[test]
+fn cluster_unfit_nodes() {
+    cluster_script("unfit_nodes.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
 fn cluster_outlasts_a_full_node() {
     cluster_script("full_node.py").passes(2, LIMIT);
 }
@@ -279,7 +284,7 @@ fn traces_across_nodes_and_with_a_failing_collector() {
 #[test]
 fn certificates_from_pebble() {
     if client_if_any("pebble", "bin/pebble").is_some() {
-        cluster_script("acme.py").passes(10, 2 * LIMIT);
+        cluster_script("acme.py").passes(11, 2 * LIMIT);
     }
 }
 
