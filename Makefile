@@ -10,7 +10,7 @@ SHELL := /usr/bin/env bash
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
         test-image test-deploy soak-cluster vet mypy actionlint qualify test-qualify \
-        scan-dependencies scan-image
+        scan-dependencies scan-image bench-peers
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -27,6 +27,8 @@ CARGO_DENY_VERSION := 0.19.0
 CARGO_FUZZ_VERSION := 0.13.2
 RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
+MINIO_VERSION      := 2025.01.20.14.49.07
+GARAGE_VERSION     := 2.2.0
 HELM_VERSION       := v3.19.0
 ACTIONLINT_VERSION := 1.7.12
 LLVM_COV_VERSION   := 0.8.5
@@ -433,15 +435,30 @@ $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION): | toolchain
 	$(call compiled,cargo-fuzz,$(CARGO_FUZZ_VERSION))
 
 VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
+MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
+GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
 
-bench: toolchain $(VERSITYGW)
+# $(call name_peer,VARIABLE) passes on an installed peer, unless the environment names another.
+name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_$(1):-$($(1))}"; fi
+
+# For example: make bench BENCH_FLAGS='--quick --only vs-'
+bench: toolchain bench-peers
 	cargo build --locked --release --package coffer --package coffer-benches
-	if [[ -x $(VERSITYGW) ]]; then \
-	  export COFFER_BENCH_VERSITYGW="$${COFFER_BENCH_VERSITYGW:-$(VERSITYGW)}"; \
-	fi; \
-	cargo run --locked --release --package coffer-benches
+	$(call name_peer,VERSITYGW); $(call name_peer,MINIO); $(call name_peer,GARAGE); \
+	$(TARGET)/release/coffer-bench $(BENCH_FLAGS)
 
-# Large objects are compared with it. If it cannot be installed, the goals that need it are skipped.
+# If a peer cannot be installed, the goals that need it are skipped.
+bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE)
+
+$(MINIO) $(GARAGE):
+ifdef MICROMAMBA
+	-$(call prebuilt,$(PEER_PACKAGE),$(firstword $(subst -, ,$(@F))))
+else
+	@echo 'micromamba is missing; nothing is compared with $(@F)' >&2
+endif
+$(MINIO): PEER_PACKAGE := minio-server=$(MINIO_VERSION)
+$(GARAGE): PEER_PACKAGE := garage=$(GARAGE_VERSION)
+
 $(VERSITYGW):
 	@if ! command -v go >/dev/null; then \
 	  echo 'go is missing; nothing is compared with versitygw' >&2; exit; \

@@ -23,7 +23,7 @@ impl ChildServer {
         let out = child.stdout.take().context("the child has no output")?;
         BufReader::new(out).read_line(&mut line)?;
         let address: SocketAddr = line.trim().parse().context("the child did not start")?;
-        let endpoint = Endpoint { address, credentials: None, region: String::new() };
+        let endpoint = Endpoint { address, credentials: None, region: String::new(), tls: None };
         Ok(Self { child, endpoint })
     }
 

@@ -7,6 +7,8 @@ fn bench(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_coffer-bench"))
         .env_remove("COFFER_BENCH_BEFORE")
         .env_remove("COFFER_BENCH_VERSITYGW")
+        .env_remove("COFFER_BENCH_MINIO")
+        .env_remove("COFFER_BENCH_GARAGE")
         .arg("--quick")
         .arg("--dir")
         .arg(folder.path())
@@ -59,6 +61,22 @@ fn without_versitygw_nothing_is_compared_with_it() {
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         let said = text(&output);
         assert!(said.starts_with("skipped") && said.contains("COFFER_BENCH_VERSITYGW"), "{said}");
+    }
+}
+
+#[test]
+fn a_missing_peer_is_skipped_and_a_broken_one_fails() {
+    let output = bench(&["--only", "vs-", "--garage", "/nowhere/garage", "--json"]);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let report = text(&output);
+    assert!(
+        report.contains("COFFER_BENCH_MINIO") && report.contains("/nowhere/garage"),
+        "{report}"
+    );
+    for line in report.lines() {
+        let goal: serde_json::Value = serde_json::from_str(line).expect("JSON");
+        let expected = if line.contains("-garage") { "failed" } else { "skipped" };
+        assert_eq!(goal["verdict"], expected, "{line}");
     }
 }
 

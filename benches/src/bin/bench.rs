@@ -1,5 +1,6 @@
 //! `coffer-bench`: measures each goal of the store and says pass or miss.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::time::Duration;
@@ -26,9 +27,21 @@ struct Arguments {
     /// An earlier server binary, to compare its CPU time per request with that of the new one.
     #[arg(long, env = "COFFER_BENCH_BEFORE")]
     before: Option<PathBuf>,
-    /// A versitygw binary, to compare large objects with.
+    /// A versitygw binary, to compare a single drive with.
     #[arg(long, env = "COFFER_BENCH_VERSITYGW")]
     versitygw: Option<PathBuf>,
+    /// A MinIO binary, to compare erasure coding, multipart uploads, TLS and three nodes with.
+    #[arg(long, env = "COFFER_BENCH_MINIO")]
+    minio: Option<PathBuf>,
+    /// A Garage binary, to compare three nodes with.
+    #[arg(long, env = "COFFER_BENCH_GARAGE")]
+    garage: Option<PathBuf>,
+    /// Objects in the larger store of the growth goals, which are stated for the default.
+    #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(100..))]
+    growth_objects: u64,
+    /// Bytes of each of those objects.
+    #[arg(long, default_value = "1024")]
+    growth_size: NonZeroUsize,
     /// Folder on the disk to measure. It needs 50 GB; all files created there are deleted again.
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
@@ -91,6 +104,10 @@ fn measure(arguments: &Arguments) -> anyhow::Result<u8> {
         binary,
         before,
         versitygw,
+        minio: arguments.minio.as_ref().map(std::path::absolute).transpose()?,
+        garage: arguments.garage.as_ref().map(std::path::absolute).transpose()?,
+        growth_objects: arguments.growth_objects,
+        growth_size: arguments.growth_size.get(),
         program: own,
         dir: arguments.dir.clone(),
         quick: arguments.quick,

@@ -122,7 +122,7 @@ impl Arguments {
             _ => anyhow::bail!("give both the access key and the secret key, or neither"),
         };
         let address = Endpoint::parse_address(&self.endpoint)?;
-        Ok(Endpoint { address, credentials, region: self.region.clone() })
+        Ok(Endpoint { address, credentials, region: self.region.clone(), tls: None })
     }
 
     fn plan(&self) -> anyhow::Result<Plan> {

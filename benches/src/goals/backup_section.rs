@@ -95,12 +95,12 @@ fn p99(server: &Server, puts: &mut Plan, goes_on: impl Fn(usize) -> bool) -> any
     Ok(rounds[rounds.len() / 2])
 }
 
-fn back_up(bench: &Bench, server: &Server, target: &Path) -> anyhow::Result<()> {
+pub(super) fn back_up(bench: &Bench, server: &Server, target: &Path) -> anyhow::Result<()> {
     let target = target.to_str().context("the folder has a plain name")?;
     server.command(&bench.binary, &["backup", "--take-over", target]).map(drop)
 }
 
-fn bytes_in(path: &Path) -> std::io::Result<u64> {
+pub(super) fn bytes_in(path: &Path) -> std::io::Result<u64> {
     if path.is_file() {
         return Ok(path.metadata()?.len());
     }

@@ -1,7 +1,6 @@
 //! Three nodes with one drive each against one node. Clients call a follower, which is the longer
 //! path, and the CPU time of all three nodes is summed.
 
-use std::fs;
 use std::io::Write as _;
 use std::net::UdpSocket;
 use std::thread;
@@ -79,8 +78,7 @@ fn against_one_node(
     drives: usize,
 ) -> anyhow::Result<Reading> {
     let drive = Drive::new(&bench.dir)?;
-    let others: Vec<_> = (1..drives).map(|n| drive.store().with_extension(n.to_string())).collect();
-    others.iter().try_for_each(fs::create_dir)?;
+    let others = drive.further_drives(drives)?;
     let single = [drive.start_with(&bench.binary, (&others, None), START_TIMEOUT)?];
     case.prepare(bench, &single)?;
     case.prepare(bench, &cluster.nodes)?;
@@ -142,14 +140,14 @@ impl Case {
     }
 }
 
-struct Cluster {
-    nodes: Vec<Server>,
+pub(super) struct Cluster {
+    pub(super) nodes: Vec<Server>,
     _drives: Vec<Drive>,
     _key_file: NamedTempFile,
 }
 
 impl Cluster {
-    fn start(bench: &Bench) -> anyhow::Result<Self> {
+    pub(super) fn start(bench: &Bench) -> anyhow::Result<Self> {
         let mut key = [0; 32];
         aws_lc_rs::rand::fill(&mut key).ok().context("no random bytes")?;
         let mut key_file = NamedTempFile::new_in(&bench.dir)?;
@@ -177,7 +175,7 @@ impl Cluster {
     }
 
     /// Waits until the leader reports a healthy cluster, and makes it the last of the nodes.
-    fn await_health(&mut self, bench: &Bench) -> anyhow::Result<()> {
+    pub(super) fn await_health(&mut self, bench: &Bench) -> anyhow::Result<()> {
         let leads = |node: &Server| {
             let output =
                 node.command(&bench.binary, &["node", "list", "--json"]).unwrap_or_default();

@@ -15,6 +15,7 @@ mod console_section;
 mod drives_section;
 mod encryption_section;
 mod engine_section;
+mod growth_section;
 mod large_gets_section;
 mod large_puts_section;
 mod lifecycle_section;
@@ -23,6 +24,7 @@ mod million_section;
 mod object_section;
 mod packages_section;
 mod parts_section;
+mod peers_section;
 mod policies_section;
 mod rebuild_section;
 mod report;
@@ -30,6 +32,7 @@ mod rounds;
 mod server;
 mod sessions_section;
 mod uploads_section;
+mod wait;
 
 pub use report::{Reading, Report};
 
@@ -349,6 +352,32 @@ pub const GOALS: &[Goal] = &[
     goal("large-put-10m-peer", "PUT 10 MiB, new store, beside versitygw", AtLeast(1.0), "x"),
     goal("large-put-10m-p99", "PUT 10 MiB, new store: p99 beside the median", AtMost(4.0), "x"),
     goal("large-put-10m-written", "PUT 10 MiB, new store: written per byte", AtMost(1.1), "x"),
+    goal("vs-get-10m-1", "GET 10 MiB, 1 client: times versitygw's rate", AtLeast(0.9), "x"),
+    goal("vs-get-10m-32", "GET 10 MiB, 32 clients: times versitygw's rate", AtLeast(1.2), "x"),
+    goal("vs-get-1m-1", "GET 1 MiB, 1 client: times versitygw's rate", AtLeast(1.0), "x"),
+    goal("vs-get-1m-32", "GET 1 MiB, 32 clients: times versitygw's rate", AtLeast(1.0), "x"),
+    goal("vs-get-4k-32", "GET 4 KiB, 32 clients: times versitygw's rate", AtLeast(4.0), "x"),
+    goal("vs-head-4k-32", "HEAD 4 KiB, 32 clients: times versitygw's rate", AtLeast(4.0), "x"),
+    goal("vs-put-4k-1", "PUT 4 KiB, 1 client: times versitygw's rate", AtLeast(1.2), "x"),
+    goal("vs-put-4k-32", "PUT 4 KiB, 32 clients: times versitygw's rate", AtLeast(4.0), "x"),
+    goal("vs-ec-put-10m-1", "PUT 10 MiB, 4+2, 1 client: times MinIO's rate", AtLeast(1.3), "x"),
+    goal("vs-ec-put-10m-32", "PUT 10 MiB, 4+2, 32 clients: times MinIO's rate", AtLeast(2.0), "x"),
+    goal("vs-multipart-1", "4 parts of 5 MiB, 1 client: times MinIO's rate", AtLeast(1.5), "x"),
+    goal("vs-multipart-8", "4 parts of 5 MiB, 8 clients: times MinIO's rate", AtLeast(2.0), "x"),
+    goal("vs-tls-get-1m-32", "GET 1 MiB, TLS, 32 clients: times MinIO's rate", AtLeast(1.0), "x"),
+    goal("vs-3-get-4k-minio", "GET 4 KiB, three nodes: times MinIO's rate", AtLeast(3.0), "x"),
+    goal("vs-3-get-4k-garage", "GET 4 KiB, three nodes: times Garage's rate", AtLeast(3.0), "x"),
+    goal("vs-3-put-4k-minio", "PUT 4 KiB, three nodes: times MinIO's rate", AtLeast(3.0), "x"),
+    goal("vs-3-put-4k-garage", "PUT 4 KiB, three nodes: times Garage's rate", AtLeast(3.0), "x"),
+    goal("vs-3-get-10m-minio", "GET 10 MiB, three nodes: times MinIO's rate", AtLeast(1.2), "x"),
+    goal("vs-3-get-10m-garage", "GET 10 MiB, three nodes: times Garage's rate", AtLeast(1.2), "x"),
+    goal("vs-3-put-10m-minio", "PUT 10 MiB, three nodes: times MinIO's rate", AtLeast(1.2), "x"),
+    goal("vs-3-put-10m-garage", "PUT 10 MiB, three nodes: times Garage's rate", AtLeast(1.2), "x"),
+    goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
+    goal("growth-healthy", "the same until healthy", AtMost(1.5), "x"),
+    goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),
+    goal("growth-disk", "the same: disk use per byte stored", AtMost(5.0), "x"),
+    goal("growth-incremental", "a backup after 1 % changed: CPU of the first", AtMost(5.0), "%"),
 ];
 
 /// How to measure.
@@ -359,6 +388,14 @@ pub struct Bench {
     pub before: Option<PathBuf>,
     /// A versitygw to compare it with.
     pub versitygw: Option<PathBuf>,
+    /// A MinIO to compare it with.
+    pub minio: Option<PathBuf>,
+    /// A Garage to compare it with.
+    pub garage: Option<PathBuf>,
+    /// Objects in the larger store of the growth goals.
+    pub growth_objects: u64,
+    /// Bytes of each of them.
+    pub growth_size: usize,
     /// `coffer-bench`, which with `--plain-files FOLDER` calls [`crate::plain_files::serve`].
     pub program: PathBuf,
     /// Folder on the disk to measure.
@@ -400,6 +437,7 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
+        let peer_goals = peers_section::names();
         let sections: [(&str, &[&str], Section); _] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
@@ -421,6 +459,8 @@ impl Bench {
             ("packages", packages_section::NAMES, packages_section::measure),
             ("several drives", drives_section::NAMES, drives_section::measure),
             ("a cluster", cluster_section::NAMES, cluster_section::measure),
+            ("other servers", &peer_goals, peers_section::measure),
+            ("growth", growth_section::NAMES, growth_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
         for (title, names, section) in sections {
@@ -472,6 +512,8 @@ mod tests {
             packages_section::NAMES,
             drives_section::NAMES,
             cluster_section::NAMES,
+            &peers_section::names(),
+            growth_section::NAMES,
             rebuild_section::NAMES,
         ]
         .concat();

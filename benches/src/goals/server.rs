@@ -14,11 +14,11 @@ use anyhow::Context as _;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
-use crate::load::{Client, Credentials, Endpoint, PayloadSigning, Request};
+use crate::load::{Client, Credentials, Endpoint, PayloadSigning, Request, Tls};
 use crate::process::Usage;
 
 /// How long a start may take at most.
-const START_MAX: Duration = Duration::from_secs(120);
+pub(super) const START_MAX: Duration = Duration::from_secs(120);
 /// How long a clean stop may take at most.
 const STOP_MAX: Duration = Duration::from_secs(120);
 /// The path that answers once a server is ready.
@@ -34,6 +34,8 @@ pub(super) struct Drive {
     credentials: Credentials,
     /// Environment variables of every command on it.
     settings: BTreeMap<&'static str, String>,
+    /// How clients trust its server; `None` for plain HTTP.
+    tls: Option<Tls>,
 }
 
 impl Drive {
@@ -41,18 +43,12 @@ impl Drive {
     pub(super) fn new(base: &Path) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("coffer-bench-").tempdir_in(base)?;
         fs::create_dir(folder.path().join("drive"))?;
-        let mut random = [0; 20];
-        aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow::anyhow!("no random bytes"))?;
-        let secret_key = random.iter().fold(String::new(), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        });
         let credentials = Credentials {
             access_key: "COFFERBENCHMEASURES1".to_owned(),
-            secret_key,
+            secret_key: random_hex(20)?,
             session_token: None,
         };
-        Ok(Self { folder, credentials, settings: BTreeMap::new() })
+        Ok(Self { folder, credentials, settings: BTreeMap::new(), tls: None })
     }
 
     /// Another empty drive with the same keys and settings, for a node of the same cluster.
@@ -67,6 +63,28 @@ impl Drive {
         self
     }
 
+    /// The same drive, for a server that has its own form of keys.
+    pub(super) fn with_credentials(self, credentials: Credentials) -> Self {
+        Self { credentials, ..self }
+    }
+
+    /// The same drive, for a server that clients call over TLS.
+    pub(super) fn with_tls(self, tls: Tls) -> Self {
+        Self { tls: Some(tls), ..self }
+    }
+
+    pub(super) fn credentials(&self) -> &Credentials {
+        &self.credentials
+    }
+
+    /// Creates the directories that make `total` drives together with [`Self::store`].
+    pub(super) fn further_drives(&self, total: usize) -> anyhow::Result<Vec<PathBuf>> {
+        let paths: Vec<_> =
+            (1..total).map(|n| self.store().with_extension(n.to_string())).collect();
+        paths.iter().try_for_each(fs::create_dir_all)?;
+        Ok(paths)
+    }
+
     fn log(&self) -> PathBuf {
         self.folder.path().join("server.log")
     }
@@ -77,7 +95,7 @@ impl Drive {
     }
 
     /// A command that runs the binary, with its output going to a file.
-    fn command(&self, binary: &Path) -> anyhow::Result<Command> {
+    pub(super) fn command(&self, binary: &Path) -> anyhow::Result<Command> {
         let log = File::create(self.log())?;
         let mut command = Command::new(binary);
         for (name, _) in std::env::vars_os() {
@@ -167,12 +185,24 @@ impl Drive {
     /// ready. `build` is what builds the binary.
     fn launch(
         &self,
-        mut command: Command,
+        command: Command,
         build: &str,
-        [s3, management]: [SocketAddr; 2],
+        addresses: [SocketAddr; 2],
         limit: Duration,
     ) -> anyhow::Result<Server> {
         let began = Instant::now();
+        let mut server = self.spawn(command, build, addresses)?;
+        server.await_ready(began, limit).with_context(|| self.tail_of_log())?;
+        Ok(server)
+    }
+
+    /// The same without waiting.
+    pub(super) fn spawn(
+        &self,
+        mut command: Command,
+        build: &str,
+        [s3, management]: [SocketAddr; 2],
+    ) -> anyhow::Result<Server> {
         let child = command.spawn().with_context(|| {
             let binary = Path::new(command.get_program()).display();
             format!("{binary} could not be started: build it with `{build}`")
@@ -181,14 +211,13 @@ impl Drive {
             address,
             credentials: Some(self.credentials.clone()),
             region: "us-east-1".to_owned(),
+            tls: self.tls.clone(),
         };
         let (endpoint, management) = (at(s3), at(management));
-        let mut server = Server { child, endpoint, management, ready_after: Duration::ZERO };
-        server.await_ready(began, limit).with_context(|| self.tail_of_log())?;
-        Ok(server)
+        Ok(Server { child, endpoint, management, ready_after: Duration::ZERO })
     }
 
-    fn tail_of_log(&self) -> String {
+    pub(super) fn tail_of_log(&self) -> String {
         let log = fs::read_to_string(self.log()).unwrap_or_default();
         let lines: Vec<&str> = log.lines().rev().take(5).collect();
         let lines: Vec<&str> = lines.into_iter().rev().collect();
@@ -289,6 +318,16 @@ impl Drop for Server {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+/// This many random bytes, in hexadecimal.
+pub(super) fn random_hex(bytes: usize) -> anyhow::Result<String> {
+    let mut random = vec![0; bytes];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow::anyhow!("no random bytes"))?;
+    Ok(random.iter().fold(String::new(), |mut text, byte| {
+        let _ = write!(text, "{byte:02x}");
+        text
+    }))
 }
 
 /// Two ports that were free a moment ago.

@@ -11,6 +11,7 @@ use coffer_types::Clock;
 
 use super::http::{Connection, ExchangeError, Sink};
 use super::listing::error_code;
+use super::tls::Tls;
 
 /// The key pair that signs requests.
 #[derive(Clone)]
@@ -32,6 +33,8 @@ pub struct Endpoint {
     pub credentials: Option<Credentials>,
     /// The region signed for.
     pub region: String,
+    /// `None` for plain HTTP.
+    pub tls: Option<Tls>,
 }
 
 /// Why an endpoint was refused.
@@ -93,6 +96,7 @@ pub struct Client {
 
 struct Inner {
     address: SocketAddr,
+    tls: Option<Tls>,
     host: String,
     signer: Option<Signer>,
     signing: PayloadSigning,
@@ -136,6 +140,7 @@ impl Client {
         Self {
             inner: Rc::new(Inner {
                 address: endpoint.address,
+                tls: endpoint.tls.clone(),
                 host: endpoint.address.to_string(),
                 signer,
                 signing,
@@ -145,7 +150,7 @@ impl Client {
 
     /// A connection that is opened when first used.
     pub fn connection(&self, buffer: usize) -> Connection {
-        Connection::new(self.inner.address, buffer)
+        Connection::new(self.inner.address, buffer).with_tls(self.inner.tls.clone())
     }
 
     /// Formats a request's head into `out`, which is emptied first.
@@ -275,6 +280,7 @@ mod tests {
                 session_token: None,
             }),
             region: "us-east-1".to_owned(),
+            tls: None,
         };
         let mut head = Vec::new();
         let request = Request {

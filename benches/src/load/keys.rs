@@ -73,6 +73,7 @@ impl Sequence {
 pub struct Contents {
     bytes: Bytes,
     size: usize,
+    distinct: bool,
 }
 
 impl Contents {
@@ -80,14 +81,25 @@ impl Contents {
     const WINDOWS: usize = 251;
     /// Bytes from one window to the next.
     const STRIDE: usize = 16;
+    /// Distinct windows are one byte apart. With more of them, the second MiB of one object would
+    /// be the first of another.
+    const DISTINCT_WINDOWS: usize = 1 << 20;
 
     /// For objects of `size` bytes.
     pub fn new(size: usize) -> Self {
-        let len = size + Self::WINDOWS * Self::STRIDE;
+        Self { bytes: Self::noise(size + Self::WINDOWS * Self::STRIDE), size, distinct: false }
+    }
+
+    /// The same, but no two of a million consecutive objects share an aligned block of 1 MiB.
+    pub fn distinct(size: usize) -> Self {
+        Self { bytes: Self::noise(size + Self::DISTINCT_WINDOWS), size, distinct: true }
+    }
+
+    fn noise(len: usize) -> Bytes {
         let words = (0..len.div_ceil(8) as u64).map(|word| mix(word).to_le_bytes());
         let mut bytes: Vec<u8> = words.flatten().collect();
         bytes.truncate(len);
-        Self { bytes: bytes.into(), size }
+        bytes.into()
     }
 
     /// The bytes of object `n`.
@@ -101,6 +113,10 @@ impl Contents {
     }
 
     fn window(&self, n: u64) -> Range<usize> {
+        if self.distinct {
+            let start = usize::try_from(n % Self::DISTINCT_WINDOWS as u64).expect("below 2^20");
+            return start..start + self.size;
+        }
         let window = usize::try_from(mix(n) % Self::WINDOWS as u64).expect("below 251");
         window * Self::STRIDE..window * Self::STRIDE + self.size
     }
@@ -127,6 +143,14 @@ mod tests {
         assert!(!sorted(&space));
         space.folders = 10;
         assert!(key(&space, 123).starts_with("x/d000003/"));
+    }
+
+    #[test]
+    fn distinct_contents_share_no_block() {
+        let contents = Contents::distinct((1 << 20) + 64);
+        let blocks = (0..2_000).flat_map(|n| contents.of(n).chunks(1 << 20));
+        let beginnings: std::collections::BTreeSet<_> = blocks.map(|block| &block[..64]).collect();
+        assert_eq!(beginnings.len(), 4_000);
     }
 
     #[test]

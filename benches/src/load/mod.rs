@@ -11,7 +11,9 @@ mod http;
 mod keys;
 mod listing;
 mod measurement;
+mod multipart;
 mod sending;
+mod tls;
 mod uploads;
 mod worker;
 
@@ -22,6 +24,7 @@ pub use http::{Connection, ExchangeError, Sink};
 pub use keys::{Contents, KeySpace, Order, Sequence, mix};
 pub use measurement::{COLUMNS, Measurement, Part};
 pub use sending::{Checksum, Sending};
+pub use tls::Tls;
 pub use uploads::{Upload, Uploads, completion};
 
 use std::cell::RefCell;
@@ -278,7 +281,11 @@ async fn measure(client: &Client, plan: &Plan) -> Result<Measurement, LoadError>
     let board =
         Board::new(plan.operation, plan.objects, plan.first, plan.count, plan.keys.seed ^ 0x51);
     let shared = Rc::new(Shared {
-        contents: Contents::new(plan.size),
+        contents: if plan.sending.distinct {
+            Contents::distinct(plan.size)
+        } else {
+            Contents::new(plan.size)
+        },
         board: RefCell::new(board),
         counts: RefCell::new(Counts::default()),
         plan: plan.clone(),

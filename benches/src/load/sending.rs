@@ -31,6 +31,10 @@ pub struct Sending {
     pub checksum: Option<Checksum>,
     /// As parts of these uploads, in turn; as objects if there are none.
     pub uploads: Vec<Upload>,
+    /// If set, each PUT is a whole multipart upload, in parts of this many bytes.
+    pub part_size: Option<usize>,
+    /// Bodies do not repeat, so that a server cannot deduplicate them. Reads need the same value.
+    pub distinct: bool,
 }
 
 impl Sending {

@@ -26,7 +26,7 @@ impl Upload {
         self.write_id(query);
     }
 
-    fn write_id(&self, query: &mut String) {
+    pub(super) fn write_id(&self, query: &mut String) {
         query.push_str("uploadId=");
         uri_encode(&self.id, true, query);
     }
@@ -135,7 +135,7 @@ impl<'a> Uploads<'a> {
 }
 
 /// The tag in an answer; an error may follow status 200.
-fn tag_in(answer: &[u8], document: &'static str) -> Result<String, CallError> {
+pub(super) fn tag_in(answer: &[u8], document: &'static str) -> Result<String, CallError> {
     if memmem::find(answer, document.as_bytes()).is_none() {
         return Err(CallError::Without(document));
     }
@@ -144,9 +144,14 @@ fn tag_in(answer: &[u8], document: &'static str) -> Result<String, CallError> {
 
 /// The document that completes an upload of parts `1..=count` with one entity tag.
 pub fn completion(count: u64, tag: &str) -> String {
-    let tag = tag.replace('"', "&quot;");
+    completion_of((0..count).map(|_| tag))
+}
+
+/// The same for parts with these entity tags, numbered from 1.
+pub(super) fn completion_of<'a>(tags: impl Iterator<Item = &'a str>) -> String {
     let mut document = "<CompleteMultipartUpload>".to_owned();
-    for part in 1..=count {
+    for (part, tag) in (1..).zip(tags) {
+        let tag = tag.replace('"', "&quot;");
         write!(document, "<Part><PartNumber>{part}</PartNumber><ETag>{tag}</ETag></Part>")
             .expect("a String takes any text");
     }

@@ -11,6 +11,7 @@ use super::client::{Client, Request};
 use super::http::{Connection, ExchangeError, Sink};
 use super::keys::Contents;
 use super::listing::{Page, error_code};
+use super::multipart::MultipartPut;
 use super::sending::Claim;
 use super::{Kind, Plan};
 use crate::latency::Latencies;
@@ -95,6 +96,9 @@ impl Worker {
             Kind::Delete => ("DELETE", [].as_slice()),
         };
         self.name(plan, step);
+        if let (Kind::Put, Some(part_size)) = (step.kind, plan.sending.part_size) {
+            return Box::pin(self.put_in_parts(body, part_size, plan.timeout)).await;
+        }
         let claim = Claim::of(plan.sending.checksum.filter(|_| step.kind == Kind::Put), body);
         let sent = claim.frame(body, &mut self.framed);
         self.client.head(
@@ -147,6 +151,19 @@ impl Worker {
             Kind::Head | Kind::Delete => {}
         }
         Ok(done)
+    }
+
+    async fn put_in_parts(
+        &mut self,
+        body: &[u8],
+        part_size: usize,
+        timeout: Duration,
+    ) -> Result<Done, String> {
+        let began = Instant::now();
+        let Self { client, connection, path, .. } = self;
+        let put = MultipartPut { client, connection, path, timeout };
+        put.send(body, part_size).await.map_err(|error| error.to_string())?;
+        Ok(Done { latency: began.elapsed(), bytes: body.len() as u64, entries: 0 })
     }
 
     /// Sets path and query of a step; the query's parameters in byte order.

@@ -2,13 +2,17 @@
 //! body leave in one system call, and the answer's bytes are handed on from one reused buffer.
 //!
 //! It speaks what S3 servers answer: `content-length` or chunked bodies, no upgrades, no trailers
-//! that matter. If an answer arrives while the request is still being sent, sending stops.
+//! that matter. If an answer arrives while the request is still being sent, sending stops, except
+//! over TLS.
 
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 
-use tokio::io::Interest;
+use tokio::io::{AsyncReadExt as _, Interest};
 use tokio::net::TcpStream;
+use tokio_rustls::client::TlsStream;
+
+use super::tls::{self, Tls};
 
 /// The most header fields of an answer.
 const MAX_FIELDS: usize = 64;
@@ -62,12 +66,21 @@ struct Head {
 pub trait Sink {
     /// The next bytes of the body.
     fn take(&mut self, status: u16, bytes: &[u8]);
+
+    /// The status line and header fields, before the body.
+    fn head(&mut self, _bytes: &[u8]) {}
+}
+
+enum Stream {
+    Plain(TcpStream),
+    Tls(Box<TlsStream<TcpStream>>),
 }
 
 /// A connection that opens itself when first used, and again after it was lost.
 pub struct Connection {
     address: SocketAddr,
-    stream: Option<TcpStream>,
+    tls: Option<Tls>,
+    stream: Option<Stream>,
     buffer: Box<[u8]>,
     start: usize,
     end: usize,
@@ -77,7 +90,11 @@ impl Connection {
     /// A connection to this address that reads at most `buffer` bytes at once.
     pub fn new(address: SocketAddr, buffer: usize) -> Self {
         let buffer = vec![0; buffer.max(MAX_HEAD)].into_boxed_slice();
-        Self { address, stream: None, buffer, start: 0, end: 0 }
+        Self { address, tls: None, stream: None, buffer, start: 0, end: 0 }
+    }
+
+    pub(super) fn with_tls(self, tls: Option<Tls>) -> Self {
+        Self { tls, ..self }
     }
 
     /// Sends a request and receives its answer. After an error the connection is gone.
@@ -92,7 +109,13 @@ impl Connection {
             Some(stream) => stream,
             None => self.connect().await?,
         };
-        let sent = self.send(&mut stream, head, body).await?;
+        let sent = match &mut stream {
+            Stream::Plain(stream) => self.send(stream, head, body).await?,
+            Stream::Tls(stream) => {
+                tls::send(stream, head, body).await.map_err(ExchangeError::Transport)?;
+                true
+            }
+        };
         let (answer, keep) = self.receive(&mut stream, answer_has_body, sink).await?;
         // Only a clean exchange leaves the connection for the next one.
         if sent && keep && self.start == self.end {
@@ -101,11 +124,14 @@ impl Connection {
         Ok(answer)
     }
 
-    async fn connect(&mut self) -> Result<TcpStream, ExchangeError> {
+    async fn connect(&mut self) -> Result<Stream, ExchangeError> {
         let stream = TcpStream::connect(self.address).await.map_err(ExchangeError::Connect)?;
         stream.set_nodelay(true).map_err(ExchangeError::Connect)?;
         (self.start, self.end) = (0, 0);
-        Ok(stream)
+        let Some(tls) = &self.tls else { return Ok(Stream::Plain(stream)) };
+        // Boxed, so that the handshake does not enlarge the future of every plain request.
+        let stream = Box::pin(tls.connect(stream)).await.map_err(ExchangeError::Connect)?;
+        Ok(Stream::Tls(Box::new(stream)))
     }
 
     /// Returns whether everything was sent; if not, the peer has answered early.
@@ -144,7 +170,7 @@ impl Connection {
 
     async fn receive(
         &mut self,
-        stream: &mut TcpStream,
+        stream: &mut Stream,
         has_body: bool,
         sink: &mut impl Sink,
     ) -> Result<(Answer, bool), ExchangeError> {
@@ -156,6 +182,7 @@ impl Connection {
                 None => self.more(stream).await?,
             }
         };
+        sink.head(&self.buffer[self.start..self.start + head.len]);
         self.start += head.len;
         let status = head.status;
         let received = match head.framing {
@@ -171,7 +198,7 @@ impl Connection {
     /// Passes exactly `len` bytes to the sink.
     async fn pass(
         &mut self,
-        stream: &mut TcpStream,
+        stream: &mut Stream,
         len: u64,
         status: u16,
         sink: &mut impl Sink,
@@ -191,7 +218,7 @@ impl Connection {
 
     async fn pass_chunks(
         &mut self,
-        stream: &mut TcpStream,
+        stream: &mut Stream,
         status: u16,
         sink: &mut impl Sink,
     ) -> Result<u64, ExchangeError> {
@@ -215,7 +242,7 @@ impl Connection {
 
     async fn pass_rest(
         &mut self,
-        stream: &mut TcpStream,
+        stream: &mut Stream,
         status: u16,
         sink: &mut impl Sink,
     ) -> Result<u64, ExchangeError> {
@@ -233,7 +260,7 @@ impl Connection {
     }
 
     /// The next line without its end.
-    async fn line(&mut self, stream: &mut TcpStream) -> Result<Vec<u8>, ExchangeError> {
+    async fn line(&mut self, stream: &mut Stream) -> Result<Vec<u8>, ExchangeError> {
         loop {
             let here = &self.buffer[self.start..self.end];
             if let Some(at) = memchr::memchr(b'\n', here) {
@@ -249,22 +276,40 @@ impl Connection {
     }
 
     /// Waits for more bytes.
-    async fn more(&mut self, stream: &mut TcpStream) -> Result<(), ExchangeError> {
-        while !self.fill(stream)? {
-            stream.readable().await.map_err(ExchangeError::Transport)?;
+    async fn more(&mut self, stream: &mut Stream) -> Result<(), ExchangeError> {
+        match stream {
+            Stream::Plain(stream) => {
+                while !self.fill(stream)? {
+                    stream.readable().await.map_err(ExchangeError::Transport)?;
+                }
+            }
+            Stream::Tls(stream) => {
+                let read = stream.read(self.free_space()).await;
+                self.advance(read)?;
+            }
         }
         Ok(())
     }
 
     /// Reads what has arrived; returns whether there was anything.
     fn fill(&mut self, stream: &mut TcpStream) -> Result<bool, ExchangeError> {
+        let read = stream.try_read(self.free_space());
+        self.advance(read)
+    }
+
+    fn free_space(&mut self) -> &mut [u8] {
         if self.start == self.end {
             (self.start, self.end) = (0, 0);
         } else if self.end == self.buffer.len() {
             self.buffer.copy_within(self.start..self.end, 0);
             (self.start, self.end) = (0, self.end - self.start);
         }
-        match stream.try_read(&mut self.buffer[self.end..]) {
+        &mut self.buffer[self.end..]
+    }
+
+    /// Accounts for a read into the free space; returns whether it added anything.
+    fn advance(&mut self, read: io::Result<usize>) -> Result<bool, ExchangeError> {
+        match read {
             Ok(0) => Err(ExchangeError::Closed),
             Ok(read) => {
                 self.end += read;

@@ -1,0 +1,190 @@
+//! Starts Coffer or a peer in a given topology, on new directories and loopback ports.
+
+use std::net::{SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use anyhow::Context as _;
+
+use super::{garage, minio};
+use crate::goals::cluster_section::Cluster;
+use crate::goals::server::{Drive, START_MAX, Server};
+use crate::goals::{Bench, wait};
+use crate::load::Tls;
+
+/// How the servers of a comparison are set up.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Topology {
+    OneDrive,
+    OneDriveWithTls,
+    /// Any two drives may be lost.
+    SixDrives,
+    /// Each has one drive, and any one may be lost.
+    ThreeNodes,
+}
+
+impl Topology {
+    pub(super) fn drives_per_node(self) -> usize {
+        if self == Self::SixDrives { 6 } else { 1 }
+    }
+
+    pub(super) fn parity(self) -> Option<u8> {
+        match self {
+            Self::OneDrive | Self::OneDriveWithTls => None,
+            Self::SixDrives => Some(2),
+            Self::ThreeNodes => Some(1),
+        }
+    }
+}
+
+/// Another S3 server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Peer {
+    /// Only with one drive.
+    Versitygw,
+    Minio,
+    /// Only with three nodes.
+    Garage,
+}
+
+/// Why a peer's goals are skipped.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Unavailable {
+    #[error("name a {0} binary with --{0} or COFFER_BENCH_{upper}", upper = .0.to_uppercase())]
+    NotInstalled(&'static str),
+    #[error("MinIO forms no cluster on loopback in a container; run this outside of one")]
+    InContainer,
+}
+
+impl Peer {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Versitygw => "versitygw",
+            Self::Minio => "minio",
+            Self::Garage => "garage",
+        }
+    }
+
+    pub(super) fn binary(self, bench: &Bench, topology: Topology) -> Result<&Path, Unavailable> {
+        let binary = match self {
+            Self::Versitygw => &bench.versitygw,
+            Self::Minio => &bench.minio,
+            Self::Garage => &bench.garage,
+        };
+        let binary = binary.as_deref().ok_or(Unavailable::NotInstalled(self.name()))?;
+        if self == Self::Minio && topology == Topology::ThreeNodes && minio::is_in_container() {
+            return Err(Unavailable::InContainer);
+        }
+        Ok(binary)
+    }
+
+    pub(super) fn start(
+        self,
+        binary: &Path,
+        base: &Path,
+        topology: Topology,
+    ) -> anyhow::Result<Deployment> {
+        let nodes = match self {
+            Self::Versitygw => {
+                let drive = Drive::new(base)?;
+                vec![Node { server: drive.start_versitygw(binary)?, drive }]
+            }
+            Self::Minio => minio::start(binary, base, topology)?,
+            Self::Garage => garage::start(binary, base)?,
+        };
+        Ok(Deployment { name: self.name(), processes: Processes::Nodes(nodes) })
+    }
+}
+
+/// A process and its directory. Dropping it kills the process first.
+pub(super) struct Node {
+    pub(super) server: Server,
+    pub(super) drive: Drive,
+}
+
+impl Node {
+    /// Repeats a step of the start until it succeeds; an error includes the end of the log.
+    pub(super) fn retry<T>(&self, step: impl Fn() -> anyhow::Result<T>) -> anyhow::Result<T> {
+        wait::retry(&self.server, START_MAX, step).with_context(|| self.drive.tail_of_log())
+    }
+}
+
+/// A running store.
+pub(super) struct Deployment {
+    pub(super) name: &'static str,
+    processes: Processes,
+}
+
+enum Processes {
+    Nodes(Vec<Node>),
+    CofferCluster(Cluster),
+}
+
+impl Deployment {
+    pub(super) fn coffer(bench: &Bench, topology: Topology) -> anyhow::Result<Self> {
+        if topology == Topology::ThreeNodes {
+            let mut cluster = Cluster::start(bench)?;
+            cluster.await_health(bench)?;
+            return Ok(Self { name: "coffer", processes: Processes::CofferCluster(cluster) });
+        }
+        let mut drive = Drive::new(&bench.dir)?;
+        if topology == Topology::OneDriveWithTls {
+            let certificate = Certificate::create(&drive)?;
+            drive = drive
+                .with_setting("COFFER_TLS_CERT", certificate.chain.display().to_string())
+                .with_setting("COFFER_TLS_KEY", certificate.key.display().to_string())
+                .with_tls(certificate.client);
+        }
+        let others = drive.further_drives(topology.drives_per_node())?;
+        let server = drive.start_with(&bench.binary, (&others, topology.parity()), START_MAX)?;
+        wait::until_healthy(&server, START_MAX)?;
+        Ok(Self { name: "coffer", processes: Processes::Nodes(vec![Node { server, drive }]) })
+    }
+
+    /// The node that clients call. In Coffer's cluster it is a follower, which is the longer path.
+    pub(super) fn entry(&self) -> &Server {
+        match &self.processes {
+            Processes::Nodes(nodes) => &nodes[0].server,
+            Processes::CofferCluster(cluster) => &cluster.nodes[0],
+        }
+    }
+
+    pub(super) fn pids(&self) -> Vec<u32> {
+        match &self.processes {
+            Processes::Nodes(nodes) => nodes.iter().flat_map(|node| node.server.pids()).collect(),
+            Processes::CofferCluster(cluster) => {
+                cluster.nodes.iter().flat_map(Server::pids).collect()
+            }
+        }
+    }
+}
+
+/// A self-signed certificate for loopback, in files with the names that MinIO requires.
+pub(super) struct Certificate {
+    chain: PathBuf,
+    key: PathBuf,
+    pub(super) client: Tls,
+}
+
+impl Certificate {
+    pub(super) fn directory(drive: &Drive) -> PathBuf {
+        drive.store().with_file_name("certs")
+    }
+
+    pub(super) fn create(drive: &Drive) -> anyhow::Result<Self> {
+        let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
+        let directory = Self::directory(drive);
+        let chain = directory.join("public.crt");
+        let key = directory.join("private.key");
+        fs::create_dir(&directory)?;
+        fs::write(&chain, generated.cert.pem())?;
+        fs::write(&key, generated.signing_key.serialize_pem())?;
+        Ok(Self { chain, key, client: Tls::trusting(generated.cert.der().clone())? })
+    }
+}
+
+/// Different loopback addresses that were free a moment ago.
+pub(super) fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
+    let listeners = (0..count).map(|_| TcpListener::bind("127.0.0.1:0"));
+    listeners.collect::<io::Result<Vec<_>>>()?.iter().map(TcpListener::local_addr).collect()
+}

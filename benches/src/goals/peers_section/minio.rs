@@ -1,0 +1,71 @@
+//! Starts MinIO, without its console, update check and telemetry.
+//!
+//! By default it flushes shards and metadata before it responds. `MINIO_FS_OSYNC` stays off: it
+//! adds a `sync` of the whole machine per drive and object, which is unfair on a shared disk.
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use super::deployment::{Certificate, Node, Topology, free_addresses};
+use crate::goals::server::Drive;
+use crate::goals::wait;
+
+/// MinIO looks for these files, and then waits for its nodes to have other addresses than loopback.
+pub(super) fn is_in_container() -> bool {
+    ["/.dockerenv", "/run/.containerenv"].iter().any(|marker| Path::new(marker).exists())
+}
+
+pub(super) fn start(binary: &Path, base: &Path, topology: Topology) -> anyhow::Result<Vec<Node>> {
+    let mut first = Drive::new(base)?;
+    if topology == Topology::OneDriveWithTls {
+        let certificate = Certificate::create(&first)?;
+        first = first.with_tls(certificate.client);
+    }
+    let drives = match topology {
+        Topology::ThreeNodes => vec![first.sibling(base)?, first.sibling(base)?, first],
+        _ => vec![first],
+    };
+    let addresses = free_addresses(drives.len())?;
+    let mut volumes = Vec::new();
+    for (drive, address) in drives.iter().zip(&addresses) {
+        let host = if drives.len() > 1 { format!("http://{address}") } else { String::new() };
+        let mut paths = drive.further_drives(topology.drives_per_node())?;
+        paths.push(drive.store());
+        volumes.extend(paths.iter().map(|path| format!("{host}{}", path.display())));
+    }
+    let mut nodes = Vec::new();
+    for (drive, address) in drives.into_iter().zip(addresses) {
+        nodes.push(spawn(binary, drive, address, &volumes, topology)?);
+    }
+    for node in &nodes {
+        node.retry(|| wait::probe(&node.server, "/minio/health/cluster"))?;
+    }
+    Ok(nodes)
+}
+
+fn spawn(
+    binary: &Path,
+    drive: Drive,
+    address: SocketAddr,
+    volumes: &[String],
+    topology: Topology,
+) -> anyhow::Result<Node> {
+    let mut command = drive.command(binary)?;
+    command
+        .args(["server", "--quiet", "--address", &address.to_string(), "--certs-dir"])
+        .arg(Certificate::directory(&drive))
+        .args(volumes)
+        .env_clear()
+        .env("HOME", drive.store().with_file_name("home"))
+        .env("MINIO_ROOT_USER", &drive.credentials().access_key)
+        .env("MINIO_ROOT_PASSWORD", &drive.credentials().secret_key)
+        .env("MINIO_BROWSER", "off")
+        .env("MINIO_UPDATE", "off")
+        .env("MINIO_CALLHOME_ENABLE", "off");
+    if let Some(parity) = topology.parity() {
+        command.env("MINIO_STORAGE_CLASS_STANDARD", format!("EC:{parity}"));
+        // Allows drives that are directories of the root file system.
+        command.env("MINIO_CI_CD", "1");
+    }
+    Ok(Node { server: drive.spawn(command, "make bench", [address, address])?, drive })
+}
