@@ -118,6 +118,9 @@ impl Search<'_> {
             Err(DriveRefused::KeyMissing { .. }) => read_key(fs, self.paths, self.open)?,
             key => key?,
         };
+        if self.open.given_key.as_ref().is_some_and(|given| given.id() != key.id()) {
+            return Err(DriveRefused::KeyOnDrive { path: self.paths.store_key() });
+        }
         // The segments of a first start may be shorter than those that come later.
         let is_first = traces.longest == new_segment::first_len(self.open.limits);
         let segment_len = if is_first { self.open.limits.segment_len } else { traces.longest };

@@ -305,7 +305,10 @@ fn an_identity_lost_with_its_copy_is_made_anew_from_the_segments() {
     let opened = open_or_rebuild(&world, None, true).expect("the segments tell");
     assert!(opened.mended.is_some());
     let Identity { store, node, .. } = opened.identity;
-    assert_eq!(opened.identity, Identity { store, node, ..before });
+    assert_eq!(
+        opened.identity,
+        Identity { store, node, incompatible: KNOWN_INCOMPATIBLE, ..before }
+    );
     pool(&world, &opened);
 }
 
@@ -337,7 +340,7 @@ fn an_identity_of_another_store_is_refused_and_a_rebuild_goes_by_the_segments() 
             before
         } else {
             let Identity { store, node, .. } = opened.identity;
-            Identity { store, node, ..before }
+            Identity { store, node, incompatible: KNOWN_INCOMPATIBLE, ..before }
         };
         assert_eq!(opened.identity, kept);
     }
