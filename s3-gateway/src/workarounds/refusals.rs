@@ -26,8 +26,18 @@ impl Failure {
         if state.rate_limited.get().is_some() {
             return;
         }
-        if self.code.status().is_server_error() && self.code != Code::NotImplemented {
-            let cause = self.source.as_deref().map(|error| error as &dyn Error);
+        let cause = self.source.as_deref().map(|error| error as &dyn Error);
+        if self.code == Code::SlowDown {
+            // Clients retry, and a lasting cause is logged where it is detected.
+            tracing::warn!(
+                { telemetry::REQUEST_ID } = %state.id,
+                { telemetry::OPERATION } = state.operation().map(|at| OPERATIONS[at].name),
+                code = self.code.name(),
+                cause,
+                "{}",
+                self.message
+            );
+        } else if self.code.status().is_server_error() && self.code != Code::NotImplemented {
             tracing::error!(
                 { telemetry::REQUEST_ID } = %state.id,
                 { telemetry::OPERATION } = state.operation().map(|at| OPERATIONS[at].name),

@@ -178,6 +178,12 @@ impl ClusterDrives {
         }
     }
 
+    fn note_failed_write(&self, drive: DriveId, error: &DriveError) {
+        if *error == DriveError::Full {
+            lock(&self.view).note_full(&self.context, drive);
+        }
+    }
+
     /// Asks all nodes to place new shards elsewhere if they can.
     pub(crate) fn announce_stop(&self) {
         lock(&self.view).is_stopping = true;

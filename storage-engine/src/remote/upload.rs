@@ -6,10 +6,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use coffer_types::{ExtentId, NodeId};
-use futures::future::{join, join_all};
+use coffer_types::{DriveId, ExtentId, NodeId};
+use futures::future::{TryFutureExt, join, join_all};
 use tokio::sync::mpsc;
 
+use super::host::Confirmation;
 use super::incoming::IncomingShard;
 use super::link::{Link, LinkLost, PendingReply, Reply, Traffic};
 use super::protocol::{Destination, FragmentHeader, Request, Response};
@@ -23,7 +24,11 @@ const WINDOW: usize = 8;
 const ABANDON_BATCH: usize = 256;
 
 /// One shard on its way to a drive. It must not be used after an error.
-pub(crate) struct ShardUpload(Route);
+pub(crate) struct ShardUpload {
+    cluster: Arc<ClusterDrives>,
+    drive: DriveId,
+    route: Route,
+}
 
 enum Route {
     Local(IncomingShard),
@@ -44,19 +49,21 @@ struct RemoteShard {
 impl ShardUpload {
     /// Queues the next fragment. The drive begins to flush as soon as it has the last.
     pub(crate) async fn append(&mut self, fragment: Fragment) -> Result<(), DriveError> {
-        match &mut self.0 {
+        let result = match &mut self.route {
             Route::Local(shard) => shard.append(fragment).await,
             Route::Remote(shard) => shard.append(fragment).await,
-        }
+        };
+        result.inspect_err(|error| self.cluster.note_failed_write(self.drive, error))
     }
 
     /// Waits until the whole shard is durable.
     pub(crate) async fn finish(self) -> Result<(), DriveError> {
-        match self.0 {
+        let result = match self.route {
             Route::Local(shard) => shard.finish().wait().await,
             Route::Remote(mut shard) if shard.is_complete => shard.wait_for_all_but(0).await,
             Route::Remote(_) => Err(DriveError::NotNow("the upload was interrupted".to_owned())),
-        }
+        };
+        result.inspect_err(|error| self.cluster.note_failed_write(self.drive, error))
     }
 }
 
@@ -89,18 +96,20 @@ impl ClusterDrives {
         is_urgent: bool,
     ) -> Result<ShardUpload, DriveError> {
         let to = Destination { drive, is_urgent };
-        if node == self.node() {
-            return Ok(ShardUpload(Route::Local(IncomingShard::start(&self.host, to, extent)?)));
-        }
-        Ok(ShardUpload(Route::Remote(RemoteShard {
-            cluster: Arc::clone(self),
-            node,
-            link: self.links.get(node, Traffic::Uploads),
-            upload: self.next_upload.fetch_add(1, Ordering::Relaxed),
-            to,
-            pending: VecDeque::new(),
-            is_complete: false,
-        })))
+        let route = if node == self.node() {
+            Route::Local(IncomingShard::start(&self.host, to, extent)?)
+        } else {
+            Route::Remote(RemoteShard {
+                cluster: Arc::clone(self),
+                node,
+                link: self.links.get(node, Traffic::Uploads),
+                upload: self.next_upload.fetch_add(1, Ordering::Relaxed),
+                to,
+                pending: VecDeque::new(),
+                is_complete: false,
+            })
+        };
+        Ok(ShardUpload { cluster: Arc::clone(self), drive, route })
     }
 
     /// Makes a fragment of a small object durable, in one round trip.
@@ -111,12 +120,15 @@ impl ClusterDrives {
         is_urgent: bool,
     ) -> Result<(), DriveError> {
         let to = Destination { drive, is_urgent };
-        if node == self.node() {
-            return self.host.store(to, fragment).await?.wait().await;
-        }
-        let request = Request::Store { to, fragment: FragmentHeader::of(&fragment) };
-        let reply = self.links.get(node, Traffic::Small).send(request, payload_of(fragment)).await;
-        self.confirm(node, reply).await
+        let result = if node == self.node() {
+            self.host.store(to, fragment).and_then(Confirmation::wait).await
+        } else {
+            let request = Request::Store { to, fragment: FragmentHeader::of(&fragment) };
+            let reply =
+                self.links.get(node, Traffic::Small).send(request, payload_of(fragment)).await;
+            self.confirm(node, reply).await
+        };
+        result.inspect_err(|error| self.note_failed_write(drive, error))
     }
 
     async fn confirm(&self, node: NodeId, reply: PendingReply) -> Result<(), DriveError> {

@@ -16,6 +16,10 @@ use crate::model::topology::{ClusterDrive, DrivePhase, Phase, Topology};
 use crate::peers::Liveness;
 use crate::watch;
 
+/// How long a drive counts as full after it has rejected a shard. Its reports do not suffice: they
+/// lag, and the removal of the rejected upload frees just enough space for the next to fail too.
+const FULL_AFTER_REJECTION: Duration = Duration::from_secs(3);
+
 /// The drives at one moment.
 #[derive(Clone, Debug)]
 pub(crate) struct DriveView {
@@ -81,6 +85,8 @@ pub(super) struct ViewCache {
     local_stamp: Stamp,
     /// The drives that serve in `view`.
     serving: BTreeMap<Slot, Instance>,
+    /// Until when drives count as full, whatever their nodes report.
+    full_until: BTreeMap<DriveId, Duration>,
     is_stale: bool,
     /// Identifies this start of the node.
     start: u64,
@@ -99,6 +105,7 @@ impl ViewCache {
             liveness: context.cluster.watch_liveness(),
             local_stamp: Stamp::default(),
             serving: BTreeMap::new(),
+            full_until: BTreeMap::new(),
             is_stale: true,
             start: u64::from_le_bytes(start),
             is_stopping: false,
@@ -122,7 +129,15 @@ impl ViewCache {
         self.reports.insert(node, report).is_some_and(|old| old.instance.start != start)
     }
 
+    pub(super) fn note_full(&mut self, context: &Context, drive: DriveId) {
+        self.full_until.insert(drive, context.now() + FULL_AFTER_REJECTION);
+        self.is_stale = true;
+    }
+
     pub(super) fn current(&mut self, context: &Context) -> Arc<DriveView> {
+        let full_count = self.full_until.len();
+        self.full_until.retain(|_, until| context.now() < *until);
+        self.is_stale |= self.full_until.len() != full_count;
         if context.drives.members().stamp() != self.local_stamp {
             self.refresh_local(context);
         }
@@ -186,7 +201,8 @@ impl ViewCache {
             is_serving: current.is_some(),
             is_draining: phase == DrivePhase::Draining
                 || topology.nodes.get(&node).is_none_or(|node| node.phase == Phase::Draining),
-            accepts_shards: current.is_some_and(|report| report.accepts_shards),
+            accepts_shards: current.is_some_and(|report| report.accepts_shards)
+                && !self.full_until.contains_key(&id),
             accepts_urgent_shards: current.is_some_and(|report| report.accepts_urgent_shards),
             is_last_resort: current.is_some_and(|report| report.is_last_resort),
             free_bytes: last.map_or(0, |report| report.free_bytes),
