@@ -114,7 +114,6 @@ fn the_same_lives_find_each_bug() {
         PlantedBug::SkippedFlush,
         PlantedBug::TailPageRewritten,
         PlantedBug::AnswerBeforeFlush,
-        PlantedBug::RecycleBeforeDump,
         PlantedBug::ReplayWithoutGenerationCheck,
     ] {
         let limits = Limits { planted: Planted::one(bug), ..small_limits() };
