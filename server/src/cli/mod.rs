@@ -328,9 +328,7 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
     match command {
         Command::Serve { args, ephemeral: true } => serve::run_ephemeral(&args.flags(), log),
         Command::Serve { args, ephemeral: false } => {
-            let loaded = load(&args.flags())?;
-            begin_log(&loaded, log)?;
-            serve::run(&loaded.settings, log)
+            serve::run(&load_and_log(&args.flags(), log)?.settings, log)
         }
         Command::Bucket(group) => group.run(),
         Command::Object(group) => group.run(),
@@ -348,11 +346,7 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Kms(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
-        Command::Restore(args) => args.run(|flags| {
-            let loaded = load(flags)?;
-            begin_log(&loaded, log)?;
-            Ok(loaded.settings)
-        }),
+        Command::Restore(args) => args.run(|flags| Ok(load_and_log(flags, log)?.settings)),
         Command::Status(args) => remote::status(&args),
         Command::Drive(command) => command.run(),
         Command::Node(command) => command.run(log),
@@ -394,6 +388,13 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
             remote::signin(&loaded.settings, &drive, ca.as_deref())
         }
     }
+}
+
+/// Loads the settings, and starts the log that they describe.
+fn load_and_log(flags: &Flags, log: &StreamWriter) -> Result<Loaded, Failure> {
+    let loaded = load(flags)?;
+    begin_log(&loaded, log)?;
+    Ok(loaded)
 }
 
 fn load(flags: &Flags) -> Result<Loaded, Failure> {
