@@ -66,6 +66,13 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
              create_store to true"
         )));
     }
+    if !settings.create_store && settings.cluster.is_some() {
+        return Err(Failure::failed(format!(
+            "{} holds no store, and create_store is false. Mount its disk; to join or found the \
+             cluster as a new node, set create_store to true for one start",
+            names(named)
+        )));
+    }
     if !settings.create_store {
         return Err(Failure::failed(format!(
             "{} holds no store, and create_store is false. Mount its disk, name the other drives \

@@ -193,7 +193,8 @@ pub enum DriveRefused {
     /// No store key.
     #[error(
         "{} is missing: restore it, or give the store key with store_key_file or COFFER_STORE_KEY; \
-         if it is lost for good, see `coffer reset-store-key --help`",
+         if it is lost for good, see `coffer reset-store-key --help`. In a cluster, copy it from \
+         another node",
         path.display()
     )]
     KeyMissing {
