@@ -1,6 +1,7 @@
 //! The handle through which the engine and the node use the consensus.
 
 use std::fmt;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
@@ -79,6 +80,11 @@ impl Raft {
     /// Notes where a node is now. The topology can follow only once a majority is connected.
     pub(crate) fn set_address(&self, node: NodeId, address: String) {
         self.shared.addresses().insert(node, address);
+    }
+
+    /// While this is set, the node leads only if no other can.
+    pub(crate) fn avoid_leading(&self, avoids: bool) {
+        self.shared.avoids_leading.store(avoids, Ordering::Relaxed);
     }
 
     /// Gives leadership away before a stop, and avoids it from now on.

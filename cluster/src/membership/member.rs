@@ -109,6 +109,7 @@ impl Member {
             Some(Need::Repair { .. }) => Condition::Failed,
             Some(_) => Condition::AwaitingSnapshot,
             None if lock(&self.findings).superseded_in.is_some() => Condition::AwaitingSnapshot,
+            None if self.replica.is_hung() => Condition::Failed,
             None => Condition::Working,
         }
     }
@@ -128,6 +129,7 @@ impl Member {
             condition: self.condition(),
             is_ready: self.readiness().is_ok(),
             is_log_full: self.replica.is_log_full(),
+            encrypts_by_default: self.engine.encrypts_by_default(),
         }
     }
 

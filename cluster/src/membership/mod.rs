@@ -12,6 +12,7 @@
 pub(crate) mod catch_up;
 pub(crate) mod changes;
 pub(crate) mod client;
+pub(crate) mod clocks;
 pub(crate) mod discovery;
 pub(crate) mod leader;
 pub(crate) mod member;

@@ -9,6 +9,7 @@ use coffer_storage_engine::replica::{Liveness, NODES_MAX, PeerState};
 use coffer_types::NodeId;
 
 use super::client::{advice, no_response};
+use super::clocks::is_own_clock_wrong;
 use super::member::Member;
 use super::peers::{PeerRecord, Verdict};
 use super::protocol::{Ping, Pong, Request, Standing};
@@ -46,6 +47,7 @@ fn publish(member: &Member) {
     let own = PeerState { away_since: None, is_log_full: member.replica.is_log_full() };
     liveness.insert(member.id.node, own);
     member.liveness.set(liveness);
+    member.raft.avoid_leading(is_own_clock_wrong(&peers) || member.replica.is_hung());
 }
 
 async fn keep_pinging(member: Arc<Member>, node: NodeId) {

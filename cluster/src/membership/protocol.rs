@@ -119,6 +119,7 @@ pub(crate) struct Report {
     pub(crate) condition: Condition,
     pub(crate) is_ready: bool,
     pub(crate) is_log_full: bool,
+    pub(crate) encrypts_by_default: bool,
 }
 
 /// Whether a node takes part in consensus.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use coffer_storage_engine::replica::{Phase, Topology};
 use coffer_types::NodeId;
 
+use super::clocks::is_own_clock_wrong;
 use super::member::Member;
 use super::pings::AWAY_AFTER;
 use super::protocol::Condition;
@@ -34,9 +35,12 @@ pub enum NotReady {
         "the node cannot reach a majority of the cluster; `coffer node list` shows who is away"
     )]
     NoLeader,
-    /// Its drives have failed or are full.
+    /// Its drives have failed, hang or are full.
     #[error("the node cannot write its log; `coffer status` shows its drives")]
     Failed,
+    /// It would reject every signed request.
+    #[error("the node's clock is more than 15 minutes from those of most nodes: synchronize them")]
+    WrongClock,
 }
 
 /// The rebalancer removes each drive of a draining node once no extent and no upload can name it.
@@ -74,6 +78,9 @@ impl Member {
                 return Err(NotReady::Connecting);
             }
             self.has_been_ready.store(true, Ordering::Relaxed);
+        }
+        if is_own_clock_wrong(&lock(&self.peers)) {
+            return Err(NotReady::WrongClock);
         }
         Ok(())
     }

@@ -10,14 +10,13 @@ use coffer_types::NodeId;
 
 use super::NodeState;
 use crate::membership::client::advice;
+use crate::membership::clocks::CLOCK_OFFSET_MAX_MS;
 use crate::membership::member::Member;
 use crate::membership::peers::PeerRecord;
 use crate::membership::pings::AWAY_AFTER;
 use crate::membership::protocol::Condition;
 use crate::tasks::lock;
 
-/// No guarantee depends on clocks, but dates, signatures and expiry do.
-const CLOCK_OFFSET_MAX_MS: u64 = 30_000;
 /// A problem is logged once, when two checks in a row have found it.
 const LOG_EVERY: Duration = Duration::from_secs(5);
 
@@ -36,6 +35,7 @@ pub enum Agreement {
 pub(super) enum Problem {
     Node(NodeId),
     Clock(NodeId),
+    Encryption(NodeId),
     Settings,
     NoSpace,
 }
@@ -57,7 +57,13 @@ pub(super) fn agreement(member: &Member) -> Agreement {
 pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
     let mut found = BTreeMap::new();
     let topology = member.topology();
-    for (node, record) in member.records(&topology) {
+    let records = member.records(&topology);
+    // A node that is still starting may not have applied its settings.
+    let encrypts = |record: &PeerRecord| {
+        record.current().filter(|report| report.is_ready).map(|report| report.encrypts_by_default)
+    };
+    let any_encrypts = records.values().any(|record| encrypts(record) == Some(true));
+    for (node, record) in records {
         let info = &topology.nodes[&node];
         let address = &info.address;
         // A node that is fetching its snapshot responds, but not to pings.
@@ -65,6 +71,13 @@ pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
             && matches!(record.error, Some(NetworkError::NotListening | NetworkError::Closed));
         if !is_starting && let Some(problem) = node_problem(member, &record) {
             found.insert(Problem::Node(node), format!("the node {address} {problem}"));
+        }
+        if any_encrypts && encrypts(&record) == Some(false) {
+            let text = format!(
+                "encryption.by_default is off on {address} but on elsewhere, so uploads through \
+                 that node may be stored unencrypted: give all nodes the same setting"
+            );
+            found.insert(Problem::Encryption(node), text);
         }
         let offset = record.clock_offset_ms.filter(|_| record.is_up()).unwrap_or(0);
         if offset.unsigned_abs() > CLOCK_OFFSET_MAX_MS {

@@ -59,6 +59,18 @@ impl Testbed {
         Ok(())
     }
 
+    async fn step_clock(&self, victim: usize) {
+        const HOUR: i64 = 3_600_000;
+        let millis: i64 = self.pick(&[500, 60_000, HOUR]) * self.pick(&[1, -1]);
+        self.event("clock step", format_args!("n{victim} by {millis} ms"));
+        self.machine(victim).host.move_wall_clock(millis);
+        // The cluster is not healthy until an error this large is corrected.
+        if millis.abs() == HOUR {
+            self.endure().await;
+            self.machine(victim).host.move_wall_clock(-millis);
+        }
+    }
+
     async fn inject_some(&self, kinds: &[ClusterFault], count: u64) -> Checked {
         for _ in (0..count).filter(|_| !kinds.is_empty()) {
             self.sleep_millis(0..=self.pick(&[500, 2_000, 6_000])).await;
@@ -116,11 +128,7 @@ impl Testbed {
                 self.impair("packet loss", victim, loss, false).await;
             }
             ClusterFault::Pause => self.pause(victim, self.endure()).await,
-            ClusterFault::Clock => {
-                let millis = self.pick(&[500, 60_000, 3_600_000]) * self.pick(&[1, -1]);
-                self.event("clock step", format_args!("n{victim} by {millis} ms"));
-                self.machine(victim).host.move_wall_clock(millis);
-            }
+            ClusterFault::Clock => self.step_clock(victim).await,
             ClusterFault::SlowDisk => {
                 let process = self.process(victim);
                 self.event("slow disk", victim);

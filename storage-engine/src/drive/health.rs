@@ -161,6 +161,11 @@ impl DriveHealth {
         silent.is_none()
     }
 
+    /// Whether a call has taken so long that a drive which can be spared is out of service by now.
+    pub(crate) fn is_hung(&self, now: Duration) -> bool {
+        self.silence(now) >= SILENT_MAX * 2
+    }
+
     /// For how long the oldest call has not been answered.
     pub(crate) fn silence(&self, now: Duration) -> Duration {
         self.unanswered.calls().first().map_or(Duration::ZERO, |call| now.saturating_sub(call.0))

@@ -48,6 +48,10 @@ impl NodeReport {
         let members = context.drives.members();
         let report = |id: &DriveId| {
             let drive = context.drives.by_id(*id).filter(|drive| members.serves(drive.slot()))?;
+            // While it counts as serving, uploads that need it for their parity wait for it and fail.
+            if drive.pool().health().is_hung(context.now()) {
+                return None;
+            }
             let is_writable = context.writable(*id).is_ok()
                 && drive.accepts_shards()
                 && !members.roster.is_draining(drive.slot());

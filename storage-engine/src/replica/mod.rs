@@ -101,6 +101,12 @@ impl Replica {
         matches!(self.store.local().log.handle.admit(WriteClass::Normal), Err(DriveError::Full))
     }
 
+    /// Whether a drive hangs that this node cannot do without. Such a drive returns no error.
+    pub fn is_hung(&self) -> bool {
+        let now = self.store.world().clock.monotonic();
+        self.store.drives().members().in_service().any(|pool| pool.health().is_hung(now))
+    }
+
     /// Why entries cannot be logged or applied. It ends if drives that were missing return.
     pub fn failure(&self) -> Option<String> {
         let of_drives = || self.store.drives().members().may_write().err().map(|it| it.to_string());

@@ -22,6 +22,8 @@ pub(super) struct Fitness {
     pub(super) flush_failure: Option<String>,
     apply_failure: Option<String>,
     is_stopping: bool,
+    /// For a reason that the driver cannot see, such as a wrong wall clock.
+    avoids_leading: bool,
     slow_until: Duration,
     /// The applied index at the last tick.
     last_applied: u64,
@@ -76,8 +78,15 @@ impl Driver {
         self.fitness.is_stopping = true;
     }
 
+    pub(crate) fn avoid_leading(&mut self, avoids: bool) {
+        self.fitness.avoids_leading = avoids;
+    }
+
     pub(super) fn can_lead(&self) -> bool {
-        self.can_apply() && !self.fitness.is_stopping && self.now >= self.fitness.slow_until
+        self.can_apply()
+            && !self.fitness.is_stopping
+            && !self.fitness.avoids_leading
+            && self.now >= self.fitness.slow_until
     }
 
     pub(super) fn can_apply(&self) -> bool {

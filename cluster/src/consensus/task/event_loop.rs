@@ -2,6 +2,7 @@
 
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_storage_engine::consensus_log::ConsensusLog;
@@ -131,6 +132,7 @@ impl EventLoop {
     }
 
     fn tick(&mut self, now: Duration) {
+        self.driver.avoid_leading(self.shared.avoids_leading.load(Ordering::Relaxed));
         self.driver.tick();
         if !self.handovers.is_empty() {
             self.driver.begin_handover();

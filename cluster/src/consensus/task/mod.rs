@@ -12,6 +12,7 @@ mod event_loop;
 mod links;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
@@ -62,6 +63,7 @@ pub(super) struct Shared {
     pub(super) leadership: watch::Sender<Leadership>,
     /// Each hold of the log has a clone.
     pub(super) holds: Arc<()>,
+    pub(super) avoids_leading: AtomicBool,
     /// Addresses that are used instead of those in the topology.
     addresses: Mutex<BTreeMap<NodeId, String>>,
 }
@@ -81,6 +83,7 @@ impl Shared {
             state: ArcSwap::default(),
             leadership: watch::Sender::new(Leadership::default()),
             holds: Arc::default(),
+            avoids_leading: AtomicBool::new(false),
             addresses: Mutex::default(),
         }
     }
