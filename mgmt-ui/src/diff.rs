@@ -2,7 +2,8 @@
 //!
 //! The work is bounded by size rather than by a deadline, because `Instant` panics in the browser.
 
-use similar::{Algorithm, DiffOp, DiffTag};
+use similar::algorithms::{Capture, Compact, Replace, myers};
+use similar::{DiffOp, DiffTag};
 
 /// Unchanged lines shown around a change.
 const CONTEXT: usize = 3;
@@ -82,7 +83,10 @@ impl Diff {
         let tail = ends.take_while(|(a, b)| a == b).count();
         let (old_len, new_len) = (old.len() - head - tail, new.len() - head - tail);
         if old_len + new_len <= COMPARED_MAX {
-            return similar::capture_diff_slices(Algorithm::Myers, old, new);
+            // `capture_diff_slices` would link the library's other algorithms too.
+            let mut hook = Compact::new(Replace::new(Capture::new()), old, new);
+            let Ok(()) = myers::diff(&mut hook, old, 0..old.len(), new, 0..new.len());
+            return hook.into_inner().into_inner().into_ops();
         }
         self.approximate = old_len > 0 && new_len > 0;
         vec![

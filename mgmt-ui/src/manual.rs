@@ -51,11 +51,13 @@ impl Manual {
     /// Splits a bundle into pages.
     pub(crate) fn parse(bundle: &str) -> Self {
         let mut fields = bundle.split('\0').map(str::to_owned);
-        let mut pages = Vec::new();
+        let mut pages = Vec::<Page>::new();
         while let (Some(file), Some(source)) = (fields.next(), fields.next()) {
-            pages.push(Page { file, source, sections: OnceLock::new() });
+            let page = Page { file, source, sections: OnceLock::new() };
+            // Each call of `sort_by` adds a copy of the sorting code to the console.
+            let position = pages.partition_point(|other| other.order() < page.order());
+            pages.insert(position, page);
         }
-        pages.sort_by(|one, other| one.order().cmp(&other.order()));
         Self { pages }
     }
 

@@ -58,9 +58,11 @@ pub(super) struct Chosen {
 impl Chosen {
     /// Begins with these.
     pub(super) fn new(groups: &[GroupName], policies: &[PolicyName]) -> Self {
-        let groups = groups.iter().map(ToString::to_string).collect();
-        let policies = policies.iter().map(ToString::to_string).collect();
-        Self { groups: RwSignal::new(groups), policies: RwSignal::new(policies) }
+        // `collect` would add a copy of the sorting code to the console.
+        let (mut group_names, mut policy_names) = (BTreeSet::new(), BTreeSet::new());
+        group_names.extend(groups.iter().map(ToString::to_string));
+        policy_names.extend(policies.iter().map(ToString::to_string));
+        Self { groups: RwSignal::new(group_names), policies: RwSignal::new(policy_names) }
     }
 
     /// The boxes for groups.

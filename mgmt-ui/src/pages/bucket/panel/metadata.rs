@@ -44,8 +44,10 @@ pub(super) fn dialog(
         {entries.view(text::panel_user_metadata(), text::panel_add_metadata())}
     };
     let save = move || {
-        let headers = fields.iter().map(|(name, field)| ((*name).to_owned(), field.trimmed()));
-        let headers = headers.filter(|(_, value)| !value.is_empty()).collect();
+        let typed = fields.iter().map(|(name, field)| ((*name).to_owned(), field.trimmed()));
+        // `collect` would add a copy of the sorting code to the console.
+        let mut headers = BTreeMap::new();
+        headers.extend(typed.filter(|(_, value)| !value.is_empty()));
         let (key, revision) = (key.clone(), revision.clone());
         let (bucket, entries) = (panel.target.get_value().bucket, entries.filled());
         let saved = async move {

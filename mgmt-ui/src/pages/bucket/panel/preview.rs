@@ -180,7 +180,9 @@ fn comparison(panel: Panel, details: ObjectDetails, other_version: String) -> An
             GetObjectDetails { key: other.key.clone(), version_id: other.version.clone() };
         let other_details = api::call(&other.bucket, &request).await?;
         let mut sides = [(other, other_details), (target, details)];
-        sides.sort_by_key(|(_, details)| (details.latest, details.modified_at));
+        if !sides.is_sorted_by_key(|(_, details)| (details.latest, details.modified_at)) {
+            sides.swap(0, 1);
+        }
         let [old, new] = sides;
         let title = text::version_comparison(
             browser::local(old.1.modified_at),
