@@ -217,7 +217,15 @@ impl From<RefusedPassword> for Failure {
 
 impl From<ActionDenied> for Failure {
     fn from(ActionDenied { action, cause }: ActionDenied) -> Self {
-        Self::from(cause).for_action(action)
+        let is_untrusted = action == "sts:AssumeRole" && matches!(cause, Denied::NotAllowed);
+        let mut failure = Self::from(cause);
+        if is_untrusted {
+            // One text for all causes, so that it does not reveal which roles exist.
+            failure.detail =
+                "the role does not exist, or its trust policy or your policies do not allow this"
+                    .into();
+        }
+        failure.for_action(action)
     }
 }
 

@@ -263,6 +263,8 @@ secret_key = "{OTHER.secret}"
         store.coffer("role", "update", role, "--max-session", "2h", "--description", "nightly")
         self.assertIn("nightly", store.coffer("role", "list"))
         self.assertIn(f"user/{name}", store.coffer("role", "show", role))
+        for denied in (role, "missing"):
+            self.assertIn("trust policy", store.coffer("role", "assume", denied, code=1))
         flags = ["--duration", "2h", "--read", self.bucket]
         words = shlex.split(store.coffer("role", "assume", role, *flags, key=key))
         variables = dict(word.split("=", 1) for word in words if "=" in word)
