@@ -30,6 +30,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Subcommand)]
 pub(crate) enum NodeCommand {
     /// Show the nodes, the leader, and how many more nodes may fail
+    #[command(visible_alias = "ls")]
     List {
         /// Also show the drives of each node
         #[arg(long)]
