@@ -3,9 +3,10 @@
 use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use coffer_tests::{Keys, Server, Visitor, manage};
+use coffer_tests::{Keys, Response, Server, Visitor, manage};
 use serde_json::{Value, json};
 
+use crate::matrix::sso;
 use crate::matrix::temporary::Temporary;
 
 /// Somebody who calls an endpoint.
@@ -47,6 +48,20 @@ pub(crate) enum Caller {
     RevokedSession,
     /// The root account's bearer token with the widest scope.
     BearerToken,
+    /// The same with a policy for a bucket that does not exist.
+    LimitedToken,
+    /// A bearer token that was revoked.
+    RevokedToken,
+    /// What `GetSessionToken` returns for the root key.
+    KeySession,
+    /// A web identity's session of a role that has the administrator policy.
+    WebSession,
+    /// The console, after an administrator has signed in at an identity provider.
+    ProviderSession,
+    /// The key of that user.
+    ProviderKey,
+    /// The key of an administrator whom the provider has removed.
+    SuspendedKey,
 }
 
 pub(crate) const CALLERS: [Caller; 18] = [
@@ -70,6 +85,17 @@ pub(crate) const CALLERS: [Caller; 18] = [
     Caller::BearerToken,
 ];
 
+/// Callers that only the slow tests run against S3 and the whole management API.
+pub(crate) const MORE_CALLERS: [Caller; 7] = [
+    Caller::LimitedToken,
+    Caller::RevokedToken,
+    Caller::KeySession,
+    Caller::WebSession,
+    Caller::ProviderSession,
+    Caller::ProviderKey,
+    Caller::SuspendedKey,
+];
+
 pub(crate) const PASSWORD: &str = "correct horse battery";
 /// The administrator who signs in with a password.
 pub(crate) const ANNA: &str = "anna";
@@ -83,6 +109,8 @@ pub(crate) struct Others {
     deleted: Keys,
     expired: Keys,
     limited: Keys,
+    of_provider: Keys,
+    suspended: Keys,
     pub(crate) temporary: Temporary,
 }
 
@@ -121,6 +149,8 @@ impl Others {
             deleted: key(json!({ "user": ANNA })),
             expired: key(json!({ "user": ANNA, "ends": soon })),
             limited: key(json!({ "user": ANNA, "policy": limit })),
+            of_provider: sso::key(server, sso::ADMINISTRATOR),
+            suspended: sso::suspended_key(server),
             temporary: Temporary::create(server, &limit),
         };
         let lock = json!({ "active": false, "groups": [], "policies": ["administrator"] });
@@ -136,9 +166,9 @@ impl Others {
         others
     }
 
-    /// The key of a caller who signs.
-    pub(crate) fn key<'a>(&'a self, server: &'a Server, caller: Caller) -> &'a Keys {
-        match caller {
+    /// The key of a caller who signs with a permanent one.
+    pub(crate) fn key<'a>(&'a self, server: &'a Server, caller: Caller) -> Option<&'a Keys> {
+        Some(match caller {
             Caller::RootKey => &server.keys,
             Caller::OtherAccount => &self.other_account,
             Caller::WithoutPolicy => &self.without_policy,
@@ -147,11 +177,46 @@ impl Others {
             Caller::DeletedKey => &self.deleted,
             Caller::ExpiredKey => &self.expired,
             Caller::LimitedKey => &self.limited,
-            other => panic!("{other:?} does not sign"),
+            Caller::ProviderKey => &self.of_provider,
+            Caller::SuspendedKey => &self.suspended,
+            _ => return None,
+        })
+    }
+
+    /// The browser of a caller who uses one, with a new session.
+    pub(crate) fn browser(&self, server: &Server, caller: Caller) -> Visitor {
+        let with_key = |key: &Keys| Visitor::signed_in(server, &key.access, &key.secret);
+        match caller {
+            Caller::Nobody => Visitor::console(server),
+            Caller::SignedOut => {
+                let visitor = with_key(&server.keys);
+                assert_eq!(visitor.ask("DELETE", "/api/v1/session", "").status, 204);
+                visitor
+            }
+            Caller::RootSession => with_key(&server.keys),
+            Caller::ForeignPage => {
+                with_key(&server.keys).on_a_foreign_page("https://evil.example.com")
+            }
+            Caller::Administrator => Visitor::signed_in(server, ANNA, PASSWORD),
+            Caller::SessionWithoutPolicy => with_key(&self.without_policy),
+            Caller::ProviderSession => sso::signed_in(server, sso::ADMINISTRATOR),
+            other => panic!("{other:?} has no browser"),
         }
     }
 
-    pub(crate) fn session_without_policy(&self, server: &Server) -> Visitor {
-        Visitor::signed_in(server, &self.without_policy.access, &self.without_policy.secret)
+    /// Calls the management API.
+    pub(crate) fn call(
+        &self,
+        server: &Server,
+        caller: Caller,
+        method: &str,
+        path: &str,
+        body: &str,
+    ) -> Response {
+        if let Some(key) = self.key(server, caller) {
+            return manage(server, key, method, path, body);
+        }
+        let response = self.temporary.call(server, caller, method, path, body);
+        response.unwrap_or_else(|| self.browser(server, caller).ask(method, path, body))
     }
 }

@@ -1,23 +1,28 @@
 //! The matrix: who may call which endpoint of the management API. Its lines are those that `coffer
 //! api --json` lists, and what is expected follows from what each line says that it needs. So a new
 //! endpoint is in it, or fails this test until it has a valid request below. [`s3`] does the same for
-//! the operations of S3.
+//! the operations of S3, [`query`] for IAM and STS, and [`sso`] for the sign-in redirects.
 
 mod callers;
 mod community;
 mod declarative;
 mod objects;
+mod query;
 mod repositories;
 mod rotation;
+mod runs;
 mod s3;
 mod settings;
+mod single_denials;
+mod sso;
 mod temporary;
 mod totp;
+mod web_identity;
 
-use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
+use coffer_tests::{Keys, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
 
-use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::matrix::callers::{ANNA, Caller, Others, PASSWORD};
 use crate::matrix::repositories::REPOSITORIES;
 
 const BUCKET: &str = "data";
@@ -47,7 +52,8 @@ fn table() -> Vec<Line> {
         status: line["status"].as_u64().and_then(|code| code.try_into().ok()).expect("a status"),
         needs: line["needs"].clone(),
     };
-    lines.iter().map(read).collect()
+    assert!(lines.len() >= 190, "the table has only {} lines", lines.len());
+    lines.iter().map(read).chain(declarative::transfers()).collect()
 }
 
 /// Creates something with the root account's key, and returns its name.
@@ -214,6 +220,10 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         || matches!(&*line.name, "CreateJob" | "RevokeShare" | "GetBucketSettings");
     match caller {
         Caller::ForeignPage => 403,
+        // A provider's user has no local password, and so no code to confirm.
+        Caller::ProviderSession if line.name == "ConfirmTotp" => 403,
+        Caller::ProviderSession if line.path.starts_with("/api/v1/me/") => 409,
+        Caller::ProviderSession => expected(line, Caller::Administrator),
         Caller::Nobody | Caller::SignedOut if !needs_nothing => 401,
         Caller::Nobody
         | Caller::SignedOut
@@ -282,7 +292,13 @@ fn expected_for_other_account(line: &Line) -> u16 {
     }
 }
 
-fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: usize) -> Response {
+/// A request that succeeds if its caller is allowed to make it.
+struct ValidRequest {
+    path: String,
+    body: String,
+}
+
+fn valid_request(server: &Server, line: &Line, caller: Caller, number: usize) -> ValidRequest {
     let request =
         community::valid(server, line, caller).or_else(|| temporary::valid(server, line, number));
     let request = request.or_else(|| rotation::valid(server, line));
@@ -292,72 +308,49 @@ fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: u
         .map_or((at.as_str(), String::new()), |(at, query)| (at, format!("?{query}")));
     let (before, rest) = line.path.split_once('{').unwrap_or((line.path.as_str(), "}"));
     let (_, after) = rest.split_once('}').expect("a placeholder ends");
-    let (method, path) = (line.method.as_str(), format!("{before}{at}{after}{query}"));
-    if let Some(response) = others.temporary.call(server, caller, method, &path, &body) {
-        return response;
-    }
-    let signed_in = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
-    match caller {
-        Caller::Nobody => Visitor::console(server).ask(method, &path, &body),
-        Caller::SignedOut => {
-            let visitor = signed_in();
-            assert_eq!(visitor.ask("DELETE", "/api/v1/session", "").status, 204);
-            visitor.ask(method, &path, &body)
+    ValidRequest { path: format!("{before}{at}{after}{query}"), body }
+}
+
+fn check_management(server: &Server, others: &Others, callers: &[Caller], results: &mut Results) {
+    let is_cluster = !manage(server, &server.keys, "GET", NODES, "").json()["cluster"].is_null();
+    for line in &table() {
+        for &caller in callers {
+            let ValidRequest { path, body } = valid_request(server, line, caller, results.count);
+            let response = if caller == Caller::Administrator && path.starts_with(totp::OWN) {
+                totp::call_as_administrator(server, line)
+            } else {
+                others.call(server, caller, &line.method, &path, &body)
+            };
+            let expected = match expected(line, temporary::equivalent(line, caller)) {
+                // A cluster has several drives, and none of its nodes has that address.
+                409 if is_cluster && line.name == "SetPace" => line.status,
+                409 if is_cluster && line.path.starts_with(NODES) => 404,
+                status => status,
+            };
+            results.expect(&format!("{} as {caller:?}", line.name), &response, &[expected]);
+            assert_eq!(response.header("cache-control"), Some("no-store"), "{}", line.name);
         }
-        Caller::Administrator if path.starts_with(totp::OWN) => {
-            totp::call_as_administrator(server, line)
-        }
-        Caller::Administrator => {
-            Visitor::signed_in(server, ANNA, PASSWORD).ask(method, &path, &body)
-        }
-        Caller::SessionWithoutPolicy => {
-            others.session_without_policy(server).ask(method, &path, &body)
-        }
-        Caller::RootSession => signed_in().ask(method, &path, &body),
-        Caller::ForeignPage => {
-            let page = signed_in().on_a_foreign_page("https://evil.example.com");
-            page.ask(method, &path, &body)
-        }
-        _ => manage(server, others.key(server, caller), method, &path, &body),
     }
 }
 
-#[test]
-fn everybody_may_do_what_the_table_says_and_nothing_else() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let other = Keys {
-        access: "OTHERACCOUNTSKEY".to_owned(),
-        secret: "secret-of-the-other-account".to_owned(),
-    };
-    let settings = other.account("other", &"b".repeat(64));
-    let mut server = Launch::on(&folder.path().join("drive")).configured(&settings).start();
-    server.create_bucket(BUCKET);
-    server.create_bucket(KEPT);
-    let put = Request::new("PUT", &format!("/{KEPT}/{KEY}")).length(1);
-    assert_eq!(server.call(&put, b"x").status, 200);
+/// The cells that were tried, and descriptions of the wrong ones.
+#[derive(Default)]
+struct Results {
+    count: usize,
+    wrong: Vec<String>,
+}
 
-    settings::prepare(&server);
-    declarative::prepare(&server);
-    community::prepare(&server);
-
-    let others = Others::of(&server, other);
-    let mut table = table();
-    table.extend(declarative::transfers());
-    let cases = table.iter().flat_map(|line| CALLERS.map(|caller| (line, caller)));
-    let (of_s3, mut wrong) = s3::cases(&server, &others);
-    let mut count = 0;
-    for (number, (line, caller)) in cases.enumerate() {
-        let answer = call(&server, &others, line, caller, number);
-        let expected = expected(line, temporary::equivalent(line, caller));
-        if answer.status != expected {
-            let (name, status, text) = (&line.name, answer.status, answer.text());
-            wrong.push(format!("{name} as {caller:?}: {status} instead of {expected}: {text}"));
+impl Results {
+    fn expect(&mut self, cell: &str, response: &Response, expected: &[u16]) {
+        self.count += 1;
+        if !expected.contains(&response.status) {
+            let text = response.text();
+            self.wrong.push(format!("{cell}: {} instead of {expected:?}: {text}", response.status));
         }
-        assert_eq!(answer.header("cache-control"), Some("no-store"), "{}", line.name);
-        count += 1;
     }
-    println!("matrix: {count} cases of management and {of_s3} of S3, {} wrong", wrong.len());
-    assert!(count >= 672, "the table has only {} lines", table.len());
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    server.stop();
+
+    fn assert_none_wrong(&self) {
+        println!("matrix: {} cells, {} wrong", self.count, self.wrong.len());
+        assert!(self.wrong.is_empty(), "{}", self.wrong.join("\n"));
+    }
 }

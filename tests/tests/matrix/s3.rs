@@ -8,7 +8,8 @@ use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 use sha1::Sha1;
 
-use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::matrix::Results;
+use crate::matrix::callers::{ANNA, Caller, Others};
 use crate::matrix::temporary::{Session, TOKEN_HEADER};
 
 const OPERATIONS: &str = include_str!("operations.txt");
@@ -22,15 +23,16 @@ enum Door {
     Console(Visitor),
 }
 
-/// Tries everything. Returns the number of cases, and those that went wrong.
-pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
+/// Tries everything.
+pub(super) fn cases(server: &Server, others: &Others, callers: &[Caller]) -> Results {
     let lines = OPERATIONS.lines().filter(|line| !line.starts_with('#'));
     let lines: Vec<Vec<&str>> = lines.map(|line| line.split(' ').collect()).collect();
     let names: Vec<&str> =
         lines.iter().map(|line| line[0]).filter(|it| !it.contains('+')).collect();
     assert_eq!(names, documented(), "each operation needs a line in operations.txt");
     // S3 has no bearer tokens.
-    let callers = CALLERS.into_iter().filter(|caller| *caller != Caller::BearerToken);
+    let callers =
+        callers.iter().copied().filter(|caller| others.temporary.token(*caller).is_none());
     let doors: Vec<_> = callers.map(|caller| (caller, door(server, others, caller))).collect();
     let (mut count, mut wrong) = (0, Vec::new());
     for line in &lines {
@@ -62,7 +64,7 @@ pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
             check(&all_but, with_key(server, &all_but, &mut ask), 403);
         }
     }
-    (count, wrong)
+    Results { count, wrong }
 }
 
 fn documented() -> Vec<&'static str> {
@@ -75,27 +77,23 @@ fn door(server: &Server, others: &Others, caller: Caller) -> Door {
     if let Some(session) = others.temporary.session(caller) {
         return Door::Temporary(session.clone());
     }
-    let root = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
-    match caller {
-        Caller::Nobody => Door::Unsigned,
-        Caller::SignedOut => {
-            let visitor = root();
-            assert_eq!(visitor.ask("DELETE", "/api/v1/session", "").status, 204);
-            Door::Console(visitor)
-        }
-        Caller::RootSession => Door::Console(root()),
-        Caller::ForeignPage => Door::Console(root().on_a_foreign_page("https://evil.example.com")),
-        Caller::Administrator => Door::Console(Visitor::signed_in(server, ANNA, PASSWORD)),
-        Caller::SessionWithoutPolicy => Door::Console(others.session_without_policy(server)),
-        _ => Door::Key(others.key(server, caller).clone()),
+    match others.key(server, caller) {
+        Some(key) => Door::Key(key.clone()),
+        None if caller == Caller::Nobody => Door::Unsigned,
+        None => Door::Console(others.browser(server, caller)),
     }
 }
 
 fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
     match caller {
-        Caller::RootKey | Caller::RootSession | Caller::Administrator | Caller::RoleSession => {
-            allowed
-        }
+        Caller::RootKey
+        | Caller::RootSession
+        | Caller::Administrator
+        | Caller::RoleSession
+        | Caller::KeySession
+        | Caller::WebSession
+        | Caller::ProviderSession
+        | Caller::ProviderKey => allowed,
         // A plain download, of which the page learns nothing.
         Caller::ForeignPage if matches!(line[1], "GET" | "HEAD") => allowed,
         // In its own account.

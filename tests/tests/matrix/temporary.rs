@@ -4,7 +4,7 @@ use coffer_tests::{Connection, Keys, Request, Response, Server, Signer, Visitor,
 use serde_json::{Value, json};
 
 use crate::matrix::callers::Caller;
-use crate::matrix::{Line, make};
+use crate::matrix::{Line, make, query, web_identity};
 
 pub(crate) const TOKEN_HEADER: &str = "x-amz-security-token";
 
@@ -14,12 +14,26 @@ pub(crate) struct Session {
     pub(crate) token: String,
 }
 
+impl Session {
+    /// The credentials in a response of STS.
+    pub(super) fn in_response(response: &Response) -> Self {
+        assert_eq!(response.status, 200, "{}", response.text());
+        let text = |name| response.element(name).expect(name);
+        let keys = Keys { access: text("AccessKeyId"), secret: text("SecretAccessKey") };
+        Self { keys, token: text("SessionToken") }
+    }
+}
+
 /// The temporary credentials among the callers.
 pub(crate) struct Temporary {
     full: Session,
     limited: Session,
     revoked: Session,
+    of_key: Session,
+    web: Session,
     bearer: String,
+    limited_bearer: String,
+    revoked_bearer: String,
 }
 
 impl Temporary {
@@ -37,7 +51,31 @@ impl Temporary {
         let response = manage(server, &server.keys, "DELETE", "/api/v1/roles/caller/sessions", "");
         assert_eq!(response.status, 204);
         let bearer = make(server, "/api/v1/tokens", "token", &json!({"scope": "admin"}));
-        Self { full: assume(None), limited: assume(Some(limit)), revoked, bearer }
+        let root = query::Credentials::Key(&server.keys);
+        Self {
+            full: assume(None),
+            limited: assume(Some(limit)),
+            revoked,
+            of_key: Session::in_response(&query::send(
+                server,
+                &root,
+                "sts",
+                "Action=GetSessionToken",
+            )),
+            web: web_identity::session(server),
+            bearer,
+            limited_bearer: make(server, "/api/v1/tokens", "token", &json!({"policy": limit})),
+            revoked_bearer: revoked_token(server),
+        }
+    }
+
+    pub(crate) fn token(&self, caller: Caller) -> Option<&str> {
+        match caller {
+            Caller::BearerToken => Some(&self.bearer),
+            Caller::LimitedToken => Some(&self.limited_bearer),
+            Caller::RevokedToken => Some(&self.revoked_bearer),
+            _ => None,
+        }
     }
 
     pub(crate) fn session(&self, caller: Caller) -> Option<&Session> {
@@ -45,6 +83,8 @@ impl Temporary {
             Caller::RoleSession => Some(&self.full),
             Caller::LimitedSession => Some(&self.limited),
             Caller::RevokedSession => Some(&self.revoked),
+            Caller::KeySession => Some(&self.of_key),
+            Caller::WebSession => Some(&self.web),
             _ => None,
         }
     }
@@ -58,8 +98,8 @@ impl Temporary {
         path: &str,
         body: &str,
     ) -> Option<Response> {
-        if caller == Caller::BearerToken {
-            let bearer = format!("Bearer {}", self.bearer);
+        if let Some(token) = self.token(caller) {
+            let bearer = format!("Bearer {token}");
             return Some(
                 Visitor::stranger(server).with("authorization", &bearer).ask(method, path, body),
             );
@@ -76,6 +116,14 @@ impl Temporary {
     }
 }
 
+fn revoked_token(server: &Server) -> String {
+    let created =
+        manage(server, &server.keys, "POST", "/api/v1/tokens", r#"{"scope": "admin"}"#).json();
+    let path = format!("/api/v1/tokens/{}", created["id"].as_str().expect("an ID"));
+    assert_eq!(manage(server, &server.keys, "DELETE", &path, "").status, 204);
+    created["token"].as_str().expect("a token").to_owned()
+}
+
 /// The permanent caller who must get the same status from this endpoint.
 pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
     let action = line.needs["action"].as_str().unwrap_or_default();
@@ -88,16 +136,25 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
         || ["CreateSignInLink", "CreateBackup", "SetBackupRemote", "RotateSigningKey"]
             .contains(&&*line.name);
     match caller {
-        Caller::LimitedSession => Caller::LimitedKey,
-        Caller::RevokedSession => Caller::DeletedKey,
-        Caller::RoleSession | Caller::BearerToken if outlives => Caller::Denied,
-        // The account wrote the comment, and a role is not the account.
-        Caller::RoleSession if line.name == "EditComment" => Caller::Denied,
+        Caller::WebSession => equivalent(line, Caller::RoleSession),
+        Caller::LimitedSession | Caller::LimitedToken => Caller::LimitedKey,
+        Caller::RevokedSession | Caller::RevokedToken | Caller::SuspendedKey => Caller::DeletedKey,
+        Caller::RoleSession | Caller::BearerToken | Caller::KeySession if outlives => {
+            Caller::Denied
+        }
+        // The account wrote the comment, and its roles and users are not the account.
+        Caller::RoleSession | Caller::ProviderSession | Caller::ProviderKey
+            if line.name == "EditComment" =>
+        {
+            Caller::Denied
+        }
         Caller::BearerToken | Caller::OtherAccount if line.name == "AssumeRole" => Caller::Denied,
         Caller::OtherAccount if line.name.contains("SigningKey") => Caller::Denied,
         Caller::OtherAccount if line.name.contains("StoreKey") => Caller::Denied,
         Caller::OtherAccount if line.name == "RotateRootKey" => Caller::Denied,
-        Caller::RoleSession | Caller::BearerToken => Caller::RootKey,
+        Caller::RoleSession | Caller::BearerToken | Caller::KeySession | Caller::ProviderKey => {
+            Caller::RootKey
+        }
         other => other,
     }
 }
@@ -133,6 +190,6 @@ fn new_role(server: &Server, name: &str) -> Value {
 }
 
 /// Returns its ARN.
-fn create_role(server: &Server, name: &str) -> String {
+pub(super) fn create_role(server: &Server, name: &str) -> String {
     make(server, "/api/v1/roles", "arn", &new_role(server, name))
 }
