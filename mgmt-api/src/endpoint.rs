@@ -151,6 +151,21 @@ impl At for () {
     }
 }
 
+impl At for AccessKeyId {
+    const INVALID: &'static str = "invalid-access-key";
+
+    fn in_path(&self) -> &str {
+        self.as_str()
+    }
+
+    /// The error does not quote the text, which is most likely a whole token.
+    fn from_path(text: &str) -> Result<Self, String> {
+        Self::parse(text).map_err(|_| {
+            "an ID has 1 to 128 printable ASCII characters: take it from the list of keys or tokens".to_owned()
+        })
+    }
+}
+
 /// Implements [`At`] for names and ids: the kind of the problem if one does not parse.
 macro_rules! placeholders {
     ($($name:ident: $invalid:literal;)+) => {
@@ -169,7 +184,6 @@ macro_rules! placeholders {
 }
 
 placeholders! {
-    AccessKeyId: "invalid-access-key";
     BucketName: "invalid-bucket-name";
     GroupName: "invalid-group-name";
     PolicyName: "invalid-policy-name";

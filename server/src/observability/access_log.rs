@@ -234,7 +234,7 @@ fn is_wanted() -> bool {
 /// Path and query as they may appear in a log: values of the query are left out unless they are
 /// public, because presigned requests have signatures, credentials and session tokens there.
 fn redacted(uri: &Uri) -> String {
-    let path = without_share_secrets(uri.path());
+    let path = without_pasted_token(without_share_secrets(uri.path()));
     let mut target = match path.strip_prefix(SHARE_PATH) {
         Some(rest) => format!("{SHARE_PATH}…{}", rest.find('/').map_or("", |end| &rest[end..])),
         None => coffer_package_registries::redacted_path(&path).into_owned(),
@@ -262,6 +262,18 @@ fn redacted(uri: &Uri) -> String {
         }
     }
     without_embedded_signature(target)
+}
+
+/// Cuts off a JWT or `KEY:SECRET` that was given in place of its ID. Such a request revokes nothing,
+/// so the token still works.
+fn without_pasted_token(mut path: String) -> String {
+    let prefixes = ["/api/v1/tokens/", "/api/v1/access-keys/"];
+    let id = prefixes.into_iter().find_map(|prefix| path.strip_prefix(prefix)).unwrap_or_default();
+    if let Some(separator) = id.find(['.', ':', '%']) {
+        let end = path.len() - id.len() + separator;
+        path.replace_range(end.., "…");
+    }
+    path
 }
 
 /// Cuts off a presigned query that was percent-encoded into the path or into a public value. Such a
