@@ -65,6 +65,8 @@ impl Tally {
 fn is_alike(a: &Entry, b: &Entry) -> bool {
     (a.topic, &a.actor, &a.action, &a.refused) == (b.topic, &b.actor, &b.action, &b.refused)
         && stem(&a.target) == stem(&b.target)
+        // A denied web identity has no actor: its issuer and subject are properties.
+        && (a.refused.is_none() || a.after == b.after)
 }
 
 /// A target without the key of an object: `bucket/photos` for `bucket/photos/2026/a.jpg`.
