@@ -199,7 +199,10 @@ fn free_name(
 ) -> Option<UserName> {
     let allowed =
         |c: char| if c.is_ascii_alphanumeric() || "+=,.@_-".contains(c) { c } else { '_' };
-    let base: String = wanted.chars().take(NAME_MAX).map(allowed).collect();
+    // A command line would take a name with a leading hyphen for a flag.
+    let base: String = wanted.trim_start_matches('-').chars().take(NAME_MAX).map(allowed).collect();
+    let is_readable = base.contains(|c: char| c.is_ascii_alphanumeric());
+    let base = if is_readable { base.as_str() } else { "user" };
     let hash = token::half_of_hash(&format!("{}\n{}", external.provider, external.subject));
     let hash = format!("{:032x}", u128::from_be_bytes(hash));
     let suffixed = |digits: usize| {
@@ -212,9 +215,12 @@ fn free_name(
         let mut accounts = directory.accounts.values();
         check_name(text).is_ok()
             && directory.user_named(text).is_none()
+            // Packages, the audit log and the policy simulator would mean someone else by these.
+            && !text.eq_ignore_ascii_case("anonymous")
+            && !directory.keys.contains_key(text)
             && !accounts.any(|account| account.name.as_str().eq_ignore_ascii_case(text))
             && check_no_heir(directory, account, name).is_ok()
     };
-    let names = [base.clone(), suffixed(6), suffixed(32)];
-    names.iter().filter_map(|name| UserName::parse(name).ok()).find(is_free)
+    let names = is_readable.then(|| base.to_owned()).into_iter().chain([suffixed(6), suffixed(32)]);
+    names.filter_map(|name| UserName::parse(&name).ok()).find(is_free)
 }

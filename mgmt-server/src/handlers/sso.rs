@@ -83,20 +83,29 @@ async fn finish(
     uri: &Uri,
     visit: Visit,
 ) -> Result<Response, RedirectError> {
-    if let Some(error) = parameter(uri, "error") {
-        tracing::info!(error = format!("{error:.40}"), "a sign-in has returned with an error");
-    }
     let callback = Callback {
         redirect_url: callback_url(api, provider),
         state: parameter(uri, "state").unwrap_or_default(),
         code: parameter(uri, "code").map(Secret::new),
     };
-    let returned = api.people.finish_redirect(provider, callback, visit).await?;
+    let returned = api.people.finish_redirect(provider, callback, visit).await;
+    let returned = returned.map_err(|error| with_error_code(error, uri))?;
     let cookies = [returned.signed_in.cookie.expose(), &returned.removal];
     let mut response = redirect(&returned.page, &cookies);
     // For the access log.
     response.extensions_mut().insert(api.people.actor(&returned.signed_in.principal));
     Ok(response)
+}
+
+/// Adds the provider's error code. Anyone can send one, so it is never logged, and is shown only
+/// after the state has matched.
+fn with_error_code(error: RedirectError, uri: &Uri) -> RedirectError {
+    match (error, parameter(uri, "error")) {
+        (RedirectError::Rejected(reason), Some(code)) => {
+            RedirectError::Rejected(format!("{reason} ({code:.40})"))
+        }
+        (error, _) => error,
+    }
 }
 
 /// It is absolute, so that the cookie is set for the host to which the provider redirects.
