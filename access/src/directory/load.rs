@@ -1,16 +1,22 @@
 //! Reads the directory, or the parts of it that have changed, from documents.
 
+mod patch;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fmt::Display;
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::{Document, DocumentError};
 use coffer_types::{AccountId, SessionId, UserId};
 
+pub(super) use self::patch::Patch;
+use self::patch::{invalid, patched};
 use super::Directory;
 use crate::AccessError;
 use crate::account::{AccessKey, Account, KeyOrigin};
 use crate::connections::RepositoryConnections;
 use crate::documents::DocumentStore;
+use crate::identity::{EntityOf, User};
 use crate::rate::RateRules;
 use crate::record::audit_file::{AUDITED_BUCKETS, decode_buckets};
 use crate::record::{
@@ -24,6 +30,11 @@ use crate::rules::{AllRules, BucketRules};
 pub(crate) trait DocumentSource {
     /// All documents of a kind, by name.
     fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
+
+    /// What has changed since the directory was read; `None` if all documents have to be read.
+    fn read_changes(&self, _kind: &str) -> Result<Option<Patch>, DocumentError> {
+        Ok(None)
+    }
 }
 
 impl<S: DocumentStore> DocumentSource for S {
@@ -61,9 +72,7 @@ impl Directory {
         if is_stale(&[ACCOUNT, ACCESS_KEY]) {
             self.read_keys(store)?;
         }
-        if is_stale(&[ACCOUNT, USER]) {
-            self.read_users(store)?;
-        }
+        let users_need_grants = is_stale(&[ACCOUNT, USER]) && self.read_users(store)?;
         self.update_temporary(store, &mut is_stale)?;
         if is_stale(&[SESSION]) {
             self.read_sessions(store)?;
@@ -74,19 +83,21 @@ impl Directory {
             })?);
         }
         if is_stale(&[GROUP]) {
-            self.groups = Arc::new(each(store, GROUP, |document| {
+            self.groups = patched(store, GROUP, &self.groups, scoped_name, |document| {
                 let group = record::decode_group(&document.bytes)?;
                 Ok(((group.account, group.name.clone()), Arc::new(group)))
-            })?);
+            })?;
         }
         if is_stale(&[POLICY]) {
-            self.policies = Arc::new(each(store, POLICY, |document| {
+            self.policies = patched(store, POLICY, &self.policies, scoped_name, |document| {
                 let policy = record::decode_policy(&document.bytes)?;
                 Ok(((policy.account, policy.name.clone()), Arc::new(policy)))
-            })?);
+            })?;
         }
         if is_stale(&[ENTITY_DETAILS]) {
-            self.details = Arc::new(each(store, ENTITY_DETAILS, |it| decode_details(&it.bytes))?);
+            let name_of = |of: &EntityOf| record::name_in(of.account, &of.entity);
+            let decode = |document: &Document| decode_details(&document.bytes);
+            self.details = patched(store, ENTITY_DETAILS, &self.details, name_of, decode)?;
         }
         self.update_operator_settings(store, &mut is_stale)?;
         if is_stale(&[BUCKET_RULES, DELETED_DEFAULT]) {
@@ -100,7 +111,7 @@ impl Directory {
         if is_stale(&[CONNECTIONS]) {
             self.connections = Arc::new(read_connections(store)?);
         }
-        if is_stale(&[USER, GROUP, ROLE, POLICY, ENTITY_DETAILS, REPOSITORY]) {
+        if is_stale(&[GROUP, ROLE, POLICY, ENTITY_DETAILS, REPOSITORY]) || users_need_grants {
             self.grant();
         }
         Ok(is_updated)
@@ -113,20 +124,20 @@ impl Directory {
         mut is_stale: impl FnMut(&[&str]) -> bool,
     ) -> Result<(), AccessError> {
         if is_stale(&[ROLE]) {
-            self.roles = Arc::new(each(store, ROLE, |document| {
+            self.roles = patched(store, ROLE, &self.roles, scoped_name, |document| {
                 let role = record::decode_role(&document.bytes)?;
                 Ok(((role.account, role.name.clone()), Arc::new(role)))
-            })?);
+            })?;
         }
         if is_stale(&[BEARER_TOKEN]) {
-            self.tokens = Arc::new(each(store, BEARER_TOKEN, |document| {
+            self.tokens = patched(store, BEARER_TOKEN, &self.tokens, String::clone, |document| {
                 // Tokens never change, so known ones keep their compiled policy.
                 let token = match self.tokens.get(&document.name) {
                     Some(known) => Arc::clone(known),
                     None => Arc::new(record::decode_token(&document.bytes)?),
                 };
                 Ok((document.name.clone(), token))
-            })?);
+            })?;
         }
         if is_stale(&[SIGNING_KEY]) {
             self.signing_keys = Arc::new(each(store, SIGNING_KEY, |document| {
@@ -154,21 +165,21 @@ impl Directory {
     }
 
     fn read_keys(&mut self, store: &impl DocumentSource) -> Result<(), AccessError> {
-        let stored: Vec<_> =
-            each(store, ACCESS_KEY, |document| record::decode_access_key(&document.bytes))?;
-        let mut keys: HashMap<Box<str>, _> = HashMap::new();
-        for key in stored {
-            let id = key.id();
-            let account = owner(&self.accounts, ACCESS_KEY, id.as_str(), key.account())?;
-            let key = key.of(account).map_err(|source| AccessError::Record {
-                kind: ACCESS_KEY,
-                name: id.to_string(),
-                source,
-            })?;
-            if let Some(old) = self.keys.get(id.as_str()) {
-                key.used.note(old.used.day());
+        let patch = Patch::read(store, ACCESS_KEY)?;
+        let mut keys = self.decode_keys(&patch)?;
+        if !patch.is_complete() {
+            // A configured key can open an account, whose other keys are not in memory.
+            let names = patch.written.iter().map(|document| &document.name).chain(&patch.removed);
+            let replaced = names.filter_map(|name| self.keys.get(name.as_str()));
+            if replaced.chain(keys.values()).all(|key| key.origin == KeyOrigin::Made) {
+                let written = std::mem::replace(&mut keys, HashMap::clone(&self.keys));
+                keys.extend(written);
+                for name in &patch.removed {
+                    keys.remove(name.as_str());
+                }
+            } else {
+                keys = self.decode_keys(&Patch::complete(store, ACCESS_KEY)?)?;
             }
-            keys.insert(id.as_str().into(), Arc::new(key));
         }
         self.open = Arc::new(open_accounts(&keys));
         keys.retain(|_, key| self.open.contains(&key.account.id));
@@ -176,25 +187,45 @@ impl Directory {
         Ok(())
     }
 
-    fn read_users(&mut self, store: &impl DocumentSource) -> Result<(), AccessError> {
-        let stored: Vec<_> = each(store, USER, |document| {
-            Ok((UserId::parse(&document.name)?, record::decode_user(&document.bytes)?))
-        })?;
-        let mut users = BTreeMap::new();
-        for (id, user) in stored {
+    fn decode_keys(&self, patch: &Patch) -> Result<HashMap<Box<str>, Arc<AccessKey>>, AccessError> {
+        let mut keys = HashMap::new();
+        for document in &patch.written {
+            let invalid = invalid(ACCESS_KEY, document);
+            let key = record::decode_access_key(&document.bytes).map_err(&invalid)?;
+            let id = key.id();
+            let account = owner(&self.accounts, ACCESS_KEY, id.as_str(), key.account())?;
+            let key = key.of(account).map_err(&invalid)?;
+            if let Some(old) = self.keys.get(id.as_str()) {
+                key.used.note(old.used.day());
+            }
+            keys.insert(id.as_str().into(), Arc::new(key));
+        }
+        Ok(keys)
+    }
+
+    /// Returns whether grants may have changed. Most writes only renew a lease or note a use.
+    fn read_users(&mut self, store: &impl DocumentSource) -> Result<bool, AccessError> {
+        let patch = Patch::read(store, USER)?;
+        let users = patch.apply(&self.users, ToString::to_string, |document| {
+            let invalid = invalid(USER, document);
+            let id = UserId::parse(&document.name).map_err(|error| invalid(error.into()))?;
+            let user = record::decode_user(&document.bytes).map_err(&invalid)?;
             let account = owner(&self.accounts, USER, id.as_str(), user.account())?;
             let user = user.of(id.clone(), account);
             if let Some(old) = self.users.get(&id) {
                 user.used.note(old.used.day());
             }
-            users.insert(id, Arc::new(user));
-        }
-        self.users = Arc::new(users);
-        Ok(())
+            Ok((id, Arc::new(user)))
+        })?;
+        let keeps_grants = users.len() == self.users.len()
+            && (self.users.values().zip(users.values()))
+                .all(|(old, new)| Arc::ptr_eq(old, new) || is_renewal(old, new));
+        self.users = users;
+        Ok(!keeps_grants)
     }
 
     fn read_sessions(&mut self, store: &impl DocumentSource) -> Result<(), AccessError> {
-        self.sessions = Arc::new(each(store, SESSION, |document| {
+        self.sessions = patched(store, SESSION, &self.sessions, ToString::to_string, |document| {
             let stored = record::decode_session(&document.name, &document.bytes)?;
             // Only the time of last use can have changed.
             let session = match self.sessions.get(&stored.id) {
@@ -205,9 +236,19 @@ impl Directory {
                 None => Arc::new(stored),
             };
             Ok((session.id.clone(), session))
-        })?);
+        })?;
         Ok(())
     }
+}
+
+/// Whether a user differs at most in the last use, and in the provider's lease and token.
+fn is_renewal(old: &User, new: &User) -> bool {
+    let renewed = User { used: new.used.clone(), external: new.external.clone(), ..old.clone() };
+    renewed == *new && old.mapped_policies() == new.mapped_policies()
+}
+
+fn scoped_name<N: Display>((account, name): &(AccountId, N)) -> String {
+    record::name_in(*account, name)
 }
 
 /// The rules of all buckets. Earlier releases only noted that the block of public access or the
@@ -256,13 +297,7 @@ pub(crate) fn each<T, All: FromIterator<T>>(
     decode: impl Fn(&Document) -> Result<T, RecordError>,
 ) -> Result<All, AccessError> {
     let documents = store.read_kind(kind)?;
-    let decoded = documents.iter().map(|document| {
-        decode(document).map_err(|source| {
-            let name = document.name.clone();
-            AccessError::Record { kind, name, source }
-        })
-    });
-    decoded.collect()
+    documents.iter().map(|document| decode(document).map_err(invalid(kind, document))).collect()
 }
 
 fn owner(

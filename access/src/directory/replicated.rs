@@ -12,8 +12,9 @@ use coffer_storage_engine::documents::{Document, DocumentError, DocumentView};
 use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::Timestamp;
 
-use super::load::DocumentSource;
+use super::load::{DocumentSource, Patch};
 use super::{Access, Directory};
+use crate::record::ACCOUNT;
 use crate::{AccessError, DocumentStore};
 
 /// How far the directory has followed the log.
@@ -79,7 +80,8 @@ impl Replicated {
             return Ok(());
         }
         let mut directory = Directory::clone(&access.glance());
-        if directory.update(&view, |kind| view.changed_since(kind, loaded))? {
+        let changes = ChangesSince { view: &view, position: loaded };
+        if directory.update(&changes, |kind| view.changed_since(kind, loaded))? {
             let has_undated =
                 directory.keys.values().any(|key| key.created == Timestamp::default());
             if has_undated && let Some(date) = self.key_date.get() {
@@ -113,5 +115,36 @@ impl fmt::Debug for Replicated {
 impl DocumentSource for DocumentView {
     fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
         self.documents(kind)
+    }
+}
+
+/// A view, for a directory that shows an earlier position.
+struct ChangesSince<'a> {
+    view: &'a DocumentView,
+    position: u64,
+}
+
+impl DocumentSource for ChangesSince<'_> {
+    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+        self.view.documents(kind)
+    }
+
+    fn read_changes(&self, kind: &str) -> Result<Option<Patch>, DocumentError> {
+        // Every user and key holds its account.
+        if self.view.changed_since(ACCOUNT, self.position) {
+            return Ok(None);
+        }
+        let Some(names) = self.view.names_changed_since(kind, self.position) else {
+            return Ok(None);
+        };
+        tracing::debug!(kind, count = names.len(), "reloading only changed documents");
+        let mut patch = Patch::default();
+        for name in names {
+            match self.view.document(kind, &name)? {
+                Some(document) => patch.written.push(document),
+                None => patch.removed.push(name),
+            }
+        }
+        Ok(Some(patch))
     }
 }

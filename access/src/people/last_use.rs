@@ -12,7 +12,7 @@ use crate::identity::{Session, User};
 use crate::record::{self, ACCESS_KEY, RecordError, SESSION, USER};
 use crate::{AccessError, AccessKey, DocumentStore, documents};
 
-/// Every node reloads a kind of document after each command, so one command covers many.
+/// Every node replaces its directory after each command, so one command covers many.
 const BATCH_LEN: usize = 100;
 
 /// The new bytes of a document; `None` if it is up to date.

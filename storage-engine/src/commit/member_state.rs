@@ -1,17 +1,16 @@
 //! What a member keeps in memory, and how that follows the batches of its log.
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use tokio::sync::RwLock;
 
+use super::DocumentChanges;
 use crate::drive::log::FlushedBatch;
 use crate::metadata::consensus::Consensus;
 use crate::metadata::state_machine::Ticket;
 use crate::metadata::{Command, Outcome};
 use crate::peers::ClusterView;
-use crate::sync::lock;
 use crate::tasks::Tasks;
 
 /// The state that a store has only as a member of a cluster.
@@ -31,30 +30,12 @@ pub(crate) struct MemberState {
     pub(crate) tasks: Tasks,
 }
 
-/// The indexes in group 0 at which documents were last written since the start.
-#[derive(Debug, Default)]
-pub(crate) struct DocumentChanges {
-    latest: AtomicU64,
-    by_kind: Mutex<BTreeMap<String, u64>>,
-}
-
-impl DocumentChanges {
-    pub(crate) fn latest(&self) -> u64 {
-        self.latest.load(Ordering::SeqCst)
-    }
-
-    pub(crate) fn of_kind(&self, kind: &str) -> u64 {
-        lock(&self.by_kind).get(kind).copied().unwrap_or(0)
-    }
-}
-
 impl MemberState {
     /// Records writes of documents before a view shows them, so that no cache misses one.
     pub(super) fn before_apply(&self, batch: &FlushedBatch<Ticket>) {
         for flushed in &batch.commands {
             for write in flushed.ticket.command.document_writes() {
-                lock(&self.documents.by_kind).insert(write.kind.clone(), flushed.index);
-                self.documents.latest.store(flushed.index, Ordering::SeqCst);
+                self.documents.record(&write.kind, &write.name, flushed.index);
             }
         }
     }

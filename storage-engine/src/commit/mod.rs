@@ -8,6 +8,7 @@
 //! ```
 
 mod checkpoint;
+mod document_changes;
 mod dump_book;
 mod hold;
 mod local_log;
@@ -15,8 +16,9 @@ mod member_state;
 mod ordered_log;
 
 pub(crate) use checkpoint::{CheckpointState, Checkpoints, checkpoint_all, relieve};
+pub(crate) use document_changes::DocumentChanges;
 pub(crate) use dump_book::{DumpBook, KeptDumps, group_name};
 pub(crate) use hold::{Hold, Released};
 pub(crate) use local_log::{LocalLog, LogApplier, Machines, lock};
-pub(crate) use member_state::{DocumentChanges, MemberState};
+pub(crate) use member_state::MemberState;
 pub(crate) use ordered_log::OrderedLog;

@@ -1,5 +1,7 @@
 //! All documents as of one moment, for caches that follow the log.
 
+use std::collections::BTreeSet;
+
 use coffer_types::GroupId;
 
 use super::access::{open, rows};
@@ -41,5 +43,10 @@ impl DocumentView {
     /// are tracked only in a cluster: without peers, whoever writes also updates the caches.
     pub fn changed_since(&self, kind: &str, position: u64) -> bool {
         self.store.document_kind_changed_at(kind) > position
+    }
+
+    /// The names of the documents that may differ; `None` if any of them may.
+    pub fn names_changed_since(&self, kind: &str, position: u64) -> Option<BTreeSet<String>> {
+        self.store.member()?.documents.names_since(kind, position)
     }
 }

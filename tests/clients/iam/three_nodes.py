@@ -10,7 +10,7 @@ from fixture import Cluster, client, code_of, new_key, policy, wait
 class ThreeNodes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(3)
+        cls.cluster = Cluster(3, environment={"COFFER_LOG_LEVEL": "debug"})
         cls.addClassCleanup(cls.cluster.close)
         cls.one, cls.other = cls.cluster.followers()
 
@@ -23,6 +23,35 @@ class ThreeNodes(unittest.TestCase):
                 UserName="anna", PolicyName="p", PolicyDocument=policy(effect=effect)
             )
             self.assertEqual(code_of(s3.list_buckets), code)
+
+    def test_a_node_reloads_only_what_has_changed(self):
+        iam = client(self.one)
+        keys = [self.one.user("bystander", "readonly"), self.one.user("carl")]
+        bystander, s3 = (self.other.s3(key=key) for key in keys)
+        arn = iam.create_policy(PolicyName="All", PolicyDocument=policy())["Policy"]["Arn"]
+        iam.create_group(GroupName="Staff")
+        user, group, managed = {"UserName": "carl"}, {"GroupName": "Staff"}, {"PolicyArn": arn}
+        inline, key = user | {"PolicyName": "p"}, user | {"AccessKeyId": keys[1].access}
+        denial = {"PolicyDocument": policy(effect="Deny"), "SetAsDefault": True}
+        for change, arguments, code in [
+            (iam.put_user_policy, inline | {"PolicyDocument": policy()}, None),
+            (iam.delete_user_policy, inline, "AccessDenied"),
+            (iam.add_user_to_group, user | group, "AccessDenied"),
+            (iam.attach_group_policy, group | managed, None),
+            (iam.remove_user_from_group, user | group, "AccessDenied"),
+            (iam.attach_user_policy, user | managed, None),
+            (iam.update_access_key, key | {"Status": "Inactive"}, "InvalidAccessKeyId"),
+            (iam.update_access_key, key | {"Status": "Active"}, None),
+            (iam.create_policy_version, managed | denial, "AccessDenied"),
+            (iam.delete_access_key, key, "InvalidAccessKeyId"),
+        ]:
+            change(**arguments)
+            self.assertEqual(code_of(s3.list_buckets), code, change.__name__)
+        for path in ("users/carl", "groups/Staff", "policies/All"):
+            self.one.manage("DELETE", path).expect(204)
+            self.one.manage("DELETE", path).expect(404)
+        bystander.list_buckets()
+        self.assertTrue('changed documents","kind":"user","count":1,' in self.other.log())
 
     def test_a_quota_is_exact(self):
         def put(number):
