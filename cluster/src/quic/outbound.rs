@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -20,6 +21,8 @@ use super::greeting::{Greeter, Process, ProcessId};
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often that timeout starts again for a peer that is merely busy.
+const CONNECT_EXTENSIONS: u32 = 3;
 /// The least time between the starts of two failing attempts.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// A connection that leads to the wrong node is closed at this age, to resolve the name again.
@@ -177,7 +180,7 @@ impl Outbound {
     }
 
     async fn connect_if_named(&self, at: SocketAddr, name: &str, class: Class) -> Option<Link> {
-        let link = timeout(CONNECT_TIMEOUT, self.handshake(at, class)).await.ok()?.ok()?;
+        let link = self.connect_to(at, class).await.ok()?;
         if link.process.address != name {
             link.connection.close(frames::CLOSED, b"wrong node");
             return None;
@@ -187,9 +190,8 @@ impl Outbound {
 
     async fn connect_resolved(&self, address: &str, class: Class) -> Result<Link, NetworkError> {
         let candidates = self.resolve(address).await?;
-        let first = select_ok(candidates.into_iter().map(|to| self.handshake(to, class).boxed()));
-        let silent = |_| no_route("no response");
-        let (link, _) = timeout(CONNECT_TIMEOUT, first).await.map_err(silent)??;
+        let first = select_ok(candidates.into_iter().map(|to| self.connect_to(to, class).boxed()));
+        let (link, _) = first.await?;
         Ok(link)
     }
 
@@ -209,6 +211,34 @@ impl Outbound {
             return Err(no_route("cluster.listen is a loopback address; set one that peers reach"));
         }
         Ok(usable)
+    }
+
+    /// Waits longer while the peer sends on other connections. The burst of uploads that needs a new
+    /// connection also delays its handshake, and would lose all its shards for that peer.
+    async fn connect_to(&self, to: SocketAddr, class: Class) -> Result<Link, NetworkError> {
+        let mut handshake = pin!(self.handshake(to, class));
+        for _ in 0..=CONNECT_EXTENSIONS {
+            let received = self.datagrams_from(to);
+            if let Ok(result) = timeout(CONNECT_TIMEOUT, &mut handshake).await {
+                return result;
+            }
+            if self.datagrams_from(to) <= received {
+                break;
+            }
+        }
+        Err(no_route("no response"))
+    }
+
+    /// How many datagrams the open connections to an address have received.
+    fn datagrams_from(&self, address: SocketAddr) -> u64 {
+        let canonical = |at: SocketAddr| SocketAddr::new(at.ip().to_canonical(), at.port());
+        self.attempts()
+            .values()
+            .filter(|attempt| attempt.is_current())
+            .filter_map(|attempt| attempt.result.peek()?.as_ref().ok())
+            .filter(|link| canonical(link.connection.remote_address()) == canonical(address))
+            .map(|link| link.connection.stats().udp_rx.datagrams)
+            .sum()
     }
 
     async fn handshake(&self, to: SocketAddr, class: Class) -> Result<Link, NetworkError> {

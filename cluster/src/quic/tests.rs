@@ -1,5 +1,7 @@
 //! The transport over real sockets on the loopback interface.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use bytes::Bytes;
 use coffer_storage_engine::ports::network::FRAME_MAX;
 use coffer_types::{ClusterId, NodeId};
@@ -136,4 +138,43 @@ async fn a_rotation_keeps_members_connected_and_drops_holders_of_the_old_key() {
     assert!(ended.expect("closed").is_err());
     assert_eq!(call(&removed, &peer(&server), Service::Shards).await, Err(NetworkError::WrongKey));
     assert_eq!(echo(&mut kept).await, Ok(7));
+}
+
+/// Relays datagrams between two nodes, except for handshakes while `is_busy` is set.
+async fn relay(client: &QuicNetwork, server: &QuicNetwork, is_busy: Arc<AtomicBool>) -> Peer {
+    const LONG_HEADER: u8 = 0x80;
+    let [client, server] = [client, server].map(|node| node.endpoint.local_addr().expect("bound"));
+    let socket = tokio::net::UdpSocket::bind("127.0.0.1:0").await.expect("bound");
+    let address = socket.local_addr().expect("bound").to_string();
+    tokio::spawn(async move {
+        let mut buffer = vec![0; 64 << 10];
+        while let Ok((len, from)) = socket.recv_from(&mut buffer).await {
+            if buffer[0] & LONG_HEADER == 0 || !is_busy.load(Ordering::SeqCst) {
+                let to = if from == client { server } else { client };
+                let _ = socket.send_to(&buffer[..len], to).await;
+            }
+        }
+    });
+    Peer { address, member: None }
+}
+
+#[tokio::test]
+async fn a_slow_handshake_goes_on_while_the_peer_responds_otherwise() {
+    let (client, server) = (node("a"), node("a"));
+    let is_busy = Arc::new(AtomicBool::new(false));
+    let peer = relay(&client, &server, Arc::clone(&is_busy)).await;
+    let ping = || call(&client, &peer, Service::Membership);
+    assert_eq!(ping().await, Err(NetworkError::NotListening));
+
+    is_busy.store(true, Ordering::SeqCst);
+    let keep_pinging = async {
+        for round in 1..=8 {
+            tokio::time::sleep(Duration::from_millis(500)).await;
+            is_busy.store(round < 5, Ordering::SeqCst);
+            assert_eq!(ping().await, Err(NetworkError::NotListening));
+        }
+    };
+    let (result, ()) =
+        futures::future::join(call(&client, &peer, Service::Shards), keep_pinging).await;
+    assert_eq!(result, Ok(7));
 }
