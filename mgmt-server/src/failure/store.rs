@@ -142,6 +142,9 @@ impl From<DocumentError> for Failure {
                               names it under this request id";
                 Self { cause: Some(Box::new(error)), ..Self::internal(detail) }
             }
+            DocumentError::TooLarge(_) => Self::conflict(format!(
+                "{error}: to delete a large group, first remove some of its members"
+            )),
             DocumentError::Metadata(error) => error.into(),
         }
     }

@@ -87,7 +87,11 @@ pub(crate) fn open_with(system: &IndexView, sealer: &Sealer) -> Result<bool, Met
 /// Returns the revision of those that were written; 0 if all were removed.
 pub(crate) async fn put(store: &Store, puts: &[PutDocument]) -> Result<u64, DocumentError> {
     let writes = puts.iter().map(|put| Write::Document(sealed(store, put))).collect();
-    match store.commit(GroupId::SYSTEM, Command::WriteBatch(writes)).await? {
+    let command = Command::WriteBatch(writes);
+    if !can_fit(store, &command) {
+        return Err(DocumentError::TooLarge(puts.len()));
+    }
+    match store.commit(GroupId::SYSTEM, command).await? {
         Outcome::Batch { revision } => Ok(revision),
         Outcome::DocumentConflict { write, actual } => {
             let put = &puts[write];
@@ -95,6 +99,15 @@ pub(crate) async fn put(store: &Store, puts: &[PutDocument]) -> Result<u64, Docu
             Err(DocumentError::Conflict { name, expected, actual })
         }
         other => unreachable!("a batch of documents has no outcome {other:?}"),
+    }
+}
+
+/// The log would report a longer command as a full drive, and a cluster as a passing overload.
+fn can_fit(store: &Store, command: &Command) -> bool {
+    let len = command.encode().len();
+    match store.member() {
+        Some(_) => len <= store.limits().ordered_command_max(),
+        None => len as u64 <= store.limits().segment_len,
     }
 }
 

@@ -54,6 +54,9 @@ pub enum DocumentError {
          interrupted, run it again; if this node has missed a rotation, restart it with the new key"
     )]
     Sealed(String),
+    /// The documents do not fit into one command. Nothing was written.
+    #[error("this change rewrites {0} records, which is too much for one step")]
+    TooLarge(usize),
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -65,6 +68,7 @@ impl DocumentError {
         match self {
             Self::Conflict { .. } => ErrorKind::Conflict,
             Self::Sealed(_) => ErrorKind::Internal,
+            Self::TooLarge(_) => ErrorKind::Invalid,
             Self::Metadata(error) => error.kind(),
         }
     }

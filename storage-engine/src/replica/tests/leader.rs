@@ -112,6 +112,14 @@ fn a_write_without_a_condition_needs_the_current_term() {
 }
 
 #[test]
+fn documents_that_can_never_fit_are_not_reported_as_an_overload() {
+    let leader = Member::leading(founded(), 2);
+    let large = PutDocument { bytes: Some(vec![0; 4 << 20].into()), ..document("a", Some(0)) };
+    let error = leader.run(leader.engine.put_document(large)).expect_err("too large");
+    assert_eq!(error.kind(), ErrorKind::Invalid);
+}
+
+#[test]
 fn an_epoch_closes_after_its_last_pin_and_after_a_restart() {
     let leader = Member::leading(founded(), 2);
     let epochs = &leader.replica.member.view.epochs;
