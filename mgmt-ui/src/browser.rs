@@ -113,6 +113,15 @@ pub(crate) fn focus_soon(selector: String) {
     });
 }
 
+/// Scrolls to the error at the top of the open dialog or of the page, once it has been drawn.
+pub(crate) fn reveal_error() {
+    request_animation_frame(|| {
+        if let Some(error) = find("dialog[open] h2 + .alert").or_else(|| find("main > .alert")) {
+            error.scroll_into_view_with_bool(false);
+        }
+    });
+}
+
 /// Call before an element is redrawn: if it has the focus, so will its replacement.
 pub(crate) fn keep_focus(selector: String) {
     if document().active_element().is_some_and(|it| it.matches(&selector).unwrap_or(false)) {

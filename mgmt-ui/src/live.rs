@@ -12,6 +12,7 @@ use coffer_mgmt_api::{Endpoint, GetMe};
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use serde_json::Value;
 
 use crate::api::{self, Failed, Question};
 use crate::browser;
@@ -148,6 +149,19 @@ where
     E::Answer: Sync,
 {
     subscribe(question, Refresh::OnDemand)
+}
+
+/// Like [`follow`], for a page that reads only a few fields: a parser for each response type makes
+/// the console larger.
+pub(crate) fn follow_json(request: Question) -> Live<Value> {
+    let live = Live::fixed(None, None);
+    let take = move |text: Option<&str>| {
+        live.value.set(text.map(serde_json::from_str).transpose().map_err(|_| Failed::Away)?);
+        Ok(())
+    };
+    let request = Box::new(move || request.clone());
+    keep_asking(request, Refresh::Periodic, live.failed, live.seen, Rc::new(take));
+    live
 }
 
 /// When an unchanged request is sent again.

@@ -25,6 +25,9 @@ walk("a user gets the policies of her groups until she is removed", async (open)
   await admin.getByRole("row", { name: "readonly Identity provider" }).waitFor();
   await admin.getByText("Managed by ldap").waitFor();
   await look(admin, "user");
+  await admin.getByRole("button", { name: "Delete" }).click();
+  await admin.getByText("The next sign-in creates this user again.").waitFor();
+  await admin.keyboard.press("Escape");
 
   await paste(process.env.REMOVE_USER);
   await heading(page, "Sign in");

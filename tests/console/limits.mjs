@@ -1,6 +1,8 @@
 // Limits: setting and removing a quota and a rate limit, and seeing who is throttled.
 
-import { ANNA, look, openAs, until, walk } from "./browser.mjs";
+import assert from "node:assert/strict";
+
+import { ANNA, call, look, openAs, until, walk } from "./browser.mjs";
 
 walk("a quota and a rate limit are set, take effect and are removed", async (open) => {
   const page = await openAs(open, ANNA, "/limits");
@@ -14,8 +16,15 @@ walk("a quota and a rate limit are set, take effect and are removed", async (ope
   const subject = `user:${ANNA.name}`;
   await submit("Set quota", { Bucket: "photos", Quota: "2 GiB" });
   await page.getByRole("row", { name: /photos.*GiB/ }).waitFor();
-  await submit("Set rate limit", { Caller: subject, "Requests per second": "1" });
-  await page.getByRole("row", { name: /user:.*Unlimited/ }).waitFor();
+  await submit("Set rate limit", { Caller: subject, "Bytes per second": "5 MB" });
+  const unlimited = page.getByRole("row", { name: /user:.*Unlimited/ });
+  await unlimited.waitFor();
+  await submit(`Edit the limit of ${subject}`, { "Requests per second": "1" });
+  await unlimited.waitFor({ state: "detached" });
+  const { rates } = await call(page, "GET", "/api/v1/limits");
+  assert.deepEqual(rates, [{ subject, requestsPerSecond: 1, bytesPerSecond: 5_000_000 }]);
+  await submit("Edit the limit of photos", { Quota: "1 MiB" });
+  await page.getByRole("row", { name: /photos.*Full/ }).waitFor();
 
   await until("a request is throttled", async () => {
     const url = new URL("/s3/photos/none", page.url()).href;
@@ -28,6 +37,7 @@ walk("a quota and a rate limit are set, take effect and are removed", async (ope
   for (const name of ["photos", subject]) {
     const button = page.getByRole("button", { name: `Remove the limit of ${name}` });
     await button.click();
+    await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
     await button.waitFor({ state: "detached" });
   }
 });

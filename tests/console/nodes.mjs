@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
-import { expect, go, heading, look, openAs, ROOT, signIn, walk } from "./browser.mjs";
+import { call, expect, go, heading, look, openAs, ROOT, signIn, until, walk } from "./browser.mjs";
 
 walk("a server without peers lists itself", async (open) => {
   const page = await openAs(open, ROOT, "/nodes");
@@ -13,6 +13,17 @@ walk("a server without peers lists itself", async (open) => {
   const node = page.getByRole("region", { name: "This node" });
   await node.getByText("Online").waitFor();
   assert.equal(await node.getByRole("button").count(), 0);
+
+  // These states pass too quickly in a real cluster.
+  const json = await call(page, "GET", "/api/v1/nodes?details=true");
+  const [member] = json.nodes;
+  const changes = [{ slow: true }, { state: "failed" }, { state: "catchingUp", damaged: 1 }];
+  member.drives = changes.map((change) => ({ ...member.drives[0], ...change }));
+  member.state = "joining";
+  await page.route("**/api/v1/nodes?*", (route) => route.fulfill({ json }));
+  for (const text of ["Joining", "Slow", "Failed", "Corrupted shards", "receiving the metadata"]) {
+    await node.getByText(text).waitFor();
+  }
 });
 
 walk("a node is away and removed, and the page works without a leader", async (open) => {
@@ -41,6 +52,11 @@ walk("a node is away and removed, and the page works without a leader", async (o
     cluster.stdin.write("3\n");
     await node(3).getByText("Away", { exact: true }).waitFor();
     await look(page, "away");
+    await page.getByRole("button", { name: "Add node" }).click();
+    const peers = (await dialog.locator("pre").textContent()).match(/127\.0\.0\.1:\d+/g);
+    assert.deepEqual(peers.sort(), addresses.slice(0, 3).sort());
+    await dialog.getByRole("button", { name: "Close" }).click();
+    await page.getByRole("region", { name: "Redundancy" }).waitFor();
     await page.getByRole("link", { name: "Overview" }).click();
     await heading(page, "Degraded: the cluster is not healthy");
     await page.getByRole("link", { name: "View nodes" }).first().click();
@@ -49,8 +65,10 @@ walk("a node is away and removed, and the page works without a leader", async (o
     await node(3).waitFor({ state: "detached" });
 
     expect(page, /status of 409 .*\/nodes\/drain$/);
-    await node(2).getByRole("button", { name: "Drain" }).click();
-    await page.getByRole("alert").getByText("three").waitFor();
+    await page.setViewportSize({ width: 800, height: 400 });
+    await page.getByRole("button", { name: "Drain" }).last().click();
+    const error = page.getByRole("alert").getByText("three");
+    await until("the error is in view", async () => (await error.boundingBox()).y > 0);
 
     expect(page, /status of 503/);
     cluster.stdin.write("1\n2\n");

@@ -54,4 +54,5 @@ walk("a token is shown once, and works until it is revoked", async (open) => {
   await dialog.getByRole("button", { name: "Revoke" }).click();
   await row.waitFor({ state: "detached" });
   assert.equal(await status(), 401);
+  assert.ok(await page.getByText(token).isVisible(), "another dialog must not hide the new token");
 });

@@ -1,5 +1,6 @@
 // Two-factor authentication: setting it up, signing in with it, and the reset.
 
+import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 
 import { ANNA, expect, go, look, openAs, secretField, signIn, walk } from "./browser.mjs";
@@ -20,6 +21,9 @@ walk("a user sets up a second factor, and needs it until a reset", async (open) 
   expect(page, /status of 40[13]/);
   const dialog = page.getByRole("dialog", { name: "Two-factor authentication" });
   const field = page.getByRole("textbox", { name: "One-time code" });
+  const otherTab = await page.context().newPage();
+  await otherTab.goto(page.url());
+  await otherTab.getByRole("link", { name: "photos" }).first().waitFor();
   await page.locator("button.avatar").click();
   await page.getByRole("menuitem", { name: "Two-factor authentication" }).click();
   await secretField(page, "Current password").fill(ANNA.password);
@@ -31,8 +35,11 @@ walk("a user sets up a second factor, and needs it until a reset", async (open) 
   await dialog.getByText(/code is incorrect/).waitFor();
   await look(page, "setup");
   await field.fill(code(key, 0));
+  const refreshed = otherTab.waitForResponse("**/api/v1/me");
   await dialog.getByRole("button", { name: "Turn on" }).click();
   await dialog.waitFor({ state: "detached" });
+  assert.ok((await (await refreshed).json()).hasTotp, "the other tab learns that codes are needed");
+  await otherTab.close();
 
   await page.context().clearCookies();
   await go(page, `/users?user=${ANNA.name}`);

@@ -1,38 +1,24 @@
 //! Bucket quotas with their usage, rate limits, and who is throttled.
 
+use std::sync::Arc;
+
 use coffer_mgmt_api::{
-    DeleteBucketQuota, DeleteRateLimit, Limits, ListLimits, SetBucketQuota, SetRateLimit,
+    DeleteBucketQuota, DeleteRateLimit, Limits, ListLimits, RateLimit, SetBucketQuota, SetRateLimit,
 };
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
+use super::dialogs::Dialogs;
 use crate::api::Question;
-use crate::parts::{self, Field, Input, Sending, Sheet};
+use crate::parts::{self, Input, Mood};
 use crate::{browser, format, live, size_input, text};
 
 /// Its address.
 pub(crate) const PATH: &str = "/limits";
 
-#[derive(Clone, Copy)]
-enum Form {
-    Quota,
-    Rate,
-}
-
-impl Form {
-    fn title(self) -> String {
-        match self {
-            Self::Quota => text::limits_set_quota(),
-            Self::Rate => text::limits_set_rate(),
-        }
-    }
-}
-
-type Page = parts::Page<Form>;
-
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let page = Page::new();
+    let page = Dialogs::new();
     let live = live::watch::<ListLimits>();
     vec![
         parts::head(text::limits(), text::limits_why(), parts::age(live)),
@@ -41,44 +27,62 @@ pub(crate) fn page() -> AnyView {
             let cards = vec![quotas(&limits, page), rates(&limits, page), throttled(&limits)];
             parts::within("grid", cards.into_any())
         }),
-        parts::anew(move || page.form.get().map(|form| sheet(form, page))),
+        page.outlet(),
     ]
     .into_any()
 }
 
-fn quotas(limits: &Limits, page: Page) -> AnyView {
-    let editor = page.session.may::<SetBucketQuota>().then_some(page);
+fn quotas(limits: &Limits, page: Dialogs) -> AnyView {
+    let may_edit = page.session.may::<SetBucketQuota>();
     let mut rows = Vec::new();
     for quota in &limits.quotas {
-        let remove = Question::of(&quota.bucket, &DeleteBucketQuota {});
-        let values = [quota.used_bytes, quota.bytes.unwrap_or_default()].map(format::bytes);
+        let (name, bytes) = (quota.bucket.as_str(), quota.bytes.unwrap_or_default());
+        let mut last = Vec::new();
+        if quota.used_bytes >= bytes {
+            last.push(parts::badge(Mood::Warning, text::limits_full()));
+        }
+        if may_edit {
+            last.push(quota_button(page, name.to_owned(), quota.bytes));
+            last.push(remove_button(
+                page,
+                name,
+                Question::of(&quota.bucket, &DeleteBucketQuota {}),
+            ));
+        }
         rows.push(row(
-            quota.bucket.as_str(),
-            values,
-            remover(editor, quota.bucket.as_str(), remove),
+            name,
+            [format::bytes(quota.used_bytes), format::bytes(bytes)],
+            last.into_any(),
         ));
     }
-    let columns = [text::bucket(), text::limits_used(), text::limits_quota(), text::remove()];
-    parts::card("c12", text::limits_quotas(), opener(editor, Form::Quota), table(columns, rows))
+    let columns = [text::bucket(), text::limits_used(), text::limits_quota(), text::change()];
+    let add = may_edit.then(|| quota_button(page, String::new(), None));
+    parts::card("c12", text::limits_quotas(), add.into_any(), table(columns, rows))
 }
 
-fn rates(limits: &Limits, page: Page) -> AnyView {
-    let editor = page.session.may::<SetRateLimit>().then_some(page);
+fn rates(limits: &Limits, page: Dialogs) -> AnyView {
+    let may_edit = page.session.may::<SetRateLimit>();
     let shown = |value, show: fn(u64) -> String| {
         if value == 0 { text::limits_unlimited() } else { show(value) }
     };
     let mut rows = Vec::new();
     for rate in &limits.rates {
-        let remove = Question::of(&(), &DeleteRateLimit { subject: rate.subject.clone() });
+        let mut buttons = Vec::new();
+        if may_edit {
+            let remove = Question::of(&(), &DeleteRateLimit { subject: rate.subject.clone() });
+            buttons.push(rate_button(page, Some(rate.clone())));
+            buttons.push(remove_button(page, &rate.subject, remove));
+        }
         let values = [
             shown(rate.requests_per_second, format::count),
             shown(rate.bytes_per_second, format::bytes),
         ];
-        rows.push(row(&rate.subject, values, remover(editor, &rate.subject, remove)));
+        rows.push(row(&rate.subject, values, buttons.into_any()));
     }
     let columns =
-        [text::limits_subject(), text::limits_requests(), text::limits_bytes(), text::remove()];
-    parts::card("c12", text::limits_rates(), opener(editor, Form::Rate), table(columns, rows))
+        [text::limits_subject(), text::limits_requests(), text::limits_bytes(), text::change()];
+    let add = may_edit.then(|| rate_button(page, None));
+    parts::card("c12", text::limits_rates(), add.into_any(), table(columns, rows))
 }
 
 fn throttled(limits: &Limits) -> AnyView {
@@ -112,65 +116,75 @@ fn row(name: &str, [first, second]: [String; 2], last: AnyView) -> AnyView {
         parts::datum("wrap", name.to_owned()),
         parts::datum("r", first),
         parts::datum("r", second),
-        parts::cell("r", last),
+        parts::cell("acts", last),
     ])
 }
 
-/// `editor` is `None` for a user who may change nothing.
-fn opener(editor: Option<Page>, form: Form) -> AnyView {
-    editor.map(|page| page.opener(form.title(), form.title(), form)).into_any()
+fn remove_button(page: Dialogs, name: &str, request: Question) -> AnyView {
+    page.confirm_button(
+        text::remove(),
+        text::limits_remove(name),
+        text::limits_remove_effect(),
+        request,
+    )
 }
 
-fn remover(editor: Option<Page>, name: &str, request: Question) -> AnyView {
-    editor.map(|page| page.sender(text::remove(), text::limits_remove(name), request)).into_any()
+/// The button that sets a quota, or edits the `current` one.
+pub(super) fn quota_button(page: Dialogs, bucket: String, current: Option<u64>) -> AnyView {
+    let (label, name) = match current {
+        Some(_) => (text::change(), text::limits_edit(&bucket)),
+        None => (text::limits_set_quota(), text::limits_set_quota()),
+    };
+    let draw = move || {
+        let mut prompt = page.prompt(text::limits_set_quota());
+        let bucket = prompt.field(Input::new("name", text::bucket()), &bucket);
+        let input = Input::new("quota", text::limits_quota()).help(text::limits_size_help());
+        let quota = prompt.field(input, &current.map(exact_size).unwrap_or_default());
+        let request = move || {
+            let bucket = bucket.read(BucketName::parse)?;
+            Some(Question::of(&bucket, &SetBucketQuota { bytes: quota.read(size)? }))
+        };
+        prompt.validated(text::save(), Box::new(request))
+    };
+    page.opener(label, name, Arc::new(draw))
 }
 
-fn sheet(form: Form, page: Page) -> AnyView {
-    let page = Page { sending: Sending::new(), ..page };
-    let [name, quota, requests, bandwidth] = ["", "", "0", "0"].map(Field::with);
-    let first = |label| Input { first: true, ..Input::new("name", label) };
-    let mut inside = vec![parts::alert(page.sending.failed)];
-    let mut add = |field, input| inside.push(parts::field(field, input));
-    match form {
-        Form::Quota => {
-            add(name, first(text::bucket()));
-            add(quota, Input::new("quota", text::limits_quota()).help(text::limits_size_help()));
-        }
-        Form::Rate => {
-            add(name, first(text::limits_subject()).help(text::limits_subject_help()));
-            add(
-                requests,
-                Input::new("requests", text::limits_requests()).help(text::limits_zero_help()),
-            );
-            add(
-                bandwidth,
-                Input::new("bandwidth", text::limits_bytes()).help(text::limits_size_help()),
-            );
-        }
-    }
-    let request = move || {
-        Some(match form {
-            Form::Quota => Question::of(
-                &name.read(BucketName::parse)?,
-                &SetBucketQuota { bytes: quota.read(size)? },
-            ),
-            Form::Rate => {
-                let limit = SetRateLimit {
-                    subject: name.trimmed(),
-                    requests_per_second: requests.read(count)?,
-                    bytes_per_second: bandwidth.read(size)?,
-                };
-                Question::of(&(), &limit)
-            }
-        })
+fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
+    let (label, name) = match &current {
+        Some(rate) => (text::change(), text::limits_edit(&rate.subject)),
+        None => (text::limits_set_rate(), text::limits_set_rate()),
     };
-    let submit = move || {
-        if let Some(request) = request() {
-            page.send(request);
-        }
+    let rate = current.unwrap_or(RateLimit {
+        subject: String::new(),
+        requests_per_second: 0,
+        bytes_per_second: 0,
+    });
+    let draw = move || {
+        let mut prompt = page.prompt(text::limits_set_rate());
+        let input = Input::new("name", text::limits_subject()).help(text::limits_subject_help());
+        let subject = prompt.field(input, &rate.subject);
+        let input = Input::new("requests", text::limits_requests()).help(text::limits_zero_help());
+        let requests = prompt.field(input, &rate.requests_per_second.to_string());
+        let input =
+            Input::new("bandwidth", text::limits_bytes()).help(text::limits_bandwidth_help());
+        let bandwidth = prompt.field(input, &exact_size(rate.bytes_per_second));
+        let request = move || {
+            let limit = SetRateLimit {
+                subject: subject.trimmed(),
+                requests_per_second: requests.read(count)?,
+                bytes_per_second: bandwidth.read(size)?,
+            };
+            Some(Question::of(&(), &limit))
+        };
+        prompt.validated(text::save(), Box::new(request))
     };
-    let sheet = Sheet { title: form.title(), inside: inside.into_any(), does: text::save() };
-    parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+    page.opener(label, name, Arc::new(draw))
+}
+
+/// A size for a field. Saving a rounded one would change the limit.
+fn exact_size(bytes: u64) -> String {
+    let rounded = format::bytes(bytes);
+    if size_input::parse(&rounded) == Some(bytes) { rounded } else { bytes.to_string() }
 }
 
 fn size(typed: &str) -> Result<u64, String> {

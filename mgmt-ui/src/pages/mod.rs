@@ -6,6 +6,7 @@ pub(crate) mod bucket;
 pub(crate) mod buckets;
 pub(crate) mod connect;
 mod controls;
+mod dialogs;
 pub(crate) mod drives;
 pub(crate) mod encryption;
 pub(crate) mod first;

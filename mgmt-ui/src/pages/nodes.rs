@@ -1,50 +1,41 @@
-//! The nodes of the cluster with their drives, and draining or removing one.
+//! The nodes of the cluster with their drives, and adding, draining or removing one.
+
+use std::sync::Arc;
 
 use coffer_mgmt_api::{
-    CancelNodeDrain, Drain, DrainNode, DriveInfo, ListNodes, NodeDrain, NodeInfo, NodeRole,
-    NodeState, Nodes, RemoveNode,
+    CancelNodeDrain, DrainNode, DriveInfo, ListNodes, NodeDrain, NodeInfo, NodeRole, NodeState,
+    Nodes, RemoveNode,
 };
 use leptos::prelude::*;
 
+use super::dialogs::Dialogs;
 use super::drives::{cluster_mover, drain_effect, state_badge};
 use crate::api::{self, Question};
-use crate::parts::{self, Mood, Sending, Sheet};
+use crate::parts::{self, Mood};
 use crate::{format, live, manual, text};
 
 /// Its address.
 pub(crate) const PATH: &str = "/nodes";
 
-/// A change that waits for confirmation.
-#[derive(Clone)]
-struct Confirmation {
-    title: String,
-    effect: String,
-    drain: Option<Drain>,
-    button: String,
-    request: Question,
-}
-
-type Page = parts::Page<Confirmation>;
-
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let page @ Page { form, sending, .. } = Page::new();
+    let page = Dialogs::new();
     let list = live::follow(|| ((), ListNodes { details: true }));
     vec![
         parts::head(text::nodes(), text::nodes_why(), parts::age(list)),
-        parts::alert(sending.failed),
+        parts::alert(page.sending.failed),
         parts::loaded(list, move |list: Nodes| {
-            let mut cards = vec![summary(&list)];
+            let mut cards = vec![summary(&list, page)];
             cards.extend(list.nodes.iter().map(|node| card(node, &list, page)));
             parts::within("grid", cards.into_any())
         }),
         parts::within("grid", cluster_mover()),
-        parts::anew(move || form.get().map(|confirmation| confirm(confirmation, page))),
+        page.outlet(),
     ]
     .into_any()
 }
 
-fn summary(list: &Nodes) -> AnyView {
+fn summary(list: &Nodes, page: Dialogs) -> AnyView {
     let note =
         |mood, title, detail: String| parts::note(mood, title, detail.into_any(), ().into_any());
     let mut notes = vec![if list.cluster.is_none() {
@@ -65,11 +56,44 @@ fn summary(list: &Nodes) -> AnyView {
             ().into_any(),
         ));
     }
-    let help = parts::link_button("link", text::add_nodes(), format!("{}/cluster", manual::PATH));
-    parts::card("c12", text::cluster(), help, notes.into_any())
+    let add = if list.leader.is_some() && list.cluster.is_some() {
+        let command = join_command(list);
+        page.opener(text::add_node(), text::add_node(), Arc::new(move || add_node(&command, page)))
+    } else {
+        manual_link()
+    };
+    parts::card("c12", text::cluster(), add, notes.into_any())
 }
 
-fn card(node: &NodeInfo, list: &Nodes, page: Page) -> AnyView {
+fn manual_link() -> AnyView {
+    parts::link_button("link", text::add_nodes(), format!("{}/cluster", manual::PATH))
+}
+
+/// It names the members that are up, since the configured peers may have left.
+fn join_command(list: &Nodes) -> String {
+    let mut command =
+        "coffer serve DRIVE --cluster-listen IP:9002 \\\n  --cluster-key-file cluster.key"
+            .to_owned();
+    for node in &list.nodes {
+        if let (NodeState::Up, Some(address)) = (node.state, &node.address) {
+            command.push_str(" \\\n  --cluster-peer ");
+            command.push_str(&format::shell(address));
+        }
+    }
+    command
+}
+
+fn add_node(command: &str, page: Dialogs) -> AnyView {
+    let steps = vec![
+        parts::within("", text::add_node_prepare().into_any()),
+        parts::lines(text::add_node_start(), command.to_owned()),
+        parts::within("", text::add_node_effect().into_any()),
+        manual_link(),
+    ];
+    page.info(text::add_node(), parts::within("parts", steps.into_any()))
+}
+
+fn card(node: &NodeInfo, list: &Nodes, page: Dialogs) -> AnyView {
     let mut beside = vec![match node.state {
         NodeState::Joining => parts::badge(Mood::Plain, text::node_joining()),
         NodeState::Up => parts::badge(Mood::Good, text::node_up()),
@@ -99,53 +123,62 @@ fn card(node: &NodeInfo, list: &Nodes, page: Page) -> AnyView {
     facts.extend(
         node.clock_offset_millis.map(|offset| (text::node_clock(), format!("{offset} ms"))),
     );
-    let inside = vec![parts::within("in drive", parts::facts(facts)), drives(&node.drives)];
+    let mut details = vec![parts::facts(facts)];
+    if node.state == NodeState::Joining {
+        details.push(text::node_joining_why().into_any());
+    }
+    let inside = vec![parts::within("in drive", details.into_any()), drives(&node.drives)];
     let title = node.address.as_ref().map_or_else(text::this_node, text::node_named);
-    parts::card("c12", title, beside.into_any(), inside.into_any())
+    parts::card(
+        if list.cluster.is_some() { "c6" } else { "c12" },
+        title,
+        beside.into_any(),
+        inside.into_any(),
+    )
 }
 
 /// The button for the change that fits the node's state, if the user may make it.
-fn action(node: &NodeInfo, page: Page) -> Option<AnyView> {
+fn action(node: &NodeInfo, page: Dialogs) -> Option<AnyView> {
     let name = node.address.as_ref()?;
     // A wiped node shares its address with its successor, so requests name the ID.
     let id = node.id.clone();
-    let confirmation = match node.state {
+    match node.state {
         NodeState::Draining if page.session.may::<CancelNodeDrain>() => {
             let request = Question::of(&(), &CancelNodeDrain { node: id });
-            return Some(page.sender(text::keep(), text::keep_drive(name), request));
+            Some(page.sender(text::keep(), text::keep_drive(name), request))
         }
         NodeState::Up if page.session.may::<DrainNode>() => {
             let title = text::drain_drive(name);
-            return Some(parts::act(text::drain(), title.clone(), false, move || {
+            Some(parts::act(text::drain(), title.clone(), false, move || {
                 preview_drain(id.clone(), title.clone(), page);
-            }));
+            }))
         }
         // A node that died while it joined stays in that state.
-        NodeState::Away | NodeState::Joining if page.session.may::<RemoveNode>() => Confirmation {
-            title: text::remove_node_named(name),
-            effect: text::remove_node_why(),
-            drain: None,
-            button: text::remove_node(),
-            request: Question::of(&(), &RemoveNode { node: id, accept_loss: false }),
-        },
-        _ => return None,
-    };
-    Some(page.opener(confirmation.button.clone(), confirmation.title.clone(), confirmation))
+        NodeState::Away | NodeState::Joining if page.session.may::<RemoveNode>() => {
+            Some(page.confirm_button(
+                text::remove_node(),
+                text::remove_node_named(name),
+                text::remove_node_why(),
+                Question::of(&(), &RemoveNode { node: id, accept_loss: false }),
+            ))
+        }
+        _ => None,
+    }
 }
 
-fn preview_drain(node: String, title: String, page: Page) {
+fn preview_drain(node: String, title: String, page: Dialogs) {
     let response = async move { api::call(&(), &DrainNode { node, preview: true }).await };
     page.sending.send(response, Vec::new(), move |drain: NodeDrain| {
         let duration = drain.seconds.map_or_else(text::drain_duration_unknown, |seconds| {
             format::lasting(seconds.saturating_mul(1_000))
         });
-        page.form.set(Some(Confirmation {
-            title,
-            effect: text::drain_node_why(format::bytes(drain.bytes_to_write), duration),
-            drain: Some(drain.effect),
-            button: text::drain(),
-            request: Question::of(&(), &DrainNode { node: drain.id, preview: false }),
-        }));
+        page.form.set(Some(Arc::new(move || {
+            let why = text::drain_node_why(format::bytes(drain.bytes_to_write), &duration);
+            let request = Question::of(&(), &DrainNode { node: drain.id.clone(), preview: false });
+            let mut prompt = page.prompt(title.clone());
+            prompt.add(drain_effect(&drain.effect, why, text::nodes()));
+            prompt.view(text::drain(), Box::new(move || request.clone()))
+        })));
     });
 }
 
@@ -156,6 +189,9 @@ fn drives(drives: &[DriveInfo]) -> AnyView {
     let rows = drives.iter().map(|drive| {
         let mut badges = vec![state_badge(drive)];
         badges.extend(drive.leaving.then(|| parts::badge(Mood::Plain, text::leaving())));
+        if drive.damaged > 0 {
+            badges.push(parts::badge(Mood::Warning, text::damaged_fragments()));
+        }
         // The figures of a drive that is offline are stale.
         let figure = |class, text| {
             parts::datum(class, if drive.state.serves() { text } else { String::new() })
@@ -177,17 +213,4 @@ fn drives(drives: &[DriveInfo]) -> AnyView {
         ("r wider", text::node_latency()),
     ];
     parts::table(columns, rows.collect())
-}
-
-fn confirm(confirmation: Confirmation, page: Page) -> AnyView {
-    let Confirmation { title, effect, drain, button, request } = confirmation;
-    let page = Page { sending: Sending::new(), ..page };
-    let effect = match drain {
-        Some(drain) => drain_effect(&drain, effect, text::nodes()),
-        None => parts::within("sub", effect.into_any()),
-    };
-    let inside = vec![parts::alert(page.sending.failed), effect];
-    let sheet = Sheet { title, inside: inside.into_any(), does: button };
-    let submit = move || page.send(request.clone());
-    parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
 }

@@ -86,7 +86,7 @@ pub(super) fn dialog(opened: RwSignal<bool>, recent: RwSignal<Vec<String>>) -> A
 
 /// The pages and the actions that this person may use.
 fn known(session: Session) -> Vec<Place> {
-    let pages = sections::all().filter(|section| section.is_for(session));
+    let pages = sections::all().chain(sections::PARTS).filter(|section| section.is_for(session));
     let pages = pages.map(|it| Place { icon: it.icon, name: (it.name)(), to: it.path.to_owned() });
     let actions = [
         (session.may::<CreateBucket>(), text::new_bucket(), buckets::PATH),

@@ -2,8 +2,8 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListDrives, ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListSessions,
-    ListSettings, ListUsers, Needs,
+    ListDrives, ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListRoles,
+    ListSessions, ListSettings, ListTokens, ListUsers, Needs,
 };
 
 use super::{
@@ -58,8 +58,14 @@ pub(crate) const SERVER: &[Section] = &[
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
 ];
 pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];
+/// Parts of those pages that only the palette offers.
+pub(crate) const PARTS: &[Section] = &[
+    of::<ListRoles>("/users?tab=roles", icon::PEOPLE, text::iam_roles, ""),
+    of::<ListTokens>("/keys?tab=tokens", icon::KEY, text::bearer_tokens, ""),
+    of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits_quotas, ""),
+];
 
-/// All of them.
+/// All pages.
 pub(crate) fn all() -> impl Iterator<Item = &'static Section> {
     [MAIN, ACCESS, SERVER, HELP].into_iter().flatten()
 }

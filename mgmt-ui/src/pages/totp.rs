@@ -7,7 +7,7 @@ use super::shares::qr_code;
 use crate::api::{self, Question};
 use crate::parts::{self, Field, Input, Sending, Sheet};
 use crate::session::Session;
-use crate::text;
+use crate::{browser, text};
 
 /// The field for a one-time code.
 pub(super) fn code_field(code: Field, first: bool) -> AnyView {
@@ -84,6 +84,7 @@ impl Form {
     fn switch(self, request: Question, has_totp: bool) {
         self.sending.send(api::text_of(request), self.fields(), move |_| {
             self.is_open.set(false);
+            browser::tell_other_tabs();
             if let Some(me) = self.session.me.get_untracked() {
                 self.session.enter(Me { has_totp, ..me });
             }
@@ -97,7 +98,7 @@ impl Form {
         does: String,
         send: impl Fn() + 'static,
     ) -> AnyView {
-        inside.insert(0, view! { <p>{about}</p> }.into_any());
+        inside.insert(0, parts::within("", about.into_any()));
         inside.insert(0, parts::alert(self.sending.failed));
         let sheet = Sheet { title: text::totp(), inside: inside.into_any(), does };
         parts::sheet(sheet, self.sending.works, send, move || self.is_open.set(false))

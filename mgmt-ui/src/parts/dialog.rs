@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 use super::sheet::Work;
 use crate::api::Failed;
 use crate::live::Pulse;
-use crate::text;
+use crate::{browser, text};
 
 /// What a dialog says and offers.
 pub(crate) struct Dialog {
@@ -84,6 +84,7 @@ fn confirm(
             let done = does();
             spawn_local(async move {
                 failed.set(done.await.err());
+                browser::reveal_error();
                 pulse.now();
             });
         }

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use web_sys::{File, HtmlInputElement};
 
 use crate::api::Failed;
-use crate::format;
+use crate::{browser, format};
 
 /// What stands in a field, and what is wrong with it.
 #[derive(Clone, Copy)]
@@ -60,6 +60,7 @@ pub(crate) fn tell(failed: Failed, fields: &[(&str, Field)], above: RwSignal<Opt
         }
     }
     above.set(Some(failed));
+    browser::reveal_error();
 }
 
 /// The server's sentence for display at its field, where the field's path would only be noise.

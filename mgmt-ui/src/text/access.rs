@@ -9,6 +9,7 @@ texts! {
     iam_roles = "Roles";
     iam_no_roles = "No roles yet. A role gives jobs and other accounts temporary access keys.";
     iam_role_create = "Create role";
+    iam_role_view = "View";
     iam_role_arn = "ARN";
     iam_role_trust = "Trust policy (who can assume the role)";
     iam_role_longest = "Longest session";
@@ -83,9 +84,11 @@ texts! {
     identity_provider = "Identity provider";
     user_suspended = "Suspended";
     sign_in_with(provider) = "Sign in with {provider}";
+    provider_user_returns = "The next sign-in creates this user again. To lock them out, disable them instead.";
     totp = "Two-factor authentication";
     totp_code = "One-time code";
-    totp_is_off = "Require a code from an authenticator app with your password.";
+    totp_is_off = "Require a code from an authenticator app with your password. There are no \
+        recovery codes: if you lose the device, an administrator has to reset this.";
     totp_is_on = "Two-factor authentication is on.";
     totp_set_up = "Set up";
     totp_scan = "Scan this with your authenticator app, then enter the code that it shows.";

@@ -160,4 +160,9 @@ texts! {
     panel_expires_by(time, rule) = "{time}, by the lifecycle rule {rule}";
     preview_edit_drops = "Any tags or ACL grants that you may not read will be missing from the \
         saved object.";
+    audit_writes_on = "Object writes and deletions are recorded.";
+    audit_writes_off = "Object writes and deletions are not recorded.";
+    audit_writes_start = "Start recording";
+    audit_writes_stop = "Stop recording";
+    audit_writes_effect = "This applies to new requests. Existing entries are kept.";
 }

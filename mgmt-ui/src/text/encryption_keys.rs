@@ -39,4 +39,23 @@ texts! {
     kms_delete_title(name) = "Permanently delete the key {name}?";
     kms_delete_about = "Objects that are encrypted with it can never be read again. This cannot be \
         undone.";
+    server_keys = "Server keys";
+    server_keys_help = "How to rotate them";
+    store_key_named(id) = "Store key {id}.";
+    store_key_about = "It encrypts all secrets.";
+    store_key_how = "Rotate it with `coffer store-key rotate --new-key-file FILE`";
+    store_key_rotate = "Rotate the store key";
+    store_key_rotate_effect = "New backups cannot be restored without the new key. Afterwards, copy \
+        store.key from a drive to a safe place.";
+    store_key_overlap = "Copy the new key to a safe place. If your backups include the key, run \
+        `coffer backup` with `--passphrase-file` again. Then retire the previous key.";
+    store_key_retire = "Retire previous key";
+    store_key_retire_effect = "The server then starts only with the new key. Keep the previous key \
+        for older backups.";
+    signing_key_title = "Signing key.";
+    signing_key_about = "It signs tokens and temporary keys.";
+    signing_key_rotate = "Rotate the signing key";
+    signing_key_effect = "All existing tokens and temporary keys of all accounts expire with the old key.";
+    root_key_title = "Root key.";
+    root_key_how = "Rotate it with `coffer root-key rotate`";
 }

@@ -21,4 +21,10 @@ texts! {
     limits_throttled = "Throttled in the last 15 minutes";
     limits_rejected = "Rejected requests";
     limits_delayed = "Delayed bytes";
+    limits_bandwidth_help = "Enter a size such as 100 MiB. 0 is unlimited.";
+    limits_edit(name) = "Edit the limit of {name}";
+    limits_remove_effect = "The limit stops applying immediately.";
+    limits_full = "Full";
+    limits_usage(used, quota) = "{used} of {quota} used.";
+    limits_no_quota = "This bucket has no quota.";
 }

@@ -2,7 +2,7 @@
 
 texts! {
     nodes = "Nodes";
-    nodes_why = "The servers that share this store.";
+    nodes_why = "The servers that share this store. Each is one failure domain.";
     show_nodes = "View nodes";
     cluster = "Cluster";
     cluster_alert = "Cluster alert.";
@@ -13,6 +13,13 @@ texts! {
     no_leader_why = "This node rejects requests until it reaches a majority of the voters.";
     nodes_tolerated(count) = "Nodes that can fail without an outage: {count}.";
     add_nodes = "How to add nodes";
+    add_node = "Add node";
+    add_node_prepare = "1. Give the new server empty drives, and the settings, root key and key \
+        files of the other nodes. Open the UDP port between them.";
+    add_node_start = "2. Start it with its own drives and address";
+    add_node_effect = "3. Once it is up on this page, add it to the load balancer. Data moves in \
+        the background and keeps its redundancy. To undo this, drain the node.";
+    node_joining_why = "It is receiving the metadata. If it stays in this state, check its log.";
     node_named(name) = "Node {name}";
     this_node = "This node";
     node_id = "ID";

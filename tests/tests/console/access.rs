@@ -18,6 +18,11 @@ fn roles_and_tokens() {
 }
 
 #[test]
+fn oversight() {
+    plays("oversight", 3);
+}
+
+#[test]
 fn policies() {
     plays("policies", 3);
 }

@@ -33,13 +33,16 @@ pub(crate) fn page() -> AnyView {
     .into_any()
 }
 
-/// The progress, speed limit and history of a cluster's moves, for the page of its nodes.
+/// A cluster's moves and the redundancy of its objects, for the page of its nodes.
 pub(super) fn cluster_mover() -> AnyView {
     let page = Page::new();
     let drives = live::watch::<ListDrives>().value;
     vec![
         parts::anew(move || {
-            drives.get().filter(|all| all.node.is_some()).map(|all| mover(&all, page))
+            let all = drives.get().filter(|all| all.node.is_some())?;
+            let counts = levels(all.redundancy?);
+            let counts = parts::card("c12", text::protection(), ().into_any(), counts);
+            Some(vec![mover(&all, page), counts].into_any())
         }),
         parts::anew(move || page.form.get().map(|form| forms::sheet(form, page))),
     ]

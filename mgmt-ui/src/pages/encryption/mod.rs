@@ -2,6 +2,7 @@
 
 mod dialogs;
 mod picker;
+mod server_keys;
 mod table;
 
 use coffer_mgmt_api::{CreateKmsKey, Encryption, EncryptionMode, KmsKey, KmsKeyState, ListKmsKeys};
@@ -41,6 +42,7 @@ pub(crate) fn page() -> AnyView {
         ),
         parts::alert(page.sending.failed),
         parts::within("card", parts::anew(list)),
+        server_keys::card(),
         parts::anew(move || page.form.get().map(|form| untrack(|| dialogs::view(form, page)))),
     ]
     .into_any()

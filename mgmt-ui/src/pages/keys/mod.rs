@@ -18,6 +18,7 @@ use leptos::prelude::*;
 
 pub(crate) use acts::Acts;
 pub(crate) use credentials::{Credentials, Usage};
+pub(crate) use rotate::Overlap;
 pub(crate) use secret::Secret;
 pub(crate) use table::{PATH, table};
 

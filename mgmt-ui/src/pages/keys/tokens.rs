@@ -1,40 +1,41 @@
 //! Bearer tokens: listing, creating and revoking them.
 
+use std::sync::Arc;
+
 use coffer_mgmt_api::{CreateToken, ListTokens, RevokeToken, Token, TokenScope, Tokens};
-use coffer_types::{AccessKeyId, RepositoryName};
+use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
 use super::ends::{Ends, when};
 use crate::address::Address;
 use crate::api::{self, Question};
-use crate::parts::{self, Dialog, Field, Input, Page, Sheet};
+use crate::pages::dialogs::Dialogs;
+use crate::parts::{self, Field, Input, Sheet};
 use crate::{browser, live, text};
 
-#[derive(Clone)]
-enum Form {
-    Create,
-    /// Shows a new token, once.
-    Created(String),
-    Revoke(Box<AccessKeyId>),
-}
+/// A new token. It stays while dialogs open and close, because it cannot be shown again.
+type Created = RwSignal<Option<String>>;
 
 pub(super) fn page(address: Address, tabs: AnyView) -> AnyView {
     let live = live::follow(move || ((), ListTokens { after: address.value("after") }));
-    let page = Page::<Form>::new();
+    let page = Dialogs::new();
+    let created = Created::new(None);
     let create = page.session.may::<CreateToken>().then(|| {
-        parts::button("btn main", text::bearer_create(), move || page.form.set(Some(Form::Create)))
+        let open = move || page.form.set(Some(Arc::new(move || create(page, created))));
+        parts::button("btn main", text::bearer_create(), open)
     });
     vec![
         parts::head(text::access_keys(), text::bearer_about(), create.into_any()),
         tabs,
         parts::alert(page.sending.failed),
-        parts::anew(move || page.form.get().map(|form| open(page, form))),
+        parts::anew(move || created.get().map(|token| show(token, created))),
+        page.outlet(),
         parts::within("card", parts::loaded(live, move |tokens| table(tokens, address, page))),
     ]
     .into_any()
 }
 
-fn table(Tokens { tokens, next }: Tokens, address: Address, page: Page<Form>) -> AnyView {
+fn table(Tokens { tokens, next }: Tokens, address: Address, page: Dialogs) -> AnyView {
     if tokens.is_empty() {
         return parts::nothing(text::bearer_none());
     }
@@ -49,14 +50,24 @@ fn table(Tokens { tokens, next }: Tokens, address: Address, page: Page<Form>) ->
     let row = |token: Token| {
         let Token { id, user, description, scope, active, expires_at, .. } = token;
         let revoke = page.session.may::<RevokeToken>().then(|| {
-            page.opener(text::share_revoke(), text::bearer_revoke(id), Form::Revoke(Box::new(id)))
+            page.confirm_button(
+                text::share_revoke(),
+                text::bearer_revoke(id),
+                text::bearer_revoke_effect(),
+                Question::of(&id, &RevokeToken {}),
+            )
         });
         let expiry =
             if active { when(Some(expires_at), browser::now()) } else { text::bearer_inactive() };
+        let owner = user.map_or_else(text::the_account, String::from);
+        let name = vec![
+            parts::data("", id.to_string().into_any()),
+            parts::narrow(format!("{description} ({owner})")),
+        ];
         parts::row(vec![
-            parts::datum("wrap", id.to_string()),
+            parts::cell("wrap", name.into_any()),
             parts::datum("wrap wide", description),
-            parts::datum("wide", user.map_or_else(text::the_account, String::from)),
+            parts::datum("wide", owner),
             parts::datum("", scope),
             parts::datum("", expiry),
             parts::cell("acts", revoke.into_any()),
@@ -66,33 +77,15 @@ fn table(Tokens { tokens, next }: Tokens, address: Address, page: Page<Form>) ->
     vec![parts::table(columns, tokens.into_iter().map(row).collect()), next.into_any()].into_any()
 }
 
-fn open(page: Page<Form>, form: Form) -> AnyView {
-    match form {
-        Form::Create => create(page),
-        // Not a dialog, which a stray click would close.
-        Form::Created(token) => {
-            let inside = parts::within("in", parts::copy_field(text::follow_token(), token));
-            let close = parts::button("btn", text::close(), move || page.form.set(None));
-            parts::card("", text::bearer_created(), close, inside)
-        }
-        Form::Revoke(id) => {
-            let inside = text::bearer_revoke_effect().into_any();
-            let dialog = Dialog {
-                title: text::bearer_revoke(*id),
-                inside,
-                does: Some(text::share_revoke()),
-            };
-            parts::dialog(dialog, move |is_confirmed| {
-                page.form.set(None);
-                if is_confirmed {
-                    page.send(Question::of(&*id, &RevokeToken {}));
-                }
-            })
-        }
-    }
+/// Not a dialog, which a stray click would close.
+fn show(token: String, created: Created) -> AnyView {
+    browser::focus_soon(".copy-field button".to_owned());
+    let inside = parts::within("in", parts::copy_field(text::follow_token(), token));
+    let close = parts::button("btn", text::close(), move || created.set(None));
+    parts::card("", text::bearer_created(), close, inside)
 }
 
-fn create(page: Page<Form>) -> AnyView {
+fn create(page: Dialogs, created: Created) -> AnyView {
     let (description, repository) = (Field::new(), Field::new());
     let scope = RwSignal::new(0);
     let ends = Ends::soon();
@@ -119,8 +112,9 @@ fn create(page: Page<Form>) -> AnyView {
             description: description.trimmed(),
             expires_at: ends.get(),
         };
-        sending.send(async move { api::call(&(), &request).await }, Vec::new(), move |created| {
-            page.form.set(Some(Form::Created(created.token.expose().to_owned())));
+        sending.send(async move { api::call(&(), &request).await }, Vec::new(), move |new| {
+            page.close();
+            created.set(Some(new.token.expose().to_owned()));
             page.pulse.now();
         });
     };

@@ -8,23 +8,19 @@ use leptos::prelude::*;
 
 use crate::api::Question;
 use crate::live::{self, Live};
-use crate::pages::controls;
-use crate::parts::{self, Dialog, Field, Input, Page, Sending, Sheet};
-use crate::{format, text};
-
-/// Draws the open dialog. It is not an enum per view, so that all views share one copy of this code.
-type Modal = Arc<dyn Fn() -> AnyView + Send + Sync>;
+use crate::pages::dialogs::{Dialogs, Prompt};
+use crate::{format, parts, text};
 
 /// What the parts of a view share.
 #[derive(Clone, Copy)]
 pub(super) struct Scope {
     repository: StoredValue<RepositoryName>,
-    page: Page<Modal>,
+    page: Dialogs,
 }
 
 impl Scope {
     pub(super) fn new(repository: RepositoryName) -> Self {
-        Self { repository: StoredValue::new(repository), page: Page::new() }
+        Self { repository: StoredValue::new(repository), page: Dialogs::new() }
     }
 
     pub(super) fn repository(self) -> RepositoryName {
@@ -52,7 +48,7 @@ impl Scope {
     /// The content, with the error of the last button above it, and the open dialog.
     pub(super) fn view(self, mut content: Vec<AnyView>) -> AnyView {
         content.insert(0, parts::alert(self.page.sending.failed));
-        content.push(parts::anew(move || self.page.form.get().map(|draw| untrack(|| draw()))));
+        content.push(self.page.outlet());
         content.into_any()
     }
 
@@ -70,17 +66,8 @@ impl Scope {
         effect: String,
         request: Question,
     ) -> AnyView {
-        let (title, action) = (accessible_name(&label, subject), label.clone());
-        self.dialog_button(label, subject, move || {
-            let close = move || self.close();
-            controls::confirm_request(
-                title.clone(),
-                effect.clone(),
-                action.clone(),
-                request.clone(),
-                close,
-            )
-        })
+        let name = accessible_name(&label, subject);
+        self.page.confirm_button(label, name, effect, request)
     }
 
     /// A button that opens a [`Prompt`] or an [`info`](Self::info) dialog.
@@ -96,51 +83,15 @@ impl Scope {
 
     /// A dialog without a form.
     pub(super) fn info(self, title: String, inside: AnyView) -> AnyView {
-        parts::dialog(Dialog { title, inside, does: None }, move |_| self.close())
+        self.page.info(title, inside)
     }
 
     /// Starts a dialog whose form sends one request.
     pub(super) fn prompt(self, title: String) -> Prompt {
-        // Its errors are shown in the dialog, not behind it.
-        let page = Page { sending: Sending::new(), ..self.page };
-        Prompt { page, title, controls: vec![parts::alert(page.sending.failed)] }
-    }
-
-    fn close(self) {
-        self.page.form.set(None);
+        self.page.prompt(title)
     }
 }
 
 fn accessible_name(label: &str, subject: &str) -> String {
     if subject.is_empty() { label.to_owned() } else { text::does_to(label, format::name(subject)) }
-}
-
-/// A dialog with a form, while its controls are being added.
-pub(super) struct Prompt {
-    page: Page<Modal>,
-    title: String,
-    controls: Vec<AnyView>,
-}
-
-impl Prompt {
-    pub(super) fn add(&mut self, control: AnyView) {
-        self.controls.push(control);
-    }
-
-    pub(super) fn field(&mut self, input: Input, value: &str) -> Field {
-        let field = Field::with(value);
-        self.add(parts::field(field, input));
-        field
-    }
-
-    pub(super) fn view(self, action: String, request: Box<dyn Fn() -> Question>) -> AnyView {
-        let Self { page, title, controls } = self;
-        let sheet = Sheet { title, inside: controls.into_any(), does: action };
-        parts::sheet(
-            sheet,
-            page.sending.works,
-            move || page.send(request()),
-            move || page.form.set(None),
-        )
-    }
 }

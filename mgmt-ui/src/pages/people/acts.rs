@@ -46,6 +46,8 @@ pub(super) enum Open {
     DeleteGroup(Group),
     /// The form for this role, or for a new one.
     Role(Option<Role>, Choices),
+    /// The trust policy of this role.
+    ShowRole(Role),
     /// The question about ending the sessions of this role.
     EndSessions(UserName),
     /// The question about deleting this role.

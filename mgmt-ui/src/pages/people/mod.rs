@@ -60,6 +60,7 @@ fn above(open: Open, acts: Acts) -> AnyView {
         Open::ChangeGroup(group, choices) => group::change(acts, group, &choices),
         Open::DeleteGroup(group) => group::delete(acts, &group),
         Open::Role(role, choices) => roles::form(acts, role, &choices),
+        Open::ShowRole(role) => roles::details(acts, role),
         Open::EndSessions(name) => roles::end_sessions(acts, &name),
         Open::DeleteRole(name) => roles::delete(acts, &name),
     }

@@ -65,6 +65,10 @@ fn row(role: &Role, acts: Acts) -> AnyView {
         let revoked = role.name.clone();
         let revoke = move || acts.open.set(Some(Open::EndSessions(revoked.clone())));
         button(text::iam_role_revoke(), text::iam_role_revoke_named(&name), Box::new(revoke));
+    } else {
+        let shown = role.clone();
+        let show = move || acts.open.set(Some(Open::ShowRole(shown.clone())));
+        button(text::iam_role_view(), text::does_to(text::iam_role_view(), &name), Box::new(show));
     }
     if session.may::<DeleteRole>() {
         let deleted = role.name.clone();
@@ -79,6 +83,17 @@ fn row(role: &Role, acts: Acts) -> AnyView {
         parts::datum("wrap wide", role.description.clone()),
         parts::cell("acts", buttons.into_any()),
     ])
+}
+
+/// Who can assume a role, for a user who may not edit it.
+pub(super) fn details(acts: Acts, role: Role) -> AnyView {
+    let inside = vec![
+        parts::copy_field(text::iam_role_arn(), role.arn),
+        parts::lines(text::iam_role_trust(), role.trust_policy),
+    ];
+    let inside = parts::within("parts", inside.into_any());
+    let dialog = parts::Dialog { title: role.name.to_string(), inside, does: None };
+    parts::dialog(dialog, move |_| acts.close())
 }
 
 /// The form for a new role, or for an existing one.

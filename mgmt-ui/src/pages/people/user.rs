@@ -154,7 +154,10 @@ pub(super) fn switch(acts: Acts, user: User) -> AnyView {
 
 /// The confirmation for deleting a user.
 pub(super) fn delete(acts: Acts, user: &User) -> AnyView {
-    let words = text::user_goes(format::count(user.keys));
+    let mut words = text::user_goes(format::count(user.keys));
+    if user.provider.is_some() {
+        words = format!("{words} {}", text::provider_user_returns());
+    }
     let question = Dialog {
         title: text::delete_this(&user.name),
         inside: view! { <p>{words}</p> }.into_any(),

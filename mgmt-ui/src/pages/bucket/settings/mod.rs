@@ -8,6 +8,7 @@ mod delete;
 mod encryption;
 mod lifecycle;
 mod lock;
+mod oversight;
 mod policy;
 mod public_access;
 mod rules;
@@ -40,6 +41,8 @@ const SETTINGS_CARDS: Cards = &[
     |settings| cors::CARD.view(settings),
     |settings| website::CARD.view(settings),
     |settings| tags::CARD.view(settings),
+    oversight::quota_card,
+    oversight::audit_card,
     delete::card,
 ];
 const LIFECYCLE_CARDS: Cards =

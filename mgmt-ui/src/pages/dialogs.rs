@@ -1,0 +1,98 @@
+//! The buttons of a page that open dialogs, and the dialog that is open.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+
+use super::controls;
+use crate::api::Question;
+use crate::parts::{self, Dialog, Field, Input, Page, Sending, Sheet};
+
+/// It holds a function that draws the open dialog. That is not an enum per page, so that all pages
+/// share one copy of this code.
+pub(crate) type Dialogs = Page<Arc<dyn Fn() -> AnyView + Send + Sync>>;
+
+impl Dialogs {
+    /// The place of the open dialog.
+    pub(crate) fn outlet(self) -> AnyView {
+        parts::anew(move || self.form.get().map(|draw| untrack(|| draw())))
+    }
+
+    /// A button that sends a request, after a confirmation that explains the `effect`. `title` is
+    /// also the button's accessible name.
+    pub(crate) fn confirm_button(
+        self,
+        label: String,
+        title: String,
+        effect: String,
+        request: Question,
+    ) -> AnyView {
+        let (button, name) = (label.clone(), title.clone());
+        let draw = move || {
+            let close = move || self.close();
+            controls::confirm_request(
+                title.clone(),
+                effect.clone(),
+                label.clone(),
+                request.clone(),
+                close,
+            )
+        };
+        self.opener(button, name, Arc::new(draw))
+    }
+
+    /// A dialog without a form.
+    pub(crate) fn info(self, title: String, inside: AnyView) -> AnyView {
+        parts::dialog(Dialog { title, inside, does: None }, move |_| self.close())
+    }
+
+    /// Starts a dialog whose form sends one request.
+    pub(crate) fn prompt(self, title: String) -> Prompt {
+        // Its errors are shown in the dialog, not behind it.
+        let page = Self { sending: Sending::new(), ..self };
+        Prompt { page, title, controls: vec![parts::alert(page.sending.failed)] }
+    }
+
+    pub(crate) fn close(self) {
+        self.form.set(None);
+    }
+}
+
+/// A dialog with a form, while its controls are being added.
+pub(crate) struct Prompt {
+    page: Dialogs,
+    title: String,
+    controls: Vec<AnyView>,
+}
+
+impl Prompt {
+    pub(crate) fn add(&mut self, control: AnyView) {
+        self.controls.push(control);
+    }
+
+    pub(crate) fn field(&mut self, input: Input, value: &str) -> Field {
+        let field = Field::with(value);
+        self.add(parts::field(field, input));
+        field
+    }
+
+    pub(crate) fn view(self, action: String, request: Box<dyn Fn() -> Question>) -> AnyView {
+        self.validated(action, Box::new(move || Some(request())))
+    }
+
+    /// Like [`Self::view`]. `request` returns `None` if a field is invalid.
+    pub(crate) fn validated(
+        self,
+        action: String,
+        request: Box<dyn Fn() -> Option<Question>>,
+    ) -> AnyView {
+        let Self { page, title, controls } = self;
+        let sheet = Sheet { title, inside: controls.into_any(), does: action };
+        let submit = move || {
+            if let Some(request) = request() {
+                page.send(request);
+            }
+        };
+        parts::sheet(sheet, page.sending.works, submit, move || page.close())
+    }
+}
