@@ -17,6 +17,9 @@ provider "aws" {
 }
 
 locals {
+  # The provider does not plan the new ARN of a user whose path changes.
+  user_arn = "${split("/", aws_iam_user.app.arn)[0]}${aws_iam_user.app.path}${aws_iam_user.app.name}"
+
   policy = jsonencode({
     Version   = "2012-10-17"
     Statement = [{ Effect = "Allow", Action = "s3:*", Resource = "arn:aws:s3:::data/${var.step}/*" }]
@@ -65,7 +68,7 @@ resource "aws_iam_role" "app" {
       Sid       = "Step${var.step}"
       Effect    = "Allow"
       Action    = "sts:AssumeRole"
-      Principal = { AWS = aws_iam_user.app.arn }
+      Principal = { AWS = local.user_arn }
     }]
   })
 }
