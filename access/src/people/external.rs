@@ -5,13 +5,11 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::{AuditTopic, UserId, UserName};
+use coffer_types::{AuditTopic, UserName};
 
 use super::draft::{check_name, next};
 use super::user::{USERS_MAX, check_no_heir};
 use super::{Inner, People, SignInError, SignedIn, Visit, token};
-use crate::account::LastUse;
-use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::entry::Entry;
 use crate::identity::{External, User};
@@ -135,22 +133,8 @@ impl<S: DocumentStore> Inner<S> {
         }
         let name = free_name(&draft.directory, &account, wanted, &external)
             .ok_or(SignInError::NotCreated("the name is taken"))?;
-        let now = self.now();
-        let user = draft.put_user(User {
-            id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
-            name,
-            account,
-            created: now,
-            changed: now,
-            active: true,
-            policies: Vec::new(),
-            groups: Vec::new(),
-            password: None,
-            used: LastUse::default(),
-            registration: None,
-            external: Some(external),
-            totp: None,
-        });
+        let user =
+            draft.put_user(User { external: Some(external), ..self.new_user(account, name) });
         let actor = Principal::User(Arc::clone(&user));
         let entry = self.access.entry_of(
             AuditTopic::Identity,

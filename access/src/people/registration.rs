@@ -5,15 +5,13 @@
 
 use std::sync::Arc;
 
-use coffer_types::{UserId, UserName};
+use coffer_types::UserName;
 
 use super::draft::{Draft, check_name};
 use super::mailed_codes::{IssuedCode, VERIFY_WITHIN, is_open};
 use super::target::Target;
 use super::user::{USERS_MAX, check_no_heir};
 use super::{Inner, People, PeopleError, RegistrationError};
-use crate::account::LastUse;
-use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::identity::{CodePurpose, EmailStatus, Registration, User};
 use crate::{
@@ -88,21 +86,10 @@ impl<S: DocumentStore> Inner<S> {
         };
         let code = needs_verification
             .then(|| self.issue_code(&name, &mut registration, CodePurpose::Verify));
-        let now = self.now();
         let user = draft.put_user(User {
-            id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
-            name,
-            account,
-            created: now,
-            changed: now,
-            active: true,
-            policies: Vec::new(),
-            groups: Vec::new(),
             password: Some(hash),
-            used: LastUse::default(),
             registration: Some(registration),
-            external: None,
-            totp: None,
+            ..self.new_user(account, name)
         });
         let key = self.add_key(&mut draft, repository.owner, Some(user.id.clone()), key)?;
         let proof = Authorized::self_service(action::CreateUser, sent, &user);

@@ -127,6 +127,26 @@ impl<S: DocumentStore> People<S> {
 }
 
 impl<S: DocumentStore> Inner<S> {
+    /// An enabled user with a new ID, and without permissions or credentials.
+    pub(super) fn new_user(&self, account: Arc<Account>, name: UserName) -> User {
+        let now = self.now();
+        User {
+            id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
+            name,
+            account,
+            created: now,
+            changed: now,
+            active: true,
+            policies: Vec::new(),
+            groups: Vec::new(),
+            password: None,
+            used: LastUse::default(),
+            registration: None,
+            external: None,
+            totp: None,
+        }
+    }
+
     pub(super) async fn store_user(
         self: Arc<Self>,
         create: Authorized<action::CreateUser, NewUser>,
@@ -152,23 +172,14 @@ impl<S: DocumentStore> Inner<S> {
         if *with_key {
             self.also(&create, action::CreateAccessKey, &named)?;
         }
-        let (account, now) = (self.access.account(*account), self.now());
+        let account = self.access.account(*account);
         let account = account.expect("the proof names it, and accounts are never removed");
         check_no_heir(&draft.directory, &account, name)?;
         let user = draft.put_user(User {
-            id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
-            name: name.clone(),
-            account,
-            created: now,
-            changed: now,
-            active: true,
             policies: attached.policies,
             groups: attached.groups,
             password,
-            used: LastUse::default(),
-            registration: None,
-            external: None,
-            totp: None,
+            ..self.new_user(account, name.clone())
         });
         let key = with_key.then(|| {
             self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
