@@ -24,8 +24,6 @@ pub(super) struct KeyValues<'a> {
     principal: &'a Principal,
     /// Present if the resource is a user, role or policy that has any.
     resource_labels: Option<&'a Labels>,
-    /// When the caller's temporary credentials were issued.
-    issued: Option<Timestamp>,
 }
 
 impl<'a> KeyValues<'a> {
@@ -40,13 +38,16 @@ impl<'a> KeyValues<'a> {
         let version = if let Resource::Object(_, _, version) = resource { version } else { None };
         let region = directory.deployment.region.get().map_or("", |region| region);
         let attributes = AttributeKeys::new(facts, action, resource.owner(), region);
-        let issued =
-            if let Principal::Temporary(key) = principal { Some(key.issued) } else { None };
         let resource_labels = match resource {
             Resource::Identity(account, identity) => directory.labels_of(account, identity),
             _ => None,
         };
-        Self { facts, directory, version, attributes, principal, resource_labels, issued }
+        Self { facts, directory, version, attributes, principal, resource_labels }
+    }
+
+    /// When the caller's temporary credentials were issued.
+    fn issued(&self) -> Option<Timestamp> {
+        if let Principal::Temporary(key) = self.principal { Some(key.issued) } else { None }
     }
 }
 
@@ -79,12 +80,12 @@ impl policy::Facts for KeyValues<'_> {
                 .map_or(Value::Absent, |signature| Value::Number(signature.age(sent.time))),
             // On AWS, the console has temporary credentials, and only those have these two keys.
             Key::MultiFactorAuthPresent => {
-                let is_temporary = sent.session.is_some() || self.issued.is_some();
+                let is_temporary = sent.session.is_some() || self.issued().is_some();
                 if is_temporary { Value::Flag(false) } else { Value::Absent }
             }
             Key::TokenIssueTime => {
                 let session = sent.session.as_ref().and_then(|id| self.directory.sessions.get(id));
-                session.map(|session| session.began).or(self.issued).map_or(Value::Absent, time)
+                session.map(|session| session.began).or(self.issued()).map_or(Value::Absent, time)
             }
             Key::ExternalId => {
                 Value::optional(assume_role.and_then(|it| it.external_id.as_deref()))
