@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use percent_encoding::percent_decode;
 
 use super::error::QueryError;
+use super::xml::fits_xml;
 
 const COUNT_MAX: usize = 256;
 
@@ -105,9 +106,4 @@ impl Params {
             None => Ok(()),
         }
     }
-}
-
-/// A value that XML cannot hold would break every listing that shows it.
-pub(super) fn fits_xml(character: char) -> bool {
-    matches!(character, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..)
 }

@@ -4,7 +4,6 @@ use std::fmt::Display;
 
 use coffer_types::{RequestId, Timestamp};
 
-use super::params::fits_xml;
 use crate::xml::escape_into;
 
 /// A sequence of elements.
@@ -59,4 +58,9 @@ impl Xml {
     pub(super) fn into_document(self, root: &str, namespace: &str) -> String {
         format!("<{root} xmlns=\"{namespace}\">{}</{root}>", self.0)
     }
+}
+
+/// A value that XML cannot hold would break every listing that shows it.
+pub(super) fn fits_xml(character: char) -> bool {
+    matches!(character, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..)
 }

@@ -1,41 +1,12 @@
 //! Starts Coffer or a peer in a given topology, on new directories and loopback ports.
 
-use std::net::{SocketAddr, TcpListener};
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::path::Path;
 
-use anyhow::Context as _;
-
+use super::node::{Certificate, Node, Topology};
 use super::{garage, minio};
 use crate::goals::cluster_section::Cluster;
 use crate::goals::server::{Drive, START_MAX, Server};
 use crate::goals::{Bench, wait};
-use crate::load::Tls;
-
-/// How the servers of a comparison are set up.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Topology {
-    OneDrive,
-    OneDriveWithTls,
-    /// Any two drives may be lost.
-    SixDrives,
-    /// Each has one drive, and any one may be lost.
-    ThreeNodes,
-}
-
-impl Topology {
-    pub(super) fn drives_per_node(self) -> usize {
-        if self == Self::SixDrives { 6 } else { 1 }
-    }
-
-    pub(super) fn parity(self) -> Option<u8> {
-        match self {
-            Self::OneDrive | Self::OneDriveWithTls => None,
-            Self::SixDrives => Some(2),
-            Self::ThreeNodes => Some(1),
-        }
-    }
-}
 
 /// Another S3 server.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -96,19 +67,6 @@ impl Peer {
     }
 }
 
-/// A process and its directory. Dropping it kills the process first.
-pub(super) struct Node {
-    pub(super) server: Server,
-    pub(super) drive: Drive,
-}
-
-impl Node {
-    /// Repeats a step of the start until it succeeds; an error includes the end of the log.
-    pub(super) fn retry<T>(&self, step: impl Fn() -> anyhow::Result<T>) -> anyhow::Result<T> {
-        wait::retry(&self.server, START_MAX, step).with_context(|| self.drive.tail_of_log())
-    }
-}
-
 /// A running store.
 pub(super) struct Deployment {
     pub(super) name: &'static str,
@@ -157,34 +115,4 @@ impl Deployment {
             }
         }
     }
-}
-
-/// A self-signed certificate for loopback, in files with the names that MinIO requires.
-pub(super) struct Certificate {
-    chain: PathBuf,
-    key: PathBuf,
-    pub(super) client: Tls,
-}
-
-impl Certificate {
-    pub(super) fn directory(drive: &Drive) -> PathBuf {
-        drive.store().with_file_name("certs")
-    }
-
-    pub(super) fn create(drive: &Drive) -> anyhow::Result<Self> {
-        let generated = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
-        let directory = Self::directory(drive);
-        let chain = directory.join("public.crt");
-        let key = directory.join("private.key");
-        fs::create_dir(&directory)?;
-        fs::write(&chain, generated.cert.pem())?;
-        fs::write(&key, generated.signing_key.serialize_pem())?;
-        Ok(Self { chain, key, client: Tls::trusting(generated.cert.der().clone())? })
-    }
-}
-
-/// Different loopback addresses that were free a moment ago.
-pub(super) fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    let listeners = (0..count).map(|_| TcpListener::bind("127.0.0.1:0"));
-    listeners.collect::<io::Result<Vec<_>>>()?.iter().map(TcpListener::local_addr).collect()
 }

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use super::deployment::{Node, free_addresses};
+use super::node::{Node, free_addresses};
 use crate::goals::server::{Drive, random_hex};
 use crate::goals::wait;
 use crate::load::Credentials;

@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use super::deployment::{Certificate, Node, Topology, free_addresses};
+use super::node::{Certificate, Node, Topology, free_addresses};
 use crate::goals::server::Drive;
 use crate::goals::wait;
 

@@ -4,6 +4,7 @@
 mod deployment;
 mod garage;
 mod minio;
+mod node;
 mod side;
 mod table;
 

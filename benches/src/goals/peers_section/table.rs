@@ -1,6 +1,7 @@
 //! Which workloads are compared with which servers. The bounds are in [`crate::goals::GOALS`].
 
-use super::deployment::{Peer, Topology};
+use super::deployment::Peer;
+use super::node::Topology;
 use crate::load::Kind::{self, Get, Head, Put};
 
 const KIB: usize = 1 << 10;
