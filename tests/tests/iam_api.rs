@@ -35,3 +35,8 @@ fn through_any_node() {
 fn two_factor_authentication() {
     iam_script("totp.py").arg("OneNode").passes(6, LIMIT);
 }
+
+#[test]
+fn an_export_loses_no_deny() {
+    iam_script("exports.py").passes(3, LIMIT);
+}

@@ -6,7 +6,7 @@ use coffer_types::{PolicyName, Timestamp};
 use sha2::{Digest, Sha256};
 
 use super::policy::of_account;
-use super::{People, PeopleError, PolicyInfo};
+use super::{People, PeopleError, PolicyInfo, export_labels};
 use crate::directory::Directory;
 use crate::identity::{Entity, EntityOf, Group, NamedPolicy, PeopleOf, PolicyOf, User};
 use crate::{Authorized, DocumentStore, action};
@@ -56,6 +56,10 @@ impl<S: DocumentStore> People<S> {
         for user in users.iter_mut().map(Arc::make_mut) {
             user.policies.extend(convert(Entity::User(user.name.clone()))?);
         }
+        let exported = (users.iter().map(|user| Entity::User(user.name.clone())))
+            .chain(groups.iter().map(|group| Entity::Group(group.name.clone())))
+            .chain(policies.iter().map(|policy| Entity::Policy(policy.name.clone())));
+        export_labels::check(&directory, account, exported)?;
         policies.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(Export { policies, groups, users })
     }

@@ -21,6 +21,7 @@ mod entity;
 mod error;
 mod expired_shares;
 mod export;
+mod export_labels;
 mod external;
 mod generated_name;
 mod group;
