@@ -138,7 +138,7 @@ class Conventions(IamCase):
         self.assertFalse(self.lists(session))
 
     def test_a_subject_must_name_an_owner(self):
-        for subject in ("repo:*", "repo:*/tool:*", "project_path:*:ref:main"):
+        for subject in ("repo:*", "repo:*/tool:*", "repo:*@*/tool@*", "project_path:*:ref:main"):
             self.fails("MalformedPolicyDocument", self.create_role, trust=self.web_trust(subject))
 
     def test_managed_policies_of_aws(self):

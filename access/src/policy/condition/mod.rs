@@ -138,10 +138,11 @@ impl Condition {
 }
 
 /// Whether a pattern for a claim excludes an issuer's other customers. The subjects of GitHub and
-/// GitLab have the owner after a fixed prefix, so `repo:*` and `repo:*/tool:*` do not.
+/// GitLab have the owner after a fixed prefix, so `repo:*` and `repo:*/tool:*` do not. Nor does
+/// `repo:*@*`: GitHub writes the owner of newer repositories as `NAME@ID`.
 fn names_someone(pattern: &[u8]) -> bool {
     let prefixes = ["repo:", "project_path:"];
     let rest = prefixes.iter().find_map(|prefix| pattern.strip_prefix(prefix.as_bytes()));
     let owner = rest.and_then(|rest| rest.split(|byte| b"/:".contains(byte)).next());
-    owner.unwrap_or(pattern).iter().any(|byte| ![MANY, ONE].contains(byte))
+    owner.unwrap_or(pattern).iter().any(|byte| ![MANY, ONE, b'@'].contains(byte))
 }
