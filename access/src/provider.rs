@@ -20,8 +20,8 @@ pub struct ExternalIdentity {
     pub subject: String,
     /// The preferred username. Only the first sign-in uses it.
     pub name: String,
-    /// The groups at the provider.
-    pub groups: Vec<String>,
+    /// The groups at the provider. `None` if it did not report them.
+    pub groups: Option<Vec<String>>,
     /// What a recheck needs, such as a refresh token. `None` keeps the stored one.
     pub credential: Option<Secret>,
 }
@@ -123,6 +123,16 @@ impl PolicyMap {
     /// Whether no user could sign in.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Whether any rule names a group, and not `*`.
+    pub fn names_groups(&self) -> bool {
+        self.0.iter().any(|entry| entry.group != "*")
+    }
+
+    /// The policies of all rules.
+    pub(crate) fn all_policies(&self) -> impl Iterator<Item = &PolicyName> {
+        self.0.iter().map(|entry| &entry.policy)
     }
 
     /// The policies of a member of these groups, sorted.

@@ -339,7 +339,7 @@ impl From<SignInError> for Failure {
             // At this challenge, npm prompts for the code.
             SignInError::CodeRequired => Self::new(Kind::Unauthenticated, error.to_string())
                 .with(hyper::header::WWW_AUTHENTICATE, "OTP".to_owned()),
-            SignInError::NotMapped | SignInError::NotCreated(_) => {
+            SignInError::NotMapped | SignInError::GroupsUnknown | SignInError::NotCreated(_) => {
                 Self::new(Kind::Denied, error.to_string())
             }
             SignInError::Busy | SignInError::ProviderDown => {

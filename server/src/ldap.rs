@@ -90,14 +90,20 @@ impl PasswordProvider for LdapProvider {
     }
 
     fn probe(&self) -> BoxFuture<'_, Result<(), ProviderError>> {
-        Box::pin(async move { self.client.probe().await.map_err(|error| explain(&error)) })
+        let needs_groups = self.policies.names_groups();
+        Box::pin(
+            async move { self.client.probe(needs_groups).await.map_err(|error| explain(&error)) },
+        )
     }
 }
 
 fn candidate(person: Person) -> Candidate {
     let Person { dn, id, name, groups } = person;
     let subject = STANDARD.encode_to_string(id);
-    Candidate { identity: ExternalIdentity { subject, name, groups, credential: None }, login: dn }
+    Candidate {
+        identity: ExternalIdentity { subject, name, groups: Some(groups), credential: None },
+        login: dn,
+    }
 }
 
 fn explain(error: &LdapError) -> ProviderError {
@@ -110,6 +116,9 @@ fn explain(error: &LdapError) -> ProviderError {
         LdapError::ServiceAccount(_) => "ldap.bind_dn and ldap.bind_password_file",
         LdapError::Search { .. } => "that base and the service account's permissions",
         LdapError::TooManyMatches { .. } => "ldap.user_filter and ldap.group_filter",
+        LdapError::UnknownAttribute(_) | LdapError::NoMatch { .. } => {
+            "ldap.user_filter, ldap.group_filter, ldap.name_attribute and ldap.id_attribute"
+        }
         LdapError::MissingAttribute(_) => {
             "ldap.name_attribute, ldap.id_attribute and the service account's permissions"
         }

@@ -25,3 +25,8 @@ fn providers_differ() {
 fn untrusted_text_and_secrets() {
     oidc_script("untrusted_text.py").passes(5, LIMIT);
 }
+
+#[test]
+fn missing_groups_lift_no_deny() {
+    oidc_script("missing_groups.py").arg("MissingGroups").passes(3, LIMIT);
+}

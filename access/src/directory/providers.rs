@@ -1,12 +1,14 @@
 //! The configured identity providers, and whether their users have access.
 
+use std::borrow::Borrow;
 use std::sync::Arc;
 
-use coffer_types::Timestamp;
+use coffer_types::{PolicyName, Timestamp};
 
 use super::{Access, Directory};
 use crate::identity::User;
-use crate::provider::{IdentityProvider, LeaseTerms, Provider, ProviderStatus};
+use crate::policy::{Effect, Policy};
+use crate::provider::{ExternalIdentity, IdentityProvider, LeaseTerms, Provider, ProviderStatus};
 
 impl Access {
     /// Call it before [`People::new`](crate::People::new), which removes the sessions of users
@@ -34,6 +36,32 @@ impl Directory {
 
     pub(crate) fn provider(&self, id: &str) -> Option<&Arc<Provider>> {
         self.providers().iter().find(|provider| provider.client.id() == id)
+    }
+
+    /// The policies that a provider's user gets; without any, the user has no access.
+    pub(crate) fn policies_for(
+        &self,
+        provider: &Provider,
+        identity: &ExternalIdentity,
+    ) -> Vec<PolicyName> {
+        let map = provider.client.policy_map();
+        let policies = map.policies(identity.groups.as_deref().unwrap_or_default());
+        // Users can hide their groups by removing a scope, so unknown groups could be any.
+        let may_escape_a_deny = identity.groups.is_none()
+            && map.all_policies().any(|name| !policies.contains(name) && self.has_deny(name));
+        if may_escape_a_deny { Vec::new() } else { policies }
+    }
+
+    /// For a policy of the root account. One that does not exist denies everything.
+    fn has_deny(&self, name: &PolicyName) -> bool {
+        let written = self.root().and_then(|root| {
+            let own = || Some(&self.policies.get(&(root.id, name.clone()))?.written);
+            self.built_in_policy(root.id, name).or_else(own)
+        });
+        written.is_none_or(|written| {
+            let policy: &Policy = (**written).borrow();
+            policy.statements().iter().any(|statement| statement.effect() == Effect::Deny)
+        })
     }
 
     /// Whether the user and the user's credentials are accepted.

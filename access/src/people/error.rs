@@ -37,6 +37,12 @@ pub enum SignInError {
     /// The provider knows the user, but no policy applies.
     #[error("none of your groups has access to this server: ask an administrator")]
     NotMapped,
+    /// The provider knows the user, but access depends on groups that it did not report.
+    #[error(
+        "the identity provider reported no groups for you: accept all requested permissions \
+         there, or ask an administrator"
+    )]
+    GroupsUnknown,
     /// The provider knows the user, but the first sign-in cannot create one here.
     #[error("your user cannot be created, because {0}: ask an administrator")]
     NotCreated(&'static str),

@@ -88,15 +88,15 @@ impl<S: DocumentStore> Inner<S> {
         identity: ExternalIdentity,
         sent: Sent,
     ) -> Result<Arc<User>, SignInError> {
+        let directory = self.access.snapshot();
         let mut external = External {
             provider: provider.client.id().to_owned(),
+            policies: directory.policies_for(&provider, &identity),
             subject: identity.subject,
-            policies: provider.client.policy_map().policies(&identity.groups),
             valid_until: Some(self.now().plus(provider.terms.grace_period)),
             credential: identity.credential,
         };
         tracing::debug!(provider = external.provider, groups = ?identity.groups, "a provider authenticated a user");
-        let directory = self.access.snapshot();
         let known = directory.users.values().find_map(|user| {
             let stored = user.external.as_ref()?;
             let is_same =
@@ -107,7 +107,10 @@ impl<S: DocumentStore> Inner<S> {
             if let Some((user, stored)) = known {
                 self.update_external(user, stored.removed()).await?;
             }
-            return Err(SignInError::NotMapped);
+            return Err(match identity.groups {
+                Some(_) => SignInError::NotMapped,
+                None => SignInError::GroupsUnknown,
+            });
         }
         let Some((user, stored)) = known else {
             return self.create_external(&identity.name, external, &sent).await;

@@ -12,6 +12,7 @@ use futures::{StreamExt, stream};
 
 use super::{Inner, People};
 use crate::DocumentStore;
+use crate::directory::Directory;
 use crate::identity::External;
 use crate::provider::{ExternalIdentity, Provider, ProviderError, Recheck};
 
@@ -89,7 +90,8 @@ impl<S: DocumentStore> Inner<S> {
                     Recheck::Unknown => return Ok(()),
                     Recheck::Removed => (asked.removed(), Ok(())),
                     Recheck::Present(identity) => {
-                        (confirmed(&provider, &asked, identity, self.now()), Ok(()))
+                        let directory = self.access.snapshot();
+                        (confirmed(&directory, &provider, &asked, identity, self.now()), Ok(()))
                     }
                     Recheck::Interrupted { credential, error } => {
                         (External { credential: Some(credential), ..asked.clone() }, Err(error))
@@ -131,12 +133,13 @@ impl<S: DocumentStore> Inner<S> {
 
 /// The state of a user whom the provider still knows.
 fn confirmed(
+    directory: &Directory,
     provider: &Provider,
     old: &External,
     identity: ExternalIdentity,
     now: Timestamp,
 ) -> External {
-    let policies = provider.client.policy_map().policies(&identity.groups);
+    let policies = directory.policies_for(provider, &identity);
     if policies.is_empty() || identity.subject != old.subject {
         return old.removed();
     }

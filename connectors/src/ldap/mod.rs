@@ -2,11 +2,13 @@
 //! verifies the password. Each call has its own connection, so none inherits another's identity.
 
 mod connection;
+mod filter_check;
 mod search;
 
 use std::io;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -62,6 +64,17 @@ pub enum LdapError {
     /// An entry lacks this attribute, or the service account may not read it.
     #[error("an entry has no readable attribute {0}")]
     MissingAttribute(String),
+    /// The settings name an attribute that does not exist.
+    #[error("the directory knows no attribute {0}")]
+    UnknownAttribute(String),
+    /// A filter excludes every user or every group.
+    #[error("no entry below {base} matches {filter}")]
+    NoMatch {
+        /// Where the search began.
+        base: String,
+        /// The filter, with wildcards in the place of a user.
+        filter: String,
+    },
     /// The response is not LDAP.
     #[error("the server sent a malformed response")]
     Malformed,
@@ -95,6 +108,8 @@ pub struct LdapClient {
     bind_password: Zeroizing<String>,
     tls: Arc<ClientConfig>,
     connections: Semaphore,
+    /// The schema is large, so it is read only until the settings have passed once.
+    attributes_checked: AtomicBool,
 }
 
 impl LdapClient {
@@ -107,6 +122,7 @@ impl LdapClient {
             bind_password: Zeroizing::new(bind_password.to_owned()),
             tls: Arc::new(tls),
             connections: Semaphore::new(CONNECTIONS_MAX),
+            attributes_checked: AtomicBool::new(false),
         }
     }
 
@@ -146,11 +162,14 @@ impl LdapClient {
         self.connected(bind).await
     }
 
-    /// Tests the connection, the service account and the search bases.
-    pub async fn probe(&self) -> Result<(), LdapError> {
+    /// Tests the connection, the service account, the search bases and the filters. With
+    /// `needs_groups`, a directory without any group fails too.
+    pub async fn probe(&self, needs_groups: bool) -> Result<(), LdapError> {
         let probe = |mut ldap: Ldap| async move {
             self.bind_service_account(&mut ldap).await?;
-            self.config.schema.probe(&mut ldap).await
+            self.config.schema.probe(&mut ldap).await?;
+            self.check_attributes(&mut ldap).await?;
+            self.config.schema.check_matches(&mut ldap, needs_groups).await
         };
         self.connected(probe).await
     }
@@ -158,9 +177,19 @@ impl LdapClient {
     async fn find(&self, attribute: &str, value: &[u8]) -> Result<Option<Person>, LdapError> {
         let find = |mut ldap: Ldap| async move {
             self.bind_service_account(&mut ldap).await?;
+            self.check_attributes(&mut ldap).await?;
             self.config.schema.find(&mut ldap, attribute, value).await
         };
         self.connected(find).await
+    }
+
+    async fn check_attributes(&self, ldap: &mut Ldap) -> Result<(), LdapError> {
+        if !self.attributes_checked.load(Ordering::Relaxed)
+            && self.config.schema.check_attributes(ldap).await?
+        {
+            self.attributes_checked.store(true, Ordering::Relaxed);
+        }
+        Ok(())
     }
 
     async fn bind_service_account(&self, ldap: &mut Ldap) -> Result<(), LdapError> {

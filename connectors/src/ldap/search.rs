@@ -131,7 +131,7 @@ fn failed(base: &str, cause: ldap3::LdapError) -> LdapError {
 }
 
 /// The library files a value as text if it happens to be UTF-8, as a binary GUID can be.
-fn values<'a>(entry: &'a SearchEntry, attribute: &str) -> Vec<&'a [u8]> {
+pub(super) fn values<'a>(entry: &'a SearchEntry, attribute: &str) -> Vec<&'a [u8]> {
     let text = entry.attrs.iter().filter(|(name, _)| name.eq_ignore_ascii_case(attribute));
     let binary = entry.bin_attrs.iter().filter(|(name, _)| name.eq_ignore_ascii_case(attribute));
     let text = text.flat_map(|(_, values)| values).map(String::as_bytes);

@@ -45,6 +45,7 @@ impl Claims {
     }
 
     /// Every claim as a list of texts. Nested ones have names such as `realm_access.roles`.
+    /// A null counts as absent.
     pub fn flatten(&self) -> BTreeMap<String, Vec<String>> {
         let mut all = BTreeMap::new();
         flatten_into(&mut all, "", &self.0);
@@ -84,7 +85,7 @@ fn flatten_into(all: &mut BTreeMap<String, Vec<String>>, prefix: &str, map: &Map
     for (name, value) in map.iter().filter(|(name, _)| prefix.len() + name.len() <= NAME_MAX) {
         if let Value::Object(members) = value {
             flatten_into(all, &format!("{prefix}{name}."), members);
-        } else {
+        } else if !value.is_null() {
             all.entry(format!("{prefix}{name}")).or_insert_with(|| texts(value));
         }
     }

@@ -29,6 +29,12 @@ pub enum OAuthError {
     /// The token endpoint returned this other error code.
     #[error("the provider responded with {0:?}: check the client ID and secret")]
     ClientRejected(String),
+    /// A refresh cannot confirm the groups that an ID token had.
+    #[error(
+        "a refresh returned no ID token, and the user info has no groups: let the provider add \
+         oidc.groups_claim to the user info"
+    )]
+    GroupsNotRefreshed,
     /// A token did not pass verification.
     #[error(transparent)]
     Token(#[from] TokenProblem),

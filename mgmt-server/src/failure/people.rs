@@ -79,7 +79,7 @@ impl From<SignInError> for Failure {
             }
             SignInError::CodeRequired => Self::not_signed_in(CODE_REQUIRED, &error),
             SignInError::WrongCode => Self::not_signed_in("wrong-code", &error),
-            SignInError::NotMapped | SignInError::NotCreated(_) => {
+            SignInError::NotMapped | SignInError::GroupsUnknown | SignInError::NotCreated(_) => {
                 Self::new(StatusCode::FORBIDDEN, "not-admitted", "No access", error.to_string())
             }
             SignInError::ProviderDown => Self::unavailable(error.to_string())

@@ -20,6 +20,18 @@ const REQUIRED: [&str; 5] = [
     "ldap.policies",
 ];
 
+/// Attributes whose values can pass from one person to another.
+const NAMES: [&str; 8] = [
+    "uid",
+    "cn",
+    "mail",
+    "dn",
+    "entryDN",
+    "distinguishedName",
+    "sAMAccountName",
+    "userPrincipalName",
+];
+
 #[derive(Clone, Debug)]
 pub(crate) struct SsoSettings {
     pub(crate) lease: LeaseTerms,
@@ -68,6 +80,12 @@ impl LdapSettings {
             group_base: layers.optional("ldap.group_base", base).unwrap_or_default(),
             group_filter: layers.value("ldap.group_filter", group_filter),
         };
+        let is_id = |name: &str| name.eq_ignore_ascii_case(&schema.id_attribute);
+        if is_id(&schema.name_attribute) || NAMES.into_iter().any(is_id) {
+            let text = "ldap.id_attribute must not be a name, or the next person with that name \
+                        would inherit the user and its keys: use entryUUID or objectGUID";
+            layers.problem(layers.origin("ldap.id_attribute"), text);
+        }
         let config = LdapConfig {
             schema,
             timeout: layers.value("ldap.timeout", timeout),

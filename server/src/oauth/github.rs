@@ -64,7 +64,8 @@ impl GitHub {
             groups.push(format!("{}/{}", team.organization.login, team.slug).to_ascii_lowercase());
         }
         let subject = user.id.to_string();
-        let identity = ExternalIdentity { subject, name: user.login, groups, credential: None };
+        let identity =
+            ExternalIdentity { subject, name: user.login, groups: Some(groups), credential: None };
         self.client.log(&identity);
         Ok(identity)
     }

@@ -4,6 +4,7 @@
 mod client;
 mod github;
 mod oidc;
+mod refresh_state;
 mod requirements;
 mod web_identity;
 

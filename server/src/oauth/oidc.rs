@@ -15,6 +15,7 @@ use coffer_types::Clock;
 use futures::future::BoxFuture;
 
 use super::client::{Client, attempt, provider_error};
+use super::refresh_state::RefreshState;
 use super::requirements;
 use crate::config::OidcSettings;
 use crate::failure::Failure;
@@ -92,24 +93,30 @@ impl Oidc {
         self.identity(claims.subject()?, Some(&claims), &tokens).await
     }
 
-    async fn refresh(&self, subject: &str, token: &Secret) -> Result<Recheck, OAuthError> {
+    async fn refresh(&self, subject: &str, old: RefreshState<'_>) -> Result<Recheck, OAuthError> {
         let flow = self.flow(&self.issuer.discovery().await?)?;
-        let tokens = match flow.refresh(token.expose()).await {
+        let mut tokens = match flow.refresh(old.token).await {
             Err(OAuthError::GrantRejected) => return Ok(Recheck::Removed),
             other => other?,
         };
+        let token = tokens.refresh.get_or_insert_with(|| old.token.to_owned().into());
+        let credential = RefreshState { token: token.as_str(), ..old }.encode();
         let identity = async {
             let claims = self.verify(&tokens).await?;
-            self.identity(subject, claims.as_ref(), &tokens).await
-        };
-        match (identity.await, refresh_token(&tokens)) {
-            (Ok(identity), _) => Ok(Recheck::Present(identity)),
-            // The old refresh token may be spent, so the new one must not be lost.
-            (Err(error), Some(credential)) => {
-                Ok(Recheck::Interrupted { credential, error: provider_error(&error) })
+            let identity = self.identity(subject, claims.as_ref(), &tokens).await?;
+            // Providers omit an empty claim, so only its usual place can tell that groups are gone.
+            let is_unconfirmed =
+                identity.groups.is_none() && claims.is_none() && old.groups_from_id_token;
+            if is_unconfirmed && self.policy_map().names_groups() {
+                return Err(OAuthError::GroupsNotRefreshed);
             }
-            (Err(error), None) => Err(error),
-        }
+            Ok(identity)
+        };
+        Ok(match identity.await {
+            Ok(identity) => Recheck::Present(identity),
+            // The old refresh token may be spent, so the new one must not be lost.
+            Err(error) => Recheck::Interrupted { credential, error: provider_error(&error) },
+        })
     }
 
     /// The claims of the ID token, which a refresh need not return.
@@ -136,7 +143,8 @@ impl Oidc {
             Some(claims) => self.usable_claims(claims, subject)?,
             None => BTreeMap::new(),
         };
-        if !(claims.contains_key(name_claim) && claims.contains_key(groups_claim))
+        let groups_from_id_token = claims.contains_key(groups_claim);
+        if !(claims.contains_key(name_claim) && groups_from_id_token)
             && let Some(url) = self.issuer.discovery().await?.userinfo_endpoint
         {
             let info = self.client.transport.get(&url, Some(&tokens.access), "user info").await?;
@@ -150,11 +158,12 @@ impl Oidc {
             return Err(TokenProblem::GroupsElsewhere.into());
         }
         let name = [name_claim, "email"].into_iter().find_map(|claim| claims.get(claim)?.first());
+        let token = tokens.refresh.as_deref().map(String::as_str);
         let identity = ExternalIdentity {
             subject: subject.to_owned(),
             name: name.map_or(subject, String::as_str).to_owned(),
-            groups: claims.remove(groups_claim).unwrap_or_default(),
-            credential: refresh_token(tokens),
+            groups: claims.remove(groups_claim),
+            credential: token.map(|token| RefreshState { token, groups_from_id_token }.encode()),
         };
         self.client.log(&identity);
         Ok(identity)
@@ -169,6 +178,8 @@ impl Oidc {
             return Err(TokenProblem::Claim("sub"));
         }
         let mut claims = claims.flatten();
+        // Some providers send an empty text for a claim that they withhold.
+        claims.retain(|_, values| *values != [""]);
         // Many providers let users type any address, so it must not select policies unverified.
         let is_verified = claims.get("email_verified").is_some_and(|values| *values == ["true"]);
         if self.settings.groups_claim == "email" && !is_verified {
@@ -181,10 +192,6 @@ impl Oidc {
 /// A provider need not list what it supports.
 fn supports(listed: Option<&[String]>, wanted: &str) -> bool {
     listed.is_none_or(|listed| listed.iter().any(|item| item == wanted))
-}
-
-fn refresh_token(tokens: &Tokens) -> Option<Secret> {
-    tokens.refresh.as_ref().map(|token| Secret::new(token.as_str()))
 }
 
 impl IdentityProvider for Oidc {
@@ -202,8 +209,10 @@ impl IdentityProvider for Oidc {
         credential: Option<&'a Secret>,
     ) -> BoxFuture<'a, Result<Recheck, ProviderError>> {
         Box::pin(async move {
-            let Some(token) = credential else { return Ok(Recheck::Unknown) };
-            self.refresh(subject, token).await.map_err(|error| provider_error(&error))
+            let Some(state) = credential.map(RefreshState::decode) else {
+                return Ok(Recheck::Unknown);
+            };
+            self.refresh(subject, state).await.map_err(|error| provider_error(&error))
         })
     }
 }

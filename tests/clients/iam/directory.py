@@ -29,6 +29,8 @@ class DirectoryCase(unittest.TestCase):
         self.addCleanup(self.ldap.remove)
         self.ldap.populate()
         self.ldap.add_user("anna", "readers")
+        # A directory without any user raises an alert.
+        self.ldap.add_user("colleague")
 
     def serve(self, **settings):
         environment = {"COFFER_LOG_LEVEL": "debug", "COFFER_SEGMENT_SIZE": "4 MiB"}
@@ -184,12 +186,24 @@ class Rechecks(DirectoryCase):
             ({"bind_dn": f"cn=nobody,{BASE}"}, "ldap.bind_dn"),
             ({"user_base": f"ou=typo,{BASE}"}, "ou=typo"),
             ({"group_base": f"ou=typo,{BASE}"}, "ou=typo"),
+            ({"user_filter": "(!(lockedTypo=*))"}, "attribute lockedTypo"),
+            ({"user_filter": "(objectClas=person)"}, "attribute objectClas"),
+            ({"group_filter": "(|(owner={dn})(membr={dn}))"}, "attribute membr"),
+            ({"name_attribute": "uidd"}, "attribute uidd"),
+            ({"id_attribute": "objectGUID"}, "attribute objectGUID"),
         ]:
             with self.subTest(wrong):
                 self.restart(store, self.ldap.settings(**wrong))
                 self.assertNotIn(named.encode(), console_login(store, "anna").expect(503).body)
                 self.assertIn(named, json.dumps(store.manage("GET", "overview").json()["needs"]))
                 self.assertEqual(status_of(store, key), 200)
+
+    def test_a_filter_that_matches_nothing_raises_an_alert(self):
+        store = self.serve()
+        store.announced.append(FAILING)
+        for wrong in [{"user_filter": "(objectClass=persn)"}, {"group_filter": "(owner={dn})"}]:
+            self.restart(store, self.ldap.settings(**wrong))
+            wait("the alert", lambda: b"no entry below" in store.manage("GET", "overview").body)
 
     def test_invalid_settings_are_rejected(self):
         store = self.serve()
@@ -199,6 +213,8 @@ class Rechecks(DirectoryCase):
             ("user_filter", "(uid=a"),
             ("group_filter", "(objectClass=*)"),
             ("name_attribute", "uid)("),
+            ("id_attribute", "UID"),
+            ("id_attribute", "mail"),
             ("policies", ["readonly"]),
             ("policies", []),
             ("timeout", "0 s"),
