@@ -111,7 +111,7 @@ fn crashes() {
 
 #[test]
 fn community() {
-    package_script("community.py").passes(19, LIMIT);
+    package_script("community.py").passes(20, LIMIT);
 }
 
 #[test]

@@ -144,6 +144,7 @@ pub(crate) async fn delete(caller: &Asker, name: &str) -> Result<(), Failure> {
 
 fn open_writer(caller: &Asker, package: &str) -> Result<Writer, Failure> {
     if is_administrator(caller) {
+        caller.require_not_denied(action::PublishPackage, package)?;
         caller.write(action::AdministerRepository, None)
     } else {
         caller.write(action::PublishPackage, Some(package))
@@ -153,7 +154,7 @@ fn open_writer(caller: &Asker, package: &str) -> Result<Writer, Failure> {
 /// Whether the caller may change the aliases of a package. The commit fails if its owners change.
 async fn controls(caller: &Asker, commit: &mut Commit<'_>, package: &str) -> Result<bool, Failure> {
     if is_administrator(caller) {
-        return Ok(true);
+        return Ok(!caller.is_denied(action::PublishPackage, package));
     }
     let Some((record, etag)) = commit.writer.record(package).await? else { return Ok(false) };
     commit.require(&[RECORDS, package].concat(), Expect::Tag(etag))?;

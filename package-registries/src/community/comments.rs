@@ -84,6 +84,7 @@ pub(crate) async fn list(caller: &Asker, name: &str) -> Result<Comments, Failure
     let stored = Document::<Thread>::load(&package.reader, path).await?.data.comments;
     let may_post = caller.may(action::DiscussPackage, Some(&package.name));
     let is_moderator = !stored.is_empty()
+        && !caller.is_denied(action::DiscussPackage, &package.name)
         && (is_administrator(caller) || may_post && is_owner(caller, &package).await?);
     let comments = stored.into_iter().map(|comment| {
         let is_own = may_post && member_id(caller) == Some(comment.author_id.as_str());
@@ -155,6 +156,7 @@ pub(crate) async fn delete(caller: &Asker, name: &str, id: u64) -> Result<(), Fa
     let package = Visible::open(caller, name).await?;
     let is_administrator = is_administrator(caller);
     let writer = if is_administrator {
+        caller.require_not_denied(action::DiscussPackage, &package.name)?;
         caller.write(action::AdministerRepository, None)?
     } else {
         Participant::admit(caller, &package.name)?.writer

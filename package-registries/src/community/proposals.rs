@@ -185,9 +185,16 @@ pub(crate) async fn close(caller: &Asker, id: u64, accept: bool) -> Result<(), F
             .finish(&[("proposal", &id.to_string()), ("rejected", &proposal.alias)])
             .await;
     }
+    caller.require_not_denied(action::PublishPackage, &proposal.package)?;
+    let record = AliasRecord::load(&reader, &proposal.alias).await?;
+    if record.last_package().is_some_and(|holder| caller.is_denied(action::PublishPackage, holder))
+    {
+        // The holder is not named, because the caller may not be allowed to see it.
+        let message = "a policy denies coffer:PublishPackage on the package that has this alias";
+        return Err(Failure::new(Kind::Denied, message));
+    }
     let mut commit = Visible::open(caller, &proposal.package).await?.begin(&writer)?;
     proposals.save(&mut commit).await?;
-    let record = AliasRecord::load(&reader, &proposal.alias).await?;
     record.point(commit, &proposal.package, Some(id)).await.map(drop)
 }
 

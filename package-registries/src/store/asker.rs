@@ -80,6 +80,31 @@ impl Asker {
         self.shared.access.if_allowed(&self.principal, from, action, self.of(package)).is_ok()
     }
 
+    /// Whether a statement denies the action, as opposed to none allowing it.
+    pub(crate) fn is_denied(
+        &self,
+        action: impl Action<Of = action::Package>,
+        package: &str,
+    ) -> bool {
+        let from = (&self.sent, &self.headers as &dyn Headers);
+        let of = self.of(Some(package));
+        let decided = self.shared.access.if_allowed(&self.principal, from, action, of);
+        matches!(decided, Err(Denied::ByPolicy))
+    }
+
+    /// For administrators, who need no Allow of the action but are bound by a Deny.
+    pub(crate) fn require_not_denied(
+        &self,
+        action: impl Action<Of = action::Package>,
+        package: &str,
+    ) -> Result<(), Failure> {
+        if self.is_denied(action, package) {
+            // This words the error, and records it in the audit log.
+            self.authorize(action, Some(package))?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn authorize<A: Action<Of = action::Package>>(
         &self,
         action: A,

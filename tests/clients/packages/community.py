@@ -5,6 +5,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from formats import FORMATS, Cargo, Files
+from sessions import policy
 from store import ROOT, Case
 from zig import SigningKey, Zig
 
@@ -67,6 +68,29 @@ class Community(Case):
         self.assertEqual(self.zig.objects(), before)
         self.cli("owner remove", PACKAGE, "other", key=self.other)
         self.zig.try_release(PACKAGE, "1.2.0", key=self.other).expect(403)
+
+    def test_a_deny_binds_administrators(self):
+        actions = ["coffer:PublishPackage", "coffer:DiscussPackage"]
+        text = policy(actions, f"arn:aws:coffer:::*/{PACKAGE}", Effect="Deny")
+        self.store.manage("POST", "policies", {"name": "not-http", "text": text}).expect(201)
+        admin = self.store.user("admin", "administrator", "not-http")
+        self.zig.release("team/fork", "1.0.0")
+        self.alias("http").expect(200)
+        self.api("POST", COMMENTS, {"content": "fine"}).expect(201)
+        for name, package in [("web", PACKAGE), ("http", "team/fork")]:
+            self.api("POST", "proposals", {"short_name": name, "full_name": package}).expect(201)
+        for status, method, path, body in [
+            (403, "PUT", "aliases/net", {"full_name": PACKAGE}),
+            (409, "PUT", "aliases/http", {"full_name": "team/fork", "replace": True}),
+            (403, "DELETE", "aliases/http", None),
+            (403, "POST", "proposals/1/accept", None),
+            (403, "POST", "proposals/2/accept", None),
+            (403, "DELETE", f"{COMMENTS}/1", None),
+            (200, "PUT", "aliases/fork", {"full_name": "team/fork"}),
+        ]:
+            with self.subTest(method=method, path=path):
+                self.api(method, path, body, admin).expect(status)
+        self.assertEqual(self.get("resolve/http")["full_name"], PACKAGE)
 
     def test_roles_apply_to_other_formats(self):
         cargo = Cargo(self.store)

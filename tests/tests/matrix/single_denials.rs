@@ -6,7 +6,7 @@ use serde_json::json;
 use super::callers::Caller;
 use super::{POLICY, Results, make, table, valid_request};
 
-const EXEMPT: [&str; 15] = [
+const EXEMPT: [&str; 12] = [
     // These decide for each item, and leave out or report those that are denied.
     "CountObjects",
     "DeleteObjects",
@@ -15,13 +15,10 @@ const EXEMPT: [&str; 15] = [
     "ListAliasProposals",
     "ListAliases",
     // Another permission in the repository is enough.
-    "DeleteAlias",
-    "DeleteComment",
     "GetPublishForm",
     "GetRepositoryOpenApi",
     "GetSchema",
     "ListTrustedKeys",
-    "SetAlias",
     // `coffer:ListLimits` is enough.
     "GetBucketQuota",
     // The matrix's request is rejected before its package is known.
