@@ -1,7 +1,7 @@
 //! How a format names, lists and renders its packages. Storage needs these; routes and errors are
 //! in [`crate::format`], above it.
 
-use coffer_access::Repository;
+use coffer_access::{Principal, Repository};
 use coffer_package_types::Setup;
 use coffer_types::PackageFormat;
 
@@ -12,6 +12,18 @@ use crate::record::{Record, Summary, Version};
 /// How set-up lines name both halves of the access key, as `coffer env` sets them.
 pub(crate) const KEY: &str = "$AWS_ACCESS_KEY_ID";
 pub(crate) const SECRET: &str = "$AWS_SECRET_ACCESS_KEY";
+/// In a URL, a slash in the secret would end the password, and pip would print it.
+pub(crate) const SECRET_IN_URL: &str = "$(python3 -c \"import os,urllib.parse as u;\
+     print(u.quote(os.getenv('AWS_SECRET_ACCESS_KEY'),''))\")";
+
+/// Adapts set-up lines to the caller's key: a temporary one needs its session token after the secret.
+pub(crate) fn add_session_token(lines: &mut String, caller: &Principal) {
+    if matches!(caller, Principal::Temporary(key) if key.session_token.is_some()) {
+        for secret in [SECRET, SECRET_IN_URL] {
+            *lines = lines.replace(secret, &format!("{secret}:$AWS_SESSION_TOKEN"));
+        }
+    }
+}
 
 /// What a format decides, apart from its routes and errors.
 pub(crate) trait Conventions: Sync {

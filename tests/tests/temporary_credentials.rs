@@ -13,7 +13,7 @@ fn roles_and_temporary_keys() {
 
 #[test]
 fn bearer_tokens() {
-    package_script("bearer_tokens.py").passes(6, LIMIT);
+    package_script("bearer_tokens.py").passes(8, LIMIT);
 }
 
 #[test]

@@ -78,7 +78,7 @@ impl Handled for PurgeRepository {
 }
 
 fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Repository>) -> Repository {
-    let (url, setup) = Registries::setup(repository, &api.place.s3);
+    let (url, setup) = Registries::setup(caller, repository, &api.place.s3);
     let coffer_access::Repository { name, format, bucket, prefix, created, terms, .. } =
         (**repository).clone();
     Repository {

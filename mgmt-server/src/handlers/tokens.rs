@@ -37,6 +37,12 @@ impl Handled for CreateToken {
         let (scope, text) = match (scope, repository, policy) {
             (Some(scope), None, None) => (scope.as_str().to_owned(), general(scope).to_owned()),
             (Some(scope), Some(name), None) => {
+                let usable = api.registries.repositories(&asked.caller());
+                if !usable.iter().any(|repository| repository.name == name) {
+                    let message =
+                        format!("you have no repository {name}: see `coffer registry list`");
+                    return Err(PeopleError::Invalid(message).into());
+                }
                 (format!("{}:{name}", scope.as_str()), for_repository(scope, &name))
             }
             (None, None, Some(policy)) => ("custom".to_owned(), policy),

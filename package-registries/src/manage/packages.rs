@@ -7,7 +7,7 @@ use coffer_package_types::{Package, PackageFile, PackageLine, PackageOwners, Pac
 use coffer_types::{PackageFormat, RepositoryName, Timestamp};
 
 use super::{Caller, release_details};
-use crate::conventions::{KEY, Place, SECRET};
+use crate::conventions::{KEY, Place, SECRET, add_session_token};
 use crate::declarative::manage::{DeclarativeRepository, PackageContents};
 use crate::failure::Failure;
 use crate::oci::Image;
@@ -91,7 +91,9 @@ impl Registries {
             if contents.artifacts.is_empty() && !may_be_new {
                 return Err(no_package(name));
             }
-            return Ok(declarative_package(&place, contents));
+            let mut shown = declarative_package(&place, contents);
+            add_session_token(&mut shown.install, &caller.principal);
+            return Ok(shown);
         }
         let package = asker.format().package(name)?;
         let reader = asker.read(Some(&package))?;
@@ -130,6 +132,7 @@ impl Registries {
             details: Vec::new(),
             snippet: None,
         };
+        add_session_token(&mut shown.install, &caller.principal);
         release_details::add(&mut shown, &record, asker.format(), &place, &reader).await?;
         Ok(shown)
     }

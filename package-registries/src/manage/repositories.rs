@@ -15,7 +15,7 @@ use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use serde::{Deserialize, Serialize};
 
 use super::Caller;
-use crate::conventions::Place;
+use crate::conventions::{Place, add_session_token};
 use crate::declarative::manage::{self as declarative, Creation};
 use crate::declarative::upstream::settings;
 use crate::failure::{Failure, Kind, quoted};
@@ -122,9 +122,13 @@ impl Registries {
     }
 
     /// The URL of a repository on the port at `origin`, and how its clients are set up.
-    pub fn setup(repository: &Repository, origin: &str) -> (String, Vec<Setup>) {
+    pub fn setup(caller: &Caller, repository: &Repository, origin: &str) -> (String, Vec<Setup>) {
         let place = Place { repository, origin };
-        (place.url(), format_of(repository.format).setup(&place))
+        let mut setups = format_of(repository.format).setup(&place);
+        for setup in &mut setups {
+            add_session_token(&mut setup.lines, &caller.principal);
+        }
+        (place.url(), setups)
     }
 
     /// The policy that narrows an access key to reading all packages of a repository.

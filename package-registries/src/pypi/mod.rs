@@ -13,7 +13,7 @@ use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 
-use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
+use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET, SECRET_IN_URL};
 use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{ErrorReport, Format, plain_text};
@@ -91,13 +91,9 @@ impl Conventions for Pypi {
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
         let (name, url, (scheme, host)) = (place.name(), place.url(), place.split());
         let index = format!("export UV_INDEX_{}", place.variable());
-        // In a URL, a slash in the secret would end the password, and pip would print it.
-        let quote =
-            "import os,urllib.parse as u;print(u.quote(os.getenv('AWS_SECRET_ACCESS_KEY'),''))";
-        let secret = format!("$(python3 -c \"{quote}\")");
         let pip = [
             format!(
-                "export PIP_EXTRA_INDEX_URL=\"{scheme}://{KEY}:{secret}@{host}/r/{name}/simple/\""
+                "export PIP_EXTRA_INDEX_URL=\"{scheme}://{KEY}:{SECRET_IN_URL}@{host}/r/{name}/simple/\""
             ),
             "# pip takes the highest version of all its indexes: choose names that no public"
                 .into(),

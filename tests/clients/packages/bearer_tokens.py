@@ -36,6 +36,26 @@ class BearerTokens(Case):
                 headers = {"Authorization": value}
                 store.ask("GET", repository.download(package, "1.0.0"), headers=headers).expect(200)
 
+    def test_a_scope_names_a_repository_that_the_caller_sees(self):
+        store, outsider = self.store, self.store.user(unique("user"))
+        create = ["token", "create", "--scope", "read", "--repository"]
+        self.assertIn("no repository typo", store.coffer(*create, "typo", code=None))
+        hidden = Files(store).name
+        self.assertIn("no repository", store.coffer(*create, hidden, key=outsider, code=None))
+
+    def test_setup_lines_have_the_session_token_of_a_temporary_key(self):
+        def scripts(**options):
+            listed = self.store.manage("GET", "repositories", **options).json()["repositories"]
+            return [setup["lines"] for repository in listed for setup in repository["setup"]]
+
+        for kind in FORMATS:
+            kind(self.store)
+        self.assertNotIn("SESSION", "".join(scripts()))
+        temporary = scripts(key=assume(self.store, create_role(self.store, "readonly")))
+        self.assertGreater(len(temporary), len(FORMATS))
+        for lines in temporary:
+            self.assertEqual(lines.count(":$AWS_SESSION_TOKEN"), lines.count("AWS_SECRET"), lines)
+
     def test_a_scope_never_exceeds_its_owner(self):
         store, reader = self.store, self.store.user(unique("user"), "readonly")
         for token, statuses in (
