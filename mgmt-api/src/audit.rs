@@ -120,6 +120,9 @@ pub struct AuditFileHead {
     pub lost_entries: u64,
     /// Whether an entry has been pending for more than 30 seconds.
     pub behind: bool,
+    /// Whether the node is no longer part of the store. Its file is final, so nothing is pending.
+    #[serde(default)]
+    pub removed: bool,
 }
 
 /// Turns audit entries for a bucket's object writes on or off.

@@ -104,6 +104,9 @@ pub trait ClusterService: Send + Sync + 'static {
     /// What draining a node does.
     fn estimate_drain(&self, node: NodeId) -> NodeDrain;
 
+    /// The IDs of all nodes, including those that are away.
+    fn members(&self) -> Vec<NodeId>;
+
     /// Where other nodes reach this one; `None` once it is removed.
     fn address(&self) -> Option<String>;
 

@@ -273,7 +273,12 @@ fn ldap_sign_in() {
     }
     let Some(chromium) = client_if_any("chromium", "chromium") else { return };
     let script = coffer_tests::iam_script("directory.py").env("CHROMIUM", &chromium);
-    script.env("CLIENT", &installed("console")).passes(12, LIMIT);
+    script.env("CLIENT", &installed("console")).passes(13, LIMIT);
+}
+
+#[test]
+fn a_node_is_drained_by_name_and_its_audit_file_is_final() {
+    coffer_tests::iam_script("removed_node.py").passes(1, LIMIT);
 }
 
 #[test]
@@ -291,6 +296,7 @@ fn certificates_from_pebble() {
 #[test]
 fn oidc_with_outages_and_in_a_cluster() {
     coffer_tests::oidc_script("sign_in.py").arg("Slow").passes(4, LIMIT);
+    coffer_tests::oidc_script("failover.py").arg("Failover").passes(2, LIMIT);
     coffer_tests::oidc_script("web_identity.py").arg("Slow").passes(2, LIMIT);
 }
 

@@ -74,13 +74,21 @@ fn side_by_side(before: Properties, after: Properties) -> Vec<Property> {
 impl Handled for GetAuditStatus {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<AuditStatus>, Failure> {
         let list = asked.may(action::ListAuditFiles, Server)?;
-        let files = api.audit.files(&list)?.into_iter().map(|file| AuditFileHead {
-            node: file.node,
-            seq: file.head.seq,
-            hash: file.head.hash,
-            pending_entries: file.pending,
-            lost_entries: file.head.lost,
-            behind: file.is_behind,
+        let members = match &api.cluster {
+            Some(cluster) => cluster.members(),
+            None => vec![api.store.node_id()],
+        };
+        let files = api.audit.files(&list)?.into_iter().map(|file| {
+            let removed = !members.iter().any(|member| member.to_string() == file.node);
+            AuditFileHead {
+                node: file.node,
+                seq: file.head.seq,
+                hash: file.head.hash,
+                pending_entries: if removed { 0 } else { file.pending },
+                lost_entries: file.head.lost,
+                behind: file.is_behind && !removed,
+                removed,
+            }
         });
         let buckets = api.people.audited_buckets(&list);
         Ok(Reply::new(AuditStatus { files: files.collect(), buckets }))

@@ -2,6 +2,7 @@
 
 mod explain;
 mod merge;
+mod names;
 mod rate_usage;
 mod reports;
 
@@ -85,6 +86,8 @@ impl ClusterService for ClusterAdmin {
         node: &'a str,
     ) -> BoxFuture<'a, Result<NodeId, NodeChangeError>> {
         Box::pin(async move {
+            let members = self.node.status().nodes;
+            let node = names::advertised(&members, node).await.unwrap_or(node);
             let result = match change {
                 NodeChange::CheckDrain(_) => {
                     self.node.preview_drain(node).map(|preview| preview.node)
@@ -111,6 +114,10 @@ impl ClusterService for ClusterAdmin {
             bytes_to_write: drain.to_write,
             seconds: seconds_to_write(drain.to_write, &engine.rebalancing()),
         }
+    }
+
+    fn members(&self) -> Vec<NodeId> {
+        self.node.status().nodes.iter().map(|node| node.id).collect()
     }
 
     fn address(&self) -> Option<String> {

@@ -103,9 +103,12 @@ pub(crate) fn verify(
     }
     for head in &heads {
         skip_new_lines(head, &mut runs, &read_heads, &mut report)?;
-        if head.behind {
-            // Otherwise the file of a retired node could pass for the current one.
-            let has_current_file = heads.iter().any(|head| !head.behind);
+        // Otherwise the file of a retired node could pass for the current one.
+        let has_current_file = heads.iter().any(|head| !head.behind && !head.removed);
+        if head.removed {
+            let text = format!("node {} was removed, so its file lacks later entries", head.node);
+            report.problem_unless(has_current_file, text, "also name the file of a current node");
+        } else if head.behind {
             let text = format!("node {} is behind by {} entries", head.node, head.pending_entries);
             report.problem_unless(has_current_file, text, "see `coffer status`");
         }

@@ -107,7 +107,13 @@ fn status_text(status: &AuditStatus) -> String {
         lines.push("No audit file has been written: set audit.file.".to_owned());
     }
     for file in &status.files {
-        let state = if file.behind { "behind" } else { "current" };
+        let state = if file.removed {
+            "final, the node was removed"
+        } else if file.behind {
+            "behind"
+        } else {
+            "current"
+        };
         lines.push(format!("File of node {}: {state}", file.node));
         lines.push(format!("  Head: seq {}, hash {}", file.seq, file.hash));
         lines.push(format!(
