@@ -39,7 +39,7 @@ struct Arguments {
     #[arg(long, value_parser = drives, conflicts_with = "rot")]
     drives: Option<RangeInclusive<u64>>,
     /// Runs scenarios instead of random operations: `all`, or some of full, copy-on-write, grow,
-    /// rot-drain, catch-up, spanning, outage and retention, separated by commas.
+    /// rot-drain, catch-up, spanning, outage, retention, backups and clean-stop, separated by commas.
     /// The seed picks one of them.
     #[arg(long, value_parser = scenarios, conflicts_with_all = ["rot", "drives", "places", "until_cuts"])]
     scenario: Option<Scenarios>,

@@ -69,11 +69,15 @@ pub enum Scenario {
     Outage,
     /// Lifecycle rules and object locks, while the clock jumps ahead and back.
     Retention,
+    /// Incremental backups are compared with their snapshots, and restored.
+    Backups,
+    /// Files are deleted, corrupted or rolled back after a clean stop.
+    CleanStop,
 }
 
 impl Scenario {
     /// Every scenario.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 10] = [
         Self::Full,
         Self::CopyOnWrite,
         Self::Grow,
@@ -82,6 +86,8 @@ impl Scenario {
         Self::Spanning,
         Self::Outage,
         Self::Retention,
+        Self::Backups,
+        Self::CleanStop,
     ];
 
     /// Its name on the command line.
@@ -95,6 +101,8 @@ impl Scenario {
             Self::Spanning => "spanning",
             Self::Outage => "outage",
             Self::Retention => "retention",
+            Self::Backups => "backups",
+            Self::CleanStop => "clean-stop",
         }
     }
 

@@ -66,3 +66,10 @@ fn versions_expire_on_time_and_locks_hold_while_the_clock_jumps() {
         assert!(report.drive_events.contains_key(event), "no {event:?}");
     }
 }
+
+#[test]
+fn backups_with_deltas_equal_their_snapshots() {
+    for seed in 0..2 {
+        assert_passes(Scenario::Backups, seed, "backup with deltas");
+    }
+}

@@ -13,7 +13,7 @@ use coffer_types::telemetry::STORE_SPANS;
 use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
-use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog, OrderedLog};
+use crate::commit::{Baselines, CheckpointState, DumpBook, Hold, LocalLog, OrderedLog};
 use crate::consensus_log::CopyLocations;
 use crate::damage::FailedReads;
 use crate::drive::buffers::Buffers;
@@ -62,6 +62,7 @@ pub(crate) struct Shared {
     pub(crate) dump_book: DumpBook,
     pub(crate) read_gate: ReadGate,
     pub(crate) hold: Mutex<Option<Hold>>,
+    pub(crate) baselines: Mutex<Baselines>,
     pub(crate) failed_reads: FailedReads,
     pub(crate) lifecycle: lifecycle::LifecycleState,
     pub(crate) maintenance: maintenance::MaintenanceState,
@@ -154,6 +155,10 @@ impl Store {
             tracing::debug!(bits, "marked the drives with a feature");
         }
         Ok(())
+    }
+
+    pub(crate) fn baselines(&self) -> MutexGuard<'_, Baselines> {
+        crate::sync::lock(&self.shared.baselines)
     }
 
     /// What the running backup holds, if one runs. Lock it before the machines.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_storage_engine::backup::{BackupOptions, Progress};
+use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress};
 use coffer_storage_engine::check;
 use coffer_storage_engine::format::record::RecordKind;
 
@@ -28,7 +28,12 @@ impl Testbed {
             let repository = Backups::repository(&ports, Duration::from_millis(200));
             let options = BackupOptions { keep: 1, ..BackupOptions::default() };
             let copy = async {
-                engine.snapshot(u64::MAX)?.back_up(&repository, options, &Progress::default()).await
+                let snapshot = engine.snapshot(u64::MAX)?;
+                let expected = snapshot.rows_digest()?;
+                let made = snapshot.back_up(&repository, options, &Progress::default()).await?;
+                let differs = Backups::differs(&ports, made.number, expected).await;
+                assert!(!differs, "backup {} differs from its snapshot", made.number);
+                Ok::<_, BackupError>(made)
             };
             Some(term.scope(Box::pin(copy)).await.map(|made| made.summary.lacking))
         };

@@ -8,6 +8,8 @@
 //!              └─► process: requests ─► ledger: what each key may hold
 //! ```
 
+mod backups;
+mod clean_stop;
 mod drives;
 mod ledger;
 mod process;
@@ -42,6 +44,8 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Spanning => uploads::span_changes(rig),
         Scenario::Outage => drives::outage(rig),
         Scenario::Retention => retention::clock_jumps(rig),
+        Scenario::Backups => backups::incremental(rig),
+        Scenario::CleanStop => clean_stop::changes_while_stopped(rig),
     }
 }
 

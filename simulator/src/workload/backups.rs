@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::backup::{
-    BackupError, BackupOptions, FolderTarget, Progress, Repository,
+    BackupError, BackupOptions, FolderTarget, Progress, Repository, Which,
 };
 use coffer_storage_engine::bucket::{BucketInfo, ListBuckets};
 use coffer_storage_engine::object::VersionInfo;
@@ -51,6 +51,13 @@ impl Backups {
             delay,
             fresh: Mutex::default(),
         }))
+    }
+
+    /// Whether a backup has other rows than its snapshot. A fault may keep it from being read.
+    pub(crate) async fn differs(ports: &World, number: u64, expected: [u8; 32]) -> bool {
+        let found = Self::repository(ports, Duration::ZERO).find(Which::Number(number)).await;
+        let Ok(backup) = found else { return false };
+        backup.rows_digest().await.is_ok_and(|digest| digest != expected)
     }
 
     /// What the backup with these notes has to hold.
@@ -101,6 +108,7 @@ impl Backups {
         let snapshot = client.engine.snapshot(hold_max)?;
         // The index of a drive that has failed may not be readable.
         let Some(picture) = picture(&client.engine) else { return Ok(()) };
+        let Ok(expected) = snapshot.rows_digest() else { return Ok(()) };
         let notes = vec![self.lock().pictures.len().to_string()];
         self.lock().pictures.push(picture);
         let options = BackupOptions { keep, notes, ..BackupOptions::default() };
@@ -111,6 +119,9 @@ impl Backups {
         }
         if !client.watch.is_over() {
             self.lock().acknowledged = made.number;
+        }
+        if Self::differs(&client.ports, made.number, expected).await {
+            return lost(format!("backup {} differs from its snapshot", made.number));
         }
         made.not_pruned.map_or(Ok(()), Err)
     }

@@ -8,10 +8,10 @@ use coffer_types::{ExtentId, GroupId};
 
 use super::repository::{ROWS, Repository, path};
 use super::{Backup, BackupError};
-use crate::format::backup::{Blob, Chunk, Extent};
+use crate::format::backup::{Blob, Chunk, Delta, Extent};
 use crate::format::dump::{Block, DumpError, DumpHeader, DumpReader, DumpWriter};
 use crate::format::{Position, crc64};
-use crate::index::{IndexView, TableId};
+use crate::index::{IndexError, IndexView, Key, TableId, Value};
 use crate::metadata::MetadataError;
 use crate::metadata::cluster::is_cluster_row;
 use crate::metadata::rows::{ExtentRow, Row};
@@ -21,6 +21,22 @@ use crate::store::store_keys::{HANDOVER, KIND};
 /// A chunk also ends after so many bytes of rows.
 const BYTES_MAX: usize = 4 << 20;
 
+/// The rows of a table that belong in a backup.
+pub(super) fn rows_after<'v>(
+    view: &'v IndexView,
+    table: TableId,
+    after: Option<&[u8]>,
+) -> impl Iterator<Item = Result<(Key<'v>, Value<'v>), IndexError>> {
+    let from = after.map_or(Bound::Unbounded, Bound::Excluded);
+    // A restore gives a store without peers. And with the handover, a store key that has leaked
+    // would open this backup and reveal its successor.
+    let handover = document_key(KIND, HANDOVER);
+    let is_left_out =
+        move |key: &[u8]| is_cluster_row(table, key) || (table == DOCUMENTS && *key == *handover);
+    view.range(table, from, Bound::Unbounded)
+        .filter(move |row| !row.as_ref().is_ok_and(|(key, _)| is_left_out(key)))
+}
+
 /// The next chunk of a table, of about `rows` rows, and its file; `None` at the end.
 pub(super) fn cut(
     view: &IndexView,
@@ -28,16 +44,7 @@ pub(super) fn cut(
     after: Option<&[u8]>,
     rows: u64,
 ) -> Result<Option<(Chunk, Bytes)>, BackupError> {
-    let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-    // A restore gives a store without peers. And with the handover, a store key that has leaked
-    // would open this backup and reveal its successor.
-    let handover = document_key(KIND, HANDOVER);
-    let is_left_out =
-        |key: &[u8]| is_cluster_row(table, key) || (table == DOCUMENTS && *key == *handover);
-    let mut range = view
-        .range(table, from, Bound::Unbounded)
-        .filter(|row| !row.as_ref().is_ok_and(|(key, _)| is_left_out(key)))
-        .peekable();
+    let mut range = rows_after(view, table, after).peekable();
     if range.peek().is_none() {
         return Ok(None);
     }
@@ -65,7 +72,8 @@ pub(super) fn cut(
     }
     let file = dump.finish().map_err(BackupError::store)?.0;
     let first = first.unwrap_or_default();
-    Ok(Some((Chunk { table, first, last, rows: Blob::of(&file), packed: None }, file.into())))
+    let chunk = Chunk { table, first, last, rows: Blob::of(&file), packed: None, delta: None };
+    Ok(Some((chunk, file.into())))
 }
 
 /// An extent, from its row.
@@ -76,26 +84,52 @@ pub(super) fn extent(key: &[u8], value: &[u8]) -> Result<Extent, MetadataError> 
 }
 
 /// The rows of a chunk.
-pub(super) struct Table(Vec<Block>);
+pub(super) struct Table {
+    blocks: Vec<Block>,
+    delta: Delta,
+}
 
 impl Table {
+    /// In the order of their keys, with the delta applied.
     pub(super) fn rows(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
-        self.0.iter().flat_map(Block::rows)
-    }
-
-    pub(super) fn parse(chunk: &Chunk, file: &[u8]) -> Result<Self, BackupError> {
-        let blocks = DumpReader::open(file)
-            .and_then(|mut dump| std::iter::from_fn(|| dump.next_block().transpose()).collect());
-        blocks.map(Self).map_err(|error| match error {
-            DumpError::NewerVersion { .. } => BackupError::Newer,
-            _ => BackupError::Damaged(path((ROWS, chunk.rows))),
-        })
+        let changes = &self.delta.0;
+        let saved = self.blocks.iter().flat_map(Block::rows);
+        let mut rows: Vec<_> = saved.filter(|(key, _)| !changes.contains_key(*key)).collect();
+        if !changes.is_empty() {
+            for (key, value) in changes {
+                rows.extend(value.as_deref().map(|value| (key.as_slice(), value)));
+            }
+            // The stable sort merges two sorted runs in linear time.
+            rows.sort_by_key(|(key, _)| *key);
+        }
+        rows.into_iter()
     }
 }
 
 impl Repository {
+    /// The only reader of chunks, so that no caller can overlook a delta.
     pub(super) async fn table(&self, chunk: &Chunk) -> Result<Table, BackupError> {
-        Table::parse(chunk, &self.read((ROWS, chunk.rows)).await?)
+        let delta = match chunk.delta {
+            Some(file) => self.delta(&chunk.table, file).await?.between(&chunk.first, &chunk.last),
+            None => Delta::default(),
+        };
+        let file = self.read((ROWS, chunk.rows)).await?;
+        let blocks = DumpReader::open(&file[..])
+            .and_then(|mut dump| std::iter::from_fn(|| dump.next_block().transpose()).collect())
+            .map_err(|error| unreadable(chunk.rows, &error))?;
+        Ok(Table { blocks, delta })
+    }
+
+    pub(super) async fn delta(&self, table: &str, file: Blob) -> Result<Delta, BackupError> {
+        let bytes = self.read((ROWS, file)).await?;
+        Delta::parse(table, &bytes).map_err(|error| unreadable(file, &error))
+    }
+}
+
+fn unreadable(file: Blob, error: &DumpError) -> BackupError {
+    match error {
+        DumpError::NewerVersion { .. } => BackupError::Newer,
+        _ => BackupError::Damaged(path((ROWS, file))),
     }
 }
 

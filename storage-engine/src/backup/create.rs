@@ -8,12 +8,14 @@ use zeroize::Zeroizing;
 
 use super::packs::Packer;
 use super::prune::Retention;
-use super::repository::ROWS;
+use super::repository::row_files_of;
 use super::store_keys::last_with_replaced_key;
+use super::table_copy::{TableCopy, candidates};
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
 use crate::background::index_check;
-use crate::format::backup::{Chunk, Manifest, Rows, Summary};
+use crate::commit::Baseline;
+use crate::format::backup::{Blob, Manifest, Rows, Summary};
 use crate::format::identity::CLUSTER;
 use crate::index::{Position, TableId};
 use crate::metadata::rows::{Row, StatsRow};
@@ -62,6 +64,8 @@ struct Copied {
     /// Without its writer, its notes and the sealed key.
     manifest: Manifest,
     unavailable: u64,
+    /// The manifest of the backup that it builds on.
+    previous: Option<Blob>,
 }
 
 impl Snapshot {
@@ -118,7 +122,7 @@ impl Snapshot {
             writer.look().await?;
             listed.truncate(options.keep);
         }
-        let Copied { mut manifest, unavailable } =
+        let Copied { mut manifest, unavailable, previous } =
             self.copy(writer, last.as_ref(), progress).await?;
         self.confirm_term().await?;
         let sealed = options
@@ -139,6 +143,8 @@ impl Snapshot {
         manifest.writer = writer.lineage.advance(link).await?;
         let number = listed.first().map_or(1, |it| it.number + 1);
         listed.insert(0, writer.commit(number, &manifest).await?);
+        let baseline = Baseline { manifest: listed[0].blob, changed: self.changed.clone() };
+        self.store.baselines().replace(previous, baseline);
         progress.begin(Stage::Pruning, 0);
         let pruned = prune::prune(writer, &listed, retention, true).await;
         Ok(Made {
@@ -162,9 +168,10 @@ impl Snapshot {
     ) -> Result<Copied, BackupError> {
         progress.begin(Stage::Rows, 0);
         let (mut summary, new_bytes) = (self.summary()?, self.bytes_since(last)?);
+        let previous = last.map(|last| Blob::of(&last.encode()));
         let mut groups = Vec::new();
         for group in all_groups() {
-            groups.push(self.copy_rows(writer, group, last, progress).await?);
+            groups.push(self.copy_rows(writer, group, last, previous, progress).await?);
             self.held(|hold| hold.rows_copied(group))?;
         }
         let mut packer = Packer::new(self, writer, last, progress).await?;
@@ -186,7 +193,7 @@ impl Snapshot {
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };
-        Ok(Copied { manifest, unavailable })
+        Ok(Copied { manifest, unavailable, previous })
     }
 
     async fn copy_rows(
@@ -194,6 +201,7 @@ impl Snapshot {
         writer: &mut Writer<'_>,
         group: GroupId,
         last: Option<&Manifest>,
+        previous: Option<Blob>,
         progress: &Progress,
     ) -> Result<Rows, BackupError> {
         let Position { term, index, .. } = self.view(group)?.position();
@@ -204,21 +212,25 @@ impl Snapshot {
         if let Some(last) = last.filter(|last| process(last.newer) == process(self.newer))
             && let rows = &last.groups[usize::from(group.0)]
             && (rows.term, rows.index) == (term, index)
-            && rows.chunks.iter().all(|chunk| writer.has((ROWS, chunk.rows)))
+            && rows.chunks.iter().flat_map(row_files_of).all(|file| writer.has(file))
         {
             return Ok(rows.clone());
         }
-        let (mut all, rows) = (Vec::<Chunk>::new(), self.store.limits().chunk_rows);
+        // This includes keys written after the snapshot. They do no harm: values come from its view.
+        let keys = previous
+            .and_then(|manifest| self.store.baselines().changed_since(manifest, group)?.read());
+        let changed = keys.as_ref().map(|keys| keys.by_table(TABLES.len()));
+        let mut all = Vec::new();
         for table in (0..).take(TABLES.len()).map(TableId) {
-            let mut after = None;
-            loop {
-                let cut = chunks::cut(&self.view(group)?, table, after.as_deref(), rows)?;
-                let Some((chunk, file)) = cut else { break };
-                writer.put_as((ROWS, chunk.rows), file).await?;
-                progress.advance(chunk.rows.len);
-                after = Some(chunk.last.clone());
-                all.push(chunk);
-            }
+            let reusable = match (last, &changed) {
+                (Some(last), Some(changed)) => {
+                    let before = &last.groups[usize::from(group.0)].chunks;
+                    candidates(before, table, &changed[usize::from(table.0)])
+                }
+                _ => Vec::new(),
+            };
+            let copy = TableCopy { snapshot: self, writer, progress, group, table };
+            all.extend(copy.run(&reusable).await?);
         }
         Ok(Rows { term, index, chunks: all })
     }

@@ -13,6 +13,7 @@
 
 mod chunks;
 mod create;
+mod digest;
 mod error;
 mod fill;
 mod folder;
@@ -29,6 +30,7 @@ mod saved;
 mod settings;
 mod snapshot;
 mod store_keys;
+mod table_copy;
 mod verify;
 mod writer;
 

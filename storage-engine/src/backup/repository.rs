@@ -34,11 +34,16 @@ pub(super) fn path((folder, blob): File) -> String {
     format!("{folder}/{}", blob.name())
 }
 
+/// The files with the rows of a chunk. Other chunks may have the same delta.
+pub(super) fn row_files_of(chunk: &Chunk) -> impl Iterator<Item = File> {
+    std::iter::once(chunk.rows).chain(chunk.delta).map(|blob| (ROWS, blob))
+}
+
 /// The files that a chunk needs.
 pub(super) fn files_of(chunk: &Chunk) -> impl Iterator<Item = File> {
     let places = chunk.packed.iter().map(|packed| (PLACES, packed.places));
     let packs = chunk.packed.iter().flat_map(|packed| &packed.packs).map(|pack| (PACKS, *pack));
-    [(ROWS, chunk.rows)].into_iter().chain(places).chain(packs)
+    row_files_of(chunk).chain(places).chain(packs)
 }
 
 /// The backups in a target. Cheap to clone.

@@ -9,6 +9,7 @@
 //! backup keeps the shards, and builds the indexes again.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::fill::{Filling, Layouts, free_space};
@@ -164,9 +165,10 @@ impl Backup {
 
         let parity = identity.roster.parity;
         let mut plan = Plan::new(limits, parity, &free_space(members, limits)?, bytes);
+        let dump_bytes = self.row_bytes() + self.delta_bytes();
         for slot in 0..=usize::from(parity) {
             // Chunks have the format of dumps. The first start copies the indexes of slot 0.
-            plan.reserve(slot, self.row_bytes() * dump::KEPT as u64);
+            plan.reserve(slot, dump_bytes * dump::KEPT as u64);
             plan.reserve(slot, if slot == 0 { 0 } else { index_bytes });
         }
         let term = self.manifest.groups[0].term;
@@ -192,6 +194,11 @@ impl Backup {
 
     fn row_bytes(&self) -> u64 {
         self.manifest.chunks().map(|chunk| chunk.rows.len).sum()
+    }
+
+    fn delta_bytes(&self) -> u64 {
+        let files: BTreeSet<_> = self.manifest.chunks().filter_map(|chunk| chunk.delta).collect();
+        files.iter().map(|file| file.len).sum()
     }
 
     /// So that the restored store says from its first start on which objects it lacks.

@@ -1,11 +1,13 @@
 //! The whole store at one position of the log.
 
+use std::sync::Arc;
+
 use coffer_types::{ExtentId, GroupId, Timestamp, WriterEpoch};
 
 use super::BackupError;
 use crate::commit::{self, Hold};
 use crate::format::store_key::StoreKey;
-use crate::index::IndexView;
+use crate::index::{ChangedKeys, IndexView};
 use crate::metadata::cluster::topology;
 use crate::peers::LeaderTerm;
 use crate::store::Store;
@@ -24,6 +26,8 @@ pub struct Snapshot {
     pub(super) next_epoch: Option<WriterEpoch>,
     /// The hold stops only this node's gc, so it is void when another node leads.
     pub(super) term: LeaderTerm,
+    /// By group number: the keys written after it, for the next backup.
+    pub(super) changed: Vec<Arc<ChangedKeys>>,
 }
 
 impl Snapshot {
@@ -36,7 +40,7 @@ impl Snapshot {
             return Err(BackupError::Running);
         }
         let term = store.leader_term().ok_or(BackupError::LeaderChanged)?;
-        let machines = commit::lock(&store.local().log.machines);
+        let mut machines = commit::lock(&store.local().log.machines);
         let key = store.keys()?.current.clone();
         let mut newer = store.extents().next_id();
         let mut next_epoch = None;
@@ -50,6 +54,10 @@ impl Snapshot {
         }
         let unheld = next_epoch.map_or(newer, |epoch| ExtentId { epoch, counter: 0 });
         *hold = Some(Hold::of(&machines.states.indexes(), unheld, hold_max));
+        // Under the same lock as the views, so every change is either in a view or recorded.
+        let bytes_max = store.limits().changed_keys_max;
+        let groups = machines.states.groups_mut();
+        let changed = groups.map(|group| group.writer.track_changes(bytes_max)).collect();
         Ok(Self {
             store: store.clone(),
             key,
@@ -57,6 +65,7 @@ impl Snapshot {
             newer,
             next_epoch,
             term,
+            changed,
         })
     }
 

@@ -154,6 +154,8 @@ impl<'a> Writer<'a> {
     pub(super) async fn sample(&mut self, last: &Manifest) -> Result<(), BackupError> {
         let mut files: Vec<_> = last.chunks().flat_map(files_of).collect();
         files.retain(|file| file.0 != PACKS && self.has(*file));
+        files.sort_unstable();
+        files.dedup();
         let first = self.store.rand().next_u64().checked_rem(files.len() as u64).unwrap_or(0);
         files.rotate_left(first.try_into().expect("an index"));
         let mut bytes = 0;

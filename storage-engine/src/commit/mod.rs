@@ -7,6 +7,7 @@
 //!                                                      └─► checkpoint, if one is due
 //! ```
 
+mod baselines;
 mod checkpoint;
 mod document_changes;
 mod dump_book;
@@ -15,6 +16,7 @@ mod local_log;
 mod member_state;
 mod ordered_log;
 
+pub(crate) use baselines::{Baseline, Baselines};
 pub(crate) use checkpoint::{CheckpointState, Checkpoints, checkpoint_all, relieve};
 pub(crate) use document_changes::DocumentChanges;
 pub(crate) use dump_book::{DumpBook, KeptDumps, group_name};

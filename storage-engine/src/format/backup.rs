@@ -3,7 +3,8 @@
 //! ```text
 //! coffer-backup          text: the format, and the store that the target belongs to
 //! backups/NUMBER-HASH    a manifest: one backup. Written last, so it is the commit point
-//! rows/HASH              a chunk: consecutive rows of one table, as a dump without a position
+//! rows/HASH              a chunk: consecutive rows of one table, as a dump without a position;
+//!                        or a delta: later changes to some chunks
 //! places/HASH            for a chunk of the table `extents`: the pack and offset of each
 //! packs/HASH             the bytes of extents, one after the other, and nothing else
 //! unfinished/HASH        the places of one pack, until a manifest has it
@@ -13,6 +14,12 @@
 //!
 //! HASH is the BLAKE3 of the file's content in hexadecimal. Manifests and places are four bytes of
 //! magic, a version byte, and postcard of the structures below: **the order of fields is on disk**.
+//!
+//! A manifest has version 2 if a chunk has a [`Delta`], and otherwise version 1. Version 2 appends a
+//! list with the [`Chunk::delta`] of every chunk. A program that knows only version 1 rejects it, and
+//! so neither restores a chunk without its delta nor prunes the delta.
+
+mod delta;
 
 use std::fmt;
 
@@ -20,9 +27,11 @@ use coffer_types::{ExtentId, GroupId, StoreId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub use self::delta::Delta;
 use super::{Fields, FormatError};
 
 const VERSION: u8 = 1;
+const VERSION_WITH_DELTAS: u8 = 2;
 const MANIFEST: [u8; 4] = *b"CBAK";
 const PLACES: [u8; 4] = *b"CPLC";
 
@@ -147,14 +156,17 @@ pub struct Rows {
 pub struct Chunk {
     /// The name of the table.
     pub table: String,
-    /// The first key.
+    /// The first key, which its delta may have removed.
     pub first: Vec<u8>,
-    /// The last key.
+    /// The last key, which its delta may have removed.
     pub last: Vec<u8>,
     /// Its file in `rows/`.
     pub rows: Blob,
     /// In the table `extents`: where their bytes are.
     pub packed: Option<Packed>,
+    /// The file in `rows/` with the changes since `rows` was written. Stored after the manifest.
+    #[serde(skip)]
+    pub delta: Option<Blob>,
 }
 
 /// The bytes of the extents of a chunk.
@@ -191,14 +203,35 @@ pub struct Extent {
 impl Manifest {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
-        encode(MANIFEST, self)
+        let deltas: Vec<_> = self.chunks().map(|chunk| chunk.delta).collect();
+        if deltas.iter().any(Option::is_some) {
+            encode(MANIFEST, VERSION_WITH_DELTAS, &(self, deltas))
+        } else {
+            encode(MANIFEST, VERSION, self)
+        }
     }
 
     /// From its bytes.
     pub fn parse(bytes: &[u8]) -> Result<Self, FormatError> {
-        let manifest: Self = parse(MANIFEST, bytes)?;
+        let manifest = match parse(MANIFEST, VERSION, bytes) {
+            Err(FormatError::Version(VERSION_WITH_DELTAS)) => Self::parse_with_deltas(bytes)?,
+            other => other?,
+        };
         let fits = |rows: &Rows| rows.term < u32::MAX.into() && rows.index < 1 << 62;
         manifest.groups.iter().all(fits).then_some(manifest).ok_or(FormatError::Field("position"))
+    }
+
+    fn parse_with_deltas(bytes: &[u8]) -> Result<Self, FormatError> {
+        let (mut manifest, deltas): (Self, Vec<Option<Blob>>) =
+            parse(MANIFEST, VERSION_WITH_DELTAS, bytes)?;
+        if deltas.len() != manifest.chunks().count() {
+            return Err(FormatError::Field("deltas"));
+        }
+        let chunks = manifest.groups.iter_mut().flat_map(|rows| &mut rows.chunks);
+        for (chunk, delta) in chunks.zip(deltas) {
+            chunk.delta = delta;
+        }
+        Ok(manifest)
     }
 
     /// The chunks of all groups.
@@ -210,12 +243,12 @@ impl Manifest {
 impl Places {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
-        encode(PLACES, self)
+        encode(PLACES, VERSION, self)
     }
 
     /// From its bytes. Every extent lies within its pack.
     pub fn parse(bytes: &[u8]) -> Result<Self, FormatError> {
-        let places: Self = parse(PLACES, bytes)?;
+        let places: Self = parse(PLACES, VERSION, bytes)?;
         let fits = |(extent, pack, at): (Extent, Blob, u64)| {
             at.checked_add(extent.len).is_some_and(|end| at < end && end <= pack.len)
         };
@@ -228,25 +261,60 @@ impl Places {
     }
 }
 
-fn encode(magic: [u8; 4], value: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(value, [&magic[..], &[VERSION]].concat()).expect("only plain fields")
+fn encode(magic: [u8; 4], version: u8, value: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(value, [&magic[..], &[version]].concat()).expect("only plain fields")
 }
 
-fn parse<T: DeserializeOwned>(magic: [u8; 4], bytes: &[u8]) -> Result<T, FormatError> {
+fn parse<T: DeserializeOwned>(magic: [u8; 4], version: u8, bytes: &[u8]) -> Result<T, FormatError> {
     let mut fields = Fields::new(bytes);
     if fields.array()? != magic {
         return Err(FormatError::Magic);
     }
-    match (fields.u8()?, postcard::take_from_bytes(&bytes[fields.at()..])) {
-        (VERSION, Ok((value, []))) => Ok(value),
-        (VERSION, _) => Err(FormatError::Field("content")),
-        (newer, _) => Err(FormatError::Version(newer)),
+    let found = fields.u8()?;
+    if found != version {
+        return Err(FormatError::Version(found));
+    }
+    match postcard::take_from_bytes(&bytes[fields.at()..]) {
+        Ok((value, [])) => Ok(value),
+        _ => Err(FormatError::Field("content")),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// A manifest with one chunk, followed by `deltas`.
+    fn golden_manifest(version: u8, deltas: &[u8]) -> Vec<u8> {
+        let fields: [&[u8]; 8] = [
+            b"CBAK",
+            &[version],
+            &[0; 36],      // from the features to the summary
+            &[1, 2, 3, 1], // one group with its term, its index and one chunk
+            b"\x07objects\x01a\x01z",
+            &[7; 33], // the hash and length of its file
+            &[0],     // no packs
+            deltas,
+        ];
+        fields.concat()
+    }
+
+    #[test]
+    fn only_a_manifest_with_deltas_has_version_2() {
+        let bytes = golden_manifest(2, &[&[1, 1][..], &[9; 33]].concat());
+        let mut manifest = Manifest::parse(&bytes).expect("it parses");
+        assert_eq!(manifest.encode(), bytes);
+        let delta = manifest.groups[0].chunks[0].delta.take();
+        assert_eq!(delta, Some(Blob { hash: [9; 32], len: 9 }));
+        assert_eq!(manifest.encode(), golden_manifest(1, &[]));
+        assert_eq!(Manifest::parse(&golden_manifest(1, &[])), Ok(manifest));
+    }
+
+    #[test]
+    fn a_short_list_of_deltas_and_a_newer_version_are_rejected() {
+        assert_eq!(Manifest::parse(&golden_manifest(2, &[0])), Err(FormatError::Field("deltas")));
+        assert_eq!(Manifest::parse(&golden_manifest(3, &[])), Err(FormatError::Version(3)));
+    }
 
     #[test]
     fn a_writer_is_read_with_and_without_its_link() {

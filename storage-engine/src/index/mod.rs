@@ -27,6 +27,7 @@
 //! - Nothing here reads a clock, draws a random number or starts a thread.
 
 mod backend;
+mod changed_keys;
 mod checkpoint;
 mod compact;
 mod database;
@@ -51,12 +52,14 @@ mod writer;
 mod tests;
 
 pub use crate::format::Position;
+pub(crate) use changed_keys::ChangedKeys;
 pub use checkpoint::Checkpoint;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
 };
 pub(crate) use error::{CompactError, reports_damage};
 pub use files::make_room;
+pub(crate) use mirror::IndexCopy;
 pub use open::{IndexOptions, check, position, put_back, set_aside};
 pub use range::{Key, Range, Value};
 pub use shared::{Index, IndexStatus, OverlaySize};

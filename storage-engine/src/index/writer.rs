@@ -1,8 +1,9 @@
 //! Changing an index: one writer, transactions that see their own changes, and freezing.
 
 use std::ops::Bound;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use super::changed_keys::{ChangedKeys, KeyList};
 use super::checkpoint::Checkpoint;
 use super::error::{CheckpointError, IndexError};
 use super::overlay::Overlay;
@@ -14,11 +15,21 @@ use super::{Position, TableId};
 #[derive(Debug)]
 pub struct IndexWriter {
     shared: Arc<Shared>,
+    trackers: Vec<Weak<ChangedKeys>>,
 }
 
 impl IndexWriter {
     pub(super) fn new(shared: Arc<Shared>) -> Self {
-        Self { shared }
+        Self { shared, trackers: Vec::new() }
+    }
+
+    /// Records the keys of all later transactions, up to `bytes_max`. None can be open now, because
+    /// it would borrow the writer.
+    pub(crate) fn track_changes(&mut self, bytes_max: usize) -> Arc<ChangedKeys> {
+        let changed = Arc::new(ChangedKeys::new(bytes_max));
+        self.trackers.retain(|tracker| tracker.strong_count() > 0);
+        self.trackers.push(Arc::downgrade(&changed));
+        changed
     }
 
     /// The position up to which commands are applied: the next command is the one after it.
@@ -30,7 +41,7 @@ impl IndexWriter {
     pub fn begin(&mut self) -> Transaction<'_> {
         let snapshot = self.shared.snapshot();
         let working = snapshot.active.clone();
-        Transaction { writer: self, snapshot, working }
+        Transaction { writer: self, snapshot, working, written: KeyList::default() }
     }
 
     /// Freezes what was committed since the last checkpoint, so that a new checkpoint can write it.
@@ -80,6 +91,8 @@ pub struct Transaction<'w> {
     /// this frozen overlay over this base holds the same rows as the new base.
     snapshot: Arc<Snapshot>,
     working: Overlay,
+    /// Empty unless changes are tracked.
+    written: KeyList,
 }
 
 /// The changes of a transaction up to some point.
@@ -118,19 +131,27 @@ impl Transaction<'_> {
 
     /// Sets the value of a key.
     pub fn put(&mut self, table: TableId, key: &[u8], value: &[u8]) {
-        self.working.set(table, key, Some(value));
+        self.set(table, key, Some(value));
     }
 
     /// Removes a key, which need not exist.
     pub fn remove(&mut self, table: TableId, key: &[u8]) {
-        self.working.set(table, key, None);
+        self.set(table, key, None);
+    }
+
+    fn set(&mut self, table: TableId, key: &[u8], value: Option<&[u8]>) {
+        if !self.writer.trackers.is_empty() {
+            self.written.push(table, key);
+        }
+        self.working.set(table, key, value);
     }
 
     /// Makes the changes visible. `position` is that of the last command of the batch, and says
     /// where the log continues after the batch.
     pub fn commit(self, position: Position) {
-        let Self { writer, snapshot, working } = self;
+        let Self { writer, snapshot, working, written } = self;
         assert!(position.index >= snapshot.position.index, "a log is applied forwards");
+        writer.trackers.retain(|tracker| tracker.upgrade().is_some_and(|keys| keys.add(&written)));
         let order = writer.shared.phase();
         writer.shared.publish(&order, |now| Snapshot {
             active: working,

@@ -1,5 +1,6 @@
 //! Tests of the index as a whole, on a file system in memory.
 
+mod changed_keys;
 mod compaction;
 mod dumps;
 mod failures;
