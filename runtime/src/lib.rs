@@ -4,6 +4,8 @@
 //! The server, the benchmarks and the tests of the gateway all take it from here, so what is
 //! measured and tested runs as the product does.
 
+mod repoll;
+
 use std::pin::pin;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
@@ -16,6 +18,8 @@ use coffer_storage_engine::ports::{BlockingTask, Runtime, Task, World};
 use coffer_types::{Clock, Rand, Timestamp};
 use futures::future::{self, BoxFuture, FutureExt};
 use tokio::runtime::Handle;
+
+pub use self::repoll::repolling;
 
 /// How often a caller is asked whether it still waits for work that it may abandon.
 const ASK_EVERY: Duration = Duration::from_millis(100);
@@ -46,7 +50,7 @@ impl TokioRuntime {
 impl Runtime for TokioRuntime {
     fn spawn(&self, name: &'static str, task: Task) {
         tracing::trace!(name, "task begins");
-        self.handle.spawn(task);
+        self.handle.spawn(repolling(task));
     }
 
     fn spawn_writer(&self, name: &'static str, task: Task) {
