@@ -51,7 +51,9 @@ pub(crate) struct Exchange {
     begun: Instant,
     client: Client,
     method: Method,
-    path: String,
+    /// As sent, so they may contain secrets. They are redacted only if a line is written.
+    raw_path: String,
+    raw_query: Option<String>,
     request_id: RequestId,
     op: &'static str,
     registry_code: Option<&'static str>,
@@ -90,7 +92,8 @@ impl Exchange {
             begun: Instant::now(),
             client,
             method: request.method().clone(),
-            path: if is_wanted() { redacted(request.uri()) } else { String::new() },
+            raw_path: request.uri().path().to_owned(),
+            raw_query: request.uri().query().map(str::to_owned),
             request_id,
             op: "none",
             registry_code: None,
@@ -164,14 +167,19 @@ impl Exchange {
     }
 
     fn write_line(&self) {
+        let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
+        let is_server_error = (500..600).contains(&status) && !self.is_rate_limited;
+        if self.error.is_none() && !is_server_error && !logs_every_request() {
+            return;
+        }
+        let path = &redacted_parts(&self.raw_path, self.raw_query.as_deref());
         let micros = u64::try_from(self.begun.elapsed().as_micros()).unwrap_or(u64::MAX);
-        let Self { request_id, client, method, path, op, code, sent, .. } = self;
+        let Self { request_id, client, method, op, code, sent, .. } = self;
         let api = if self.metrics.is_some() { "s3" } else { "management" };
         let account = self.actor.account.as_ref().map(display);
         let user = self.actor.user.as_ref().map(display);
         let access_key = self.actor.key.as_ref().map(display);
         let received = self.progress.received();
-        let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         // `peer` and `target` are the older names of `client` and `path`. In JSON, `target` is
         // taken: it names the logger.
         let target = (!logging::is_json()).then_some(path);
@@ -181,7 +189,7 @@ impl Exchange {
                 access_key, %method, path, target, op, status, code, received, sent,
                 micros, error, "the response was cut off"
             );
-        } else if (500..600).contains(&status) && !self.is_rate_limited {
+        } else if is_server_error {
             tracing::info!(
                 target: TARGET, %request_id, api, %client, peer = %client, account, user,
                 access_key, %method, path, target, op, status, code, received, sent,
@@ -226,20 +234,23 @@ impl Drop for Exchange {
     }
 }
 
-/// Whether lines at the level INFO are written. If not, the path and query are not formatted.
-fn is_wanted() -> bool {
-    tracing::enabled!(target: TARGET, tracing::Level::INFO)
+fn logs_every_request() -> bool {
+    tracing::enabled!(target: TARGET, tracing::Level::DEBUG)
 }
 
 /// Path and query as they may appear in a log: values of the query are left out unless they are
 /// public, because presigned requests have signatures, credentials and session tokens there.
 fn redacted(uri: &Uri) -> String {
-    let path = without_pasted_token(without_share_secrets(uri.path()));
+    redacted_parts(uri.path(), uri.query())
+}
+
+fn redacted_parts(path: &str, query: Option<&str>) -> String {
+    let path = without_pasted_token(without_share_secrets(path));
     let mut target = match path.strip_prefix(SHARE_PATH) {
         Some(rest) => format!("{SHARE_PATH}…{}", rest.find('/').map_or("", |end| &rest[end..])),
         None => coffer_package_registries::redacted_path(&path).into_owned(),
     };
-    let Some(query) = uri.query() else {
+    let Some(query) = query else {
         return without_embedded_signature(target);
     };
     let mut separator = '?';
