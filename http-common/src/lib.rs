@@ -10,6 +10,13 @@ pub mod zip;
 
 pub use gather::Gathered;
 
+/// Like `Box::pin(make())`, but allocates first. The compiler can then build a large future in its
+/// box, instead of copying all of it there, including the state that is not initialized yet.
+#[inline]
+pub fn boxed_in_place<F: Future>(make: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
+    Box::into_pin(Box::write(Box::new_uninit(), make()))
+}
+
 /// Lets other tasks run, in a loop whose steps are always ready.
 pub async fn yield_now() {
     let mut has_yielded = false;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use coffer_http_common::boxed_in_place;
 // All of them: inputs and outputs of the operations below.
 #[allow(clippy::wildcard_imports)]
 use s3s::dto::*;
@@ -37,7 +38,8 @@ macro_rules! operations {
                     if state.verified().is_some() {
                         reread::restore(&mut request);
                     }
-                    let done = ops::$operation::$operation(&self.0, request).await;
+                    let operation = || ops::$operation::$operation(&self.0, request);
+                    let done = boxed_in_place(operation).await;
                     done.map_err(|failure| failure.into_s3(&state))
                 }
             )+

@@ -11,6 +11,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use coffer_http_common::boxed_in_place;
 use coffer_http_common::budget::DOCUMENT_MAX;
 use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, HeaderMap};
 use hyper::http::Extensions;
@@ -187,7 +188,7 @@ impl<R: Reads> S3Route for Route<R> {
 
     async fn call(&self, mut request: S3Request<Body>) -> S3Result<S3Response<Body>> {
         let Some(rewrite) = request.extensions.get::<Rewrite>().copied() else {
-            return self.reads.call(request).await;
+            return boxed_in_place(|| self.reads.call(request)).await;
         };
         let state = RequestState::of(&request.extensions);
         masked::restore(&mut request.headers, &mut request.extensions);
@@ -202,7 +203,7 @@ impl<R: Reads> S3Route for Route<R> {
         }
         normalize::headers(&mut request.headers);
         if request.extensions.get::<IsRead>().is_some() {
-            return self.reads.call(request).await;
+            return boxed_in_place(|| self.reads.call(request)).await;
         }
         state.set_verified(Verified {
             access_key: request.credentials.as_ref().map(|signer| signer.access_key.clone()),

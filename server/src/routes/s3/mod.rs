@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
 use coffer_access::Client;
+use coffer_http_common::boxed_in_place;
 use coffer_package_registries::is_registry_path;
 use coffer_s3_gateway::Visitor;
 use coffer_types::RequestId;
@@ -164,13 +165,13 @@ impl<F: Backend> S3Handler<F> {
             request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
         request.extensions_mut().insert(id);
         // In a box, because it is large: otherwise each connection would hold and copy its bytes.
-        let answer = match backend.router() {
-            None => backend.call(request, protocol).boxed(),
+        let answer: BoxFuture<'_, _> = match backend.router() {
+            None => boxed_in_place(|| backend.call(request, protocol)),
             Some(router) => {
                 // The barrier may reveal a new repository, so the protocol is determined again.
                 let serve = |request| {
                     let protocol = self.protocol(&request);
-                    backend.call(request, protocol).boxed()
+                    boxed_in_place(|| backend.call(request, protocol)) as BoxFuture<'_, _>
                 };
                 let origin = Origin { port: Port::S3, client };
                 router
