@@ -430,10 +430,18 @@ const SHORT_IN_VERSION_1: [u8; 4] = [3, 6, 10, 14];
 impl Command {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
+        // Enough for most commands; growing from one byte would reallocate several times.
+        let buffer = |version| {
+            let mut bytes = Vec::with_capacity(256);
+            bytes.push(version);
+            bytes
+        };
         let bytes = match self {
-            Self::Audited(entry, command) => postcard::to_extend(&(entry, command), vec![AUDITED]),
+            Self::Audited(entry, command) => {
+                postcard::to_extend(&(entry, command), buffer(AUDITED))
+            }
             Self::Ordered(order, command) => return order.wrap(&command.encode()),
-            plain => postcard::to_extend(plain, vec![VERSION]),
+            plain => postcard::to_extend(plain, buffer(VERSION)),
         };
         bytes.expect("commands hold only what postcard encodes, and at most one entry")
     }

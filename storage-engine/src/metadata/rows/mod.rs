@@ -43,7 +43,9 @@ pub(crate) trait Row: Serialize + DeserializeOwned {
 
     /// Its bytes.
     fn encode(&self) -> Vec<u8> {
-        let buffer = vec![Self::VERSION];
+        // Enough for most rows; growing from one byte would reallocate several times.
+        let mut buffer = Vec::with_capacity(128);
+        buffer.push(Self::VERSION);
         postcard::to_extend(self, buffer).expect("rows hold only what postcard encodes")
     }
 
