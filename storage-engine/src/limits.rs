@@ -19,6 +19,10 @@ pub(crate) const SEGMENT_LENS: RangeInclusive<u64> = 32 << 10..=1 << 32;
 const SEGMENT_HEADS: usize = 4 * PAGE_LEN;
 /// The most rows that one command may change, so that no command delays the next ones for long.
 pub(crate) const ROWS_MAX: u32 = 4_000;
+/// The caches of all drive indexes together.
+const DRIVE_INDEX_CACHES: usize = 32 << 20;
+/// The least share of that: enough for the branch pages of several million shards.
+const DRIVE_INDEX_CACHE_MIN: usize = 4 << 20;
 
 /// Sizes and triggers. The relations between them are checked by [`Limits::check`], at every start.
 #[derive(Clone, Debug)]
@@ -28,7 +32,8 @@ pub struct Limits {
     /// Free segments kept ready for use.
     pub pool_target: usize,
     /// Further free segments are deleted once they have not been needed for this long. It is also
-    /// the least time between two rounds of dumps that are written only to free space.
+    /// the least time between two rounds of dumps that are written only to free space, and
+    /// between two segments that a drive packs.
     pub trim_after: Duration,
     /// How many segment files stay open; those in use are never closed. A drive can have more
     /// segments than a process may have open files.
@@ -42,6 +47,9 @@ pub struct Limits {
     /// Written bytes of a bulk segment after which a helper flushes early, so that the last flush
     /// of a large upload has little left to do.
     pub write_back: u64,
+    /// Bytes at the start of an extent that are written through the page cache. The rest is written
+    /// with direct I/O where possible, in batches of an eighth of this to twice as much.
+    pub direct_after: u64,
     /// A log flush that has reached this many bytes takes no more commands. With one more small
     /// object it still fits into a segment.
     pub log_batch_max: usize,
@@ -59,6 +67,8 @@ pub struct Limits {
     pub checkpoint_log_bytes: u64,
     /// Cache of one index.
     pub index_cache: usize,
+    /// Cache of one drive index, if this is less.
+    pub drive_index_cache: usize,
     /// Length of an index file up to which a start verifies every page of it. Pages of a longer one
     /// are verified when they are read, and all of them in the background after the start.
     pub index_check_max: u64,
@@ -81,6 +91,8 @@ pub struct Limits {
     pub pack_max: usize,
     /// About how many rows a chunk of a backup has; four times as many in the table of extents.
     pub chunk_rows: u64,
+    /// The most bytes of changed keys that a group records for the next backup to one target.
+    pub changed_keys_max: usize,
     /// A bug that a test planted; none outside such tests.
     pub planted: Planted,
 }
@@ -134,6 +146,7 @@ impl Limits {
             fragment_max: 1 << 20,
             md5_apart_min: 128 << 10,
             write_back: 8 << 20,
+            direct_after: 1 << 20,
             log_batch_max: 2 << 20,
             queue_bytes: 32 << 20,
             checkpoint_commands: 20_000,
@@ -142,6 +155,7 @@ impl Limits {
             overlay_max: 128 << 20,
             checkpoint_log_bytes: 256 << 20,
             index_cache: 32 << 20,
+            drive_index_cache: DRIVE_INDEX_CACHES,
             index_check_max: 16 << 20,
             held_log_max: (total / 32).clamp(2 * segment_len, 1 << 30),
             mark_after: Duration::from_secs(1),
@@ -152,9 +166,19 @@ impl Limits {
             feed_keep: 1_000_000,
             pack_max: 64 << 20,
             chunk_rows: 8_192,
+            changed_keys_max: 16 << 20,
             planted: Planted::default(),
         };
         limits.with_segments_of(segment_len)
+    }
+
+    /// Divides the cache for drive indexes among this many drives. Their keys ascend, so writes
+    /// need little cache, and a read that misses it costs one page.
+    #[must_use]
+    pub(crate) fn with_drives(self, drives: usize) -> Self {
+        let share = (DRIVE_INDEX_CACHES / drives.max(1)).max(DRIVE_INDEX_CACHE_MIN);
+        // It never grows again: a new store has one member before its other drives join.
+        Self { drive_index_cache: self.drive_index_cache.min(share), ..self }
     }
 
     /// Shrinks caches and queues for a process that may use only so much memory. Each of the six
@@ -168,6 +192,7 @@ impl Limits {
             overlay_max: self.overlay_max.min(8 * share),
             queue_bytes: self.queue_bytes.min(4 * share),
             pack_max: self.pack_max.min(16 * share),
+            changed_keys_max: self.changed_keys_max.min(share),
             ..self
         }
     }
@@ -233,6 +258,14 @@ mod tests {
         assert_eq!(of(8 << 40), (256, 1024, 256));
         let small = Limits::for_drive(1 << 40).with_segments_of(4 << 20);
         assert_eq!((small.held_log_max, small.checkpoint_log_bytes), (64 << 20, 16 << 20));
+    }
+
+    #[test]
+    fn drives_share_the_cache_of_their_indexes() {
+        let mib = |drives| Limits::for_drive(1 << 40).with_drives(drives).drive_index_cache >> 20;
+        assert_eq!([0, 1, 6, 60].map(mib), [32, 32, 5, 4]);
+        let new_store = Limits::for_drive(1 << 40).with_drives(4).with_drives(1);
+        assert_eq!(new_store.drive_index_cache, 8 << 20);
     }
 
     #[test]

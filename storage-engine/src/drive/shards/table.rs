@@ -102,7 +102,7 @@ impl ShardIndex {
         let options = IndexOptions {
             name: "shards".to_owned(),
             tables: TABLES,
-            cache_bytes: limits.index_cache,
+            cache_bytes: limits.index_cache.min(limits.drive_index_cache),
         };
         let check_max = limits.index_check_max;
         let opened = Index::open_checked(file_system, path, &options, check_max);
