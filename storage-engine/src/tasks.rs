@@ -199,6 +199,31 @@ pub(crate) fn abandonable<R: Send + 'static>(
     result.try_recv().ok()
 }
 
+/// Runs work that turns over an index's cache on a thread that ends with it. `None` if the work
+/// panics. Blocks.
+///
+/// The allocator keeps the memory of the cache with the thread that filled it, even after other
+/// threads have freed it. On the blocking pool, each thread would keep a cache's worth.
+pub(crate) fn on_fresh_thread<R: Send + 'static>(
+    runtime: &dyn Runtime,
+    name: &'static str,
+    work: impl FnOnce() -> R + Send + 'static,
+) -> Option<R> {
+    let (done, mut result) = oneshot::channel();
+    runtime.run_abandonable(name, Box::new(move || drop(done.send(work()))), &|| true);
+    result.try_recv().ok()
+}
+
+/// Starts blocking work that runs [`on_fresh_thread`].
+pub(crate) fn spawn_on_fresh_thread(
+    runtime: &Arc<dyn Runtime>,
+    name: &'static str,
+    work: BlockingTask,
+) {
+    let own = Arc::clone(runtime);
+    runtime.spawn_blocking(name, Box::new(move || _ = on_fresh_thread(&*own, name, work)));
+}
+
 /// Runs blocking work on a thread that may block, and waits for its result.
 pub(crate) async fn blocking<R: Send + 'static>(
     world: &World,

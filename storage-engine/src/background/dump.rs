@@ -14,6 +14,7 @@
 mod space;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -34,6 +35,7 @@ use crate::index::{IndexView, TakeDumpError};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::store::Store;
+use crate::tasks::on_fresh_thread;
 
 /// How many log segments of earlier processes may stay until their groups are dumped anyway.
 const LEFT_MAX: usize = 4;
@@ -191,13 +193,19 @@ async fn retire(store: &Store) -> Result<(), String> {
     store.local().log.segments.retire(&segments).await.map_err(|error| chain(&error))
 }
 
-/// Writes the same dump to each drive that keeps dumps.
+/// Writes a dump to each drive that keeps dumps.
 async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Result<(), String> {
     let (begun, expected) = (DumpSpace::begin(store, group), space.expected(store, group));
-    let (view, keepers) = (store.view(group), store.drives().members().keepers());
+    let keepers = store.drives().members().keepers();
     for pool in keepers {
-        let (own, view) = (store.clone(), view.clone());
-        let written = pool.run("dump", move |pool| write(&own, pool, group, &view, expected)).await;
+        // While a view exists, checkpoints cannot reuse pages, and the index file grows for good.
+        // So each drive gets a view of its own. The log is kept for the oldest of their dumps.
+        let view = store.view(group);
+        let (own, target) = (store.clone(), Arc::clone(&pool));
+        let work = move || write(&own, &target, group, &view, expected);
+        let written =
+            pool.run("dump", |pool| on_fresh_thread(&*pool.world().runtime, "dump", work));
+        let written = written.await.flatten();
         if !(pool.has_failed() && pool.is_one_of_many()) {
             written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?;
         }

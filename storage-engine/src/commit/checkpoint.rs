@@ -19,6 +19,7 @@ use crate::metadata::state_machine::{BatchEnd, Group, StateMachines};
 use crate::ports::Runtime;
 use crate::switch::Switch;
 use crate::sync::lock;
+use crate::tasks::spawn_on_fresh_thread;
 
 /// The state of checkpoints that other parts of the engine use.
 #[derive(Debug)]
@@ -192,7 +193,7 @@ impl Checkpoints {
             state.busy.store(false, Ordering::Release);
             state.taken.notify_waiters();
         };
-        self.runtime.spawn_blocking("checkpoint", Box::new(work));
+        spawn_on_fresh_thread(&self.runtime, "checkpoint", Box::new(work));
     }
 }
 

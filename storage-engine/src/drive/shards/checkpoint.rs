@@ -9,6 +9,7 @@ use tokio::sync::oneshot;
 use super::table::{ShardIndex, ShardIndexError, State};
 use crate::index::{Checkpoint, CheckpointError};
 use crate::ports::Runtime;
+use crate::tasks::spawn_on_fresh_thread;
 
 /// How long to wait before a checkpoint that found the drive full is retried.
 const RETRY: Duration = Duration::from_millis(500);
@@ -36,7 +37,8 @@ impl ShardIndex {
         let index = Arc::clone(self);
         // The background work holds the lock and records its own result, so that a caller who stops
         // waiting leaves nothing half done.
-        runtime.spawn_blocking(
+        spawn_on_fresh_thread(
+            runtime,
             "drive-index-checkpoint",
             Box::new(move || {
                 let result = index.checkpoint_now();
