@@ -11,7 +11,7 @@ mod pool;
 
 use md5_simd::hazmat::{compress_block, compress_blocks};
 
-pub(crate) use pool::Md5Pool;
+pub(crate) use pool::{Backlog, Md5Pool, PooledMd5};
 
 /// Bytes of one block: the algorithm hashes one block after the other.
 const BLOCK: usize = md5_simd::BLOCK_SIZE;

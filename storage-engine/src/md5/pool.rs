@@ -1,16 +1,21 @@
 //! Hashes the pieces of many bodies side by side.
 //!
 //! ```text
-//! upload ─► waiting ─► lane ─┐
-//! upload ─► waiting ─► lane ─┼─► a run of blocks of every lane at a time ─► back to its upload
-//! upload ─► waiting ─► lane ─┘
+//! upload ─► its pieces ─► lane ─┐
+//! upload ─► its pieces ─► lane ─┼─► a run of blocks of every lane at a time
+//! upload ─► its pieces ─► lane ─┘
 //! ```
-//! A runner starts as soon as something waits, and ends when nothing is left. Pieces that arrive
-//! while it runs take a free lane; if more than [`LANES`] bodies wait, another runner starts. So a
+//! A runner starts as soon as something waits, and ends when nothing is left. Bodies take turns in
+//! its lanes, one piece at a time; if more wait than there are lanes, another runner starts. So a
 //! single upload does not wait for others, and the busier the store is, the less each upload costs.
+//!
+//! An upload may run ahead of its MD5, within a [`Backlog`]. The runner then never waits for the
+//! next piece, and the drives flush the end of a body while it is still being hashed.
+//!
+//! Pieces and waiters are dropped outside the lock, because that wakes other tasks.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex};
 
 use bytes::{Buf, Bytes};
 use tokio::sync::oneshot;
@@ -18,6 +23,7 @@ use tokio::sync::oneshot;
 use super::lanes::{self, LANES, WORTHWHILE};
 use super::{BLOCK, Md5};
 use crate::ports::Runtime;
+use crate::sync::lock;
 
 /// The most bytes of each lane to hash before the queue is checked again.
 const RUN_MAX: usize = 64 << 10;
@@ -29,19 +35,61 @@ pub(crate) struct Md5Pool {
     queue: Arc<Mutex<Queue>>,
 }
 
+/// Limits on the bytes that are not hashed yet. An upload waits if both are exceeded.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Backlog {
+    pub(crate) per_body: usize,
+    pub(crate) total: usize,
+}
+
+/// The store closed before a body was hashed.
+#[derive(Debug)]
+pub(crate) struct PoolClosed;
+
 #[derive(Default)]
 struct Queue {
-    waiting: VecDeque<Lane>,
+    bodies: BTreeMap<u64, Body>,
+    next_id: u64,
+    /// Bodies that have pieces and are in no lane. Some may have been dropped since.
+    waiting: VecDeque<u64>,
+    /// The sum over all bodies.
+    unhashed: usize,
     runners: usize,
 }
 
-/// Pieces of one body, and the state after the pieces before them.
-struct Lane {
+struct Body {
+    /// The state after the last piece that left its lane.
     md5: Md5,
-    /// The rest of the current piece.
-    piece: Bytes,
-    pieces: std::vec::IntoIter<Bytes>,
-    done: oneshot::Sender<Md5>,
+    pieces: VecDeque<Bytes>,
+    /// Bytes of `pieces`, and of the piece in a lane. Unless it is 0, the body is either waiting or
+    /// in one lane, which keeps its pieces in order.
+    unhashed: usize,
+    waiter: Option<Waiter>,
+}
+
+struct Waiter {
+    unhashed_max: usize,
+    wake: oneshot::Sender<()>,
+}
+
+impl Queue {
+    fn remove(&mut self, id: u64) -> Option<Body> {
+        let body = self.bodies.remove(&id)?;
+        self.unhashed -= body.unhashed;
+        Some(body)
+    }
+
+    /// Stores the state after a lane's piece. Returns the body's waiter if it may continue.
+    fn finish_piece(&mut self, lane: &Lane) -> Option<Waiter> {
+        let body = self.bodies.get_mut(&lane.id)?;
+        body.md5.clone_from(&lane.md5);
+        body.unhashed -= lane.len;
+        self.unhashed -= lane.len;
+        if body.unhashed > 0 {
+            self.waiting.push_back(lane.id);
+        }
+        body.waiter.take_if(|waiter| body.unhashed <= waiter.unhashed_max)
+    }
 }
 
 impl Md5Pool {
@@ -49,41 +97,111 @@ impl Md5Pool {
         Self { runtime, queue: Arc::default() }
     }
 
-    /// Hashes pieces, continuing from a state. The receiver gets the state after them, or an error
-    /// if the store closes first.
-    pub(crate) fn hash(&self, md5: Md5, pieces: Vec<Bytes>) -> oneshot::Receiver<Md5> {
-        let (done, hashed) = oneshot::channel();
-        let lane = Lane { md5, piece: Bytes::new(), pieces: pieces.into_iter(), done };
+    /// Continues an MD5 in the pool.
+    pub(crate) fn resume(&self, md5: Md5, backlog: Backlog) -> PooledMd5 {
         let mut queue = lock(&self.queue);
-        queue.waiting.push_back(lane);
-        if queue.runners == 0 || queue.waiting.len() > LANES {
-            queue.runners += 1;
-            let runner = Runner { queue: Arc::clone(&self.queue), ended: false };
-            drop(queue);
-            self.runtime.spawn_blocking("md5", Box::new(move || runner.run()));
-        }
-        hashed
+        let id = queue.next_id;
+        queue.next_id += 1;
+        queue.bodies.insert(id, Body { md5, pieces: VecDeque::new(), unhashed: 0, waiter: None });
+        PooledMd5 { pool: self.clone(), id, backlog }
     }
 }
 
-fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
-    queue.lock().unwrap_or_else(PoisonError::into_inner)
+/// The MD5 of one body in the pool. Dropping it frees the queued pieces.
+pub(crate) struct PooledMd5 {
+    pool: Md5Pool,
+    id: u64,
+    backlog: Backlog,
+}
+
+impl PooledMd5 {
+    /// Queues the next pieces, and waits if the backlog is too long.
+    pub(crate) async fn update(&mut self, pieces: &[Bytes]) -> Result<(), PoolClosed> {
+        match self.enqueue(pieces)? {
+            // Half, so that the runner neither runs dry nor wakes this task for every piece.
+            Some(unhashed) => self.wait_until(unhashed / 2).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Waits for all pieces, and returns the digest.
+    pub(crate) async fn finish(self) -> Result<[u8; 16], PoolClosed> {
+        self.wait_until(0).await?;
+        let body = lock(&self.pool.queue).remove(self.id).ok_or(PoolClosed)?;
+        Ok(body.md5.finish())
+    }
+
+    /// Returns the body's unhashed bytes if they are too many.
+    fn enqueue(&self, pieces: &[Bytes]) -> Result<Option<usize>, PoolClosed> {
+        let len: usize = pieces.iter().map(Bytes::len).sum();
+        let mut queue = lock(&self.pool.queue);
+        let body = queue.bodies.get_mut(&self.id).ok_or(PoolClosed)?;
+        let was_idle = body.unhashed == 0;
+        body.pieces.extend(pieces.iter().filter(|piece| !piece.is_empty()).cloned());
+        body.unhashed += len;
+        let unhashed = body.unhashed;
+        queue.unhashed += len;
+        let must_wait = unhashed > self.backlog.per_body && queue.unhashed > self.backlog.total;
+        if was_idle && len > 0 {
+            queue.waiting.push_back(self.id);
+            if queue.waiting.len() > LANES * queue.runners {
+                queue.runners += 1;
+                drop(queue);
+                let runner =
+                    Runner { queue: Arc::clone(&self.pool.queue), lanes: Vec::new(), ended: false };
+                self.pool.runtime.spawn_blocking("md5", Box::new(move || runner.run()));
+            }
+        }
+        Ok(must_wait.then_some(unhashed))
+    }
+
+    async fn wait_until(&self, unhashed_max: usize) -> Result<(), PoolClosed> {
+        let (wake, woken) = oneshot::channel();
+        {
+            let mut queue = lock(&self.pool.queue);
+            let body = queue.bodies.get_mut(&self.id).ok_or(PoolClosed)?;
+            if body.unhashed <= unhashed_max {
+                return Ok(());
+            }
+            body.waiter = Some(Waiter { unhashed_max, wake });
+        }
+        woken.await.map_err(|_| PoolClosed)
+    }
+}
+
+impl Drop for PooledMd5 {
+    fn drop(&mut self) {
+        let _body = lock(&self.pool.queue).remove(self.id);
+    }
 }
 
 /// A piece of work that hashes until nothing waits.
 struct Runner {
     queue: Arc<Mutex<Queue>>,
+    lanes: Vec<Lane>,
     ended: bool,
+}
+
+/// One piece of a body while it is hashed.
+struct Lane {
+    id: u64,
+    md5: Md5,
+    /// What is left of the piece.
+    piece: Bytes,
+    /// Its whole length.
+    len: usize,
 }
 
 impl Runner {
     fn run(mut self) {
-        let mut lanes = Vec::with_capacity(LANES);
-        while self.fill(&mut lanes) {
-            step(&mut lanes);
-            for at in (0..lanes.len()).rev() {
-                if !lanes[at].advance() {
-                    lanes.swap_remove(at).finish();
+        while self.fill() {
+            step(&mut self.lanes);
+            for mut lane in self.lanes.extract_if(.., |lane| lane.piece.len() < BLOCK) {
+                lane.md5.update(&std::mem::take(&mut lane.piece));
+                let waiter = lock(&self.queue).finish_piece(&lane);
+                if let Some(waiter) = waiter {
+                    // The upload may have been given up.
+                    let _ = waiter.wake.send(());
                 }
             }
         }
@@ -91,18 +209,19 @@ impl Runner {
 
     /// Moves waiting bodies to free lanes. Returns false if there is nothing left to do. The runner
     /// is then already deregistered, under the same lock, so the next body starts a new one.
-    fn fill(&mut self, lanes: &mut Vec<Lane>) -> bool {
+    fn fill(&mut self) -> bool {
         let mut queue = lock(&self.queue);
-        while lanes.len() < LANES
-            && let Some(mut lane) = queue.waiting.pop_front()
+        while self.lanes.len() < LANES
+            && let Some(id) = queue.waiting.pop_front()
         {
-            if lane.advance() {
-                lanes.push(lane);
-            } else {
-                lane.finish();
-            }
+            let Some(body) = queue.bodies.get_mut(&id) else { continue };
+            let piece = body.pieces.pop_front().expect("a waiting body has a piece");
+            let mut lane = Lane { id, md5: body.md5.clone(), len: piece.len(), piece };
+            let taken = lane.md5.complete(&lane.piece);
+            lane.piece.advance(taken);
+            self.lanes.push(lane);
         }
-        if lanes.is_empty() {
+        if self.lanes.is_empty() {
             queue.runners -= 1;
             self.ended = true;
         }
@@ -111,15 +230,19 @@ impl Runner {
 }
 
 impl Drop for Runner {
-    /// If the last runner is dropped before it has finished, every waiting caller gets an error.
+    /// If it has not finished, the bodies that no other runner will hash get an error.
     fn drop(&mut self) {
-        if !self.ended {
-            let mut queue = lock(&self.queue);
-            queue.runners -= 1;
-            if queue.runners == 0 {
-                queue.waiting.clear();
-            }
+        if self.ended {
+            return;
         }
+        let mut queue = lock(&self.queue);
+        queue.runners -= 1;
+        let mut ids: Vec<_> = self.lanes.iter().map(|lane| lane.id).collect();
+        if queue.runners == 0 {
+            ids.extend(queue.waiting.drain(..));
+        }
+        let _bodies: Vec<_> = ids.into_iter().filter_map(|id| queue.remove(id)).collect();
+        drop(queue);
     }
 }
 
@@ -143,89 +266,5 @@ fn step(lanes: &mut [Lane]) {
     }
 }
 
-impl Lane {
-    /// Prepares the next whole block. Returns false if there is none left, or if the caller has
-    /// given up.
-    fn advance(&mut self) -> bool {
-        if self.done.is_closed() {
-            return false;
-        }
-        while self.piece.len() < BLOCK {
-            self.md5.update(&self.piece);
-            self.piece = match self.pieces.next() {
-                Some(piece) => piece,
-                None => return false,
-            };
-            let taken = self.md5.complete(&self.piece);
-            self.piece.advance(taken);
-        }
-        true
-    }
-
-    fn finish(self) {
-        // This fails if the upload was given up, and then the result is not needed.
-        let _ = self.done.send(self.md5);
-    }
-}
-
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-    use crate::drive::testing::TestRuntime;
-
-    fn pool() -> (Arc<TestRuntime>, Md5Pool) {
-        let runtime = Arc::new(TestRuntime::default());
-        (Arc::clone(&runtime), Md5Pool::new(runtime))
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig { cases: 32, ..ProptestConfig::default() })]
-        #[test]
-        fn bodies_do_not_mix(
-            bodies in proptest::collection::vec(
-                proptest::collection::vec(0..3_000_usize, 0..6), 1..2 * LANES + 3,
-            ),
-        ) {
-            let (runtime, pool) = pool();
-            let make = |body: usize, piece: usize, len: usize| -> Bytes {
-                let byte = |at| (at * 7 + piece * 31 + body * 131) % 251;
-                (0..len).map(|at| u8::try_from(byte(at)).expect("small")).collect()
-            };
-            let running: Vec<_> = bodies.iter().enumerate().map(|(body, lens)| {
-                let pieces = lens.iter().enumerate();
-                let pieces: Vec<_> =
-                    pieces.map(|(piece, len)| make(body, piece, *len)).collect();
-                let mut md5 = Md5::new();
-                md5.update(b"begun");
-                let whole = [b"begun", &pieces.concat()[..]].concat();
-                (pool.hash(md5, pieces), md5_simd::digest(&whole))
-            }).collect();
-            for (hashed, expected) in running {
-                let md5 = runtime.run(hashed).expect("the pool runs");
-                prop_assert_eq!(md5.finish(), expected);
-            }
-            prop_assert_eq!(lock(&pool.queue).waiting.len(), 0);
-        }
-    }
-
-    #[test]
-    fn an_upload_that_was_given_up_holds_nobody_up() {
-        let (runtime, pool) = pool();
-        let piece = Bytes::from(vec![1; 1 << 20]);
-        for _ in 0..40 {
-            drop(pool.hash(Md5::new(), vec![piece.clone()]));
-        }
-        let md5 = runtime.run(pool.hash(Md5::new(), vec![piece.clone()])).expect("the pool runs");
-        assert_eq!(md5.finish(), md5_simd::digest(&piece));
-    }
-
-    #[test]
-    fn nobody_waits_for_a_store_that_has_ended() {
-        let (runtime, pool) = pool();
-        let hashed = pool.hash(Md5::new(), vec![Bytes::from(vec![1; 1 << 20])]);
-        runtime.stop();
-        assert!(runtime.run(hashed).is_err());
-    }
-}
+mod tests;

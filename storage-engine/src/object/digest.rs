@@ -9,13 +9,12 @@
 use bytes::Bytes;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use crc_fast::CrcAlgorithm;
-use tokio::sync::oneshot;
 use xxhash_rust::xxh3::Xxh3Default;
 use xxhash_rust::xxh64::Xxh64;
 
 use super::ObjectError;
 use super::body::ExpectedDigests;
-use crate::md5::Md5;
+use crate::md5::{Backlog, Md5, PooledMd5};
 use crate::metadata::MetadataError;
 use crate::store::Store;
 
@@ -97,8 +96,7 @@ pub(crate) struct Digests {
 /// Where the MD5 of a body is.
 enum Md5Place {
     Here(Md5),
-    /// In the pool, which returns it after hashing the pieces that it was given.
-    Away(oneshot::Receiver<Md5>),
+    Pooled(PooledMd5),
 }
 
 /// Digests of a whole body, which match those that its sender claimed.
@@ -134,41 +132,43 @@ impl Digests {
         self.len += bytes.len() as u64;
     }
 
-    /// Updates the MD5: here if the pieces are short in total, in the pool if they are long. The
-    /// call waits only for earlier pieces, not for these.
+    /// Updates the MD5: here while the pieces are short in total, in the pool from the first long
+    /// ones on. The call waits only if the pool is far behind.
     pub(crate) async fn update_md5(
         &mut self,
         store: &Store,
         pieces: &[Bytes],
     ) -> Result<(), MetadataError> {
-        let len: usize = pieces.iter().map(Bytes::len).sum();
-        let mut md5 = self.md5_here().await?;
-        self.md5 = if len < store.limits().md5_apart_min {
-            for piece in pieces {
-                md5.update(piece);
-            }
-            Md5Place::Here(md5)
-        } else {
-            Md5Place::Away(store.md5_pool().hash(md5, pieces.to_vec()))
-        };
-        Ok(())
-    }
-
-    /// Takes the MD5 out; if it is in the pool, this waits for it.
-    async fn md5_here(&mut self) -> Result<Md5, MetadataError> {
-        match std::mem::replace(&mut self.md5, Md5Place::Here(Md5::new())) {
-            Md5Place::Here(md5) => Ok(md5),
-            Md5Place::Away(hashed) => hashed.await.map_err(|_| MetadataError::Unavailable),
+        let limits = store.limits();
+        if let Md5Place::Here(md5) = &self.md5
+            && pieces.iter().map(Bytes::len).sum::<usize>() >= limits.md5_apart_min
+        {
+            let backlog = Backlog { per_body: limits.fragment_max, total: limits.queue_bytes / 4 };
+            self.md5 = Md5Place::Pooled(store.md5_pool().resume(md5.clone(), backlog));
         }
+        match &mut self.md5 {
+            Md5Place::Here(md5) => {
+                for piece in pieces {
+                    md5.update(piece);
+                }
+            }
+            Md5Place::Pooled(md5) => {
+                md5.update(pieces).await.map_err(|_| MetadataError::Unavailable)?;
+            }
+        }
+        Ok(())
     }
 
     /// Finishes the digests, and compares them with those that the sender claimed.
     pub(crate) async fn verify(
-        mut self,
+        self,
         expected: &ExpectedDigests,
         crc64: u64,
     ) -> Result<Verified, ObjectError> {
-        let md5 = self.md5_here().await?.finish();
+        let md5 = match self.md5 {
+            Md5Place::Here(md5) => md5.finish(),
+            Md5Place::Pooled(md5) => md5.finish().await.map_err(|_| MetadataError::Unavailable)?,
+        };
         if expected.md5.is_some_and(|expected| expected != md5) {
             return Err(ObjectError::Md5Mismatch);
         }

@@ -1,7 +1,7 @@
 //! Receives a body and computes its digests. A small body stays in memory until it is written in
 //! the batch of its command; a large one is written to bulk segments, fragment by fragment.
 //!
-//! At most these are in memory: one fragment that is being filled, one whose MD5 is being computed,
+//! At most these are in memory: one fragment that is being filled, the bounded backlog of the MD5,
 //! and the fragments in the drive's bounded queue. When memory is short, a fragment is written
 //! before it is full, and a small body as if it were a large one. Nothing is committed here. The
 //! extents that were written for a failed body are released at once.
@@ -175,6 +175,9 @@ struct Intake<'s> {
     digests: Digests,
     /// Plaintext that is not written yet.
     waiting: Pieces,
+    /// Bytes at the end of `waiting` that the MD5 has not been given. They are whole pieces, because
+    /// [`Self::hash`] is called before anything is taken from there.
+    unhashed: usize,
     writer: ExtentWriter,
     sealing: Option<Box<Sealing>>,
 }
@@ -191,7 +194,7 @@ impl<'s> Intake<'s> {
             Box::new(Sealing { key, sealer })
         });
         let writer = store.extents().writer(group).urgent(store.is_urgent());
-        Self { store, digests, waiting: Pieces::default(), writer, sealing }
+        Self { store, digests, waiting: Pieces::default(), unhashed: 0, writer, sealing }
     }
 
     /// The plaintext to write at once: what fills a fragment, but at least one frame.
@@ -205,8 +208,13 @@ impl<'s> Intake<'s> {
 
     async fn push(&mut self, piece: Bytes) -> Result<(), ObjectError> {
         self.digests.update(&piece);
+        self.unhashed += piece.len();
         self.waiting.push(piece);
         let batch_len = self.batch_len();
+        // The MD5 is the slowest stage, so it does not wait for a whole fragment.
+        if self.unhashed >= self.store.limits().md5_apart_min || self.waiting.len > batch_len {
+            self.hash().await?;
+        }
         // One fragment always stays in memory: it may be the last one of the extent, which has to
         // be marked as such.
         while self.waiting.len > batch_len {
@@ -216,9 +224,20 @@ impl<'s> Intake<'s> {
         Ok(())
     }
 
+    /// Gives the MD5 the pieces that have arrived since the last call.
+    async fn hash(&mut self) -> Result<(), MetadataError> {
+        let mut first = self.waiting.list.len();
+        while self.unhashed > 0 {
+            first -= 1;
+            self.unhashed -= self.waiting.list[first].len();
+        }
+        self.digests.update_md5(self.store, &self.waiting.list[first..]).await
+    }
+
     /// Gives up the pieces of the body because memory is short. All but `kept` bytes are written,
     /// except for a frame that is not full yet.
     async fn write_early(&mut self, kept: usize, is_end: bool) -> Result<(), MetadataError> {
+        self.hash().await?;
         let mut len = self.waiting.len - kept;
         if self.sealing.is_some() && !is_end {
             len -= len % FRAME_LEN;
@@ -231,7 +250,6 @@ impl<'s> Intake<'s> {
     }
 
     async fn append(&mut self, pieces: Pieces, is_end: bool) -> Result<(), MetadataError> {
-        self.digests.update_md5(self.store, &pieces.list).await?;
         match self.seal(&pieces, is_end) {
             None => Ok(self.writer.append(pieces.list, is_end).await?),
             Some(frames) => Box::pin(self.append_frames(frames, pieces, is_end)).await,
@@ -266,12 +284,12 @@ impl<'s> Intake<'s> {
         size: u64,
         expected: &super::body::ExpectedDigests,
     ) -> Result<Taken, ObjectError> {
+        self.hash().await?;
         let rest = std::mem::take(&mut self.waiting);
         let rest_len = if self.sealing.is_some() { stored_len(rest.len) } else { rest.len };
         let is_small = self.writer.is_empty() && rest_len <= self.store.limits().small_max;
         let mut small = Vec::new();
         if is_small && rest.len > 0 {
-            self.digests.update_md5(self.store, &rest.list).await?;
             let bytes = self.seal(&rest, true).unwrap_or(rest).join();
             small.push(self.writer.small(bytes));
         } else if rest.len > 0 {
