@@ -7,7 +7,7 @@
 
 use std::array;
 
-use fearless_simd::{Level, Simd, dispatch, prelude::*, u32x16};
+use fearless_simd::{Level, Simd, dispatch, prelude::*, u32x8, u32x16};
 use md5_simd::{K, S};
 
 use super::BLOCK;
@@ -20,63 +20,98 @@ pub(super) const WORTHWHILE: usize = 3;
 /// Hashes up to [`LANES`] runs, each into the state with the same index. All runs have the same
 /// length, which is a multiple of [`BLOCK`].
 pub(super) fn take_blocks(states: &mut [&mut [u32; 4]], runs: &[&[u8]]) {
+    take_blocks_at(Level::new(), states, runs);
+}
+
+fn take_blocks_at(level: Level, states: &mut [&mut [u32; 4]], runs: &[&[u8]]) {
     debug_assert!(states.len() == runs.len() && runs.len() <= LANES, "a state for each run");
-    let Some(first) = runs.first() else { return };
-    debug_assert!(runs.iter().all(|run| run.len() == first.len()), "runs of the same length");
-    // Lanes without a body repeat the first body, and their results are ignored.
-    let mut words = [[0; LANES]; 4];
-    for (lane, state) in states.iter().enumerate() {
-        for (word, value) in words.iter_mut().zip(state.iter()) {
-            word[lane] = *value;
-        }
-    }
-    let runs = array::from_fn(|lane| *runs.get(lane).unwrap_or(first));
-    dispatch!(Level::new(), simd => side_by_side(simd, &mut words, &runs));
-    for (lane, state) in states.iter_mut().enumerate() {
-        for (value, word) in state.iter_mut().zip(&words) {
-            *value = word[lane];
-        }
+    debug_assert!(runs.iter().all(|run| run.len() == runs[0].len()), "runs of the same length");
+    if !runs.is_empty() {
+        dispatch!(level, simd => choose_width(simd, states, runs));
     }
 }
 
 #[inline(always)]
-fn side_by_side<V: Simd>(simd: V, words: &mut [[u32; LANES]; 4], runs: &[&[u8]; LANES]) {
-    let mut state: [u32x16<V>; 4] = array::from_fn(|word| u32x16::from_slice(simd, &words[word]));
+fn choose_width<V: Simd>(simd: V, states: &mut [&mut [u32; 4]], runs: &[&[u8]]) {
+    // With AVX2, one vector takes a third less time than two. Every variant is slow to compile, so
+    // the other vector units get only the wide one.
+    if const { V::u32s::LEN == 8 } && runs.len() <= 8 {
+        side_by_side::<V, u32x8<V>, 8>(simd, states, runs);
+    } else {
+        side_by_side::<V, u32x16<V>, LANES>(simd, states, runs);
+    }
+}
+
+/// `W` is a vector of `N` words.
+#[inline(always)]
+fn side_by_side<V: Simd, W: SimdInt<V, Element = u32>, const N: usize>(
+    simd: V,
+    states: &mut [&mut [u32; 4]],
+    runs: &[&[u8]],
+) {
+    // Lanes without a body repeat the first body, and their results are ignored.
+    let runs: [&[u8]; N] = array::from_fn(|lane| *runs.get(lane).unwrap_or(&runs[0]));
+    let words: [[u32; N]; 4] = array::from_fn(|word| {
+        array::from_fn(|lane| states.get(lane).map_or(0, |state| state[word]))
+    });
+    let mut state = words.map(|word| W::from_slice(simd, &word));
+    let mut message = [W::splat(simd, 0); 16];
     for at in (0..runs[0].len()).step_by(BLOCK) {
-        let message = message(simd, runs, at);
+        if const { V::u32s::LEN < LANES } {
+            transpose(simd, &runs, at, &mut message);
+        } else {
+            message = transpose_wide(simd, &runs, at);
+        }
         let before = state;
-        round::<V, 0>(&mut state, &message);
-        round::<V, 1>(&mut state, &message);
-        round::<V, 2>(&mut state, &message);
-        round::<V, 3>(&mut state, &message);
+        round::<V, W, 0>(&mut state, &message);
+        round::<V, W, 1>(&mut state, &message);
+        round::<V, W, 2>(&mut state, &message);
+        round::<V, W, 3>(&mut state, &message);
         for (word, before) in state.iter_mut().zip(before) {
             *word += before;
         }
     }
-    for (word, lanes) in words.iter_mut().zip(state) {
-        lanes.store_slice(word);
+    for (word, lanes) in state.iter().enumerate() {
+        for (state, value) in states.iter_mut().zip(lanes.as_slice()) {
+            state[word] = *value;
+        }
     }
 }
 
-/// The blocks at an offset of all sixteen runs, transposed: each vector has the same word of every
-/// block.
+/// Loads the block at an offset of every run, so that each vector has the same word of all blocks.
+/// It moves four words of four runs at a time, which every vector unit does in a few shuffles.
 #[inline(always)]
-fn message<V: Simd>(simd: V, runs: &[&[u8]; LANES], at: usize) -> [u32x16<V>; 16] {
+fn transpose<V: Simd, W: SimdInt<V, Element = u32>>(
+    simd: V,
+    runs: &[&[u8]],
+    at: usize,
+    message: &mut [W; 16],
+) {
+    for (group, runs) in runs.as_chunks::<4>().0.iter().enumerate() {
+        let blocks = runs.map(|run| run[at..at + BLOCK].as_chunks::<4>().0);
+        for first in [0, 4, 8, 12] {
+            let square =
+                array::from_fn(|cell| u32::from_le_bytes(blocks[cell / 4][first + cell % 4]));
+            let columns = simd.load_four_interleaved_u32x4(&square);
+            for (word, column) in message[first..].iter_mut().zip(columns) {
+                column.store_slice(&mut word.as_mut_slice()[4 * group..][..4]);
+            }
+        }
+    }
+}
+
+/// The same for sixteen runs, where one register holds a whole block.
+#[inline(always)]
+fn transpose_wide<V: Simd, W: SimdInt<V, Element = u32>>(
+    simd: V,
+    runs: &[&[u8]],
+    at: usize,
+) -> [W; 16] {
     let words = |run: &[u8]| -> [u32; 16] {
         let (words, _) = run[at..at + BLOCK].as_chunks();
         array::from_fn(|word| u32::from_le_bytes(words[word]))
     };
-    if V::u32s::LEN < LANES {
-        // Shuffling values that span several vectors costs more than moving them word by word.
-        let mut columns = [[0; LANES]; 16];
-        for (lane, run) in runs.iter().enumerate() {
-            for (column, word) in columns.iter_mut().zip(words(run)) {
-                column[lane] = word;
-            }
-        }
-        return columns.map(|column| u32x16::from_slice(simd, &column));
-    }
-    let mut rows = runs.map(|run| u32x16::from_slice(simd, &words(run)));
+    let mut rows: [W; 16] = array::from_fn(|lane| W::from_slice(simd, &words(runs[lane])));
     // Each pass moves one bit of a word's place from its column to its row.
     for _ in 0..LANES.ilog2() {
         rows = array::from_fn(|row| {
@@ -90,33 +125,36 @@ fn message<V: Simd>(simd: V, runs: &[&[u8]; LANES], at: usize) -> [u32x16<V>; 16
 /// One of the four rounds of sixteen steps (RFC 1321, section 3.4). The steps are unrolled, because
 /// shifts cost twice as much if the compiler does not know by how many bits.
 #[inline(always)]
-fn round<V: Simd, const ROUND: usize>(state: &mut [u32x16<V>; 4], message: &[u32x16<V>; 16]) {
-    four_steps::<V, ROUND, 0>(state, message);
-    four_steps::<V, ROUND, 4>(state, message);
-    four_steps::<V, ROUND, 8>(state, message);
-    four_steps::<V, ROUND, 12>(state, message);
+fn round<V: Simd, W: SimdInt<V, Element = u32>, const ROUND: usize>(
+    state: &mut [W; 4],
+    message: &[W; 16],
+) {
+    four_steps::<V, W, ROUND, 0>(state, message);
+    four_steps::<V, W, ROUND, 4>(state, message);
+    four_steps::<V, W, ROUND, 8>(state, message);
+    four_steps::<V, W, ROUND, 12>(state, message);
 }
 
 #[inline(always)]
-fn four_steps<V: Simd, const ROUND: usize, const FIRST: usize>(
-    state: &mut [u32x16<V>; 4],
-    message: &[u32x16<V>; 16],
+fn four_steps<V: Simd, W: SimdInt<V, Element = u32>, const ROUND: usize, const FIRST: usize>(
+    state: &mut [W; 4],
+    message: &[W; 16],
 ) {
     let [a, b, c, d] = *state;
-    let a = step::<V, ROUND>([a, b, c, d], message, FIRST);
-    let d = step::<V, ROUND>([d, a, b, c], message, FIRST + 1);
-    let c = step::<V, ROUND>([c, d, a, b], message, FIRST + 2);
-    let b = step::<V, ROUND>([b, c, d, a], message, FIRST + 3);
+    let a = step::<V, W, ROUND>([a, b, c, d], message, FIRST);
+    let d = step::<V, W, ROUND>([d, a, b, c], message, FIRST + 1);
+    let c = step::<V, W, ROUND>([c, d, a, b], message, FIRST + 2);
+    let b = step::<V, W, ROUND>([b, c, d, a], message, FIRST + 3);
     *state = [a, b, c, d];
 }
 
 /// One step: returns the new value of the first of the four words.
 #[inline(always)]
-fn step<V: Simd, const ROUND: usize>(
-    [a, b, c, d]: [u32x16<V>; 4],
-    message: &[u32x16<V>; 16],
+fn step<V: Simd, W: SimdInt<V, Element = u32>, const ROUND: usize>(
+    [a, b, c, d]: [W; 4],
+    message: &[W; 16],
     number: usize,
-) -> u32x16<V> {
+) -> W {
     let (mixed, word) = match ROUND {
         0 => (d ^ (b & (c ^ d)), number),
         1 => (c ^ (d & (b ^ c)), (5 * number + 1) % 16),
@@ -144,21 +182,26 @@ mod tests {
             for (state, run) in expected.iter_mut().zip(&runs) {
                 md5_simd::hazmat::compress_blocks(state, run);
             }
-            let mut states = vec![md5_simd::STATE_INIT; lanes];
             let slices: Vec<&[u8]> = runs.iter().map(Vec::as_slice).collect();
-            take_blocks(&mut states.iter_mut().collect::<Vec<_>>(), &slices);
-            assert_eq!(states, expected, "{lanes} lanes");
+            for level in [Level::new(), Level::baseline()] {
+                let mut states = vec![md5_simd::STATE_INIT; lanes];
+                take_blocks_at(level, &mut states.iter_mut().collect::<Vec<_>>(), &slices);
+                assert_eq!(states, expected, "{lanes} lanes");
+            }
         }
     }
 
+    /// Few machines run the wide one outside this test.
     #[test]
-    fn narrow_vectors_give_the_same() {
-        let run = bytes(3 * BLOCK, 1);
-        let mut expected = md5_simd::STATE_INIT;
-        md5_simd::hazmat::compress_blocks(&mut expected, &run);
-        let mut words = md5_simd::STATE_INIT.map(|word| [word; LANES]);
-        let runs = [run.as_slice(); LANES];
-        dispatch!(Level::baseline(), simd => side_by_side(simd, &mut words, &runs));
-        assert_eq!(words, expected.map(|word| [word; LANES]));
+    fn both_transpositions_agree() {
+        fn compare<V: Simd>(simd: V, runs: &[&[u8]]) {
+            let mut narrow = [u32x16::splat(simd, 0); 16];
+            transpose(simd, runs, BLOCK, &mut narrow);
+            let wide: [u32x16<V>; 16] = transpose_wide(simd, runs, BLOCK);
+            assert_eq!(wide.map(|word| *word), narrow.map(|word| *word));
+        }
+        let runs: Vec<_> = (0..LANES).map(|lane| bytes(2 * BLOCK, lane)).collect();
+        let slices: Vec<&[u8]> = runs.iter().map(Vec::as_slice).collect();
+        dispatch!(Level::new(), simd => compare(simd, &slices));
     }
 }
