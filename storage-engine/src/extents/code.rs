@@ -14,20 +14,31 @@ use crate::sync::lock;
 
 const VALID: &str = "a stripe has few units, of one even length";
 
-/// Keeps its memory from one stripe to the next.
-#[derive(Default)]
-pub(super) struct Encoder(Option<ReedSolomonEncoder>);
+/// Bytes of each unit that are encoded at once; a multiple of 64.
+const COLUMN_LEN: usize = 8 << 10;
 
-impl Encoder {
-    /// The parity units of a stripe, from its data units: their length is a multiple of 64 bytes.
-    pub(super) fn encode(&mut self, geometry: Geometry, units: &[Bytes]) -> Vec<Bytes> {
-        let (data, parity, len) = (geometry.data.into(), geometry.parity.into(), units[0].len());
-        let new = || ReedSolomonEncoder::new(data, parity, len).expect(VALID);
-        let encoder = self.0.get_or_insert_with(new);
-        encoder.reset(data, parity, len).expect(VALID);
-        units.iter().try_for_each(|unit| encoder.add_original_shard(unit)).expect(VALID);
-        encoder.encode().expect(VALID).recovery_iter().map(Bytes::copy_from_slice).collect()
+/// The parity units of a stripe, from its data units: their length is a multiple of 64 bytes.
+///
+/// Each 64 bytes of parity depend only on the same 64 bytes of the data units. So the stripe is
+/// encoded in narrow columns, whose work area is cheap to make and stays in the CPU cache.
+pub(super) fn encode(geometry: Geometry, units: &[Bytes]) -> Vec<Bytes> {
+    let data = usize::from(geometry.data);
+    let parity = usize::from(geometry.parity);
+    let len = units[0].len();
+    let mut encoder = ReedSolomonEncoder::new(data, parity, len.min(COLUMN_LEN)).expect(VALID);
+    let mut parity_units: Vec<Vec<u8>> = (0..parity).map(|_| Vec::with_capacity(len)).collect();
+    for start in (0..len).step_by(COLUMN_LEN) {
+        let end = len.min(start + COLUMN_LEN);
+        encoder.reset(data, parity, end - start).expect(VALID);
+        for unit in units {
+            encoder.add_original_shard(&unit[start..end]).expect(VALID);
+        }
+        let columns = encoder.encode().expect(VALID);
+        for (unit, column) in parity_units.iter_mut().zip(columns.recovery_iter()) {
+            unit.extend_from_slice(column);
+        }
     }
+    parity_units.into_iter().map(Bytes::from).collect()
 }
 
 /// Keeps its memory from one stripe to the next.
@@ -122,7 +133,7 @@ mod tests {
         let stripe = (0..=250).cycle().take(128 * usize::from(geometry.data));
         let data: Vec<_> =
             stripe.collect::<Vec<u8>>().chunks(128).map(Bytes::copy_from_slice).collect();
-        let parity = Encoder::default().encode(geometry, &data);
+        let parity = encode(geometry, &data);
         [data, parity].concat()
     }
 
@@ -144,6 +155,21 @@ mod tests {
                 0x335f_97c2_f778_b4e7
             ]
         );
+    }
+
+    #[test]
+    fn columns_give_the_parity_of_whole_units() {
+        let mut noise = blake3::Hasher::new().finalize_xof();
+        for len in [64, COLUMN_LEN, 2 * COLUMN_LEN + 192] {
+            for (data, parity) in (2..16).flat_map(|data| (1..=16 - data).map(move |n| (data, n))) {
+                let mut stripe = vec![0; len * usize::from(data)];
+                noise.fill(&mut stripe);
+                let units: Vec<_> = stripe.chunks(len).map(Bytes::copy_from_slice).collect();
+                let whole = reed_solomon_simd::encode(data.into(), parity.into(), &units);
+                let columns = encode(Geometry::new(data, parity, len), &units);
+                assert_eq!(columns, whole.expect(VALID), "{data}+{parity}, {len} bytes");
+            }
+        }
     }
 
     #[test]

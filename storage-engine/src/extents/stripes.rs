@@ -7,7 +7,7 @@ use coffer_types::{ExtentId, GroupId};
 use crc_fast::{CrcAlgorithm, Digest};
 use futures::future::join_all;
 
-use super::code::Encoder;
+use super::code::encode;
 use super::{Extent, Extents, Pieces};
 use crate::drive::port_set::{DrivePin, PinnedDrive};
 use crate::format::geometry::Geometry;
@@ -26,7 +26,6 @@ pub(crate) struct Stripes {
     /// Whether only the last fragment of a shard may be shorter than the others.
     is_step_fixed: bool,
     waiting: Pieces,
-    encoder: Encoder,
     fragments: u32,
     shard_offset: u32,
     shards: Vec<Shard>,
@@ -143,7 +142,6 @@ impl Stripes {
             step,
             is_step_fixed: geometry.is_coded(),
             waiting,
-            encoder: Encoder::default(),
             fragments: 0,
             shard_offset: 0,
             shards,
@@ -178,7 +176,6 @@ impl Stripes {
     /// gets a short fragment; a stripe has to wait for its rest, in memory of its own.
     pub(super) async fn let_go(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
-        self.encoder = Encoder::default();
         if self.is_step_fixed {
             self.waiting.push(waiting.list.concat().into());
         } else if waiting.len > 0 {
@@ -189,7 +186,7 @@ impl Stripes {
     async fn append(&mut self, bytes: Pieces, last: bool) {
         let (geometry, group, shard_offset) = (self.geometry, self.group, self.shard_offset);
         let needs_parity = self.shards.iter().any(|shard| shard.index >= geometry.data.into());
-        let cut = Cut::of(geometry, bytes, needs_parity.then_some(&mut self.encoder));
+        let cut = Cut::of(geometry, bytes, needs_parity);
         for mut shard in std::mem::take(&mut self.shards) {
             let (payload, checksums) = cut.fragment(shard.index);
             let key = ShardKey {
@@ -209,7 +206,6 @@ impl Stripes {
 
     /// Makes the shards durable, on all drives at once. Returns those that are.
     pub(crate) async fn flush(&mut self) -> Vec<(Slot, u16)> {
-        self.encoder = Encoder::default();
         let flushes = self.shards.iter_mut().map(Shard::flush);
         let (flushed, mut durable) = (join_all(flushes.collect::<Vec<_>>()).await, Vec::new());
         for (shard, flushed) in self.shards.iter().zip(flushed) {
@@ -238,8 +234,7 @@ struct Cut {
 }
 
 impl Cut {
-    /// Without an encoder it has no parity units.
-    fn of(geometry: Geometry, mut bytes: Pieces, encoder: Option<&mut Encoder>) -> Self {
+    fn of(geometry: Geometry, mut bytes: Pieces, needs_parity: bool) -> Self {
         let len =
             u32::try_from(geometry.shard_len(bytes.len as u64)).expect("a fragment is bounded");
         if !geometry.is_coded() {
@@ -249,8 +244,8 @@ impl Cut {
         bytes.push(vec![0; len as usize * usize::from(geometry.data) - bytes.len].into());
         let mut units: Vec<_> =
             (0..geometry.data).map(|_| bytes.take(len as usize).join()).collect();
-        if let Some(encoder) = encoder.filter(|_| geometry.parity > 0) {
-            units.extend(encoder.encode(geometry, &units));
+        if needs_parity && geometry.parity > 0 {
+            units.extend(encode(geometry, &units));
         }
         Self { len, units, copy: Default::default() }
     }
@@ -269,10 +264,9 @@ impl Extent {
     pub(crate) fn fragments(&self, bytes: Bytes, fragment_max: usize) -> Vec<(Slot, Fragment)> {
         let (geometry, mut left, mut all) = (self.layout.geometry, Pieces::default(), Vec::new());
         left.push(bytes);
-        let (mut fragment, mut shard_offset, mut encoder) = (0, 0, Encoder::default());
+        let (mut fragment, mut shard_offset) = (0, 0);
         while left.len > 0 {
-            let cut =
-                Cut::of(geometry, left.take(step(geometry, fragment_max)), Some(&mut encoder));
+            let cut = Cut::of(geometry, left.take(step(geometry, fragment_max)), true);
             let (group, last) = (self.group, left.len == 0);
             for (index, (slot, shard)) in self.layout.shards().enumerate() {
                 let (key, (payload, checksums)) =
