@@ -193,6 +193,11 @@ impl FileSystem for OsFileSystem {
         Some(Device { file_system, disk: whole_disk(block.unwrap_or(file_system)) })
     }
 
+    fn change_time(&self, path: &Path) -> io::Result<Option<i128>> {
+        let stat = rustix::fs::stat(path).map_err(|errno| failure("look up", path, errno))?;
+        Ok(Some(i128::from(stat.st_ctime) * 1_000_000_000 + i128::from(stat.st_ctime_nsec)))
+    }
+
     fn folder_id(&self, path: &Path) -> io::Result<FolderId> {
         let failed = |errno| failure("look up", path, errno);
         let stat = rustix::fs::stat(path).map_err(failed)?;

@@ -108,6 +108,12 @@ pub trait FileSystem: Send + Sync + Debug + 'static {
         None
     }
 
+    /// When a file's contents or attributes last changed, in nanoseconds; `None` if that is not
+    /// known. It is only good for comparing.
+    fn change_time(&self, _path: &Path) -> io::Result<Option<i128>> {
+        Ok(None)
+    }
+
     /// The same path, independent of the working folder. It need not exist.
     fn absolute(&self, path: &Path) -> PathBuf {
         path.to_owned()
@@ -196,8 +202,9 @@ pub trait File: Send + Sync + Debug {
     fn drop_cache(&self) -> io::Result<()>;
 }
 
-/// Bytes of zeros written at once.
-const ZEROS: usize = 1 << 20;
+/// Bytes of zeros written at once. Linux caches them in folios of this size, and each later write
+/// and flush of a few KiB visits every block of its folio.
+const ZEROS: usize = 64 << 10;
 
 /// Writes zeros to a range, instead of only allocating it.
 pub(crate) fn write_zeros<F: File + ?Sized>(file: &F, range: Range<u64>) -> io::Result<()> {
