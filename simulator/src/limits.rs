@@ -56,7 +56,6 @@ pub(crate) fn draw(rng: &mut Rng) -> Limits {
         fragment_max: *rng.pick(&[4 << 10, 16 << 10]),
         md5_apart_min: SMALL_MAX,
         write_back: *rng.pick(&[4 << 10, 16 << 10, 8 << 20]),
-        direct_after: segment_len / 8,
         log_batch_max: 32 << 10,
         queue_bytes: 256 << 10,
         checkpoint_commands: rng.between(10, 80),

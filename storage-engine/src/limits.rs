@@ -47,9 +47,6 @@ pub struct Limits {
     /// Written bytes of a bulk segment after which a helper flushes early, so that the last flush
     /// of a large upload has little left to do.
     pub write_back: u64,
-    /// Bytes at the start of an extent that are written through the page cache. The rest is written
-    /// with direct I/O where possible, in batches of an eighth of this to twice as much.
-    pub direct_after: u64,
     /// A log flush that has reached this many bytes takes no more commands. With one more small
     /// object it still fits into a segment.
     pub log_batch_max: usize,
@@ -146,7 +143,6 @@ impl Limits {
             fragment_max: 1 << 20,
             md5_apart_min: 128 << 10,
             write_back: 8 << 20,
-            direct_after: 1 << 20,
             log_batch_max: 2 << 20,
             queue_bytes: 32 << 20,
             checkpoint_commands: 20_000,
