@@ -112,7 +112,7 @@ impl Listener {
                 peer,
                 reset: ResetSwitch::default(),
             };
-            tokio::spawn(connection.run(stream, slot));
+            tokio::spawn(coffer_runtime::repolling(Box::pin(connection.run(stream, slot))));
         }
         drop(self.socket);
         // Connections end at the latest when they are cut.
