@@ -1,23 +1,29 @@
 //! Reusable read buffers: a new buffer has to be zeroed, and is not in the CPU cache yet. The most
 //! recently returned buffer is lent first.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 
 /// How many idle buffers to keep. Any more, left over from a burst of reads, are freed.
 const KEPT: usize = 32;
+/// A long buffer holds as much as this many ordinary ones.
+pub(super) const LONG_FACTOR: usize = 4;
+/// Long buffers that are lent at once. A stalled client keeps its buffer, so there must be few.
+pub(super) const LONG_MAX: usize = 16;
 
 /// The buffers of one drive. Each has the same length.
 #[derive(Debug)]
 pub(crate) struct Buffers {
     len: usize,
     free: Mutex<Vec<Box<[u8]>>>,
+    /// The pool of long buffers, once one was needed.
+    long: OnceLock<Arc<Self>>,
 }
 
 impl Buffers {
     pub(crate) fn new(len: usize) -> Arc<Self> {
-        Arc::new(Self { len, free: Mutex::default() })
+        Arc::new(Self { len, free: Mutex::default(), long: OnceLock::new() })
     }
 
     /// Lends a buffer of `len` bytes. It may still hold data from an earlier read.
@@ -29,6 +35,18 @@ impl Buffers {
         let free = self.free().pop();
         let bytes = free.unwrap_or_else(|| vec![0; self.len].into());
         Buffer { bytes, len, home: Some(Arc::clone(self)) }
+    }
+
+    /// Lends a long buffer, if `len` bytes fill more than half of one and not all are in use.
+    pub(super) fn try_lend_long(&self, len: usize) -> Option<Buffer> {
+        let capacity = LONG_FACTOR * self.len;
+        if len * 2 <= capacity || len > capacity {
+            return None;
+        }
+        let pool = self.long.get_or_init(|| Self::new(capacity));
+        // Each lent buffer refers to its pool. Threads that race here exceed the limit by one each.
+        let lent = Arc::strong_count(pool) - 1;
+        (lent < LONG_MAX).then(|| pool.lend(len))
     }
 
     fn free(&self) -> MutexGuard<'_, Vec<Box<[u8]>>> {

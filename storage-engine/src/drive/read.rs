@@ -14,7 +14,7 @@ use coffer_types::ExtentId;
 use futures::stream::{self, Stream};
 use tokio::sync::{Semaphore, oneshot};
 
-use super::buffers::{Buffer, Buffers};
+use super::buffers::{Buffer, Buffers, LONG_FACTOR};
 use super::pool::SegmentPool;
 use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
 use crate::error::chain;
@@ -22,9 +22,9 @@ use crate::format::crc64;
 use crate::limits::BLOCK_LEN;
 use crate::ports::{ReadError, Runtime, ShardRange};
 
-/// The most blocks read at once for a stream.
+/// The most blocks read at once for a stream, without a long buffer.
 const STREAM_BLOCKS: usize = 4;
-/// Bytes of the longest piece.
+/// Bytes of an ordinary buffer.
 pub(super) const PIECE: usize = STREAM_BLOCKS * BLOCK_LEN;
 /// Blocks read at once for all streams together: if there are many, each reads less at a time.
 const ALL_BLOCKS: usize = 512;
@@ -69,7 +69,7 @@ impl Reader {
         Ok(whole.into())
     }
 
-    /// The runs one after the other, in pieces of up to 256 KiB, each verified.
+    /// The runs one after the other, in pieces of up to 1 MiB, each verified.
     pub(crate) fn stream(
         &self,
         ranges: Vec<ShardRange>,
@@ -108,7 +108,6 @@ impl Reader {
         mut known: Option<(ShardKey, Location)>,
     ) -> Result<Bytes, ReadError> {
         let extent = range.extent;
-        let wanted = range.offset + range.len - offset;
         let mut before = None;
         for _ in 0..LOOKUPS {
             let absent = ReadError::Absent { extent, offset };
@@ -116,14 +115,9 @@ impl Reader {
                 Some(known) => known,
                 None => self.locate(range, offset)?.ok_or(absent)?,
             };
-            let cut = Cut::of(
-                &location,
-                offset - u64::from(location.shard_offset),
-                wanted,
-                self.blocks_at_once(),
-            );
+            let (cut, buffer) = self.plan_read(&location, range, offset);
             let place = location.place();
-            match self.blocks(&location, &cut).await {
+            match self.blocks(&location, &cut, buffer).await {
                 Ok(bytes) => match cut.verify(&location, bytes.as_ref()) {
                     None => return Ok(cut.trim(bytes)),
                     Some(block) if before == Some(place) => {
@@ -144,6 +138,22 @@ impl Reader {
             }
         }
         Err(ReadError::NotNow { extent, why: "it was moved during every attempt".to_owned() })
+    }
+
+    /// The blocks to read next, and a buffer of their length. Long pieces need fewer system calls
+    /// and packets. The first piece of a range is never long, so that a response begins early.
+    fn plan_read(&self, location: &Location, range: ShardRange, offset: u64) -> (Cut, Buffer) {
+        let within = offset - u64::from(location.shard_offset);
+        let wanted = range.offset + range.len - offset;
+        if offset > range.offset {
+            let cut = Cut::of(location, within, wanted, LONG_FACTOR * STREAM_BLOCKS);
+            if let Some(buffer) = self.buffers.try_lend_long(cut.len) {
+                return (cut, buffer);
+            }
+        }
+        let cut = Cut::of(location, within, wanted, self.blocks_at_once());
+        let buffer = self.buffers.lend(cut.len);
+        (cut, buffer)
     }
 
     /// Lists a shard as damaged, so that its object is reported after the next start, too.
@@ -179,10 +189,14 @@ impl Reader {
 
     /// Reads whole blocks: from the page cache if they are there, otherwise on a thread that may
     /// block.
-    async fn blocks(&self, location: &Location, cut: &Cut) -> io::Result<Buffer> {
+    async fn blocks(
+        &self,
+        location: &Location,
+        cut: &Cut,
+        mut bytes: Buffer,
+    ) -> io::Result<Buffer> {
         let file = self.pool.file(location.segment)?;
         let at = location.offset + cut.start;
-        let mut bytes = self.buffers.lend(cut.len);
         let read = file.try_read_at(bytes.as_mut(), at)?;
         if read == cut.len {
             return Ok(bytes);

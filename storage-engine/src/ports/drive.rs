@@ -76,7 +76,7 @@ pub trait Drive: Send + Sync + Debug + 'static {
     /// the end of the range is past the end of the shard.
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>>;
 
-    /// Reads runs one after the other, in verified pieces of up to a few hundred KiB. Together, the
+    /// Reads runs one after the other, in verified pieces of up to 1 MiB. Together, the
     /// pieces are exactly the bytes of the runs. The stream ends after an error; the pieces before
     /// the error are valid.
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>>;

@@ -1,11 +1,14 @@
 //! Reads: ranges, missing shards, rot, shards that are moved during a read.
 
-use futures::StreamExt;
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt};
 use proptest::prelude::*;
 
 use super::harness::{TestDrive, content, medium, tiny};
+use crate::drive::buffers::LONG_MAX;
+use crate::drive::read::PIECE;
 use crate::drive::shards::ShardKey;
-use crate::limits::BLOCK_LEN;
+use crate::limits::{BLOCK_LEN, Limits};
 use crate::ports::{Drive, ReadError, ShardRange};
 
 fn flip(drive: &TestDrive, key: ShardKey, at: u64) {
@@ -78,6 +81,44 @@ fn a_rotten_block_is_named_and_never_served() {
         let before: Vec<u8> =
             before.iter().flat_map(|piece| piece.as_ref().expect("verified").to_vec()).collect();
         assert_eq!(before, all[..before.len()]);
+    }
+}
+
+fn with_long_fragments() -> TestDrive {
+    TestDrive::first(&Limits { fragment_max: 1 << 20, queue_bytes: 4 << 20, ..medium() })
+}
+
+#[test]
+fn stalled_readers_hold_only_a_few_long_pieces() {
+    let mut drive = with_long_fragments();
+    let extent = drive.put(1 << 20).expect("puts");
+    let all = content(extent, 1 << 20);
+    let read = || {
+        let stream = drive.drive.stream(vec![TestDrive::range(extent, 0..1 << 20)]);
+        let pieces: Vec<Bytes> = drive.run(stream.try_collect()).expect("reads");
+        assert!(pieces.concat() == all, "wrong bytes");
+        pieces
+    };
+    let lengths = || read().iter().map(Bytes::len).collect::<Vec<_>>();
+    let mut held: Vec<_> = (0..LONG_MAX).map(|_| read()).collect();
+    assert_eq!(lengths(), [PIECE; 4]);
+    assert!(held.pop().is_some());
+    assert_eq!(lengths(), [PIECE, 3 * PIECE]);
+}
+
+#[test]
+fn a_long_piece_is_trimmed_and_verified_to_its_end() {
+    let mut drive = with_long_fragments();
+    let extent = drive.put(2 << 20).expect("puts");
+    let all = content(extent, 2 << 20);
+    flip(&drive, ShardKey { extent, shard: 0, fragment: 1 }, (1 << 20) - 1);
+    let last_block = (2 << 20) - BLOCK_LEN as u64;
+    for cold in [false, true] {
+        drive.world.disk.set_cold(cold);
+        let read = drive.read_range(extent, 70_001..2_000_001).expect("reads");
+        assert!(read == all[70_001..2_000_001], "cold: {cold}");
+        let read = drive.read_range(extent, 0..2 << 20);
+        assert!(matches!(read, Err(ReadError::Corrupt { offset, .. }) if offset == last_block));
     }
 }
 
