@@ -15,7 +15,6 @@ use bytes::Bytes;
 
 use super::bulk::{Bulk, Queued, scan};
 use super::log::LogSegments;
-use super::packing::Packing;
 use super::pool::{OpenSegment, SegmentPool};
 use super::reader::SegmentReader;
 use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
@@ -48,14 +47,8 @@ type Live = (ShardKey, Location, Bytes);
 impl Compactor {
     /// Runs until the drive closes or fails.
     pub(crate) async fn run(mut self, is_closing: impl Fn() -> bool + Send) {
-        let now = self.world.clock.monotonic();
-        let mut packing = Packing::new(&self.limits, now, self.log.set().durable());
         while !is_closing() {
-            let stepped = match self.step().await {
-                Ok(false) => self.pack(&mut packing).await,
-                stepped => stepped,
-            };
-            match stepped {
+            match self.step().await {
                 Ok(true) => {}
                 // A full drive is reported by the writes that it refuses. Deletes may help.
                 Ok(false) | Err(DriveError::Full) => self.world.runtime.sleep(PAUSE).await,
@@ -89,28 +82,6 @@ impl Compactor {
                 Ok(true)
             }
         }
-    }
-
-    /// Packs one retired log segment if that is due; returns whether it did.
-    async fn pack(&mut self, packing: &mut Packing) -> Result<bool, DriveError> {
-        let started = self.world.clock.monotonic();
-        if !packing.take_turn(started, self.log.set().durable())
-            || !self.pool.allows_optional_copies()
-            // A rebuild needs the drives more.
-            || self.log.set().members().away().count() > 0
-        {
-            return Ok(false);
-        }
-        let mut log_segments = self.segments();
-        log_segments.retain(|SegmentUse { segment, .. }| {
-            !self.skip.contains(segment)
-                && self.shards.segment(*segment).is_some_and(|row| row.stream == Stream::Log)
-        });
-        let Some(segment) = packing.choose(&log_segments, &self.limits) else { return Ok(false) };
-        self.compact(&segment).await?;
-        packing.end_turn(started, self.world.clock.monotonic());
-        tracing::debug!(segment = segment.segment, "a log segment was packed");
-        Ok(true)
     }
 
     fn segments(&self) -> Vec<SegmentUse> {

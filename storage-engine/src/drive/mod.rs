@@ -12,7 +12,6 @@ pub(crate) mod log;
 pub(crate) mod members;
 pub mod mount_table;
 mod os_file;
-mod packing;
 pub mod placement;
 pub mod pool;
 pub(crate) mod port_set;

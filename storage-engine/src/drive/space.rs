@@ -73,13 +73,8 @@ fn reachable(segment: &SegmentUse, limits: &Limits) -> u64 {
 }
 
 /// The bytes of a closed segment that copying would free.
-pub(super) fn dead(segment: &SegmentUse, limits: &Limits) -> u64 {
+fn dead(segment: &SegmentUse, limits: &Limits) -> u64 {
     reachable(segment, limits).saturating_sub(footprint(segment))
-}
-
-/// Whether enough of a closed segment is dead to pay for copying the rest.
-pub(super) fn is_worth_copying(segment: &SegmentUse, limits: &Limits) -> bool {
-    dead(segment, limits) >= reachable(segment, limits) / LEAST_GAIN
 }
 
 /// The next step to free space. `skip` names segments that could not be compacted since the start.
@@ -103,7 +98,8 @@ pub(crate) fn plan(segments: &[SegmentUse], skip: &[u32], limits: &Limits, need:
         return Plan::Rest;
     }
     let worth = |segment: &&SegmentUse| {
-        !skip.contains(&segment.segment) && is_worth_copying(segment, limits)
+        !skip.contains(&segment.segment)
+            && dead(segment, limits) >= reachable(segment, limits) / LEAST_GAIN
     };
     // The lowest live share, compared without dividing.
     let emptiest = closed().filter(worth).min_by(|a, b| {

@@ -21,13 +21,6 @@ impl SegmentPool {
         self.state().space.is_roomy()
     }
 
-    /// Whether data may be copied without need. Not where a snapshot may keep the original, since
-    /// that would take space instead of freeing it.
-    pub(crate) fn allows_optional_copies(&self) -> bool {
-        let state = self.state();
-        state.space.is_roomy() && !state.space.is_reuse_costly()
-    }
-
     /// Whether uploads get no segment: nothing may be stored under the epoch of this start before
     /// the log has recorded it.
     pub(crate) fn hold_uploads(&self, wait: bool) {

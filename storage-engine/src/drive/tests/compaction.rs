@@ -302,32 +302,6 @@ fn a_log_segment_is_left_alone_until_it_is_retired() {
 }
 
 #[test]
-fn a_quiet_drive_packs_log_segments_that_compaction_leaves_alone() {
-    let mut drive = TestDrive::first(&tiny());
-    let mut last = 0;
-    for _ in 0..6 {
-        let (to, rows) = log_segment(&mut drive, 41);
-        drive.shards.insert(&to, &rows).expect("inserts");
-        drive.known.extend(rows.iter().map(|(key, _)| (key.extent, 500)));
-        last = to.generation;
-    }
-    drive.log.open(last + 1, [(0, u32::MAX)].into(), 0);
-    drive.log.begin(last + 1);
-    let floors = [(GroupId(1), 1)].into_iter().collect();
-    drive.run(drive.log.retire(&drive.log.retirable(&floors))).expect("retires");
-    drive.settle();
-    assert_eq!(drive.used_segments(), 6);
-
-    let worker = drive.drive.compactor().run(|| false);
-    drive.world.ports.runtime.spawn("compaction", Box::pin(worker));
-    drive.world.runtime.run_for(8 * drive.limits.trim_after);
-    assert!(drive.used_segments() < 6, "{} segments", drive.used_segments());
-    assert!(drive.shards.segments().into_iter().all(|(_, row)| row.stream == Stream::Bulk));
-    drive.check_counts();
-    drive.cut(|_| Fate::Garbage).check_known();
-}
-
-#[test]
 fn recovery_may_tell_a_batch_twice() {
     let mut drive = TestDrive::first(&tiny());
     let (to, rows) = log_segment(&mut drive, 5);
