@@ -32,8 +32,7 @@ pub struct Limits {
     /// Free segments kept ready for use.
     pub pool_target: usize,
     /// Further free segments are deleted once they have not been needed for this long. It is also
-    /// the least time between two rounds of dumps that are written only to free space, and
-    /// between two segments that a drive packs.
+    /// the least time between two rounds of dumps that are written only to free space.
     pub trim_after: Duration,
     /// How many segment files stay open; those in use are never closed. A drive can have more
     /// segments than a process may have open files.

@@ -193,14 +193,12 @@ async fn retire(store: &Store) -> Result<(), String> {
     store.local().log.segments.retire(&segments).await.map_err(|error| chain(&error))
 }
 
-/// Writes a dump to each drive that keeps dumps.
+/// Writes the same dump to each drive that keeps dumps.
 async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Result<(), String> {
     let (begun, expected) = (DumpSpace::begin(store, group), space.expected(store, group));
-    let keepers = store.drives().members().keepers();
+    let (view, keepers) = (store.view(group), store.drives().members().keepers());
     for pool in keepers {
-        // While a view exists, checkpoints cannot reuse pages, and the index file grows for good.
-        // So each drive gets a view of its own. The log is kept for the oldest of their dumps.
-        let view = store.view(group);
+        let view = view.clone();
         let (own, target) = (store.clone(), Arc::clone(&pool));
         let work = move || write(&own, &target, group, &view, expected);
         let written =
