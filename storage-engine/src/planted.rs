@@ -61,6 +61,10 @@ pub enum PlantedBug {
     StaleLayoutCommitted,
     /// A drain releases shards without reading those that stay.
     DrainWithoutVerifying,
+    /// The record of a clean stop is trusted although files have changed since.
+    StaleStopRecordTrusted,
+    /// The copies of an index that a start has adopted are never compared.
+    AdoptedCopiesNotCompared,
     /// Free segments that are not needed stay in the pool for good.
     FreeSegmentsKept,
     /// A lifecycle rule acts when the clock reaches the date, whatever the log time is.

@@ -15,6 +15,7 @@ use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::index::{Index, OpenIndexError};
 use crate::model::all_groups;
+use crate::planted::PlantedBug;
 use crate::store::Store;
 
 /// The name of a drive index.
@@ -35,7 +36,7 @@ pub(crate) fn start(store: &Store) {
     let check = async move {
         let mut pause = PAUSES[0];
         while !own.is_closing() {
-            groups.retain(|group| !of_group(&own, *group));
+            groups.retain(|group| !after_start(&own, *group));
             drives.retain(|drive| !of_drive(&own, drive) && !drive.pool().has_failed());
             if groups.is_empty() && drives.is_empty() {
                 own.checkpoints().checked.turn(true);
@@ -87,6 +88,31 @@ pub(crate) async fn passed(store: &Store) -> bool {
     let wait = async move { checked.checkpoints().checked.until(true).await };
     store.tasks().until_closing(Box::pin(wait)).await;
     store.checkpoints().checked.is_on() && store.local().damaged_index.get().is_none()
+}
+
+/// Checks the index of a group, and all copies that the start has adopted. Returns whether that is
+/// done. Blocks.
+fn after_start(store: &Store, group: GroupId) -> bool {
+    let index = store.index(group);
+    let mirror = index.mirror();
+    let first_copy = || mirror.slots().first().copied();
+    if !mirror.is_adopted() {
+        return of_group(store, group);
+    }
+    let checked_copy = first_copy();
+    // Any drive can hold the pages that change meanwhile, so one that fills up stalls nothing.
+    let scratch =
+        store.drives().serving().into_iter().max_by_key(|drive| drive.pool().space().available);
+    if !scratch.is_some_and(|drive| check(store, &drive, index, &group_name(group))) {
+        return false;
+    }
+    if mirror.damage().is_some() || store.limits().planted.is(PlantedBug::AdoptedCopiesNotCompared)
+    {
+        return true;
+    }
+    // If the first copy is dropped on the way, the next one has been read only in part.
+    let goes_on = || !store.is_closing() && first_copy() == checked_copy;
+    mirror.compare_copies(goes_on).is_ok() && goes_on()
 }
 
 /// Checks the index of a group, unless it has copies to be compared with. Returns whether that is

@@ -63,6 +63,7 @@ pub struct Moved {
 }
 
 #[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct Census {
     /// The members that it holds for; `None` while it is being taken again.
     pub(crate) stamp: Option<Stamp>,
@@ -73,6 +74,12 @@ pub(crate) struct Census {
     pub(crate) lacks_room: bool,
     /// Whether some extent can be read only with shards that are damaged, or on failed drives.
     pub(crate) needs_rescue: bool,
+    /// Whether some extent should move.
+    pub(crate) has_work: bool,
+    /// Whether the rebalancer has tried to move any since the start.
+    pub(crate) has_begun_moves: bool,
+    /// Whether it comes from the record of a clean stop, and not from a count by this process.
+    pub(crate) is_restored: bool,
     /// The members for which all copies of the metadata were last read.
     pub(crate) metadata_verified: Option<Stamp>,
     pub(crate) moving: Option<Moving>,

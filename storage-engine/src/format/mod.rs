@@ -15,6 +15,7 @@
 
 pub mod backup;
 pub mod batch;
+pub(crate) mod clean_stop;
 pub mod command_header;
 pub mod consensus_entry;
 pub mod dump;

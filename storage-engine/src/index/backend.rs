@@ -92,11 +92,23 @@ pub(super) struct FileBackend {
     file: Arc<dyn File>,
     state: Arc<BackendState>,
     verifier: Verifier,
+    /// If these are adopted, a corrupt page is looked for in each of them.
+    copies: Option<Arc<Mirror>>,
 }
 
 impl FileBackend {
     pub(super) fn new(file: Arc<dyn File>, state: Arc<BackendState>) -> Self {
-        Self { file, state, verifier: Verifier::default() }
+        Self { file, copies: state.mirror.clone(), state, verifier: Verifier::default() }
+    }
+
+    pub(super) fn with_copies(self, copies: Option<Arc<Mirror>>) -> Self {
+        Self { copies, ..self }
+    }
+
+    fn read_from_other_copy(&self, offset: u64, out: &mut [u8]) -> bool {
+        let is_intact = |bytes: &[u8]| self.verifier.matches_parent(offset, bytes);
+        let adopted = self.copies.as_ref().filter(|mirror| mirror.is_adopted());
+        adopted.is_some_and(|mirror| mirror.read_intact(out, offset, is_intact))
     }
 
     /// A backend over the current contents of the file. It never changes the file.
@@ -116,8 +128,13 @@ impl StorageBackend for FileBackend {
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         self.state.call(|| {
-            self.file.read_exact_at(out, offset)?;
-            self.verifier.verify(offset, out)
+            let read = self.file.read_exact_at(out, offset);
+            match read.and_then(|()| self.verifier.verify(offset, out)) {
+                Err(error) if is_damage(error.kind()) && self.read_from_other_copy(offset, out) => {
+                    Ok(())
+                }
+                verified => verified,
+            }
         })
     }
 

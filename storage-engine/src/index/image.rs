@@ -33,7 +33,9 @@ impl Index {
         let file = replace(fs, &path).and_then(|file| fs.remove_file(&path).map(|()| file));
         let image = self.image(file.ok(), Box::new(goes_on), Box::new(has_room));
         let options = IndexOptions { cache_bytes: CACHE_BYTES, ..self.options().clone() };
-        check_file(Arc::new(image.map_err(OpenIndexError::Io)?), &options).map(drop)
+        let image = image.map_err(OpenIndexError::Io)?;
+        let copies = Arc::clone(&image.mirror);
+        check_file(Arc::new(image), Some(copies), &options).map(drop)
     }
 
     fn image(

@@ -3,8 +3,9 @@
 //! Every copy gets the same writes and flushes in the same order, so each is a valid index by
 //! itself after any crash. They may differ then; a start opens one and makes the others anew. A copy
 //! that fails, or gives a damaged page, is left behind, as if its drive had lost power. The last one
-//! is never left.
+//! is never left. After a clean stop they are identical, and are [`adopted`].
 
+mod adopted;
 mod replacement;
 
 use std::io::{self, IoSlice};
@@ -24,6 +25,7 @@ use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
 use crate::sync::lock;
 
+pub(crate) use adopted::IndexCopy;
 pub(super) use replacement::Replacement;
 
 /// Bytes that are copied while writes wait.
@@ -53,6 +55,8 @@ pub(crate) struct Mirror {
     damage: OnceLock<&'static str>,
     /// The files that a compaction has put in place of these.
     successor: OnceLock<Arc<Self>>,
+    /// Whether the copies are those of an earlier process.
+    is_adopted: bool,
 }
 
 impl Mirror {
@@ -61,9 +65,22 @@ impl Mirror {
     }
 
     fn with(copies: Vec<Copy>) -> Arc<Self> {
+        Arc::new(Self::new(copies))
+    }
+
+    fn new(copies: Vec<Copy>) -> Self {
         let copies = ArcSwap::from_pointee(copies);
         let (writing, errors, pages, reports_damage, damage, successor) = Default::default();
-        Arc::new(Self { copies, writing, errors, pages, reports_damage, damage, successor })
+        Self {
+            copies,
+            writing,
+            errors,
+            pages,
+            reports_damage,
+            damage,
+            successor,
+            is_adopted: false,
+        }
     }
 
     /// Says on which drive the file is that was opened.
@@ -222,6 +239,14 @@ impl Mirror {
     /// Reads all copies from their devices, and leaves those behind that are damaged where another
     /// one is not. Blocks.
     pub(crate) fn scrub(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
+        self.read_copies(goes_on, |copy, error| self.lose(copy, error))
+    }
+
+    fn read_copies(
+        &self,
+        goes_on: impl Fn() -> bool,
+        on_mismatch: impl Fn(&Copy, io::Error),
+    ) -> io::Result<()> {
         let (mut at, mut buffer) = (0, vec![0; CHUNK]);
         if self.slots().len() > 1 {
             self.drop_cache()?;
@@ -233,7 +258,7 @@ impl Mirror {
             if self.any(|file| self.read(file, chunk, at)).is_ok() {
                 for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
                     if let Err(error) = self.read(&*copy.file, chunk, at) {
-                        self.lose(copy, error);
+                        on_mismatch(copy, error);
                     }
                 }
             }

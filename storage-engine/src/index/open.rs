@@ -71,11 +71,19 @@ impl Index {
         check_max: u64,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         Place::new(file_system, path).remove_replacement();
-        let file = existing(file_system, path)?;
+        Self::open_mirror(existing(file_system, path)?, options, check_max)
+    }
+
+    pub(super) fn open_mirror(
+        file: Arc<Mirror>,
+        options: &IndexOptions,
+        check_max: u64,
+    ) -> Result<(Self, IndexWriter), OpenIndexError> {
         let is_unchecked = file.len().map_err(OpenIndexError::Io)? > check_max;
         if !is_unchecked {
             // Through the mirror, which thereby knows all pages.
-            check_file(Arc::clone(&file) as _, options)?;
+            check_file(Arc::clone(&file) as _, None, options)?;
+            file.compare_copies(|| true).map_err(OpenIndexError::Io)?;
         }
         let opened = open_even_if_full(file, options)?;
         Ok(Shared::start(Opened { is_unchecked, ..opened }))
@@ -193,17 +201,20 @@ pub fn check(
     path: &Path,
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
-    check_file(existing(file_system, path)?, options)
+    check_file(existing(file_system, path)?, None, options)
 }
 
+/// A page that is corrupt in `file` is no error if one of the adopted `copies` has it.
 pub(super) fn check_file(
     file: Arc<dyn File>,
+    copies: Option<Arc<Mirror>>,
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
     settle(&*file)?;
     let state = Arc::new(BackendState::default());
     let backend =
         FileBackend::shadow(file, &options.name, Arc::clone(&state)).map_err(OpenIndexError::Io)?;
+    let backend = backend.with_copies(copies);
     let (loaded, _) = open_database(backend, &state, &Arc::new(options.clone()))?;
     guarded(&state, || {
         let Loaded { mut database, base } = loaded;

@@ -57,6 +57,13 @@ impl Verifier {
         verified.ok_or_else(|| damaged_page(page))
     }
 
+    /// Whether a node has the checksum in its parent. False for pages that this database has written.
+    pub(super) fn matches_parent(&self, offset: u64, bytes: &[u8]) -> bool {
+        let page = offset / PAGE;
+        let is_expected = matches!(lock(&self.0).page(page), Page::Expected { .. });
+        is_expected && self.node(page, bytes).is_some()
+    }
+
     /// Notes that a range is being written.
     pub(super) fn written(&self, offset: u64, len: usize) {
         let mut state = lock(&self.0);

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::accepted::MEMBER_ADVICE;
-use super::history;
 use super::loss::Loss;
 use super::member::{LoadMember, Member};
-use super::{EngineConfig, StartReport, refused};
+use super::{EngineConfig, StartReport, clean_stop, history, refused};
 use crate::drive::DriveRefused;
 use crate::drive::drives::Absence;
 use crate::drive::health::Fault;
 use crate::drive::layout::member::{Content, MemberFolder};
 use crate::error::{OpenError, chain};
+use crate::format::clean_stop::StopRecord;
 use crate::format::identity::{CLUSTER, Identity};
 use crate::format::roster::{Roster, Slot};
 use crate::format::store_key::StoreKey;
@@ -37,6 +37,7 @@ pub(super) struct Assembled {
     pub(super) key: StoreKey,
     pub(super) members: Vec<Member>,
     pub(super) absences: BTreeMap<Slot, Absence>,
+    pub(super) stop_records: BTreeMap<Slot, StopRecord>,
 }
 
 fn refuse<T>(why: &str) -> Result<T, OpenError> {
@@ -244,6 +245,7 @@ impl<'a> Folders<'a> {
             self.drives.iter().map(|(root, it)| (&**root, history::has_parted(roster, it)));
         history::check(parted).or_else(|why| refuse(&why))?;
         let (mut members, mut absences) = (Vec::new(), BTreeMap::new());
+        let mut stop_records = BTreeMap::new();
         // A server that has ended keeps the lock of a drive that hangs. No server can write with one
         // drive, except for one of a pair.
         let mut spares_locked = true;
@@ -267,6 +269,11 @@ impl<'a> Folders<'a> {
             });
             let loaded = match opened {
                 Some(Ok(drive)) => {
+                    if !how.only_checks {
+                        let fs = &*self.world.file_system;
+                        let record = clean_stop::take(fs, &drive.paths, how.limits.planted);
+                        stop_records.extend(record.map(|record| (slot, record)));
+                    }
                     how.scanned(drive, slot, report).map_err(|it| (Fault::Io, it.to_string()))
                 }
                 Some(Err(error @ DriveRefused::Locked { .. })) if !may_be_locked(slot) => {
@@ -290,7 +297,7 @@ impl<'a> Folders<'a> {
         let parted = pools.map(|it| Ok((it.paths().root(), history::goes_beyond(roster, it)?)));
         let parted = parted.collect::<Result<Vec<_>, String>>();
         parted.and_then(history::check).or_else(|why| refuse(&why))?;
-        Ok(Assembled { key, members, absences })
+        Ok(Assembled { key, members, absences, stop_records })
     }
 
     fn why_missing(&self, path: &str) -> (Fault, String) {

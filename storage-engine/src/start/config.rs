@@ -18,6 +18,7 @@ pub enum StoreKeySource {
 /// Where an engine's sizes and triggers come from. An existing drive always keeps its segment
 /// length.
 #[derive(Clone, Debug)]
+#[allow(clippy::large_enum_variant, reason = "there is one for each store")]
 pub enum Sizes {
     /// From the size of the drive.
     ByDrive {
@@ -79,6 +80,8 @@ impl EngineConfig {
 pub struct StartReport {
     /// Whether the drive was formatted by this start.
     pub formatted: bool,
+    /// Whether the index copies and the redundancy count of a clean stop were reused.
+    pub resumed: bool,
     /// Commands replayed from the log.
     pub replayed_commands: u64,
     /// Bytes of the log that were read.

@@ -1,17 +1,19 @@
 //! Opening the index of each group, or building it from its newest dump.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use coffer_types::GroupId;
 
+use super::clean_stop::CleanStop;
 use super::{Member, StartReport, refused};
 use crate::commit::group_name;
 use crate::drive::pool::SegmentPool;
 use crate::error::OpenError;
 use crate::index::{
-    self, Index, IndexOptions, IndexWriter, OpenIndexError, Position, dump, set_aside,
+    self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, dump, set_aside,
 };
 use crate::limits::Limits;
 use crate::metadata::state_machine::Group;
@@ -25,6 +27,8 @@ pub(super) struct Indexes<'a> {
     limits: &'a Limits,
     /// The drive on which each index is opened.
     homes: BTreeMap<GroupId, &'a SegmentPool>,
+    /// The copies that a clean stop left identical. That holds only until the index is first opened.
+    identical: RefCell<BTreeMap<GroupId, Vec<IndexCopy>>>,
 }
 
 /// Orders positions in a group's log. A history that was abandoned has an older term, no matter how
@@ -35,8 +39,13 @@ pub(super) fn rank(position: Position) -> (u64, u64) {
 
 impl<'a> Indexes<'a> {
     /// Finds the copy of each index that is furthest ahead. Any other is only older.
-    pub(super) fn find(members: &'a [Member], limits: &'a Limits) -> Self {
-        let mut found = Self { members, limits, homes: BTreeMap::new() };
+    pub(super) fn find(
+        members: &'a [Member],
+        limits: &'a Limits,
+        stop: Option<&CleanStop>,
+    ) -> Self {
+        let mut found =
+            Self { members, limits, homes: BTreeMap::new(), identical: RefCell::default() };
         for group in all_groups() {
             let worth = |pool: &&SegmentPool| {
                 let position =
@@ -45,8 +54,24 @@ impl<'a> Indexes<'a> {
             };
             let home = members.iter().rev().map(|member| &*member.pool).max_by_key(worth);
             found.homes.extend(home.map(|home| (group, home)));
+            if let Some((stop, home)) = stop.zip(home)
+                && stop.has_copy(home.slot(), group)
+            {
+                let copies = found.copies(stop, group);
+                found.identical.get_mut().insert(group, copies);
+            }
         }
         found
+    }
+
+    fn copies(&self, stop: &CleanStop, group: GroupId) -> Vec<IndexCopy> {
+        let holders = self.members.iter().filter(|member| stop.has_copy(member.pool.slot(), group));
+        let copy = |Member { pool, .. }: &Member| IndexCopy {
+            slot: pool.slot(),
+            file_system: Arc::clone(&pool.world().file_system),
+            path: pool.paths().index(&group_name(group)),
+        };
+        holders.map(copy).collect()
     }
 
     fn file(&self, group: GroupId) -> (&Arc<dyn FileSystem>, PathBuf) {
@@ -72,6 +97,14 @@ impl<'a> Indexes<'a> {
         report: &mut StartReport,
     ) -> Result<Group, OpenError> {
         let ((file_system, path), options) = (self.file(group), self.options(group));
+        let identical = self.identical.borrow_mut().remove(&group);
+        // After an error, the full check below finds out what is wrong.
+        if let Some(copies) = identical.filter(|_| rebuild.is_none())
+            && let Ok((index, writer)) =
+                Index::adopt(&copies, &options, self.limits.index_check_max)
+        {
+            return Ok(Group { id: group, index, writer });
+        }
         let opened = |(index, writer): (Index, IndexWriter)| {
             index.mirror().is_on(self.homes[&group].slot());
             Group { id: group, index, writer }

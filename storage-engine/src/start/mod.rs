@@ -13,6 +13,7 @@
 
 mod accepted;
 mod assemble;
+mod clean_stop;
 mod clock;
 mod cluster;
 mod config;
@@ -43,6 +44,7 @@ use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use tokio::sync::OnceCell;
 
 use self::assemble::{Assembled, Folders};
+use self::clean_stop::CleanStop;
 use self::member::LoadMember;
 use crate::background;
 use crate::bucket::BucketError;
@@ -99,12 +101,25 @@ pub(crate) struct Loaded {
     absences: BTreeMap<Slot, Absence>,
     /// Folders that are to become drives.
     joining: Vec<PathBuf>,
+    /// The last stop, if nothing has changed since.
+    clean_stop: Option<CleanStop>,
     pub(crate) segments: Arc<LogSegments>,
     pub(crate) states: StateMachines,
     pub(crate) end: LogEnd,
     /// What the log has lost, if that was accepted.
     pub(crate) losses: Vec<loss::Loss>,
     pub(crate) report: StartReport,
+}
+
+impl Loaded {
+    /// Whether the indexes were complete as they were found, and the log is intact.
+    fn is_unchanged(&self) -> bool {
+        self.report.replayed_commands == 0
+            && self.report.rebuilt_indexes.is_empty()
+            && self.report.damage.is_empty()
+            && self.losses.is_empty()
+            && self.end.doubtful.is_none()
+    }
 }
 
 /// How to load.
@@ -119,6 +134,8 @@ pub(crate) struct Load {
     /// it is, and a loss is accepted only so that the check can continue: no index may skip it for
     /// good.
     pub(crate) only_checks: bool,
+    /// Whether the records of a clean stop may be used. Only a server without peers does that.
+    pub(crate) may_resume: bool,
     /// What the folder may hold.
     pub(crate) expects: Expects,
 }
@@ -143,6 +160,7 @@ impl Load {
             rebuild: BTreeSet::new(),
             rebuild_shards: false,
             only_checks: false,
+            may_resume: false,
             expects: Expects::Store,
         }
     }
@@ -158,8 +176,9 @@ async fn open_once(
     let (load_world, asked) = (world.clone(), config.clone());
     let peers = links.clone();
     let expects = if peers.is_some() { Expects::Store } else { Expects::StoreOrNothing };
+    let may_resume = peers.is_none() && !config.accept_loss;
     let load = move || {
-        let loaded = load_explained(Load { expects, ..Load::of(load_world, asked) })?;
+        let loaded = load_explained(Load { may_resume, expects, ..Load::of(load_world, asked) })?;
         cluster::check_membership(&loaded, peers.as_ref()).map(|()| loaded)
     };
     let mut loaded = blocking(&world, load).await??;
@@ -167,7 +186,16 @@ async fn open_once(
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
     }
     let joining = loaded.joining.clone();
-    let (store, mut report) = apart(&world, serve(loaded, config, tasks, links)).await??;
+    let clean_stop = loaded.clean_stop.take().filter(|_| loaded.is_unchanged());
+    let serving = async move {
+        let (store, mut report) = serve(loaded, config, tasks, links).await?;
+        report.resumed = clean_stop.is_some_and(|stop| stop.restore(&store));
+        Ok::<_, OpenError>((store, report))
+    };
+    let (store, mut report) = apart(&world, serving).await??;
+    if report.resumed {
+        tracing::info!("the drives are unchanged since a clean stop");
+    }
     let finished = match store.member() {
         Some(member) => {
             cluster::start_jobs(&store, member);
@@ -228,8 +256,8 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let mut report = StartReport::default();
     let Found { identity, drives, limits, joining, read_everything, loss, mended } =
         find(&load, &mut report)?;
-    let (Load { world, config, rebuild, only_checks, .. }, Assembled { key, members, absences }) =
-        (load, drives);
+    let Load { world, config, rebuild, only_checks, may_resume, .. } = load;
+    let Assembled { key, members, absences, stop_records } = drives;
     let pools: Vec<_> = members.iter().map(|member| Arc::clone(&member.pool)).collect();
     let snapshot = install::apply_staged(&identity, &pools, only_checks)?;
     for pool in &pools {
@@ -237,11 +265,14 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         pool.require_feature(identity.incompatible & !CLUSTER);
     }
     let set = DriveSet::new(identity.roster.clone(), &pools, config.protection.parity);
+    let clean_stop = CleanStop::accept(stop_records, &set.members(), &members)
+        .filter(|_| may_resume && snapshot.is_none());
     let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
     let replay = replay::Replay {
         limits: &limits,
         members: &members,
-        indexes: indexes::Indexes::find(&members, &limits),
+        indexes: indexes::Indexes::find(&members, &limits, clean_stop.as_ref()),
+        after_clean_stop: clean_stop.is_some(),
         segments: &segments,
         only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),
         accept_loss: config.accept_loss,
@@ -267,6 +298,7 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         members,
         absences,
         joining,
+        clean_stop,
         segments,
         states,
         end,
@@ -354,7 +386,12 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
     let how = LoadMember { world, limits: &limits, rebuild, only_checks };
     let (member, read_everything, loss) = how.unscanned(drive, 0, config.accept_loss, report)?;
-    let drives = Assembled { key, members: vec![member], absences: BTreeMap::new() };
+    let drives = Assembled {
+        key,
+        members: vec![member],
+        absences: BTreeMap::new(),
+        stop_records: BTreeMap::new(),
+    };
     Ok(Found { identity, drives, limits, joining, loss, read_everything, mended })
 }
 
@@ -400,7 +437,7 @@ fn limits(world: &World, config: &EngineConfig) -> Result<Limits, OpenError> {
 
 /// Each further drive has an index and a queue of its own, so each gets less of the memory.
 fn within_memory(limits: Limits, memory: Option<usize>, drives: usize) -> Limits {
-    limits.within_memory(memory.unwrap_or(usize::MAX) / (drives.max(1) + 3) * 4)
+    limits.with_drives(drives).within_memory(memory.unwrap_or(usize::MAX) / (drives.max(1) + 3) * 4)
 }
 
 /// The size of the file system that a folder is on, or would be created on.
@@ -486,6 +523,7 @@ async fn serve(
         lifecycle: LifecycleState::new(loaded.report.formatted),
         identity,
         hold: Mutex::default(),
+        baselines: Mutex::default(),
         maintenance: MaintenanceState::default(),
         md5_pool: Md5Pool::new(Arc::clone(&world.runtime)),
         world,

@@ -36,6 +36,7 @@ pub(super) struct Replay<'a> {
     pub(super) indexes: Indexes<'a>,
     pub(super) segments: &'a LogSegments,
     pub(super) only: Option<OnlyDrive<'a>>,
+    pub(super) after_clean_stop: bool,
     pub(super) accept_loss: bool,
     pub(super) only_checks: bool,
 }
@@ -299,7 +300,8 @@ impl Replay<'_> {
         let from = match &self.only {
             _ if stepping => From::Everything,
             Some(only) => only.from(states),
-            None => oldest_checkpoint(states),
+            None if self.after_clean_stop => From::CleanStop(oldest_checkpoint(states)),
+            None => From::Place(oldest_checkpoint(states)),
         };
         let furthest = states.positions().map(|(_, position)| position.sequence).max().unwrap_or(0);
         let mut commands = 0;
@@ -421,8 +423,8 @@ fn is_ahead(a: Position, b: Position) -> bool {
 }
 
 /// Where reading begins with several drives.
-fn oldest_checkpoint(states: &StateMachines) -> From {
+fn oldest_checkpoint(states: &StateMachines) -> LogPlace {
     let places = states.positions().map(|(_, it)| (it.segment, it.offset, it.sequence));
     let (generation, offset, sequence) = places.min().unwrap_or_default();
-    From::Place(LogPlace { segment: 0, generation, offset, sequence })
+    LogPlace { segment: 0, generation, offset, sequence }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::future::{Either, join_all, select};
 
+use super::clean_stop::Draft;
 use crate::commit::{self, Released};
 use crate::drive::health::SILENT_MAX;
 use crate::drive::{LocalDrive, layout};
@@ -39,7 +40,14 @@ async fn stop(store: &Store) -> Result<(), MetadataError> {
     }
     let own = store.clone();
     let last = move || {
-        let Some(sequence) = checkpoint_last(&own)? else { return Ok(()) };
+        let draft = Draft::of(&own);
+        let closed = checkpoint_last(&own)?;
+        if let Some(draft) = draft.filter(|_| closed.is_complete)
+            && let Err(error) = draft.write(&own)
+        {
+            tracing::info!(%error, "the stop was not recorded; the next start takes longer");
+        }
+        let Some(sequence) = closed.sequence else { return Ok(()) };
         for drive in own.drives().serving() {
             let fs = &*drive.pool().world().file_system;
             if let Err(error) = layout::note_end(fs, drive.paths(), sequence) {
@@ -79,21 +87,32 @@ fn abandon(store: &Store) {
     }
 }
 
+/// The result of the last checkpoints.
+#[derive(Default)]
+struct Closed {
+    /// The last sequence of the log before its final mark, if anything was written.
+    sequence: Option<u64>,
+    /// Whether every index was checkpointed and closed.
+    is_complete: bool,
+}
+
 /// Makes everything durable, so that the next start replays nothing, and closes all indexes, even
-/// if one of them fails. A full drive is not an error: the log has what the indexes lack. Returns
-/// the last sequence of the log before its final mark, if anything was written. Blocks.
-fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
+/// if one of them fails. A full drive is not an error: the log has what the indexes lack. Blocks.
+fn checkpoint_last(store: &Store) -> Result<Closed, MetadataError> {
     let close =
         |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
+    let shards: Vec<_> = store.drives().serving().iter().map(close).collect();
+    let all_drives_closed = shards.iter().all(Result::is_ok);
     // One of several drives fails alone.
-    let shards = store.drives().serving().iter().map(close).reduce(Result::or).unwrap_or(Ok(()));
+    let shards = shards.into_iter().reduce(Result::or).unwrap_or(Ok(()));
     if store.drives().set().is_read_only() {
         // The last batch that the indexes have may be on too few drives.
-        return Ok(None);
+        return Ok(Closed::default());
     }
     let mut machines = commit::lock(&store.local().log.machines);
     machines.reach_end();
     let groups = commit::checkpoint_all(machines.states.groups_mut());
+    let is_complete = all_drives_closed && groups.is_ok();
     let is_full = |error: &CheckpointError| {
         let failed = machines.checkpoints.state.failure.get().is_some();
         error.is_full() || (matches!(error, CheckpointError::FailedBefore) && !failed)
@@ -105,5 +124,6 @@ fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
     }
     .map_err(MetadataError::DriveFailed)?;
     // The last record is a mark: losing it alone loses nothing.
-    Ok(machines.checkpoints.end.map(|end| end.sequence.saturating_sub(2)))
+    let sequence = machines.checkpoints.end.map(|end| end.sequence.saturating_sub(2));
+    Ok(Closed { sequence, is_complete })
 }

@@ -203,7 +203,9 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         is_counted,
         redundancy: is_many.then_some(census.redundancy),
         lacks_room: census.lacks_room,
-        is_unchecked: store.is_unchecked(),
+        // A restored count relies on drive indexes that this process may not have read yet.
+        is_unchecked: store.is_unchecked()
+            || (census.is_restored && !store.checkpoints().checked.is_on()),
         lacks_drives: is_many && !members.can_spare(&[]),
         lacks_changes: is_many && !members.have_all_changes(),
         accepts_drives: members.may_grow().is_ok(),

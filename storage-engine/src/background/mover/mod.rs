@@ -6,8 +6,8 @@
 //! ```
 //!
 //! Healing, draining, growing and balancing are this one job. It keeps nothing of its own: what is
-//! left to do follows from the rows and the drive indexes, so each start begins with a count. It has
-//! a thread, on which it may block.
+//! left to do follows from the rows and the drive indexes, so a start begins with a count, unless it
+//! has restored that of a clean stop. It has a thread, on which it may block.
 
 pub(super) mod damage;
 pub(super) mod plan;
@@ -43,6 +43,7 @@ pub(super) const RETRY: u32 = 10;
 /// Moves until the store closes.
 pub(super) async fn run(store: Store) {
     let mut mover = Mover::new(store.clone());
+    mover.resume();
     loop {
         let stamp = store.drive_ports().members().stamp();
         if let Err(error) = mover.turn().await
@@ -83,6 +84,15 @@ impl Mover {
     pub(super) fn new(store: Store) -> Self {
         let (stamp, listed, retry_at, was_paused) = Default::default();
         Self { store, stamp, listed, retry_at, was_paused }
+    }
+
+    /// Continues from a restored count. A pass is then needed only if there is something to move.
+    fn resume(&mut self) {
+        let census = self.store.extents().census().clone();
+        let Some(stamp) = census.stamp.filter(|_| census.is_restored) else { return };
+        self.stamp = stamp;
+        let balance = Situation::of(&self.store).balance(self.store.limits().segment_len);
+        self.retry_at = (census.has_work || balance.is_due()).then(|| self.now());
     }
 
     pub(super) async fn turn(&mut self) -> Result<(), JobError> {
@@ -146,6 +156,7 @@ impl Mover {
         let due = count.work.iter().filter(|(urgency, _)| !self.is_paused(**urgency));
         if let Some(expected) = due.map(|(_, bytes)| *bytes).reduce(|sum, bytes| sum + bytes) {
             store.extents().census().moving = Some(Moving { expected, ..Moving::default() });
+            store.extents().census().has_begun_moves = true;
             for urgency in count.work.keys() {
                 self.move_all(*urgency).await?;
             }
@@ -190,7 +201,9 @@ impl Mover {
         }
         damaged::name_only(store, &count.unreadable)?;
         count.census.redundancy = count.tallies.sum();
+        count.census.has_work = !count.work.is_empty();
         let mut census = store.extents().census();
+        count.census.has_begun_moves = census.has_begun_moves;
         let Census { metadata_verified, moving, moved, history, .. } = std::mem::take(&mut *census);
         let stamp = Some(self.stamp);
         *census =

@@ -155,6 +155,10 @@ impl Balance {
         Self(shares.filter(|_| is_due).map(|(slot, live, share)| (slot, live - share)).collect())
     }
 
+    pub(super) fn is_due(&self) -> bool {
+        !self.0.is_empty()
+    }
+
     /// Moves one shard from the fullest of its drives to the emptiest other one, if that helps both.
     pub(super) fn shift(&mut self, extent: &Extent) -> Option<Layout> {
         let (mut layout, len) = (extent.layout.clone(), i128::from(extent.shard_len()));

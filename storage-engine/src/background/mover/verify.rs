@@ -43,6 +43,10 @@ pub(crate) async fn metadata_for_drain(store: &Store) -> Result<(), JobError> {
     if !members.is_draining() || store.extents().is_metadata_verified() {
         return Ok(());
     }
+    if store.is_unchecked() {
+        // Until the check has ended, it is not known which of two differing copies is right.
+        return Ok(());
+    }
     let own = store.clone();
     blocking(store.world(), move || scrub::verify_metadata(&own)).await??;
     store.extents().census().metadata_verified = Some(members.stamp());

@@ -50,6 +50,8 @@ pub(crate) enum From {
     Everything,
     /// At this place; if its segment is gone, with the oldest segment.
     Place(LogPlace),
+    /// The same after a clean stop, which has left nothing unflushed in retired segments.
+    CleanStop(LogPlace),
 }
 
 /// One entry of a batch.
@@ -165,7 +167,7 @@ fn find(
     let mut doubtful = members.away().filter(|slot| roster.counts(*slot)).count();
     for pool in members.pools() {
         let before = recovered.damage.len();
-        let from = if roster.is_many() { From::Oldest } else { from };
+        let from = if roster.is_many() && from == From::Everything { From::Oldest } else { from };
         copies.extend(open_segments(pool, from, recovered)?);
         doubtful += usize::from(recovered.damage.len() > before && roster.counts(pool.slot()));
     }
@@ -190,6 +192,10 @@ fn open_segments(
     let mut readers = Vec::new();
     for info in pool.segments() {
         if info.free || info.header.is_ok_and(|header| header.stream == Some(Stream::Bulk)) {
+            continue;
+        }
+        let is_retired = info.header.is_ok_and(|header| header.state == SegmentState::Retired);
+        if is_retired && matches!(from, From::CleanStop(_)) {
             continue;
         }
         let info = pool.reload(info.id)?;
@@ -227,7 +233,7 @@ pub(crate) fn stated_by(pool: &SegmentPool) -> std::io::Result<(u64, u64)> {
 
 /// Reader and offset to begin with.
 fn position(readers: &[Found], from: From) -> (usize, u64) {
-    let From::Place(place) = from else {
+    let (From::Place(place) | From::CleanStop(place)) = from else {
         return (0, DATA_START);
     };
     let found = readers.iter().position(|reader| reader.generation() == place.generation);
@@ -251,7 +257,7 @@ impl<E> Walk<'_, '_, E> {
     /// Restores the state before the first batch that is read: the groups' tails from the first
     /// batch of its segment, the times from the batch before, and the sequence from `from`.
     fn begin(&mut self, from: From) {
-        if let From::Place(place) = from
+        if let From::Place(place) | From::CleanStop(place) = from
             && self.at.1 != DATA_START
         {
             self.next = place.sequence;
