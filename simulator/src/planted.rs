@@ -49,7 +49,9 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
 ];
 
 /// Those that take a scenario.
-pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 7] = [
+    (PlantedBug::StaleStopRecordTrusted, Scenario::CleanStop),
+    (PlantedBug::AdoptedCopiesNotCompared, Scenario::CleanStop),
     (PlantedBug::StaleLayoutCommitted, Scenario::Spanning),
     (PlantedBug::DrainWithoutVerifying, Scenario::RotDrain),
     (PlantedBug::FreeSegmentsKept, Scenario::Full),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use coffer_storage_engine::engine::OpenError;
 use coffer_storage_engine::{
-    Engine, EngineConfig, Protection, Sizes, StartReport, StoreKeySource, check,
+    Engine, EngineConfig, Limits, Protection, Sizes, StartReport, StoreKeySource, check,
 };
 
 use super::process::{Claim, Process};
@@ -42,6 +42,10 @@ pub(super) struct Rig {
     pub(super) site: Rc<Site>,
     /// The setting `parity`.
     pub(super) parity: u8,
+    /// Longer index files are checked in the background.
+    pub(super) index_check_max: u64,
+    /// Whether the last start has reused the state of a clean stop.
+    pub(super) has_resumed: bool,
     /// Whether a start may follow the advice to accept a loss.
     pub(super) may_accept_loss: bool,
     /// A loss has to be accepted only once.
@@ -61,6 +65,8 @@ impl Rig {
         Self {
             process: None,
             parity: 0,
+            index_check_max: site.limits.index_check_max,
+            has_resumed: false,
             may_accept_loss: false,
             has_accepted_loss: false,
             accept_degraded: false,
@@ -197,7 +203,17 @@ impl Rig {
         self.end_process(Restart::PowerCut);
     }
 
-    fn close(&mut self) {
+    /// Cuts the power at some point of a stop, or right after it.
+    pub(super) fn close_with_power_cut(&mut self) {
+        let nth = self.site.between(1, 150 * self.site.drives().len() as u64);
+        self.cuts_left += 1;
+        self.site.disk().aim(Aim { place: Place::Anywhere, nth, fault: Fault::PowerCut });
+        self.close();
+        self.site.disk().disarm();
+        self.cut_power();
+    }
+
+    pub(super) fn close(&mut self) {
         self.site.note("stop");
         if let Some(process) = self.process.take() {
             if let Ok(status) = process.engine.status() {
@@ -215,7 +231,10 @@ impl Rig {
         EngineConfig {
             drives: self.site.drives(),
             store_key: StoreKeySource::OnDrive,
-            sizes: Sizes::Given(self.site.limits.clone()),
+            sizes: Sizes::Given(Limits {
+                index_check_max: self.index_check_max,
+                ..self.site.limits.clone()
+            }),
             accept_loss: false,
             protection: Protection { parity, heal_after, ..Protection::default() },
         }
@@ -267,6 +286,7 @@ impl Rig {
             return Err(Failure::new(FailureKind::Lost, "the store was formatted again"));
         }
         self.report.starts += 1;
+        self.has_resumed = report.resumed;
         self.has_accepted_loss |= report.accepted_loss;
         self.report.rebuilt += report.rebuilt_indexes.len() as u64;
         let mut problems = [&report.damage[..], &report.gone, &report.left_out].concat();
@@ -327,7 +347,7 @@ impl Rig {
         self.uninterrupted(async |store| store.test_write_tolerance().await)
     }
 
-    fn check_offline(&mut self) -> Checked {
+    pub(super) fn check_offline(&mut self) -> Checked {
         self.close();
         let checked = self.run(check(self.config(), self.site.ports()));
         match checked.expect("no fault is aimed") {

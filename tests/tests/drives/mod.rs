@@ -2,6 +2,7 @@
 //! the size of the corpus.
 
 mod capacity;
+mod clean_stop;
 mod refusals;
 mod transitions;
 
