@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::time::Duration;
 
 use coffer_storage_engine::ports::{FileSystem, OpenMode};
 
@@ -102,6 +103,13 @@ fn apply(rig: &mut Rig, change: Change, root: &Path, earlier: &Files) -> Checked
     };
     match change {
         Change::Nothing => {
+            // A stop that interrupts compaction can leave a copy of a deleted shard, which the next
+            // start finds and takes for a change. So garbage is collected first.
+            rig.uninterrupted(async |store| {
+                store.sleep(Duration::from_secs(5)).await;
+                Ok(())
+            })?;
+            stop_healthy(rig)?;
             let is_recorded = stop_records(&site).len() == site.drives().len();
             rig.without_cuts(|rig| rig.uninterrupted(async |_| Ok(())))?;
             if is_recorded && !rig.has_resumed {
