@@ -125,7 +125,7 @@ async fn back_up(store: &Process, target: &str) -> Checked<Backup> {
     let snapshot = store.engine.snapshot(u64::MAX).map_err(failed)?;
     let expected = snapshot.rows_digest().map_err(failed)?;
     let options = BackupOptions { keep: site.pick(&[1, 2]), ..BackupOptions::default() };
-    let made = snapshot.back_up(&repository, options, &Progress::default()).await;
+    let made = Box::pin(snapshot.back_up(&repository, options, &Progress::default())).await;
     let number = made.map_err(failed)?.number;
     let backup = repository.find(Which::Number(number)).await.map_err(failed)?;
     if backup.rows_digest().await.map_err(failed)? != expected {
