@@ -45,7 +45,7 @@ pub(super) fn incremental(rig: &mut Rig) -> Checked {
         if site.chance(1, 16) {
             rig.stop();
         }
-        rig.attempt(async |store| round(store, site.pick(targets)).await)?;
+        rig.attempt(async |store| Box::pin(round(store, site.pick(targets))).await)?;
     }
     rig.uninterrupted(async |store| {
         change(store, 4).await?;

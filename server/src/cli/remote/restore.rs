@@ -92,7 +92,7 @@ impl RestoreArgs {
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         let retry = settings.backup.s3_retry;
         self.job.end(self.job.locally(&self.source, retry, async |repository, progress| {
-            self.restore_store(&repository.find(which).await?, settings, progress).await
+            Box::pin(self.restore_store(&repository.find(which).await?, settings, progress)).await
         })?)
     }
 
