@@ -65,8 +65,10 @@ fn expect_rejections(site: &mut Site) {
     site.server.announce("SlowDown");
 }
 
+/// Retries after `SlowDown`, as clients do: it does not mean that the store is full.
 fn accepts(site: &Site, key: &str) -> bool {
-    site.ask("PUT", key, &vec![7; 1 << 20]).status == 200
+    let mut statuses = (0..5).map(|_| site.ask("PUT", key, &vec![7; 1 << 20]).status);
+    statuses.find(|status| *status != 503) == Some(200)
 }
 
 #[test]
