@@ -20,12 +20,8 @@ pub(super) enum Peer {
 
 /// Why a peer's goals are skipped.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unavailable {
-    #[error("name a {0} binary with --{0} or COFFER_BENCH_{upper}", upper = .0.to_uppercase())]
-    NotInstalled(&'static str),
-    #[error("MinIO forms no cluster on loopback in a container; run this outside of one")]
-    InContainer,
-}
+#[error("name a {0} binary with --{0} or COFFER_BENCH_{upper}", upper = .0.to_uppercase())]
+pub(super) struct NotInstalled(&'static str);
 
 impl Peer {
     pub(super) fn name(self) -> &'static str {
@@ -36,17 +32,13 @@ impl Peer {
         }
     }
 
-    pub(super) fn binary(self, bench: &Bench, topology: Topology) -> Result<&Path, Unavailable> {
+    pub(super) fn binary(self, bench: &Bench) -> Result<&Path, NotInstalled> {
         let binary = match self {
             Self::Versitygw => &bench.versitygw,
             Self::Minio => &bench.minio,
             Self::Garage => &bench.garage,
         };
-        let binary = binary.as_deref().ok_or(Unavailable::NotInstalled(self.name()))?;
-        if self == Self::Minio && topology == Topology::ThreeNodes && minio::is_in_container() {
-            return Err(Unavailable::InContainer);
-        }
-        Ok(binary)
+        binary.as_deref().ok_or(NotInstalled(self.name()))
     }
 
     pub(super) fn start(

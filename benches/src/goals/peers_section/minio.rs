@@ -10,11 +10,6 @@ use super::node::{Certificate, Node, Topology, free_addresses};
 use crate::goals::server::Drive;
 use crate::goals::wait;
 
-/// MinIO looks for these files, and then waits for its nodes to have other addresses than loopback.
-pub(super) fn is_in_container() -> bool {
-    ["/.dockerenv", "/run/.containerenv"].iter().any(|marker| Path::new(marker).exists())
-}
-
 pub(super) fn start(binary: &Path, base: &Path, topology: Topology) -> anyhow::Result<Vec<Node>> {
     let mut first = Drive::new(base)?;
     if topology == Topology::OneDriveWithTls {
@@ -59,6 +54,8 @@ fn spawn(
         .env("HOME", drive.store().with_file_name("home"))
         .env("MINIO_ROOT_USER", &drive.credentials().access_key)
         .env("MINIO_ROOT_PASSWORD", &drive.credentials().secret_key)
+        // In a container, a node would otherwise wait for an address that is not loopback.
+        .env("_MINIO_SERVER_LOCAL", address.to_string())
         .env("MINIO_BROWSER", "off")
         .env("MINIO_UPDATE", "off")
         .env("MINIO_CALLHOME_ENABLE", "off");

@@ -71,7 +71,7 @@ fn start_peers(bench: &Bench, report: &mut Report, group: &Group) -> Vec<Rival> 
         if !bench.wants_any(&goals) {
             continue;
         }
-        match peer.binary(bench, group.topology) {
+        match peer.binary(bench) {
             Err(reason) => report.skip(&goals, &format!("not measured: {reason}")),
             Ok(binary) => match peer.start(binary, &bench.dir, group.topology) {
                 Ok(deployment) => rivals.push(Rival { column, side: Side::new(deployment) }),
