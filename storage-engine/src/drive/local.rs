@@ -123,27 +123,6 @@ impl LocalDrive {
         }
     }
 
-    /// Makes small fragments durable in as few batches as possible: each batch is padded to a page.
-    pub(crate) async fn write_together(&self, fragments: Vec<Fragment>) -> Result<(), DriveError> {
-        let mut receipts = Vec::new();
-        let mut appended = Ok(());
-        let mut fragments = fragments.into_iter().peekable();
-        while appended.is_ok()
-            && let Some(first) = fragments.next()
-        {
-            let mut cost = BatchBuilder::cost(first.len());
-            let mut batch = vec![first];
-            while let Some(next) = fragments.next_if(|next| {
-                cost += BatchBuilder::cost(next.len());
-                cost <= self.limits.copy_batch_max()
-            }) {
-                batch.push(next);
-            }
-            appended = self.wait(self.bulk.append_all(batch)).await.map(|it| receipts.push(it));
-        }
-        appended.and(self.wait(self.bulk.flush_batches(receipts)).await)
-    }
-
     /// Whether its writers run.
     pub(crate) fn is_running(&self) -> bool {
         self.bulk.is_running()
@@ -194,6 +173,28 @@ impl Drive for LocalDrive {
 
     fn flush(&self, receipts: Vec<Receipt>) -> BoxFuture<'_, Result<(), DriveError>> {
         Box::pin(self.wait(self.bulk.flush(receipts)))
+    }
+
+    fn write_together(&self, fragments: Vec<Fragment>) -> BoxFuture<'_, Result<(), DriveError>> {
+        Box::pin(async move {
+            let mut receipts = Vec::new();
+            let mut appended = Ok(());
+            let mut fragments = fragments.into_iter().peekable();
+            while appended.is_ok()
+                && let Some(first) = fragments.next()
+            {
+                let mut cost = BatchBuilder::cost(first.len());
+                let mut batch = vec![first];
+                while let Some(next) = fragments.next_if(|next| {
+                    cost += BatchBuilder::cost(next.len());
+                    cost <= self.limits.copy_batch_max()
+                }) {
+                    batch.push(next);
+                }
+                appended = self.wait(self.bulk.append_all(batch)).await.map(|it| receipts.push(it));
+            }
+            appended.and(self.wait(self.bulk.flush_batches(receipts)).await)
+        })
     }
 
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {

@@ -70,6 +70,10 @@ pub trait Drive: Send + Sync + Debug + 'static {
     /// be written, or if a flush that covers it failed.
     fn flush(&self, receipts: Vec<Receipt>) -> BoxFuture<'_, Result<(), DriveError>>;
 
+    /// Appends and flushes small fragments in as few batches as possible: each batch is padded to a
+    /// page. After an error, some of them may be findable.
+    fn write_together(&self, fragments: Vec<Fragment>) -> BoxFuture<'_, Result<(), DriveError>>;
+
     /// Reads a run of at most a few blocks in one piece: exactly the range, verified.
     ///
     /// Fails with [`ReadError::Absent`] at the first offset that no fragment holds, even if only

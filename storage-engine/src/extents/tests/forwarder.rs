@@ -84,6 +84,10 @@ impl Drive for Forwarder {
         self.send("flush", self.target.flush(receipts))
     }
 
+    fn write_together(&self, fragments: Vec<Fragment>) -> BoxFuture<'_, Result<(), DriveError>> {
+        self.send("write_together", self.target.write_together(fragments))
+    }
+
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {
         self.send("read", self.target.read(range))
     }
