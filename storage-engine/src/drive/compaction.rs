@@ -20,7 +20,7 @@ use super::reader::SegmentReader;
 use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
 use super::space::{self, Need, Plan, SegmentUse};
 use crate::error::chain;
-use crate::format::batch::BatchView;
+use crate::format::batch::{BatchBuilder, BatchView, RECORDS_MAX};
 use crate::format::block_checksums;
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::{Limits, PAGE_LEN};
@@ -261,6 +261,12 @@ fn is_filled(header: SegmentHeader, file: &Arc<dyn File>) -> bool {
     reader.next(near_end).is_some()
 }
 
+/// The most copies in a batch. With tiny shards, a limit on the payload alone would allow more
+/// records than a batch can list, and more headers than a segment can hold.
+fn records_max(payload_max: usize) -> usize {
+    (payload_max / BatchBuilder::cost(1)).min(RECORDS_MAX)
+}
+
 /// Collects copies into batches and sends them to the lane for copies.
 struct Copies<'b> {
     bulk: &'b Bulk,
@@ -276,7 +282,9 @@ impl<'b> Copies<'b> {
     }
 
     async fn push(&mut self, (key, location, payload): Live) -> Result<(), DriveError> {
-        if !self.waiting.is_empty() && self.bytes + payload.len() > self.batch_max {
+        let is_full = self.bytes + payload.len() > self.batch_max
+            || self.waiting.len() >= records_max(self.batch_max);
+        if is_full && !self.waiting.is_empty() {
             self.send().await?;
         }
         self.bytes += payload.len();
