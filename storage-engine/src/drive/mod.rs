@@ -6,6 +6,7 @@ pub(crate) mod capacity;
 pub(crate) mod compaction;
 pub(crate) mod drives;
 pub mod health;
+mod idle;
 pub mod layout;
 mod local;
 pub(crate) mod log;
