@@ -90,11 +90,12 @@ pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
         return;
     }
     pool.grow_in_background();
-    let orphans: Task = match cluster::MemberStore::of(store) {
-        Some(member) => Box::pin(cluster::orphans::run(member, Arc::clone(drive))),
-        None => Box::pin(orphans::run(store.clone(), Arc::clone(drive))),
-    };
-    runtime.spawn("orphans", own(orphans));
+    if let Some(member) = cluster::MemberStore::of(store) {
+        runtime.spawn("orphans", own(Box::pin(cluster::orphans::run(member, Arc::clone(drive)))));
+    } else {
+        let search = orphans::run(store.clone(), Arc::clone(drive));
+        runtime.spawn_writer("orphans", own(Box::pin(search)));
+    }
     let (compactor, closing) = (drive.compactor(), store.clone());
     runtime.spawn_writer("compaction", own(Box::pin(compactor.run(move || closing.is_closing()))));
     let checkpoints = Arc::clone(drive.shards()).keep_checkpointed(Arc::clone(runtime));

@@ -16,8 +16,12 @@ use crate::metadata::tables::EXTENTS;
 use crate::ports::Drive;
 use crate::store::Store;
 
-/// How many rows of the drive index to read before other tasks may run.
+/// How many rows of the drive index to read between two rests.
 const PAGE: usize = 1_000;
+/// Even the shortest rest has to yield the thread.
+const REST_MIN: Duration = Duration::from_millis(1);
+/// A page that takes longer than this has mostly waited.
+const REST_MAX: Duration = Duration::from_secs(1);
 
 /// The newest closed writer epoch while `epoch` is current: no command of it, or of an earlier one,
 /// can still arrive.
@@ -25,7 +29,8 @@ pub(crate) fn closed_before(epoch: WriterEpoch) -> WriterEpoch {
     WriterEpoch(epoch.0.saturating_sub(1))
 }
 
-/// Looks once through everything that earlier starts may have left.
+/// Looks once through everything that earlier starts may have left. It blocks on index reads, one
+/// for each shard that those starts wrote, so it needs its own thread.
 pub(crate) async fn run(store: Store, drive: Arc<LocalDrive>) {
     if let Err(error) = reconcile(&store, &drive).await {
         tracing::warn!(error, "the search for orphaned shards failed; the next start repeats it");
@@ -38,6 +43,7 @@ async fn reconcile(store: &Store, drive: &LocalDrive) -> Result<(), String> {
     let closed = closed_before(store.epoch());
     let mut after = None;
     while !store.is_closing() {
+        let began = store.world().clock.monotonic();
         let page = shards.questions(after, closed, PAGE).map_err(|error| chain(&error))?;
         drop_unknown(store, drive, &page.extents).await.map_err(|error| chain(&error))?;
         store.world().runtime.pause().await;
@@ -45,6 +51,7 @@ async fn reconcile(store: &Store, drive: &LocalDrive) -> Result<(), String> {
             Some(next) => after = Some(next),
             None => break,
         }
+        rest(store, began).await;
     }
     loop {
         let suspects = shards.suspects(PAGE).map_err(|error| chain(&error))?;
@@ -58,6 +65,13 @@ async fn reconcile(store: &Store, drive: &LocalDrive) -> Result<(), String> {
         return Ok(());
     }
     shards.set_reconciled(closed).map_err(|error| chain(&error))
+}
+
+/// Sleeps after a page, so that the searches of all drives together use less than one core.
+pub(super) async fn rest(store: &Store, page_began: Duration) {
+    let worked = store.world().clock.monotonic().saturating_sub(page_began);
+    let drives = u32::try_from(store.drives().members().open_count()).unwrap_or(u32::MAX);
+    store.sleep(worked.saturating_mul(drives).clamp(REST_MIN, REST_MAX)).await;
 }
 
 async fn drop_unknown(

@@ -14,6 +14,7 @@ use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use super::epochs::ClosedEpochs;
 use super::{MemberStore, extents_per_command};
 use crate::background::JobError;
+use crate::background::orphans::rest;
 use crate::drive::LocalDrive;
 use crate::error::{ErrorKind, chain};
 use crate::metadata::tables::EXTENTS;
@@ -86,6 +87,7 @@ async fn search(
     let last = WriterEpoch(epochs.end.0 - 1);
     let mut after = None;
     loop {
+        let began = store.world().clock.monotonic();
         let page = drive.shards().extents_of_epochs(after, epochs.start..=last, PAGE)?;
         for group in store.data_groups() {
             let mut orphans = Vec::new();
@@ -103,6 +105,7 @@ async fn search(
         if after.is_none() {
             return Ok(());
         }
+        rest(store, began).await;
     }
 }
 
