@@ -60,6 +60,7 @@ impl Index {
         options: &IndexOptions,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         let file = existing(file_system, path)?;
+        settle(&*file)?;
         open_even_if_full(file, options).map(Shared::start)
     }
 
@@ -71,9 +72,12 @@ impl Index {
         check_max: u64,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         Place::new(file_system, path).remove_replacement();
-        Self::open_mirror(existing(file_system, path)?, options, check_max)
+        let file = existing(file_system, path)?;
+        settle(&*file)?;
+        Self::open_mirror(file, options, check_max)
     }
 
+    /// The page cache must hold nothing of the file that the drive lacks.
     pub(super) fn open_mirror(
         file: Arc<Mirror>,
         options: &IndexOptions,
@@ -82,7 +86,7 @@ impl Index {
         let is_unchecked = file.len().map_err(OpenIndexError::Io)? > check_max;
         if !is_unchecked {
             // Through the mirror, which thereby knows all pages.
-            check_file(Arc::clone(&file) as _, None, options)?;
+            check_file(Arc::clone(&file) as _, Some(Arc::clone(&file)), options)?;
             file.compare_copies(|| true).map_err(OpenIndexError::Io)?;
         }
         let opened = open_even_if_full(file, options)?;
@@ -116,6 +120,10 @@ pub(super) fn open_file(
     options: &Arc<IndexOptions>,
 ) -> Result<Opened, OpenIndexError> {
     settle(&*file)?;
+    open_settled(file, options)
+}
+
+fn open_settled(file: Arc<Mirror>, options: &Arc<IndexOptions>) -> Result<Opened, OpenIndexError> {
     let state = Arc::new(BackendState::of(&file));
     let backend = FileBackend::new(Arc::clone(&file) as _, Arc::clone(&state));
     let (loaded, repaired) = open_database(backend, &state, options)?;
@@ -126,7 +134,7 @@ pub(super) fn open_file(
 /// that space the index starts as after a checkpoint that found the drive full.
 fn open_even_if_full(file: Arc<Mirror>, options: &IndexOptions) -> Result<Opened, OpenIndexError> {
     let options = Arc::new(options.clone());
-    match open_file(Arc::clone(&file), &options) {
+    match open_settled(Arc::clone(&file), &options) {
         Err(OpenIndexError::Io(error)) if is_full(&error) => Ok(Opened {
             state: Arc::new(BackendState::failed(&error)),
             loaded: open_shadow(&file, &options)?,

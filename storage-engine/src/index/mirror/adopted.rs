@@ -1,11 +1,11 @@
 //! Copies that a clean stop left identical, and that a start uses without writing them again.
 //!
 //! Any of them may have rotted since, and [`crate::index::pages`] believes the first bytes that it
-//! sees. So a page that does not match its parent is read from the other copies, and the copies are
+//! sees. So a page that does not match its parent is repaired from another copy, and the copies are
 //! compared only after the first one has passed a full check. A copy that differs is dropped and
 //! written again. Its drive stays in service, as it would have if the start had replaced the copy.
 
-use std::io;
+use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -26,7 +26,8 @@ pub(crate) struct IndexCopy {
 }
 
 impl Index {
-    /// Like [`Self::open_checked`], on one or more identical copies.
+    /// Like [`Self::open_checked`], on one or more identical copies. The stop has flushed them, so
+    /// their cached pages are kept until they are checked.
     pub(crate) fn adopt(
         copies: &[IndexCopy],
         options: &IndexOptions,
@@ -54,7 +55,7 @@ impl Mirror {
         self.is_adopted
     }
 
-    /// Reads from the first copy whose bytes are intact, and drops the copies before it. Returns
+    /// Reads from the first copy whose bytes are intact, and repairs the copies before it. Returns
     /// whether there is one.
     pub(in crate::index) fn read_intact(
         &self,
@@ -70,7 +71,7 @@ impl Mirror {
         }) else {
             return false;
         };
-        copies[..intact].iter().for_each(|copy| self.drop_differing(copy));
+        copies[..intact].iter().for_each(|copy| self.repair(copy, buffer, offset));
         self.pages.note(offset, buffer);
         true
     }
@@ -78,6 +79,17 @@ impl Mirror {
     /// Drops the copies that differ from the first one, which must have passed a check. Blocks.
     pub(crate) fn compare_copies(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
         self.read_copies(goes_on, |copy, _| self.drop_differing(copy))
+    }
+
+    /// Overwrites a corrupt page. The copy is kept if possible, because it may be the only one in
+    /// which some other page is intact.
+    fn repair(&self, copy: &Copy, page: &[u8], offset: u64) {
+        let written = copy.file.write_all_at(&mut [IoSlice::new(page)], offset);
+        if written.and_then(|()| copy.file.sync_data()).is_err() {
+            return self.drop_differing(copy);
+        }
+        let index_file = copy.place.path.display();
+        tracing::warn!(%index_file, offset, "a corrupt index page was repaired: check the drive");
     }
 
     fn drop_differing(&self, dropped: &Copy) {

@@ -2,7 +2,7 @@
 
 use super::memory::{Dice, Memory};
 use super::*;
-use crate::index::{IndexError, OpenIndexError, check};
+use crate::index::{IndexCopy, IndexError, OpenIndexError, check};
 use crate::limits::PAGE_LEN;
 
 const ROWS: u32 = 600;
@@ -130,4 +130,25 @@ fn opening_reads_only_a_few_pages() {
     let (index, _) = Index::open_checked(&fs, path(), &options(), 0).expect("it opens");
     assert!(index.view().get(OBJECTS, &row(1).0).expect("another page").is_some());
     assert!(index.view().get(OBJECTS, &key).is_err());
+}
+
+#[test]
+fn adopted_copies_with_different_corrupt_pages_repair_each_other() {
+    let intact = file(true);
+    let corrupt_copy = |(slot, number)| {
+        let (mut bytes, key) = (intact.clone(), row(number).0);
+        for page in bytes.chunks_mut(PAGE_LEN) {
+            if page[0] == 1 && page.windows(200).any(|it| it == key) {
+                page[100] ^= 1;
+            }
+        }
+        IndexCopy { slot, file_system: drive_with(bytes), path: path().to_owned() }
+    };
+    for check_max in [0, u64::MAX] {
+        let copies = [(0, 51), (1, 311)].map(corrupt_copy);
+        let (index, _writer) = Index::adopt(&copies, &options(), check_max).expect("it opens");
+        read_all(&index).expect("each page is intact in some copy");
+        index.close().expect("closed");
+        check(&copies[0].file_system, path(), &options()).expect("the first copy was repaired");
+    }
 }
