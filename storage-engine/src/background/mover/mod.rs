@@ -10,6 +10,7 @@
 //! has restored that of a clean stop. It has a thread, on which it may block.
 
 pub(super) mod damage;
+mod packed;
 pub(super) mod plan;
 pub(super) mod tally;
 pub(super) mod verify;
@@ -20,6 +21,7 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId};
 
 use self::damage::KnownDamage;
+use self::packed::PackedShards;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
 use super::{JobError, damaged, headless, roster};
@@ -295,17 +297,19 @@ impl Mover {
     ) -> Result<u64, JobError> {
         let (store, mut queued, mut swaps, mut written) = (&self.store, Vec::new(), Vec::new(), 0);
         verify::kept_shards(store, &mut moves).await?;
-        for Move { extent: old, to, shards } in &moves {
+        let packed = PackedShards::write(store, &moves).await;
+        for planned @ Move { extent: old, to, .. } in &moves {
             let new = Extent { layout: to.clone(), ..(*old).clone() };
-            let stripes = store.extents().rewrite(&new, &shards.whole).await;
+            let stripes = store.extents().rewrite(&new, &packed.whole(planned)).await;
             if store.limits().planted.is(PlantedBug::FreedBeforeSwap) {
                 self.release(&new, &situation.shards(&new).await.strays).await;
                 store.extents().checkpoint().await?;
             }
             queued.push((stripes.ok(), new));
         }
-        for (Move { extent: old, shards, .. }, (stripes, new)) in moves.iter().zip(queued) {
-            let mut whole = shards.whole.clone();
+        for (planned, (stripes, new)) in moves.iter().zip(queued) {
+            let Move { extent: old, shards, .. } = planned;
+            let mut whole = packed.whole(planned);
             if let Some(mut stripes) = stripes {
                 whole.extend(stripes.flush().await);
             }
