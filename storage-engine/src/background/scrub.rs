@@ -76,6 +76,19 @@ pub(crate) fn cancel(store: &Store) -> Result<Scrub, MetadataError> {
     change(store, |scrub| scrub.running = None)
 }
 
+/// Copies the cursor and the schedule to the next drive, if they are on one that is about to close.
+pub(crate) fn hand_over(store: &Store, leaving: &LocalDrive) {
+    if store.drives().first().slot() != leaving.slot() {
+        return;
+    }
+    let mut serving = store.drives().serving().into_iter();
+    let Some(next) = serving.find(|drive| drive.slot() != leaving.slot()) else { return };
+    let state = leaving.shards().scrub();
+    if let Err(error) = state.and_then(|state| next.shards().change_scrub(|own| *own = state)) {
+        tracing::warn!(error = chain(&error), "the progress of the scrub was lost with a drive");
+    }
+}
+
 fn change(store: &Store, edit: impl FnOnce(&mut Scrub)) -> Result<Scrub, MetadataError> {
     let changed = match failure(store) {
         Some(why) => Err(why),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::accepted::MEMBER_ADVICE;
 use super::loss::Loss;
 use super::member::{LoadMember, Member};
-use super::{EngineConfig, StartReport, clean_stop, history, refused};
+use super::{EngineConfig, StartReport, history, refused};
 use crate::drive::DriveRefused;
 use crate::drive::drives::Absence;
 use crate::drive::health::Fault;
@@ -269,11 +269,8 @@ impl<'a> Folders<'a> {
             });
             let loaded = match opened {
                 Some(Ok(drive)) => {
-                    if !how.only_checks {
-                        let fs = &*self.world.file_system;
-                        let record = clean_stop::take(fs, &drive.paths, how.limits.planted);
-                        stop_records.extend(record.map(|record| (slot, record)));
-                    }
+                    let (how, record) = how.after_stop(&drive.paths);
+                    stop_records.extend(record.map(|record| (slot, record)));
                     how.scanned(drive, slot, report).map_err(|it| (Fault::Io, it.to_string()))
                 }
                 Some(Err(error @ DriveRefused::Locked { .. })) if !may_be_locked(slot) => {

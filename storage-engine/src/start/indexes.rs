@@ -25,8 +25,8 @@ use crate::ports::FileSystem;
 pub(super) struct Indexes<'a> {
     members: &'a [Member],
     limits: &'a Limits,
-    /// The drive on which each index is opened.
-    homes: BTreeMap<GroupId, &'a SegmentPool>,
+    /// The drive on which each index is opened, unless its copies are adopted.
+    homes: RefCell<BTreeMap<GroupId, &'a SegmentPool>>,
     /// The copies that a clean stop left identical. That holds only until the index is first opened.
     identical: RefCell<BTreeMap<GroupId, Vec<IndexCopy>>>,
 }
@@ -38,30 +38,35 @@ pub(super) fn rank(position: Position) -> (u64, u64) {
 }
 
 impl<'a> Indexes<'a> {
-    /// Finds the copy of each index that is furthest ahead. Any other is only older.
+    /// Finds the copies that a clean stop has recorded. Opens no file.
     pub(super) fn find(
         members: &'a [Member],
         limits: &'a Limits,
         stop: Option<&CleanStop>,
     ) -> Self {
         let mut found =
-            Self { members, limits, homes: BTreeMap::new(), identical: RefCell::default() };
+            Self { members, limits, homes: RefCell::default(), identical: RefCell::default() };
         for group in all_groups() {
-            let worth = |pool: &&SegmentPool| {
-                let position =
-                    (members.len() > 1).then(|| found.position_on(pool, group)).flatten();
-                (position.map(|it| (rank(it), it.sequence)), pool.can_checkpoint())
-            };
-            let home = members.iter().rev().map(|member| &*member.pool).max_by_key(worth);
-            found.homes.extend(home.map(|home| (group, home)));
-            if let Some((stop, home)) = stop.zip(home)
-                && stop.has_copy(home.slot(), group)
-            {
-                let copies = found.copies(stop, group);
+            let copies = stop.map(|stop| found.copies(stop, group)).unwrap_or_default();
+            if !copies.is_empty() {
                 found.identical.get_mut().insert(group, copies);
             }
         }
         found
+    }
+
+    /// The drive whose copy of an index is furthest ahead. Any other is only older. The first call
+    /// opens every copy, so the index must not be open.
+    fn home(&self, group: GroupId) -> &'a SegmentPool {
+        let worth = |pool: &&SegmentPool| {
+            let position =
+                (self.members.len() > 1).then(|| self.position_on(pool, group)).flatten();
+            (position.map(|it| (rank(it), it.sequence)), pool.can_checkpoint())
+        };
+        self.homes.borrow_mut().entry(group).or_insert_with(|| {
+            let pools = self.members.iter().rev().map(|member| &*member.pool);
+            pools.max_by_key(worth).expect("a store has a drive")
+        })
     }
 
     fn copies(&self, stop: &CleanStop, group: GroupId) -> Vec<IndexCopy> {
@@ -75,7 +80,7 @@ impl<'a> Indexes<'a> {
     }
 
     fn file(&self, group: GroupId) -> (&Arc<dyn FileSystem>, PathBuf) {
-        let home = self.homes[&group];
+        let home = self.home(group);
         (&home.world().file_system, home.paths().index(&group_name(group)))
     }
 
@@ -96,7 +101,7 @@ impl<'a> Indexes<'a> {
         rebuild: Option<&str>,
         report: &mut StartReport,
     ) -> Result<Group, OpenError> {
-        let ((file_system, path), options) = (self.file(group), self.options(group));
+        let options = self.options(group);
         let identical = self.identical.borrow_mut().remove(&group);
         // After an error, the full check below finds out what is wrong.
         if let Some(copies) = identical.filter(|_| rebuild.is_none())
@@ -105,8 +110,9 @@ impl<'a> Indexes<'a> {
         {
             return Ok(Group { id: group, index, writer });
         }
+        let (file_system, path) = self.file(group);
         let opened = |(index, writer): (Index, IndexWriter)| {
-            index.mirror().is_on(self.homes[&group].slot());
+            index.mirror().is_on(self.home(group).slot());
             Group { id: group, index, writer }
         };
         let is_there = file_system.exists(&path).map_err(|error| refused(&error))?;
@@ -147,7 +153,7 @@ impl<'a> Indexes<'a> {
 
     /// The position in the log up to which a group's index is complete, if it opens.
     pub(super) fn position(&self, group: GroupId) -> Option<Position> {
-        self.position_on(self.homes[&group], group)
+        self.position_on(self.home(group), group)
     }
 
     fn position_on(&self, pool: &SegmentPool, group: GroupId) -> Option<Position> {

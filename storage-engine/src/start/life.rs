@@ -10,10 +10,10 @@ use coffer_types::NodeId;
 use super::StartReport;
 use super::assemble::{has_left, why_unusable};
 use super::history;
-use super::member::{LoadMember, Member};
+use super::member::{DriveIndex, LoadMember, Member};
 use crate::background::cluster::space::{self, DrainEstimate};
 use crate::background::cluster::throttle;
-use crate::background::{self, presence};
+use crate::background::{self, presence, scrub};
 use crate::drive::layout::member::{Content, MemberFolder};
 use crate::drive::members::Members;
 use crate::drive::pool::SegmentPool;
@@ -200,7 +200,7 @@ async fn open(
     if store.local().keeps_key {
         folder.keep_key(&store.key())?;
     }
-    let how = LoadMember { world, limits, rebuild: false, only_checks: false };
+    let how = LoadMember { world, limits, drive_index: DriveIndex::Recover, only_checks: false };
     let Member { pool, shards } = how.scanned(opened, slot, &mut StartReport::default())?;
     if history::goes_beyond(&ours.roster, &pool).map_err(DriveChangeError)? {
         return Err(parted(&store.drives().members(), folder.root));
@@ -246,6 +246,7 @@ fn close_unneeded(store: &Store) {
     for drive in store.drives().all() {
         if !members.roster.has(drive.slot()) {
             tracing::info!(drive = %drive.paths().root().display(), "a drive has left the store");
+            scrub::hand_over(store, &drive);
             close(store, drive.slot());
         } else if is_rescued && failed.contains(&drive.slot()) && members.in_service().count() > 0 {
             close(store, drive.slot());

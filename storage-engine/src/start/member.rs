@@ -4,15 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::loss::{self, Loss};
-use super::{StartReport, refused};
+use super::{StartReport, clean_stop, refused};
 use crate::drive::bulk::scan;
 use crate::drive::health::DriveHealth;
 use crate::drive::layout::{DrivePaths, OpenedDrive};
 use crate::drive::pool::SegmentPool;
 use crate::drive::shards::{OpenedShards, ShardIndex, ShardIndexError};
 use crate::error::OpenError;
+use crate::format::clean_stop::StopRecord;
 use crate::format::roster::Slot;
 use crate::format::segment::Stream;
+use crate::index::IndexCopy;
 use crate::limits::Limits;
 use crate::planted::PlantedBug;
 use crate::ports::World;
@@ -28,12 +30,34 @@ pub(crate) struct Member {
 pub(super) struct LoadMember<'a> {
     pub(super) world: &'a World,
     pub(super) limits: &'a Limits,
-    /// Whether its drive index is built anew.
-    pub(super) rebuild: bool,
+    pub(super) drive_index: DriveIndex,
     pub(super) only_checks: bool,
 }
 
+/// What to do with the file of a drive index.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DriveIndex {
+    /// Open it as after a crash.
+    Recover,
+    /// Open it as a clean stop left it.
+    Adopt,
+    /// Replace it by reading all segments.
+    Rebuild,
+}
+
 impl LoadMember<'_> {
+    /// Takes the record of a clean stop from a drive. If there is one, the drive index is adopted.
+    pub(super) fn after_stop(mut self, paths: &DrivePaths) -> (Self, Option<StopRecord>) {
+        if self.only_checks {
+            return (self, None);
+        }
+        let record = clean_stop::take(&*self.world.file_system, paths, self.limits.planted);
+        if record.is_some() && self.drive_index == DriveIndex::Recover {
+            self.drive_index = DriveIndex::Adopt;
+        }
+        (self, record)
+    }
+
     /// Also returns whether the drive index is empty, and the loss that the old one has proved.
     pub(super) fn unscanned(
         self,
@@ -42,7 +66,7 @@ impl LoadMember<'_> {
         accept_loss: bool,
         report: &mut StartReport,
     ) -> Result<(Member, bool, Option<Loss>), OpenError> {
-        let Self { limits, rebuild, only_checks, .. } = self;
+        let Self { limits, drive_index, only_checks, .. } = self;
         let health = DriveHealth::default();
         let folder = drive.folder.watched(self.world, &health, &drive.lock);
         let world = World { file_system: Arc::new(folder), ..self.world.clone() };
@@ -56,7 +80,8 @@ impl LoadMember<'_> {
             pool.keep_checkpoint_room();
         }
         let (shards, loss) =
-            OpenShards { pool: &pool, limits, rebuild, accept_loss, only_checks }.run(report)?;
+            OpenShards { pool: &pool, limits, drive_index, accept_loss, only_checks }
+                .run(report)?;
         Ok((Member { pool, shards: shards.index }, shards.rebuild.is_some(), loss))
     }
 
@@ -120,7 +145,7 @@ fn make_folders(world: &World, paths: &DrivePaths) -> Result<(), OpenError> {
 struct OpenShards<'a> {
     pool: &'a SegmentPool,
     limits: &'a Limits,
-    rebuild: bool,
+    drive_index: DriveIndex,
     accept_loss: bool,
     only_checks: bool,
 }
@@ -129,7 +154,11 @@ impl OpenShards<'_> {
     /// Opens the drive index, or creates an empty one that has to be filled. Also returns the loss
     /// that the old file has proved, if there was one and it was accepted.
     fn run(&self, report: &mut StartReport) -> Result<(OpenedShards, Option<Loss>), OpenError> {
-        let mut opened = if self.rebuild { self.anew()? } else { self.open()? };
+        let mut opened = match self.drive_index {
+            DriveIndex::Recover => self.open()?,
+            DriveIndex::Adopt => self.adopt()?,
+            DriveIndex::Rebuild => self.anew()?,
+        };
         let loss = loss::later_life(self.pool, &opened.index);
         if let Some(loss) = &loss {
             if !self.accept_loss {
@@ -156,6 +185,13 @@ impl OpenShards<'_> {
     fn open(&self) -> Result<OpenedShards, OpenError> {
         let opened = ShardIndex::open(&self.pool.world().file_system, &self.path(), self.limits);
         opened.map_err(|error| refused(&error))
+    }
+
+    fn adopt(&self) -> Result<OpenedShards, OpenError> {
+        let file_system = Arc::clone(&self.pool.world().file_system);
+        // A drive index has one copy, which is always number 0.
+        let copy = IndexCopy { slot: 0, file_system, path: self.path() };
+        ShardIndex::adopt(&copy, self.limits).map_err(|error| refused(&error))
     }
 
     /// Creates a new drive index in place of the old one. A check then gives the old file its name

@@ -45,7 +45,7 @@ use tokio::sync::OnceCell;
 
 use self::assemble::{Assembled, Folders};
 use self::clean_stop::CleanStop;
-use self::member::LoadMember;
+use self::member::{DriveIndex, LoadMember};
 use crate::background;
 use crate::bucket::BucketError;
 use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, OrderedLog};
@@ -331,6 +331,7 @@ struct Found {
 
 fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let &Load { ref world, ref config, rebuild_shards: rebuild, only_checks, expects, .. } = load;
+    let drive_index = if rebuild { DriveIndex::Rebuild } else { DriveIndex::Recover };
     let of_new = limits(world, config)?;
     let fit = |Identity { segment_len, roster, .. }: &Identity| {
         let limits = match config.sizes.clone() {
@@ -349,7 +350,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let mut folders = Folders::look(world, &of_new, named)?;
     if let Some(mut identity) = folders.newest().filter(|newest| newest.roster.is_many()) {
         let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
-        let how = LoadMember { world, limits: &limits, rebuild, only_checks };
+        let how = LoadMember { world, limits: &limits, drive_index, only_checks };
         let drives = folders.load(&identity, config, how, report)?;
         let loss = assemble::check_quorum(&identity, &drives, config, only_checks)?;
         report.damage.extend(loss.iter().map(ToString::to_string));
@@ -384,7 +385,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let (identity, key, mended) =
         (drive.identity.clone(), drive.store_key.clone(), drive.mended.take());
     let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
-    let how = LoadMember { world, limits: &limits, rebuild, only_checks };
+    let how = LoadMember { world, limits: &limits, drive_index, only_checks };
     let (member, read_everything, loss) = how.unscanned(drive, 0, config.accept_loss, report)?;
     let drives = Assembled {
         key,

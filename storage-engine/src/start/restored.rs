@@ -1,7 +1,7 @@
 //! The drives that a backup is restored to. They become one store without a log: until the restore
 //! has finished them, nothing serves them.
 
-use super::member::LoadMember;
+use super::member::{DriveIndex, LoadMember};
 use super::{EngineConfig, Expects, Load, Loaded, StartReport, life, load, refused};
 use crate::drive::layout::member::MemberFolder;
 use crate::drive::placement;
@@ -23,7 +23,8 @@ pub(crate) fn format_for_restore(
         let folder = MemberFolder { world, root, limits };
         let has_room = if is_resumed { Ok(()) } else { folder.check_room() };
         let drive = has_room.and_then(|()| folder.open(identity, key, !is_resumed));
-        let how = LoadMember { world, limits, rebuild: false, only_checks: false };
+        let how =
+            LoadMember { world, limits, drive_index: DriveIndex::Recover, only_checks: false };
         let drive = drive.map_err(|error| refused(&error))?;
         members.push(how.scanned(drive, slot, &mut StartReport::default())?);
     }

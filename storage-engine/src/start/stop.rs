@@ -8,8 +8,10 @@ use futures::future::{Either, join_all, select};
 use super::clean_stop::Draft;
 use crate::commit::{self, Released};
 use crate::drive::health::SILENT_MAX;
+use crate::drive::shards::{Scanned, ShardIndexError};
 use crate::drive::{LocalDrive, layout};
 use crate::error::chain;
+use crate::format::segment::Stream;
 use crate::index::CheckpointError;
 use crate::metadata::MetadataError;
 use crate::store::Store;
@@ -99,8 +101,11 @@ struct Closed {
 /// Makes everything durable, so that the next start replays nothing, and closes all indexes, even
 /// if one of them fails. A full drive is not an error: the log has what the indexes lack. Blocks.
 fn checkpoint_last(store: &Store) -> Result<Closed, MetadataError> {
-    let close =
-        |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
+    let last_generation = last_applied_generation(store).unwrap_or(0);
+    let close = |drive: &Arc<LocalDrive>| {
+        let marked = mark_log_scanned(drive, last_generation);
+        marked.and(drive.shards().checkpoint_now()).and(drive.shards().close())
+    };
     let shards: Vec<_> = store.drives().serving().iter().map(close).collect();
     let all_drives_closed = shards.iter().all(Result::is_ok);
     // One of several drives fails alone.
@@ -126,4 +131,31 @@ fn checkpoint_last(store: &Store) -> Result<Closed, MetadataError> {
     // The last record is a mark: losing it alone loses nothing.
     let sequence = machines.checkpoints.end.map(|end| end.sequence.saturating_sub(2));
     Ok(Closed { sequence, is_complete })
+}
+
+/// The WAL segment of the last batch that this process has applied; `None` if applying has failed.
+fn last_applied_generation(store: &Store) -> Option<u64> {
+    let machines = commit::lock(&store.local().log.machines);
+    machines.states.proceed().ok()?;
+    machines.checkpoints.end.map(|end| end.generation)
+}
+
+/// Records that the drive index has all shards of the WAL segments before a generation. Otherwise
+/// the next start would search every segment that this process wrote and did not retire.
+fn mark_log_scanned(drive: &LocalDrive, before: u64) -> Result<(), ShardIndexError> {
+    if drive.pool().has_failed() {
+        return Ok(());
+    }
+    let in_use = drive.pool().segments().into_iter().filter(|info| !info.free);
+    for header in in_use.filter_map(|info| info.header.ok()) {
+        let (segment, generation) = (header.segment, header.generation.counter);
+        if header.stream == Some(Stream::Log)
+            && generation < before
+            && drive.shards().scanned(segment, generation) < header.len
+        {
+            let to = Scanned { segment, generation, stream: Stream::Log, end: header.len };
+            drive.shards().insert(&to, &[])?;
+        }
+    }
+    Ok(())
 }

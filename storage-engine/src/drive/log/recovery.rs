@@ -17,7 +17,7 @@
 //! and for missing commands, when the loss of these was accepted. Any retired segment may be gone:
 //! that is not rot.
 //!
-//! Each segment is flushed and its cached pages are dropped before it is read: after a process was
+//! A segment is flushed and its cached pages are dropped before it is replayed: after a process was
 //! killed, the page cache may hold data that the device does not have. One case cannot be
 //! recognized with a single drive: rot in the very last batch, if no later batch or mark states its
 //! sequence, looks like a torn tail. A page that the device cannot read is treated as rot, and is
@@ -183,22 +183,22 @@ fn find(
     Ok(follow_back(Found::all(copies)))
 }
 
-/// Flushes every log segment of a drive, drops its cached pages, and opens those that have batches.
+/// Opens the log segments of a drive that have batches. Those that may have unflushed writes are
+/// flushed, and their cached pages are dropped.
 fn open_segments(
     pool: &SegmentPool,
     from: From,
     recovered: &mut Recovered,
 ) -> std::io::Result<Vec<(Slot, SegmentReader)>> {
     let mut readers = Vec::new();
-    for info in pool.segments() {
+    let segments = pool.segments();
+    let flushed = KnownFlushed::of(pool, &segments, from);
+    for info in segments {
         if info.free || info.header.is_ok_and(|header| header.stream == Some(Stream::Bulk)) {
             continue;
         }
-        let is_retired = info.header.is_ok_and(|header| header.state == SegmentState::Retired);
-        if is_retired && matches!(from, From::CleanStop(_)) {
-            continue;
-        }
-        let info = pool.reload(info.id)?;
+        let is_flushed = info.header.is_ok_and(|header| flushed.contains(&header));
+        let info = if is_flushed { info } else { pool.reload(info.id)? };
         let SegmentInfo { header: Ok(header), id, .. } = info else {
             let what = Damaged::Segment;
             recovered.damage.push(Damage { segment: info.id, offset: 0, what });
@@ -219,6 +219,42 @@ fn open_segments(
         }
     }
     Ok(readers)
+}
+
+/// The log segments of a drive that cannot have unflushed writes, by generation. Small objects stay
+/// in them, so evicting them all from the page cache would take longer the more is stored.
+#[derive(Default)]
+struct KnownFlushed {
+    active_before: u64,
+    retired_before: u64,
+}
+
+impl KnownFlushed {
+    fn of(pool: &SegmentPool, segments: &[SegmentInfo], from: From) -> Self {
+        let (From::Place(place) | From::CleanStop(place)) = from else { return Self::default() };
+        let retired_before = if matches!(from, From::CleanStop(_)) {
+            u64::MAX
+        } else if pool.is_one_of_many() {
+            // Retiring continues even if one of several drives cannot write a header.
+            0
+        } else {
+            // They retire oldest first, and each header is flushed before the next is written.
+            let headers = segments.iter().filter_map(|info| info.header.ok());
+            let retired = headers.filter(|header| header.state == SegmentState::Retired);
+            retired.map(|header| header.generation.counter).max().unwrap_or(0)
+        };
+        // Replay begins at this place, so all indexes have what earlier segments hold.
+        Self { active_before: place.generation, retired_before }
+    }
+
+    fn contains(&self, header: &SegmentHeader) -> bool {
+        let before = match (header.stream, header.state) {
+            (Some(Stream::Log), SegmentState::Active) => self.active_before,
+            (Some(Stream::Log), SegmentState::Retired) => self.retired_before,
+            _ => 0,
+        };
+        header.generation.counter < before
+    }
 }
 
 /// The last sequence of the log that the segments of a drive state to have been durable, after the

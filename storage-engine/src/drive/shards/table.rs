@@ -14,8 +14,8 @@ use super::segment_row::SegmentRow;
 use crate::drive::pool::SegmentInfo;
 use crate::format::shard_row::{Location, Place, RowError, ShardKey};
 use crate::index::{
-    CheckpointError, Index, IndexError, IndexOptions, IndexView, IndexWriter, OpenIndexError,
-    ResumeError, TableId, set_aside,
+    CheckpointError, Index, IndexCopy, IndexError, IndexOptions, IndexView, IndexWriter,
+    OpenIndexError, ResumeError, TableId, set_aside,
 };
 use crate::limits::Limits;
 use crate::ports::{FileSystem, HeldShard};
@@ -99,14 +99,30 @@ impl ShardIndex {
         path: &Path,
         limits: &Limits,
     ) -> Result<OpenedShards, OpenIndexError> {
+        Self::open_with(file_system, path, limits, |options| {
+            Index::open_checked(file_system, path, options, limits.index_check_max)
+        })
+    }
+
+    /// Like [`Self::open`], for a file that is unchanged since a clean stop flushed it.
+    pub(crate) fn adopt(copy: &IndexCopy, limits: &Limits) -> Result<OpenedShards, OpenIndexError> {
+        Self::open_with(&copy.file_system, &copy.path, limits, |options| {
+            Index::adopt(std::slice::from_ref(copy), options, limits.index_check_max)
+        })
+    }
+
+    fn open_with(
+        file_system: &Arc<dyn FileSystem>,
+        path: &Path,
+        limits: &Limits,
+        open: impl FnOnce(&IndexOptions) -> Result<(Index, IndexWriter), OpenIndexError>,
+    ) -> Result<OpenedShards, OpenIndexError> {
         let options = IndexOptions {
             name: "shards".to_owned(),
             tables: TABLES,
             cache_bytes: limits.index_cache.min(limits.drive_index_cache),
         };
-        let check_max = limits.index_check_max;
-        let opened = Index::open_checked(file_system, path, &options, check_max);
-        let opened = opened.and_then(|(index, writer)| {
+        let opened = open(&options).and_then(|(index, writer)| {
             let filled = index.view().get(META, FILLED).map(|row| row.is_some());
             if !filled.map_err(|error| OpenIndexError::Damaged(error.to_string()))? {
                 let broken_off = "the start that built it was interrupted";

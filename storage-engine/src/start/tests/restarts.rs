@@ -1,0 +1,70 @@
+//! A start after a clean stop does not repeat work in proportion to what the last run wrote.
+
+use super::*;
+use crate::model::all_groups;
+use crate::start::StartReport;
+
+/// Opens a store whose indexes are all checked in the background, as large ones are.
+pub(super) fn open_on(world: &TestWorld, drives: u8) -> (Store, StartReport) {
+    let config = EngineConfig {
+        drives: (0..drives).map(|slot| format!("/drive-{slot}").into()).collect(),
+        ..engine_config(Limits { index_check_max: 0, ..small_limits() })
+    };
+    world.runtime.run(open(config, world.ports.clone())).expect("it opens")
+}
+
+/// A new store with objects of 100 bytes, each in a WAL batch of its own.
+pub(super) fn with_small_objects(world: &TestWorld, drives: u8, objects: u8) -> Store {
+    let (store, _) = open_on(world, drives);
+    create_bucket(world, &store);
+    (0..objects).for_each(|number| try_put(world, &store, number, 100).expect("written"));
+    world.runtime.run_for(Duration::from_secs(3));
+    store
+}
+
+fn stopped(drives: u8, objects: u8) -> TestWorld {
+    let world = TestWorld::new();
+    let store = with_small_objects(&world, drives, objects);
+    world.runtime.run(close(&store)).expect("it closes");
+    world
+}
+
+#[test]
+fn one_drive_reads_only_the_last_wal_segment() {
+    let world = stopped(1, 100);
+    let (store, report) = open_on(&world, 1);
+    assert!(report.replayed_bytes <= small_limits().segment_len, "{report:?}");
+    (0..100).for_each(|number| assert_eq!(read(&world, &store, number), [number; 100]));
+}
+
+#[test]
+fn closed_wal_segments_are_not_flushed_again() {
+    for drives in [1, 3] {
+        let [few, many] = [20, 250].map(|objects| {
+            let world = stopped(drives, objects);
+            let before = world.disk.flushes();
+            let _opened = open_on(&world, drives);
+            world.disk.flushes() - before
+        });
+        // The larger store has 16 more WAL segments. The pool's flushes vary a little.
+        assert!(many < few + 12, "{drives} drives: {few} and {many} flushes");
+    }
+}
+
+#[test]
+fn the_recorded_index_copies_are_adopted_whatever_other_drives_hold() {
+    let world = TestWorld::new();
+    let store = with_small_objects(&world, 3, 1);
+    let slots = store.index(GroupId::SYSTEM).mirror().slots();
+    let other = (0..3).find(|slot| !slots.contains(slot)).expect("two of three have a copy");
+    world.runtime.run(close(&store)).expect("it closes");
+    // This copy is from a later run, so it would rank first.
+    let later = world.copied(7);
+    later.runtime.run(close(&open_on(&later, 3).0)).expect("it closes");
+    let path = |slot| PathBuf::from(format!("/drive-{slot}/idx/group-0.redb"));
+    world.disk.put(&path(other), &later.disk.device_bytes(&path(slots[0])));
+
+    let (store, report) = open_on(&world, 3);
+    assert!(report.resumed, "{report:?}");
+    assert!(all_groups().all(|group| store.index(group).mirror().is_adopted()));
+}
