@@ -198,7 +198,9 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
         needs.extend(backup.problem.clone().map(|why| Need::Backup { why }));
         needs.extend(backup.good.is_none().then(|| match &health.protection {
             Some(Drives { parity: 1.., .. }) => Need::Backup { why: NO_BACKUP.to_owned() },
-            _ => Need::OneCopy,
+            Some(_) => Need::OneCopy,
+            // The status cannot be read, so the number of drives is unknown.
+            None => Need::Backup { why: "no backup yet: run `coffer backup TARGET`".to_owned() },
         }));
     }
     needs
@@ -305,6 +307,14 @@ mod tests {
         let lifecycle = Lifecycle::begin();
         lifecycle.serving(vitals(status, damage));
         needs(&lifecycle.health(), false)
+    }
+
+    #[test]
+    fn an_unreadable_status_is_not_taken_for_one_drive() {
+        let lifecycle = Lifecycle::begin();
+        lifecycle.serving(vitals(EngineStatus::default(), &[]));
+        let needs = needs(&Health { protection: None, ..lifecycle.health() }, false);
+        assert!(matches!(needs[..], [Need::Backup { .. }]), "{needs:?}");
     }
 
     #[test]
