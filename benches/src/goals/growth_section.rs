@@ -89,11 +89,12 @@ impl Store {
 
     fn start_cost(&self, name: &'static str, small: &Self, moment: fn(&Start) -> Usage) -> Reading {
         let cpu = |store: &Self| store.each_start(|start| moment(start).cpu.as_secs_f64());
-        // Only the first start follows writes, so the median could hide what they cost.
         let describe = |cpu: &[f64]| format!("{} CPU-s, first start {:.2}", spread(cpu, 2), cpu[0]);
         let [many, few] = [self, small].map(cpu);
         let detail = format!("{}; a tenth of them: {}", describe(&many), describe(&few));
-        Reading { name, value: median(&many) / median(&few), scale: 1.0, detail }
+        // Only the first start follows writes, so the median alone would hide what they cost.
+        let value = (many[0] / few[0]).max(median(&many) / median(&few));
+        Reading { name, value, scale: 1.0, detail }
     }
 
     fn memory(&self, small: &Self) -> Reading {
