@@ -19,6 +19,7 @@ use redb::{
 
 use super::backend::BackendState;
 use super::error::{IndexError, OpenIndexError};
+use super::merge::merge;
 use super::open::IndexOptions;
 use super::overlay::Overlay;
 use super::{Position, TableId};
@@ -203,16 +204,9 @@ pub(super) fn put_overlay(
     wanted: impl Fn(TableId, &[u8]) -> bool,
 ) -> Result<(), redb::Error> {
     for (id, name) in (0..).map(TableId).zip(options.tables) {
-        let mut rows = overlay.rows(id).take_while(|row| wanted(id, row.key())).peekable();
-        if rows.peek().is_none() {
-            continue;
-        }
-        let mut table = transaction.open_table(definition(name))?;
-        for row in rows {
-            match row.value() {
-                Some(value) => table.insert(row.key(), value)?,
-                None => table.remove(row.key())?,
-            };
+        let rows: Vec<_> = overlay.rows(id).take_while(|row| wanted(id, row.key())).collect();
+        if !rows.is_empty() {
+            merge(&mut transaction.open_table(definition(name))?, &rows)?;
         }
     }
     Ok(())

@@ -35,6 +35,7 @@ pub mod dump;
 mod error;
 mod files;
 mod image;
+mod merge;
 mod mirror;
 mod open;
 mod overlay;
