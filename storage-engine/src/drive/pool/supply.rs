@@ -20,6 +20,7 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use super::{AcquireError, Segment, SegmentPool, State};
 use crate::drive::layout::new_segment::create_file;
@@ -29,6 +30,11 @@ use crate::ports::{Overwrite, WriteClass, is_full, write_zeros};
 
 /// Free segments to keep ready for the log, besides the next one, which its writer has reserved.
 const READY_FOR_LOG: usize = 1;
+/// Zeros that are flushed at once while nobody waits for their segment. Commits on the same device
+/// queue behind each such flush.
+const BACKGROUND_STEP: u64 = 256 << 10;
+/// Steps double this often, so that a device with slow flushes finishes in a few seconds too.
+const DOUBLE_STEP_AFTER: Duration = Duration::from_millis(500);
 
 /// What the pool lacks.
 #[derive(Clone, Copy)]
@@ -44,8 +50,11 @@ impl SegmentPool {
     pub(super) fn supply(&self, free: Option<u32>, stream: Stream) -> Result<u32, AcquireError> {
         let id = free.map_or_else(|| self.create(), Ok)?;
         let secured = if free.is_some() { self.secure(id) } else { Ok(()) };
-        let prepared =
-            secured.and_then(|()| if stream == Stream::Log { self.fill(id) } else { Ok(()) });
+        let prepared = secured.and_then(|()| match stream {
+            // The log may be waiting, and a single flush is the fastest.
+            Stream::Log => self.fill(id, u64::MAX),
+            Stream::Bulk => Ok(()),
+        });
         if prepared.is_err() {
             self.put_back(id, &prepared);
         }
@@ -132,17 +141,31 @@ impl SegmentPool {
         Ok(id)
     }
 
-    /// Writes zeros into a segment that was never written.
-    fn fill(&self, id: u32) -> Result<(), AcquireError> {
+    /// Writes zeros into a segment that was never written, at first `step` bytes per flush.
+    fn fill(&self, id: u32, step: u64) -> Result<(), AcquireError> {
         let Some(header) = self.state().lacks_zeros(id) else { return Ok(()) };
-        let filled = self.files.get(id).and_then(|file| {
-            write_zeros(&*file, DATA_START..header.len)?;
-            file.sync_data()
-        });
+        let filled = self.flush_zeros(id, header.len, step);
         filled.map_err(|error| self.refused(error))?;
         let written = SegmentHeader { unwritten: false, ..header };
         let segment = Segment { len: header.len, header: Ok(written), missing: 0 };
         self.state().segments.insert(id, segment);
+        Ok(())
+    }
+
+    fn flush_zeros(&self, id: u32, len: u64, mut step: u64) -> io::Result<()> {
+        let (file, clock) = (self.files.get(id)?, &self.world.clock);
+        let mut double_at = clock.monotonic() + DOUBLE_STEP_AFTER;
+        let mut start = DATA_START;
+        while start < len {
+            let end = start.saturating_add(step).min(len);
+            write_zeros(&*file, start..end)?;
+            file.sync_data()?;
+            start = end;
+            if clock.monotonic() >= double_at {
+                step = step.saturating_mul(2);
+                double_at += DOUBLE_STEP_AFTER;
+            }
+        }
         Ok(())
     }
 
@@ -188,7 +211,7 @@ impl SegmentPool {
         match lack {
             Lack::Segment => self.create().map(|id| self.release(&[id])),
             Lack::Zeros(id) => {
-                let filled = self.fill(id);
+                let filled = self.fill(id, BACKGROUND_STEP);
                 self.put_back(id, &filled);
                 filled
             }
