@@ -43,8 +43,8 @@ pub struct Limits {
     pub fragment_max: usize,
     /// From this many bytes on, an MD5 is computed together with those of other uploads.
     pub md5_apart_min: usize,
-    /// Written bytes of a bulk segment after which a helper flushes early, so that the last flush
-    /// of a large upload has little left to do.
+    /// Written bytes of a bulk segment after which a flush begins without a request, so that the last
+    /// flush of a large upload has little left to do. A device with slow flushes gets a multiple.
     pub write_back: u64,
     /// A log flush that has reached this many bytes takes no more commands. With one more small
     /// object it still fits into a segment.
@@ -141,7 +141,7 @@ impl Limits {
             small_max: BLOCK_LEN,
             fragment_max: 1 << 20,
             md5_apart_min: 128 << 10,
-            write_back: 8 << 20,
+            write_back: 1 << 20,
             log_batch_max: 2 << 20,
             queue_bytes: 32 << 20,
             checkpoint_commands: 20_000,

@@ -206,7 +206,7 @@ impl Drive for LocalDrive {
                 }
                 appended = self.wait(self.bulk.append_all(batch)).await.map(|it| receipts.push(it));
             }
-            appended.and(self.wait(self.bulk.flush_batches(receipts)).await)
+            appended.and(self.wait(self.bulk.flush(receipts)).await)
         })
     }
 

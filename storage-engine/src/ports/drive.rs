@@ -55,8 +55,8 @@ pub trait Drive: Send + Sync + Debug + 'static {
     /// wait for each other.
     fn choose_lane(&self) -> LaneNumber;
 
-    /// Queues a fragment of new data; waits while the queues are full. Nothing is durable or
-    /// findable before [`Self::flush`].
+    /// Queues a fragment of new data; waits while the queues are full. It may become durable and
+    /// findable at any time, but only [`Self::flush`] guarantees that.
     ///
     /// Fails with [`DriveError::Full`] if [`Self::admit`] refuses [`WriteClass::Normal`]. The
     /// receipt may fail with it later, if only the reserve is left by then.
@@ -211,13 +211,6 @@ impl Receipt {
         lane: LaneNumber,
         written: oneshot::Receiver<Result<Unflushed, DriveError>>,
     ) -> Self {
-        Self { lane, written }
-    }
-
-    /// A receipt for no fragment, with which a caller can flush whatever a lane holds.
-    pub(crate) fn of_nothing(lane: LaneNumber) -> Self {
-        let (done, written) = oneshot::channel();
-        let _ = done.send(Ok(Unflushed::default()));
         Self { lane, written }
     }
 

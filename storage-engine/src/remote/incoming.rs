@@ -97,11 +97,6 @@ impl Writer {
 
     async fn flush(self) -> Result<(), DriveError> {
         let drive = self.drive.upgrade().ok_or_else(drive_unavailable)?;
-        let flushed = drive.flush(self.receipts).await;
-        if flushed.is_err() {
-            // The flush stopped at the first fragment that failed, but later ones may be in the lane.
-            let _ = drive.flush(vec![Receipt::of_nothing(self.lane)]).await;
-        }
-        flushed
+        drive.flush(self.receipts).await
     }
 }

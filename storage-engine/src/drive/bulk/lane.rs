@@ -4,28 +4,30 @@
 //! what was not flushed before gets no row, and its uploads are refused. The next fragment begins a
 //! new segment.
 
+mod flush;
+
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use coffer_types::GroupId;
-use tokio::sync::{mpsc, oneshot};
+use futures::future::{Either, select};
+use tokio::sync::mpsc;
 
+use self::flush::{Entry, Flushing, Group};
 use super::{Item, Queued};
 use crate::drive::pool::{AcquireError, Ahead, OpenSegment, SegmentPool};
-use crate::drive::shards::{Location, Move, Place, Scanned, ShardIndex, ShardKey};
+use crate::drive::shards::{Location, Scanned, ShardIndex};
 use crate::error::chain;
 use crate::format::batch::{BatchBuilder, BatchFields, SealedBatch};
 use crate::format::entries::SegmentFooter;
 use crate::format::record::{RecordHead, RecordKind};
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::Limits;
-use crate::planted::PlantedBug;
-use crate::ports::{DriveError, Fragment, Unflushed, World, WriteClass, is_full};
+use crate::ports::{DriveError, Fragment, World, WriteClass, is_full};
 
-/// How much may be written while an early flush runs, before the lane waits for that flush. This
-/// keeps the last flush short.
-const UNFLUSHED_MAX: u64 = 32 << 20;
 /// Room kept at the end of a segment for its footer.
 const FOOTER_ROOM: u64 = 4 << 10;
 /// What errors are reported for.
@@ -51,6 +53,12 @@ struct Open {
     records: u64,
 }
 
+/// What wakes a lane.
+enum Event {
+    Item(Item),
+    FlushEnded(Option<io::Result<Duration>>),
+}
+
 pub(super) struct Lane {
     world: World,
     pool: Arc<SegmentPool>,
@@ -61,14 +69,12 @@ pub(super) struct Lane {
     /// Whether it had no segment to write to at the last attempt, or made none yet.
     pub(super) is_stuck: Arc<AtomicBool>,
     ahead: Ahead,
-    /// Written and not yet flushed, in the open segment.
-    unflushed: Vec<(ShardKey, Location, Option<Place>)>,
-    unflushed_bytes: u64,
-    /// Tells the writers of those fragments if they are lost.
-    outcome: Unflushed,
-    /// Written bytes after which a helper flushes early.
+    /// What was written since the last flush began.
+    pending: Group,
+    flushing: Option<Flushing>,
+    /// [`Limits::write_back`].
     write_back: u64,
-    helper: Option<oneshot::Receiver<io::Result<()>>>,
+    fastest_flush: Option<Duration>,
     builder: Option<BatchBuilder>,
 }
 
@@ -93,56 +99,39 @@ impl Lane {
             kind,
             open: None,
             is_stuck: Arc::new(AtomicBool::new(true)),
-            unflushed: Vec::new(),
-            unflushed_bytes: 0,
-            outcome: Unflushed::default(),
+            pending: Group::default(),
+            flushing: None,
             write_back: limits.write_back,
-            helper: None,
+            fastest_flush: None,
             builder: None,
         }
     }
 
+    /// The errors of flushes are ignored here, because their groups have reported them.
     pub(super) async fn run(mut self, mut queue: mpsc::Receiver<Item>) {
-        let mut next = None;
         loop {
-            let item = match next.take() {
-                Some(item) => item,
-                None => match queue.recv().await {
-                    Some(item) => item,
-                    None => break,
-                },
-            };
-            match item {
-                Item::Append { fragments, permit, done } => {
-                    let appended = self.append(fragments).await.map(|()| self.outcome.clone());
+            match self.next_event(&mut queue).await {
+                Event::FlushEnded(synced) => _ = self.flush_ended(synced).await,
+                Event::Item(Item::Append { fragments, permit, done }) => {
+                    let appended = self.append(fragments).await;
                     drop(permit);
                     // The caller may be gone.
-                    let _ = done.send(appended);
+                    let _ = done.send(appended.map(|()| self.pending.outcome.clone()));
                 }
-                Item::Close => break,
-                Item::Forget(extents, done) => {
-                    self.unflushed.retain(|(key, ..)| !extents.contains(&key.extent));
+                Event::Item(Item::Flush(done)) => self.request_flush(done),
+                Event::Item(Item::Forget(extents, done)) => {
+                    let flushing = self.flushing.iter_mut().map(|flushing| &mut flushing.group);
+                    for group in flushing.chain([&mut self.pending]) {
+                        group.entries.retain(|entry| !extents.contains(&entry.key.extent));
+                    }
                     // The caller may have stopped waiting.
                     let _ = done.send(());
                 }
-                Item::Flush(done) => {
-                    // Flush requests that directly follow this one in the queue share its flush.
-                    let mut waiting = vec![done];
-                    while next.is_none() {
-                        match queue.try_recv() {
-                            Ok(Item::Flush(done)) => waiting.push(done),
-                            Ok(other) => next = Some(other),
-                            Err(_) => break,
-                        }
-                    }
-                    let result = self.flush().await;
-                    for done in waiting {
-                        // The caller may have stopped waiting.
-                        let _ = done.send(result.clone());
-                    }
-                }
+                Event::Item(Item::Close) => break,
             }
+            let _ = self.flush_if_due(queue.is_empty()).await;
         }
+        let _ = self.flush_requested().await;
         // Dropping the queue returns an error to every caller that still waits.
         drop(queue);
         self.ahead.close().await;
@@ -152,10 +141,23 @@ impl Lane {
         }
     }
 
+    async fn next_event(&mut self, queue: &mut mpsc::Receiver<Item>) -> Event {
+        let item = match &mut self.flushing {
+            None => queue.recv().await,
+            Some(flushing) => match select(&mut flushing.ended, pin!(queue.recv())).await {
+                Either::Left((synced, _)) => return Event::FlushEnded(synced.ok()),
+                Either::Right((item, _)) => item,
+            },
+        };
+        Event::Item(item.unwrap_or(Item::Close))
+    }
+
+    fn check_health(&self) -> Result<(), DriveError> {
+        self.pool.health().failure().map_or(Ok(()), |why| Err(DriveError::Failed(why.to_owned())))
+    }
+
     async fn append(&mut self, fragments: Vec<Queued>) -> Result<(), DriveError> {
-        if let Some(why) = self.pool.health().failure() {
-            return Err(DriveError::Failed(why.to_owned()));
-        }
+        self.check_health()?;
         let cost = fragments.iter().map(|it| BatchBuilder::cost(it.fragment.len())).sum();
         let len = BatchBuilder::len_of(fragments.len(), cost) as u64;
         self.make_room(len).await?;
@@ -189,134 +191,28 @@ impl Lane {
                 last: fragment.last,
                 checksums: fragment.checksums,
             };
-            self.unflushed.push((fragment.key, location, from));
+            self.pending.entries.push(Entry { key: fragment.key, location, from });
         }
-        self.unflushed_bytes += sealed.len as u64;
+        self.pending.bytes += sealed.len as u64;
+        self.pending.end = open.at;
+        self.pending.last_sequence = sealed.last_sequence;
         self.world.runtime.pause().await;
-        if self.unflushed_bytes >= UNFLUSHED_MAX.max(self.write_back) {
-            self.join_helper().await?;
-        }
-        if self.unflushed_bytes >= self.write_back {
-            self.write_back()?;
-        }
         Ok(())
-    }
-
-    /// Starts an early flush in the background; only one runs at a time. Its result is checked
-    /// before the next flush: the system reports a flush error only once, and that may have been
-    /// here.
-    fn write_back(&mut self) -> Result<(), DriveError> {
-        match self.helper.as_mut().map(oneshot::Receiver::try_recv) {
-            Some(Err(oneshot::error::TryRecvError::Empty)) => return Ok(()),
-            Some(ended) => {
-                self.helper = None;
-                self.judge(ended.ok())?;
-            }
-            None => {}
-        }
-        let Some(open) = &self.open else { return Ok(()) };
-        let file = Arc::clone(&open.segment.file);
-        let (done, helper) = oneshot::channel();
-        let pool = Arc::clone(&self.pool);
-        let work = move || {
-            let flushed = if pool.is_one_of_many() {
-                // The others must not wait for the lane to learn of it.
-                pool.timed(|| file.sync_data()).inspect_err(|error| {
-                    if !is_full(error) {
-                        pool.health().fail_in(WHAT, error);
-                    }
-                })
-            } else {
-                file.sync_data()
-            };
-            // The lane may have ended with its queue.
-            let _ = done.send(flushed);
-        };
-        self.world.runtime.spawn_blocking("write-back", Box::new(work));
-        self.helper = Some(helper);
-        // Start counting again for the next early flush. The data counts as durable only after the
-        // lane's own flush.
-        self.unflushed_bytes = 0;
-        Ok(())
-    }
-
-    async fn join_helper(&mut self) -> Result<(), DriveError> {
-        match self.helper.take() {
-            Some(helper) => {
-                let ended = helper.await.ok();
-                self.judge(ended)
-            }
-            None => Ok(()),
-        }
-    }
-
-    /// What the result of an early flush means; `None` if the store closed before the flush began.
-    fn judge(&mut self, ended: Option<io::Result<()>>) -> Result<(), DriveError> {
-        if self.pool.planted().is(PlantedBug::SwallowedFlushError) {
-            return Ok(());
-        }
-        ended.ok_or(DriveError::Closing)?.map_err(|error| self.write_failed(&error))
-    }
-
-    /// Makes everything in the open segment durable, then findable.
-    async fn flush(&mut self) -> Result<(), DriveError> {
-        if let Some(why) = self.pool.health().failure() {
-            return Err(DriveError::Failed(why.to_owned()));
-        }
-        self.join_helper().await?;
-        if self.unflushed.is_empty() {
-            return Ok(());
-        }
-        let open = self.open.as_mut().expect("what is unflushed lies in the open segment");
-        let flushed = self.pool.timed(|| open.segment.file.sync_data());
-        if let Err(error) = flushed {
-            return Err(self.write_failed(&error));
-        }
-        self.outcome = Unflushed::default();
-        open.durable = open.next_sequence - 1;
-        let header = open.segment.header;
-        let to = Scanned {
-            segment: header.segment,
-            generation: header.generation.counter,
-            stream: Stream::Bulk,
-            end: open.at,
-        };
-        self.world.runtime.pause().await;
-        self.unflushed_bytes = 0;
-        self.insert(&to)
-    }
-
-    fn insert(&mut self, to: &Scanned) -> Result<(), DriveError> {
-        let entries = std::mem::take(&mut self.unflushed);
-        let inserted = match self.kind {
-            LaneKind::Uploads => {
-                let entries: Vec<_> =
-                    entries.into_iter().map(|(key, location, _)| (key, location)).collect();
-                self.shards.replace(to, &entries)
-            }
-            LaneKind::Copies => {
-                let moves: Vec<_> = entries
-                    .into_iter()
-                    .filter_map(|(key, to, from)| Some(Move { key, from: from?, to }))
-                    .collect();
-                self.shards.relocate(to, &moves).map(|_| ())
-            }
-        };
-        inserted.map_err(|error| self.fail(&chain(&error)))
     }
 
     /// Handles the error of a write or a flush in the open segment.
     fn write_failed(&mut self, error: &io::Error) -> DriveError {
         let header = self.open.as_ref().expect("only the open segment is written").segment.header;
         self.pool.write_failed(header.segment, WHAT, error);
-        if !is_full(error) {
-            return DriveError::Failed(error.to_string());
-        }
-        std::mem::take(&mut self.outcome).lose();
-        self.unflushed.clear();
-        (self.open, self.helper, self.unflushed_bytes) = (None, None, 0);
-        self.is_stuck.store(true, Ordering::Relaxed);
-        self.mark_closed(&header).err().unwrap_or(DriveError::Full)
+        let error = if is_full(error) {
+            self.open = None;
+            self.is_stuck.store(true, Ordering::Relaxed);
+            self.mark_closed(&header).err().unwrap_or(DriveError::Full)
+        } else {
+            DriveError::Failed(error.to_string())
+        };
+        self.lose_unflushed(&error);
+        error
     }
 
     fn fail(&self, why: &str) -> DriveError {

@@ -8,7 +8,7 @@
 //! There are a few lanes, each with one open segment and one writer. So many slow uploads share few
 //! segments, and a commit of the log never queues behind a large bulk flush. A row of the drive
 //! index is written after the flush of the data that it points to. [`Bulk::flush`] succeeds only if
-//! every flush of that data succeeded, including the early ones in the background.
+//! the flush of that data succeeded, which may have begun earlier, in the background.
 //!
 //! A start scans what follows the scanned offsets ([`scan`]); it never appends to a segment of
 //! an earlier process.
@@ -140,13 +140,10 @@ impl Bulk {
         Ok(Receipt::new(lane, written))
     }
 
-    /// Makes everything that was appended under these receipts durable and findable.
+    /// Makes everything that was appended under these receipts durable and findable. The request is
+    /// queued directly behind them, so it does not wait for what others append meanwhile.
     pub(crate) async fn flush(&self, receipts: Vec<Receipt>) -> Result<(), DriveError> {
-        let (mut lanes, mut written) = (BTreeSet::new(), Vec::with_capacity(receipts.len()));
-        for receipt in receipts {
-            lanes.insert(receipt.lane());
-            written.push(receipt.written().await?);
-        }
+        let lanes: BTreeSet<_> = receipts.iter().map(Receipt::lane).collect();
         let mut answers = Vec::with_capacity(lanes.len());
         for lane in lanes {
             let (done, answer) = oneshot::channel();
@@ -157,15 +154,6 @@ impl Bulk {
         for answer in answers {
             answer.await.unwrap_or(Err(DriveError::Closing))?;
         }
-        if written.iter().any(Unflushed::is_lost) { Err(DriveError::Full) } else { Ok(()) }
-    }
-
-    /// The same for receipts of [`Self::append_all`]. The flush is queued directly behind them, so
-    /// the lane does not go to sleep in between.
-    pub(crate) async fn flush_batches(&self, receipts: Vec<Receipt>) -> Result<(), DriveError> {
-        let (done, flushed) = oneshot::channel();
-        self.lanes[BATCH_LANE.0].send(Item::Flush(done)).await.map_err(|_| DriveError::Closing)?;
-        flushed.await.unwrap_or(Err(DriveError::Closing))?;
         for receipt in receipts {
             if receipt.written().await?.is_lost() {
                 return Err(DriveError::Full);

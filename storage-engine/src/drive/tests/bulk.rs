@@ -155,10 +155,61 @@ fn a_long_upload_is_written_back_again_and_again() {
     let flushes = drive.world.disk.flushes();
     let upload = drive.upload(50 << 20).expect("queued");
     drive.finish(upload, 50 << 20).expect("flushes");
-    // Once for every 8 MiB, beside the last one.
+    // About one for each MiB, beside the last one.
     let early = drive.world.disk.flushes() - flushes - 1;
-    assert!(early >= 4, "{early} early flushes");
+    assert!(early >= 25, "{early} early flushes");
     drive.check_known();
+}
+
+/// Each fragment makes an early flush due, so later ones are written while one runs.
+fn flushing_early() -> TestDrive {
+    let mut limits = tiny();
+    limits.write_back = 4 << 10;
+    let mut drive = TestDrive::first(&limits);
+    // Both lanes open a segment.
+    drive.put(100).expect("puts");
+    drive.put(100).expect("puts");
+    drive.world.runtime.run_for(Duration::from_secs(1));
+    drive
+}
+
+#[test]
+fn data_that_was_flushed_early_is_not_flushed_again() {
+    let mut drive = flushing_early();
+    let upload = drive.upload(20_000).expect("queued");
+    drive.world.runtime.run_for(Duration::from_secs(1));
+    let flushes = drive.world.disk.flushes();
+    drive.finish(upload, 20_000).expect("flushes");
+    assert_eq!(drive.world.disk.flushes(), flushes);
+    drive.check_counts();
+    drive.cut(|_| Fate::Old).check_known();
+}
+
+#[test]
+fn an_upload_that_is_abandoned_during_a_flush_leaves_nothing() {
+    for rounds in 0..8 {
+        let mut drive = flushing_early();
+        let upload = drive.upload(20_000).expect("queued");
+        drive.world.runtime.run_for(Duration::from_millis(rounds));
+        drive.drive.abandon(vec![upload.extent]);
+        drive.world.runtime.run_for(Duration::from_secs(1));
+        drive.check_nothing_else();
+        drive.check_counts();
+    }
+}
+
+#[test]
+fn lack_of_space_during_early_flushes_rejects_the_upload() {
+    // Two writes and two flushes.
+    for calls in 0..4 {
+        let mut drive = flushing_early();
+        drive.world.disk.lack_space_after(calls);
+        let upload = drive.upload(9_000).expect("queued");
+        drive.world.runtime.run_for(Duration::from_secs(1));
+        assert_eq!(drive.finish(upload, 9_000), Err(DriveError::Full), "call {calls}");
+        assert_eq!(drive.pool.health().failure(), None);
+        drive.cut(|_| Fate::Old).check_known();
+    }
 }
 
 #[test]
