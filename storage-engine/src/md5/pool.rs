@@ -5,9 +5,10 @@
 //! upload ─► its pieces ─► lane ─┼─► a run of blocks of every lane at a time
 //! upload ─► its pieces ─► lane ─┘
 //! ```
-//! A runner starts as soon as something waits, and ends when nothing is left. Bodies take turns in
-//! its lanes, one piece at a time; if more wait than there are lanes, another runner starts. So a
-//! single upload does not wait for others, and the busier the store is, the less each upload costs.
+//! Bodies take turns in the lanes of a runner, one piece at a time; if more wait than there are lanes,
+//! another runner starts. A step costs the same however few lanes are filled. So while several bodies
+//! are arriving, their pieces are deferred until most of them have some, or until some are *due*: too
+//! many of one body, or those that an upload needs. No upload ever waits for another one.
 //!
 //! An upload may run ahead of its MD5, within a [`Backlog`]. The runner then never waits for the
 //! next piece, and the drives flush the end of a body while it is still being hashed.
@@ -15,7 +16,7 @@
 //! Pieces and waiters are dropped outside the lock, because that wakes other tasks.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::{Buf, Bytes};
 use tokio::sync::oneshot;
@@ -27,6 +28,8 @@ use crate::sync::lock;
 
 /// The most bytes of each lane to hash before the queue is checked again.
 const RUN_MAX: usize = 64 << 10;
+/// With this many lanes filled, deferring pieces would gain little more.
+const LANES_WANTED_MAX: usize = LANES / 2;
 
 /// The queue of pieces to hash. Cheap to clone.
 #[derive(Clone)]
@@ -35,11 +38,13 @@ pub(crate) struct Md5Pool {
     queue: Arc<Mutex<Queue>>,
 }
 
-/// Limits on the bytes that are not hashed yet. An upload waits if both are exceeded.
+/// Limits on the bytes that are not hashed yet. An upload waits if the first two are exceeded.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backlog {
     pub(crate) per_body: usize,
     pub(crate) total: usize,
+    /// The most bytes of one body that wait for the pieces of others.
+    pub(crate) deferred: usize,
 }
 
 /// The store closed before a body was hashed.
@@ -52,8 +57,10 @@ struct Queue {
     next_id: u64,
     /// Bodies that have pieces and are in no lane. Some may have been dropped since.
     waiting: VecDeque<u64>,
-    /// The sum over all bodies.
+    /// Sums over all bodies.
     unhashed: usize,
+    due: usize,
+    arriving: usize,
     runners: usize,
 }
 
@@ -64,6 +71,10 @@ struct Body {
     /// Bytes of `pieces`, and of the piece in a lane. Unless it is 0, the body is either waiting or
     /// in one lane, which keeps its pieces in order.
     unhashed: usize,
+    /// How many of those must not be deferred.
+    due: usize,
+    /// Whether more pieces are expected soon.
+    is_arriving: bool,
     waiter: Option<Waiter>,
 }
 
@@ -76,15 +87,44 @@ impl Queue {
     fn remove(&mut self, id: u64) -> Option<Body> {
         let body = self.bodies.remove(&id)?;
         self.unhashed -= body.unhashed;
+        self.due -= body.due;
+        self.arriving -= usize::from(body.is_arriving);
         Some(body)
     }
 
-    /// Stores the state after a lane's piece. Returns the body's waiter if it may continue.
-    fn finish_piece(&mut self, lane: &Lane) -> Option<Waiter> {
+    /// Makes all but the last `deferred_max` bytes of a body due.
+    fn make_due(&mut self, id: u64, deferred_max: usize) {
+        let Some(body) = self.bodies.get_mut(&id) else { return };
+        let added = (body.unhashed - body.due).saturating_sub(deferred_max);
+        body.due += added;
+        self.due += added;
+    }
+
+    fn set_arriving(&mut self, id: u64, is_arriving: bool) {
+        let Some(body) = self.bodies.get_mut(&id) else { return };
+        self.arriving = self.arriving - usize::from(body.is_arriving) + usize::from(is_arriving);
+        body.is_arriving = is_arriving;
+    }
+
+    /// Whether to hash now, if this many bodies have pieces.
+    fn should_run(&self, ready: usize) -> bool {
+        let wanted = (self.arriving * 3 / 4).min(LANES_WANTED_MAX);
+        ready > 0 && (self.due > 0 || wanted < WORTHWHILE || ready >= wanted)
+    }
+
+    /// Stores the state of a lane and the rest of its piece. Returns the body's waiter if it may
+    /// continue.
+    fn leave_lane(&mut self, lane: &Lane) -> Option<Waiter> {
         let body = self.bodies.get_mut(&lane.id)?;
         body.md5.clone_from(&lane.md5);
-        body.unhashed -= lane.len;
-        self.unhashed -= lane.len;
+        if !lane.piece.is_empty() {
+            body.pieces.push_front(lane.piece.clone());
+        }
+        let hashed = lane.len - lane.piece.len();
+        body.unhashed -= hashed;
+        self.unhashed -= hashed;
+        self.due -= hashed.min(body.due);
+        body.due -= hashed.min(body.due);
         if body.unhashed > 0 {
             self.waiting.push_back(lane.id);
         }
@@ -102,8 +142,21 @@ impl Md5Pool {
         let mut queue = lock(&self.queue);
         let id = queue.next_id;
         queue.next_id += 1;
-        queue.bodies.insert(id, Body { md5, pieces: VecDeque::new(), unhashed: 0, waiter: None });
+        let pieces = VecDeque::new();
+        let body = Body { md5, pieces, unhashed: 0, due: 0, is_arriving: false, waiter: None };
+        queue.bodies.insert(id, body);
         PooledMd5 { pool: self.clone(), id, backlog }
+    }
+
+    /// Starts a runner if one is missing.
+    fn dispatch(&self, mut queue: MutexGuard<'_, Queue>) {
+        let ready = queue.waiting.len();
+        if ready > LANES * queue.runners && queue.should_run(ready) {
+            queue.runners += 1;
+            drop(queue);
+            let runner = Runner { queue: Arc::clone(&self.queue), lanes: Vec::new(), ended: false };
+            self.runtime.spawn_blocking("md5", Box::new(move || runner.run()));
+        }
     }
 }
 
@@ -122,6 +175,14 @@ impl PooledMd5 {
             Some(unhashed) => self.wait_until(unhashed / 2).await,
             None => Ok(()),
         }
+    }
+
+    /// Stops deferring the queued pieces, because the body has ended or their memory is needed.
+    pub(crate) fn drain(&self) {
+        let mut queue = lock(&self.pool.queue);
+        queue.set_arriving(self.id, false);
+        queue.make_due(self.id, 0);
+        self.pool.dispatch(queue);
     }
 
     /// Waits for all pieces, and returns the digest.
@@ -144,14 +205,10 @@ impl PooledMd5 {
         let must_wait = unhashed > self.backlog.per_body && queue.unhashed > self.backlog.total;
         if was_idle && len > 0 {
             queue.waiting.push_back(self.id);
-            if queue.waiting.len() > LANES * queue.runners {
-                queue.runners += 1;
-                drop(queue);
-                let runner =
-                    Runner { queue: Arc::clone(&self.pool.queue), lanes: Vec::new(), ended: false };
-                self.pool.runtime.spawn_blocking("md5", Box::new(move || runner.run()));
-            }
         }
+        queue.set_arriving(self.id, true);
+        queue.make_due(self.id, self.backlog.deferred);
+        self.pool.dispatch(queue);
         Ok(must_wait.then_some(unhashed))
     }
 
@@ -164,6 +221,8 @@ impl PooledMd5 {
                 return Ok(());
             }
             body.waiter = Some(Waiter { unhashed_max, wake });
+            queue.make_due(self.id, unhashed_max);
+            self.pool.dispatch(queue);
         }
         woken.await.map_err(|_| PoolClosed)
     }
@@ -175,7 +234,7 @@ impl Drop for PooledMd5 {
     }
 }
 
-/// A piece of work that hashes until nothing waits.
+/// A piece of work that hashes until nothing waits, or the rest may be deferred.
 struct Runner {
     queue: Arc<Mutex<Queue>>,
     lanes: Vec<Lane>,
@@ -198,7 +257,7 @@ impl Runner {
             step(&mut self.lanes);
             for mut lane in self.lanes.extract_if(.., |lane| lane.piece.len() < BLOCK) {
                 lane.md5.update(&std::mem::take(&mut lane.piece));
-                let waiter = lock(&self.queue).finish_piece(&lane);
+                let waiter = lock(&self.queue).leave_lane(&lane);
                 if let Some(waiter) = waiter {
                     // The upload may have been given up.
                     let _ = waiter.wake.send(());
@@ -207,7 +266,7 @@ impl Runner {
         }
     }
 
-    /// Moves waiting bodies to free lanes. Returns false if there is nothing left to do. The runner
+    /// Moves waiting bodies to free lanes. Returns false if there is nothing to do now. The runner
     /// is then already deregistered, under the same lock, so the next body starts a new one.
     fn fill(&mut self) -> bool {
         let mut queue = lock(&self.queue);
@@ -221,7 +280,11 @@ impl Runner {
             lane.piece.advance(taken);
             self.lanes.push(lane);
         }
-        if self.lanes.is_empty() {
+        if !queue.should_run(self.lanes.len()) {
+            for lane in &self.lanes {
+                // No upload waits, because nothing is due.
+                queue.leave_lane(lane);
+            }
             queue.runners -= 1;
             self.ended = true;
         }

@@ -143,7 +143,11 @@ impl Digests {
         if let Md5Place::Here(md5) = &self.md5
             && pieces.iter().map(Bytes::len).sum::<usize>() >= limits.md5_apart_min
         {
-            let backlog = Backlog { per_body: limits.fragment_max, total: limits.queue_bytes / 4 };
+            let backlog = Backlog {
+                per_body: limits.fragment_max,
+                total: limits.queue_bytes / 4,
+                deferred: 2 * limits.fragment_max,
+            };
             self.md5 = Md5Place::Pooled(store.md5_pool().resume(md5.clone(), backlog));
         }
         match &mut self.md5 {
@@ -157,6 +161,13 @@ impl Digests {
             }
         }
         Ok(())
+    }
+
+    /// Has the MD5 catch up and free its pieces in the background, even if no more arrive.
+    pub(crate) fn drain_md5(&self) {
+        if let Md5Place::Pooled(md5) = &self.md5 {
+            md5.drain();
+        }
     }
 
     /// Finishes the digests, and compares them with those that the sender claimed.

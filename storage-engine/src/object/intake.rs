@@ -238,6 +238,7 @@ impl<'s> Intake<'s> {
     /// except for a frame that is not full yet.
     async fn write_early(&mut self, kept: usize, is_end: bool) -> Result<(), MetadataError> {
         self.hash().await?;
+        self.digests.drain_md5();
         let mut len = self.waiting.len - kept;
         if self.sealing.is_some() && !is_end {
             len -= len % FRAME_LEN;
@@ -285,6 +286,7 @@ impl<'s> Intake<'s> {
         expected: &super::body::ExpectedDigests,
     ) -> Result<Taken, ObjectError> {
         self.hash().await?;
+        self.digests.drain_md5();
         let rest = std::mem::take(&mut self.waiting);
         let rest_len = if self.sealing.is_some() { stored_len(rest.len) } else { rest.len };
         let is_small = self.writer.is_empty() && rest_len <= self.store.limits().small_max;

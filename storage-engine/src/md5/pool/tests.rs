@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::drive::testing::TestRuntime;
 
-const BACKLOG: Backlog = Backlog { per_body: 1_000, total: 4_000 };
+const BACKLOG: Backlog = Backlog { per_body: 1_000, total: 4_000, deferred: 2_000 };
 
 fn pool() -> (Arc<TestRuntime>, Md5Pool) {
     let runtime = Arc::new(TestRuntime::default());
@@ -45,6 +45,7 @@ proptest! {
         runtime.run(join_all(uploads));
         let queue = lock(&pool.queue);
         prop_assert_eq!((queue.bodies.len(), queue.waiting.len(), queue.unhashed), (0, 0, 0));
+        prop_assert_eq!((queue.due, queue.arriving), (0, 0));
     }
 }
 
@@ -57,6 +58,33 @@ fn an_upload_waits_only_beyond_both_limits() {
     let mut second = pool.resume(Md5::new(), BACKLOG);
     assert!(offer(&mut second, BACKLOG.per_body));
     assert!(!offer(&mut second, 1));
+}
+
+#[test]
+fn pieces_are_deferred_until_most_bodies_have_some_or_they_are_due() {
+    let (runtime, pool) = pool();
+    let unhashed = || {
+        runtime.round();
+        lock(&pool.queue).unhashed
+    };
+    let mut bodies = [(); 4].map(|()| pool.resume(Md5::new(), BACKLOG));
+    assert!(bodies.iter_mut().all(|body| offer(body, 640)));
+    assert_eq!(unhashed(), 0);
+    let [mut first, mut second, mut third, _stalled] = bodies;
+
+    assert!(offer(&mut first, 700) && offer(&mut second, 640));
+    assert_eq!(unhashed(), 1_340);
+    assert!(offer(&mut third, 900));
+    assert_eq!(unhashed(), 260, "the rest of the longest piece");
+    assert!(offer(&mut third, BACKLOG.deferred));
+    assert_eq!(unhashed(), BACKLOG.deferred);
+    third.drain();
+    assert_eq!(unhashed(), 0);
+
+    assert!(offer(&mut third, 100));
+    assert_eq!(unhashed(), 100);
+    let digest = runtime.run(third.finish()).expect("the pool runs");
+    assert_eq!(digest, md5_simd::digest(&[1; 3_640]));
 }
 
 #[test]
