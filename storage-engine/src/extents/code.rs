@@ -24,6 +24,9 @@ const COLUMN_LEN: usize = 8 << 10;
 pub(super) fn encode(geometry: Geometry, units: &[Bytes]) -> Vec<Bytes> {
     let data = usize::from(geometry.data);
     let parity = usize::from(geometry.parity);
+    if parity == 1 {
+        return vec![encode_single_parity(units)];
+    }
     let len = units[0].len();
     let mut encoder = ReedSolomonEncoder::new(data, parity, len.min(COLUMN_LEN)).expect(VALID);
     let mut parity_units: Vec<Vec<u8>> = (0..parity).map(|_| Vec::with_capacity(len)).collect();
@@ -39,6 +42,15 @@ pub(super) fn encode(geometry: Geometry, units: &[Bytes]) -> Vec<Bytes> {
         }
     }
     parity_units.into_iter().map(Bytes::from).collect()
+}
+
+/// A single parity unit is the XOR of the data units, which needs no work area.
+fn encode_single_parity(units: &[Bytes]) -> Bytes {
+    let mut parity = units[0].to_vec();
+    for unit in &units[1..] {
+        xor(parity.as_chunks_mut().0, unit.as_chunks().0);
+    }
+    parity.into()
 }
 
 /// Keeps its memory from one stripe to the next.

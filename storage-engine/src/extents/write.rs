@@ -227,9 +227,11 @@ impl ExtentWriter {
     /// drives. In a cluster [`Extents::prepare`] writes it, under another id.
     pub(crate) fn small(&mut self, bytes: Bytes) -> SmallShard {
         let (id, len) = (self.written.extents.next_id(), bytes.len() as u64);
-        let (crc64, layout) = (crate::format::crc64(&bytes), Layout::only());
+        let checksums = crate::format::block_checksums(&bytes);
+        let crc64 = if let [only] = checksums[..] { only } else { crate::format::crc64(&bytes) };
+        let layout = Layout::only();
         self.closed.push((Extent { group: self.group, id, len, crc64, layout }, None));
-        SmallShard { extent: id, checksums: crate::format::block_checksums(&bytes), bytes }
+        SmallShard { extent: id, checksums, bytes }
     }
 
     /// Makes what was appended durable, and returns the extents in order.
