@@ -18,6 +18,7 @@ pub mod batch;
 pub(crate) mod clean_stop;
 pub mod command_header;
 pub mod consensus_entry;
+mod crc;
 pub mod dump;
 pub mod entries;
 pub mod geometry;
@@ -39,6 +40,8 @@ use crc_fast::{CrcAlgorithm, Digest};
 
 use crate::limits::BLOCK_LEN;
 
+pub(crate) use crc::Crc64;
+pub use crc::{crc64, crc64_parts};
 pub use position::Position;
 
 /// Why bytes are not what they should be.
@@ -65,23 +68,6 @@ pub enum FormatError {
     /// A field has an impossible value.
     #[error("its field {0} has an impossible value")]
     Field(&'static str),
-}
-
-/// Plain CRC-64/NVME.
-pub fn crc64(bytes: &[u8]) -> u64 {
-    crc_fast::crc64_nvme(bytes)
-}
-
-/// Plain CRC-64/NVME of parts that follow each other.
-pub fn crc64_parts(parts: &[&[u8]]) -> u64 {
-    if let [one] = parts {
-        return crc64(one);
-    }
-    let mut digest = Digest::new(CrcAlgorithm::Crc64Nvme);
-    for part in parts {
-        digest.update(part);
-    }
-    digest.finalize()
 }
 
 /// Blocks that a payload of this length has.

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use crc_fast::{CrcAlgorithm, Digest};
 
 use super::BUFFER_FRAMES;
 use crate::drive::buffers::Buffers;
@@ -11,6 +10,7 @@ use crate::encryption::frames::{
     FRAME_LEN, FrameCipher, FramePlace, STORED_FRAME_LEN, TAG_LEN, stored_len,
 };
 use crate::extents::Pieces;
+use crate::format::Crc64;
 
 /// Turns the plaintext of one body into frames, in order.
 pub(crate) struct BodySealer {
@@ -18,12 +18,12 @@ pub(crate) struct BodySealer {
     buffers: Arc<Buffers>,
     next_frame: u64,
     /// Of the plaintext. Extents know only that of the ciphertext.
-    crc64: Digest,
+    crc64: Crc64,
 }
 
 impl BodySealer {
     pub(crate) fn new(cipher: FrameCipher, buffers: Arc<Buffers>) -> Self {
-        Self { cipher, buffers, next_frame: 0, crc64: Digest::new(CrcAlgorithm::Crc64Nvme) }
+        Self { cipher, buffers, next_frame: 0, crc64: Crc64::new() }
     }
 
     /// The CRC64 of the plaintext so far.

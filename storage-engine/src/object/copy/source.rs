@@ -5,13 +5,13 @@ use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue, GroupId};
-use crc_fast::{CrcAlgorithm, Digest};
 use futures::StreamExt;
 
 use super::{CopySource, NewMetadata};
 use crate::bucket::Versioning;
 use crate::damage::DamagedVersion;
 use crate::encryption::DataKey;
+use crate::format::Crc64;
 use crate::keys::Span;
 use crate::metadata::command::SourceVersion;
 use crate::model::{EncryptionRequest, TagRow, Tags, UploadChecksum};
@@ -242,7 +242,7 @@ impl StoredBytes {
     /// Reads them to the end and returns their digests.
     pub(crate) async fn digest(mut self, store: &Store) -> Result<Verified, ObjectError> {
         let mut digests = Digests::new(std::mem::take(&mut self.algorithms));
-        let mut crc64 = Digest::new(CrcAlgorithm::Crc64Nvme);
+        let mut crc64 = Crc64::new();
         while let Some(piece) = self.bytes.next().await {
             let piece = piece.map_err(in_source)?;
             digests.update(&piece);

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
-use crc_fast::{CrcAlgorithm, Digest};
 
 use super::nodes::Nodes;
 use crate::background::cluster::protocol::{Operation, WireFragment};
 use crate::extents::{Extent, Pieces, RunReader};
+use crate::format::Crc64;
 use crate::format::roster::Slot;
 use crate::ports::ReadError;
 use crate::store::Store;
@@ -97,7 +97,7 @@ impl<'a> Transfer<'a> {
         let step_len =
             if geometry.is_coded() { geometry.stripe_len() } else { self.fragment_len as u64 };
         let corrupt = || ReadError::Corrupt { extent: extent.id, offset: 0 };
-        let mut crc = Digest::new(CrcAlgorithm::Crc64Nvme);
+        let mut crc = Crc64::new();
         let mut waiting = Pieces::default();
         let mut number = 0;
         let mut offset = 0;
