@@ -89,8 +89,13 @@ pub(super) async fn read(receive: &mut RecvStream) -> Result<Option<Bytes>, Netw
     if len > FRAME_MAX {
         return Err(NetworkError::Malformed);
     }
-    let mut frame = vec![0; len];
-    receive.read_exact(&mut frame).await.map_err(read_error)?;
+    // Unlike `read_exact`, this needs no zeroed buffer, and copies outside the connection's lock.
+    let mut frame = Vec::with_capacity(len);
+    while frame.len() < len {
+        let chunk = receive.read_chunk(len - frame.len(), true).await;
+        let chunk = chunk.map_err(|error| read_error(error.into()))?;
+        frame.extend_from_slice(&chunk.ok_or(NetworkError::Closed)?.bytes);
+    }
     Ok(Some(frame.into()))
 }
 
