@@ -4,12 +4,12 @@ use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
-use crc_fast::{CrcAlgorithm, Digest};
 use futures::future::join_all;
 
 use super::code::encode;
 use super::{Extent, Extents, Pieces};
 use crate::drive::port_set::{DrivePin, PinnedDrive};
+use crate::format::Crc64;
 use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
 use crate::limits::BLOCK_LEN;
@@ -281,9 +281,8 @@ impl Extent {
 
 /// The plain checksum of each 64 KiB block of a payload that consists of several pieces.
 fn block_checksums(pieces: &[Bytes]) -> Vec<u64> {
-    let new = || Digest::new(CrcAlgorithm::Crc64Nvme);
     let mut checksums = Vec::new();
-    let mut digest = new();
+    let mut digest = Crc64::new();
     let mut room = BLOCK_LEN;
     for piece in pieces {
         let mut left = &piece[..];
@@ -294,7 +293,7 @@ fn block_checksums(pieces: &[Bytes]) -> Vec<u64> {
             left = later;
             if room == 0 {
                 checksums.push(digest.finalize());
-                digest = new();
+                digest = Crc64::new();
                 room = BLOCK_LEN;
             }
         }

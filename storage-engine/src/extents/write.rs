@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
-use crc_fast::{CrcAlgorithm, Digest};
 
 use super::read::RunReader;
 use super::reinforce::DrivePins;
 use super::{Extent, Extents, Layout, Stripes};
+use crate::format::Crc64;
 use crate::format::roster::Slot;
 use crate::metadata::command::NewExtent;
 use crate::peers::EpochPin;
@@ -22,7 +22,7 @@ const EXTENT_MAX: u64 = 64 << 20;
 /// Writes one body. Dropping it releases what it wrote.
 pub(crate) struct ExtentWriter {
     group: GroupId,
-    open: Option<(Extent, Stripes, Digest)>,
+    open: Option<(Extent, Stripes, Crc64)>,
     closed: Vec<(Extent, Option<Stripes>)>,
     written: Written,
     is_urgent: bool,
@@ -142,7 +142,7 @@ impl RunReader {
         mut stripes: Stripes,
         extent: &Extent,
     ) -> Result<Stripes, ReadError> {
-        let (mut crc, mut left) = (Digest::new(CrcAlgorithm::Crc64Nvme), extent.len);
+        let (mut crc, mut left) = (Crc64::new(), extent.len);
         let error = loop {
             if stripes.is_idle() {
                 return Ok(stripes);
@@ -193,7 +193,7 @@ impl ExtentWriter {
                 let extent = Extent { group: self.group, id, len: 0, crc64: 0, layout };
                 ids.push(id);
                 let stripes = cluster.stripes(&extent, &[]);
-                (extent, stripes, Digest::new(CrcAlgorithm::Crc64Nvme))
+                (extent, stripes, Crc64::new())
             }
             (None, None) => {
                 let id = extents.next_id();
@@ -201,7 +201,7 @@ impl ExtentWriter {
                     Extent { group: self.group, id, len: 0, crc64: 0, layout: extents.place(id)? };
                 ids.push(id);
                 let stripes = Stripes::new(extents, &extent, &[]);
-                (extent, stripes, Digest::new(CrcAlgorithm::Crc64Nvme))
+                (extent, stripes, Crc64::new())
             }
         };
         for piece in &payload {
