@@ -5,6 +5,7 @@
 
 use bytes::Bytes;
 use coffer_types::RequestId;
+use hex_simd::{AsOut, AsciiCase};
 use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::{Method, Response, StatusCode};
 use s3s::Body;
@@ -49,7 +50,10 @@ impl Told {
 impl About<'_> {
     /// Adds the ids.
     pub(crate) fn sign(&self, response: &mut Response<Body>) {
-        let id = HeaderValue::try_from(self.id.to_string()).expect("hexadecimal digits are valid");
+        let mut digits = [0; 16];
+        let out = digits.as_mut_slice().as_out();
+        let id = hex_simd::encode(&self.id.0.to_be_bytes(), out, AsciiCase::Upper);
+        let id = HeaderValue::from_bytes(id).expect("hexadecimal digits are valid");
         response.headers_mut().insert(REQUEST_ID, id);
         response.headers_mut().insert(HOST_ID, self.host_id.clone());
     }

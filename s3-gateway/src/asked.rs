@@ -20,6 +20,8 @@ use coffer_storage_engine::ports::Runtime;
 use coffer_types::{AccountId, BucketName, Clock, ObjectKey};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, RETRY_AFTER};
 use hyper::http::Extensions;
+use hyper::http::request::Parts;
+use hyper::{Method, Uri};
 use s3s::S3Request;
 
 pub(crate) use self::policy_context::Asking;
@@ -42,6 +44,27 @@ pub(crate) struct Api {
     pub(crate) url: Option<String>,
     /// Whether SSE-C is accepted over plain HTTP.
     pub(crate) allow_insecure_customer_keys: bool,
+}
+
+/// The head of a request, whether or not the protocol library has parsed it.
+#[derive(Clone, Copy)]
+pub(crate) struct RequestHead<'a> {
+    pub(crate) method: &'a Method,
+    pub(crate) uri: &'a Uri,
+    pub(crate) headers: &'a HeaderMap,
+    extensions: &'a Extensions,
+}
+
+impl<'a> From<&'a Parts> for RequestHead<'a> {
+    fn from(Parts { method, uri, headers, extensions, .. }: &'a Parts) -> Self {
+        Self { method, uri, headers, extensions }
+    }
+}
+
+impl<'a, T> From<&'a S3Request<T>> for RequestHead<'a> {
+    fn from(S3Request { method, uri, headers, extensions, .. }: &'a S3Request<T>) -> Self {
+        Self { method, uri, headers, extensions }
+    }
 }
 
 /// A request whose sender is known, but which is not authorized yet.
@@ -74,9 +97,19 @@ impl Api {
     /// Finds out who sent a request.
     pub(crate) fn asked<T>(&self, request: &S3Request<T>) -> Result<Asked, Failure> {
         let state = RequestState::of(&request.extensions);
-        let sent = self.sent(&state, &request.extensions);
         let verified = || state.verified().and_then(|verified| verified.access_key.as_ref());
         let key = request.credentials.as_ref().map(|it| &it.access_key).or_else(verified);
+        self.identify(request.into(), Arc::clone(&state), key.map(String::as_str))
+    }
+
+    /// Finds out who sent a request. `key` is the access key whose signature has been verified.
+    pub(crate) fn identify(
+        &self,
+        request: RequestHead<'_>,
+        state: Arc<RequestState>,
+        key: Option<&str>,
+    ) -> Result<Asked, Failure> {
+        let sent = self.sent(&state, request.extensions);
         let token = session_token::find(request);
         let principal = match (&state.visitor, key) {
             (Some(_), _) | (_, None) if token.is_some() => {
@@ -98,7 +131,7 @@ impl Api {
             .map(|header| ExpectedOwner { named: request.headers.get(&header).cloned(), header });
         let access = Arc::clone(&self.access);
         let headers =
-            Asking::of(&access, &principal, &request.headers).with_request(&request.uri, &state);
+            Asking::of(&access, &principal, request.headers).with_request(request.uri, &state);
         Ok(Asked { state, sent, access, headers, principal, expected_owner, expected_source_owner })
     }
 

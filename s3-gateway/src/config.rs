@@ -55,6 +55,12 @@ impl GatewayConfig {
     }
 }
 
+/// The most bytes of all headers together.
+pub(crate) const HEADERS_MAX: usize = 16 << 10;
+
+/// How far the time of a signature may be from that of the server.
+pub(crate) const CLOCK_SKEW_MAX_SECS: u32 = 15 * 60;
+
 /// The region that is reported if none is configured.
 pub(crate) const DEFAULT_REGION: &str = "us-east-1";
 

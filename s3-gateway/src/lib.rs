@@ -10,7 +10,8 @@
 //!
 //! The protocol library (s3s) parses requests and verifies signatures. The documents of responses,
 //! and all errors, are written here. Where the library behaves differently from S3, `workarounds/`
-//! corrects it. No other crate in the workspace uses s3s.
+//! corrects it. Ordinary reads and uploads of objects bypass the library (`fast_path/`). No other
+//! crate in the workspace uses s3s.
 
 mod acl;
 mod answer;
@@ -26,6 +27,7 @@ mod copying;
 mod cors;
 mod encryption;
 mod error;
+mod fast_path;
 mod form;
 #[doc(hidden)]
 pub mod fuzzing;

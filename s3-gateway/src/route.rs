@@ -9,7 +9,7 @@ use hyper::http::Extensions;
 use hyper::{Method, Uri};
 use s3s::{Body, S3Request, S3Response, S3Result};
 
-use crate::asked::{Api, Asking};
+use crate::asked::{Api, Asked, Asking, RequestHead};
 use crate::auth;
 use crate::error::Failure;
 use crate::host::Hosts;
@@ -32,27 +32,37 @@ impl ReadRoute {
     ) -> Result<S3Response<Body>, Failure> {
         let head = request.method == Method::HEAD;
         let target = request.extensions.remove::<Target>();
-        let Target { bucket, key } = target.expect("`is_match` put it there");
+        let target = target.expect("`is_match` put it there");
         let operation = if head { "HeadObject" } else { "GetObject" };
         let query = request.uri.query();
         if request.credentials.is_none() && state.visitor.is_none() {
             let sent = self.api.sent(state, &request.extensions);
             let headers = Asking::of(&self.api.access, &Principal::Anonymous, &request.headers);
             let from = (operation, state, &sent, &headers);
-            auth::admit_stranger(&self.api, from, Some(&bucket), query)?;
+            auth::admit_stranger(&self.api, from, Some(&target.bucket), query)?;
         }
         auth::pass(operation, state, &request.headers, query)?;
         let asked = self.api.asked(&request)?;
-        let bucket = self.api.bucket(&bucket)?;
-        let read = ReadRequest::parse(key, &request.headers, query)?;
-        let asked_for = read.asked_for();
-        let done = if head {
-            head_object::head_object(&self.api, &asked, &bucket, read).await
-        } else {
-            get_object::get_object(&self.api, &asked, &bucket, read).await
-        };
-        done.map_err(asked_for)
+        read_object(&self.api, &asked, (&request).into(), target).await
     }
+}
+
+/// Parses, authorizes and carries out a `GET` or `HEAD` of an object.
+pub(crate) async fn read_object(
+    api: &Api,
+    asked: &Asked,
+    request: RequestHead<'_>,
+    target: Target,
+) -> Result<S3Response<Body>, Failure> {
+    let bucket = api.bucket(&target.bucket)?;
+    let read = ReadRequest::parse(target.key, request.headers, request.uri.query())?;
+    let asked_for = read.asked_for();
+    let done = if request.method == Method::HEAD {
+        head_object::head_object(api, asked, &bucket, read).await
+    } else {
+        get_object::get_object(api, asked, &bucket, read).await
+    };
+    done.map_err(asked_for)
 }
 
 impl Reads for ReadRoute {

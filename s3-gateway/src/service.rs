@@ -1,10 +1,12 @@
 //! The gateway as the server sees it: a request in, an answer out, never an error.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use coffer_access::{Access, Client, People, Store};
+use coffer_http_common::boxed_in_place;
 use coffer_http_common::paced::Paced;
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
@@ -22,9 +24,10 @@ use crate::api::Operations;
 use crate::asked::Api;
 use crate::auth::{Gate, Secrets};
 use crate::body::Inbound;
-use crate::config::{GatewayConfig, Region};
+use crate::config::{CLOCK_SKEW_MAX_SECS, GatewayConfig, HEADERS_MAX, Region};
 use crate::cors::{self, CrossOrigin, ServerOrigins};
 use crate::error::{Code, Failure};
+use crate::fast_path::FastPath;
 use crate::form::{self, FormRequest};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
@@ -43,15 +46,13 @@ use crate::workarounds::signature::{self, Payload, Signed};
 use crate::workarounds::{lenient_xml, normalize, resign};
 use coffer_http_common::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
 
-/// The most bytes of all headers together.
-const HEADERS_MAX: usize = 16 << 10;
-
 /// The S3 protocol over the engine. Cheap to clone.
 #[derive(Clone)]
 pub struct S3Gateway {
     s3: S3Service,
     /// The same for requests to which [`Signed::complete`] added something.
     completed: S3Service,
+    fast_path: Option<Arc<FastPath>>,
     shared: Arc<Shared>,
 }
 
@@ -90,6 +91,7 @@ impl S3Gateway {
         api.access.set_region(api.region());
         let s3 = verifying(&config, &api, &hosts, &[]);
         let completed = verifying(&config, &api, &hosts, &signature::ADDED);
+        let fast_path = Some(Arc::new(FastPath::new(Arc::clone(&api), hosts.clone())));
         let shared = Shared {
             api,
             budget: config.budget,
@@ -103,7 +105,20 @@ impl S3Gateway {
             ids_from: config.rand.next_u64(),
             ids: AtomicU64::new(0),
         };
-        Self { s3, completed, shared: Arc::new(shared) }
+        Self { s3, completed, fast_path, shared: Arc::new(shared) }
+    }
+
+    /// For tests: the same gateway, but every request goes through the protocol library.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_fast_path(&self) -> Self {
+        Self { fast_path: None, ..self.clone() }
+    }
+
+    /// For tests: whether a request would bypass the protocol library.
+    #[doc(hidden)]
+    pub fn takes_fast_path(&self, head: &Parts, has_body: bool) -> bool {
+        self.fast_path.as_ref().is_some_and(|path| path.accept(head, has_body).is_some())
     }
 
     /// Answers a request. The body of the response may end in an error, which must abort the
@@ -196,8 +211,14 @@ impl S3Gateway {
                 failure.log(state);
                 about.fail(failure)
             })
+        } else if let Some(fast_path) = self.fast_path.as_ref().filter(|_| !is_console)
+            && let Some(accepted) = fast_path.accept(&head, !body.is_end_stream())
+        {
+            let done = accepted.respond(&shared.api, state, shared.inbound(body, state)).await;
+            done.unwrap_or_else(|failure| fail_like_library(&about, failure, state))
         } else {
-            self.call_library(&about, &uri, Request::from_parts(head, body), state).await
+            let request = Request::from_parts(head, body);
+            boxed_in_place(|| self.call_library(&about, &uri, request, state)).await
         };
         // The next bytes on the connection may be the rest of the unread body. They may also be the
         // next request, if the client was waiting for `100 Continue` and never sent the body. There
@@ -234,14 +255,7 @@ impl S3Gateway {
         };
         let response = match self.library(completed).call(request).await {
             Ok(response) => response,
-            Err(error) => {
-                tracing::error!(
-                    { telemetry::REQUEST_ID } = %state.id,
-                    %error,
-                    "the protocol library gave no answer"
-                );
-                return about.fail(Failure::of(Code::InternalError));
-            }
+            Err(error) => return no_response(about, &error),
         };
         let refused = Refused {
             status: response.status(),
@@ -308,20 +322,25 @@ impl Shared {
         if is_resigned || document || version.is_some() {
             parts.extensions.insert(Rewrite { document });
         }
-        let body = if body.is_end_stream() {
-            Body::empty()
-        } else {
-            let inbound = Inbound::new(body, Arc::clone(state), Arc::clone(&self.runtime));
-            let body = Body::http_body_unsync(inbound);
-            if signed.payload() == Payload::SignedChunks {
-                let lent = Lent::new(body);
-                parts.extensions.insert(lent.clone());
-                Body::http_body(lent)
-            } else {
-                body
-            }
-        };
+        let has_signed_chunks = !body.is_end_stream() && signed.payload() == Payload::SignedChunks;
+        let mut body = self.inbound(body, state);
+        if has_signed_chunks {
+            let lent = Lent::new(body);
+            parts.extensions.insert(lent.clone());
+            body = Body::http_body(lent);
+        }
         Ok((Request::from_parts(parts, body), completed))
+    }
+
+    fn inbound<B>(&self, body: B, state: &Arc<RequestState>) -> Body
+    where
+        B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,
+        B::Error: Into<StdError>,
+    {
+        if body.is_end_stream() {
+            return Body::empty();
+        }
+        Body::http_body_unsync(Inbound::new(body, Arc::clone(state), Arc::clone(&self.runtime)))
     }
 
     fn host_bucket(&self, headers: &HeaderMap) -> Option<String> {
@@ -421,7 +440,7 @@ fn protocol(config: &GatewayConfig) -> S3Config {
     // A request that is read again is limited by the second reading.
     protocol.custom_route_max_body_size = None;
     protocol.aws_chunked_stream_max_chunk_size = CHUNK_MAX;
-    protocol.presigned_url_max_skew_time_secs = 15 * 60;
+    protocol.presigned_url_max_skew_time_secs = CLOCK_SKEW_MAX_SECS;
     // A week, as "Authenticating requests: using query parameters" of the S3 API reference says;
     // any other lifetime is 400 AuthorizationQueryParametersError there too (minio/minio#5162).
     protocol.presigned_url_max_expires_secs = 7 * 24 * 60 * 60;
@@ -502,6 +521,33 @@ fn finish(
     if let Some(failure) = refused.failure() {
         return about.fail(failure);
     }
+    complete_error(about, response, state)
+}
+
+/// The response that a failure of an operation becomes when it passes through the library.
+fn fail_like_library(about: &About<'_>, failure: Failure, state: &RequestState) -> Response<Body> {
+    match failure.into_s3(state).to_http_response() {
+        Ok(response) if about.method == Method::HEAD => response.map(|_| Body::empty()),
+        Ok(response) => complete_error(about, response, state),
+        Err(error) => no_response(about, &error),
+    }
+}
+
+fn no_response(about: &About<'_>, error: &dyn Display) -> Response<Body> {
+    tracing::error!(
+        { telemetry::REQUEST_ID } = %about.id,
+        %error,
+        "the protocol library gave no answer"
+    );
+    about.fail(Failure::of(Code::InternalError))
+}
+
+/// Rewrites the library's error document, if there is one, with the elements that it cannot hold.
+fn complete_error(
+    about: &About<'_>,
+    mut response: Response<Body>,
+    state: &RequestState,
+) -> Response<Body> {
     if let Some(told) = refusals::read(&response, state) {
         about.write_error(&mut response, &told, &state.take_elements().unwrap_or_default());
     }

@@ -58,13 +58,10 @@ impl Announced {
     ) -> Upload {
         let Self { length, claimed, is_signed, state, chunks } = self;
         let source = match chunks {
-            Some((lent, chain)) => {
-                let reader = ChunkReader::new(chain, length);
-                Source::Chunks(Box::new(SignedChunks::new(lent.take_back(), reader)))
-            }
+            Some((lent, chain)) => Source::signed_chunks(lent.take_back(), chain, length),
             None => {
                 let stream = stream.unwrap_or_else(|| StreamingBlob::from_bytes(Bytes::new()));
-                Source::Library(stream, trailers)
+                Source::Decoded(stream, trailers)
             }
         };
         let recall = state.budget.recall();
@@ -75,9 +72,9 @@ impl Announced {
 
 /// Where the bytes of an upload come from. It ends without an error only if lengths and signatures
 /// were right.
-enum Source {
-    /// The protocol library has checked the bytes.
-    Library(StreamingBlob, Option<TrailingHeaders>),
+pub(crate) enum Source {
+    /// The stream decodes and checks the bytes itself.
+    Decoded(StreamingBlob, Option<TrailingHeaders>),
     /// The bytes are checked here, while they pass.
     Chunks(Box<SignedChunks>),
 }
@@ -96,6 +93,20 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
+    /// A body of `length` bytes. The digests that `headers` claim are compared with it. `is_signed`
+    /// says whether `source` verifies it against a signature.
+    pub(crate) fn new(
+        state: &Arc<RequestState>,
+        headers: &HeaderMap,
+        source: Source,
+        length: u64,
+        is_signed: bool,
+    ) -> Result<Self, Failure> {
+        let (claimed, recall) = (ClaimedDigests::parse(headers)?, state.budget.recall());
+        let (state, is_small) = (Arc::clone(state), length <= FREE as u64);
+        Ok(Self { source, claimed, is_signed, state, is_small, recall, next: None })
+    }
+
     /// Whether the request names a digest of the body, in a header, a trailer or its signature.
     pub(crate) fn has_digest(&self) -> bool {
         self.is_signed || !self.claimed.is_empty()
@@ -108,22 +119,27 @@ impl Upload {
         stream: StreamingBlob,
     ) -> Result<Self, Failure> {
         let (claimed, recall) = (ClaimedDigests::parse(headers)?, state.budget.recall());
-        let source = Source::Library(stream, None);
+        let source = Source::Decoded(stream, None);
         Ok(Self { source, claimed, is_signed: false, state, is_small: false, recall, next: None })
     }
 }
 
 impl Source {
+    /// A body in signed chunks, which hold `length` bytes.
+    pub(crate) fn signed_chunks(body: s3s::Body, chain: Chain, length: u64) -> Self {
+        Self::Chunks(Box::new(SignedChunks::new(body, ChunkReader::new(chain, length))))
+    }
+
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
         match self {
-            Self::Library(stream, _) => Pin::new(stream).poll_next(cx),
+            Self::Decoded(stream, _) => Pin::new(stream).poll_next(cx),
             Self::Chunks(chunks) => Pin::new(&mut **chunks).poll_next(cx),
         }
     }
 
     fn trailers(&mut self) -> Option<HeaderMap> {
         match self {
-            Self::Library(_, trailers) => trailers.as_ref().and_then(TrailingHeaders::take),
+            Self::Decoded(_, trailers) => trailers.as_ref().and_then(TrailingHeaders::take),
             Self::Chunks(chunks) => chunks.trailers.take(),
         }
     }

@@ -4,15 +4,15 @@ use std::borrow::Cow;
 
 use coffer_access::TokenError;
 use hyper::header::HeaderName;
-use s3s::S3Request;
 
+use super::RequestHead;
 use crate::error::{Code, Failure};
 
 static NAME: HeaderName = HeaderName::from_static("x-amz-security-token");
 
 /// From the headers, which include the fields of a form, or else from the query. A token is bound to
 /// its key, so it does not matter whether the signature covers it.
-pub(super) fn find<T>(request: &S3Request<T>) -> Option<Cow<'_, str>> {
+pub(super) fn find(request: RequestHead<'_>) -> Option<Cow<'_, str>> {
     if let Some(value) = request.headers.get(&NAME).filter(|value| !value.is_empty()) {
         return Some(str::from_utf8(value.as_bytes()).unwrap_or("invalid").into());
     }

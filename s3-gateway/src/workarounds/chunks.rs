@@ -67,7 +67,7 @@ impl Chain {
     }
 
     /// The chain that begins with the signature `seed`.
-    pub(super) fn new(
+    pub(crate) fn new(
         secret: &str,
         date: &AmzDate,
         (region, service): (&str, &str),

@@ -4,7 +4,7 @@
 //! without the workaround. The tests are in `s3-gateway/tests/scenarios/` unless another file is
 //! named. When the library is updated, go through the list: if a gap is closed, remove the
 //! workaround. Nothing here depends on the library's messages, only on its types, codes and
-//! statuses.
+//! statuses. [`crate::fast_path`] must leave every request that needs a workaround to the library.
 //!
 //! Requests, before the library reads them:
 //!

@@ -24,6 +24,9 @@ pub(super) struct Client {
     access_key: String,
     secret: String,
     pub(super) region: String,
+    pub(super) service: &'static str,
+    /// The day in its scope, if that is not the day of the request.
+    pub(super) day: Option<&'static str>,
     /// How far its clock is ahead, in seconds.
     pub(super) ahead: i64,
 }
@@ -112,6 +115,8 @@ impl Client {
             access_key: access_key.to_owned(),
             secret: secret.to_owned(),
             region: "us-east-1".to_owned(),
+            service: "s3",
+            day: None,
             ahead: 0,
         }
     }
@@ -218,6 +223,12 @@ impl Draft {
         self
     }
 
+    /// Signed and sent with a path that is already encoded.
+    pub(super) fn raw_path(mut self, path: &str) -> Self {
+        path.clone_into(&mut self.path);
+        self
+    }
+
     pub(super) fn header(mut self, name: &str, value: &str) -> Self {
         self.headers.retain(|(known, _)| known != name);
         self.headers.push((name.to_owned(), value.to_owned()));
@@ -320,7 +331,7 @@ impl Draft {
     }
 
     /// The request without its body, and the body as it is sent.
-    fn finish(&self) -> (Request<()>, Vec<u8>) {
+    pub(super) fn finish(&self) -> (Request<()>, Vec<u8>) {
         let scope = Scope::new(&self.client);
         let mut headers = self.headers.clone();
         let mut add = |name: &str, value: &str| headers.push((name.to_owned(), value.to_owned()));
@@ -428,7 +439,7 @@ impl Draft {
     }
 }
 
-async fn send<B>(gateway: &S3Gateway, request: Request<()>, body: B) -> Answer
+pub(super) async fn send<B>(gateway: &S3Gateway, request: Request<()>, body: B) -> Answer
 where
     B: Body<Data = Bytes> + Send + Unpin + 'static,
     B::Error: Into<Box<dyn std::error::Error + Send + Sync>>,
@@ -450,8 +461,8 @@ struct Scope {
 impl Scope {
     fn new(client: &Client) -> Self {
         let time = amz_date(client.ahead);
-        let day = &time[..8];
-        let text = format!("{day}/{}/s3/aws4_request", client.region);
+        let day = client.day.unwrap_or(&time[..8]);
+        let text = format!("{day}/{}/{}/aws4_request", client.region, client.service);
         let mut key = format!("AWS4{}", client.secret).into_bytes();
         for part in text.split('/') {
             key = mac(&hmac::Key::new(hmac::HMAC_SHA256, &key), part).as_ref().to_vec();

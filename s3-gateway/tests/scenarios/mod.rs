@@ -6,6 +6,7 @@ mod chunks;
 mod client;
 mod copies;
 mod encryption;
+mod fast_path;
 mod lenient;
 mod listings;
 mod metadata;
@@ -44,6 +45,7 @@ struct Stand<G> {
     other: Client,
     /// Canonical id of the first account.
     main_id: String,
+    access: Arc<Access>,
     _guard: G,
 }
 
@@ -78,11 +80,13 @@ async fn stand_on<G>(
     configure(&mut config);
     let access = Arc::new(access);
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
-    let gateway = S3Gateway::new(config, Store::new(engine, Arc::clone(&access)), access, people);
+    let store = Store::new(engine, Arc::clone(&access));
+    let gateway = S3Gateway::new(config, store, Arc::clone(&access), people);
     Stand {
         main: Client::new(&gateway, "main-key", "secret-of-main"),
         other: Client::new(&gateway, "other-key", "secret-of-other"),
         main_id: root.account.to_string(),
+        access,
         _guard: guard,
     }
 }
