@@ -6,6 +6,7 @@
 //! head of a response is sent in one write with the part of the body that is ready.
 
 mod abortable;
+mod head_timer;
 mod socket;
 
 use std::convert::Infallible;
@@ -23,13 +24,14 @@ use hyper::header::{CONNECTION, CONTENT_LENGTH, EXPECT, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, Version};
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ProtocolVersion;
 
 use self::abortable::{AbortableStream, ResetSwitch};
+use self::head_timer::HeadTimer;
 use crate::config::ListenerLimits;
 use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::http::body::BoxError;
@@ -136,8 +138,7 @@ impl Listener {
         let mut http = http1::Builder::new();
         // Heads up to twice the limit are parsed, so that the handler can reject them with an error
         // message.
-        http.timer(TokioTimer::new())
-            .header_read_timeout(self.limits.header_timeout)
+        http.header_read_timeout(self.limits.header_timeout)
             .max_headers(HEADER_COUNT_MAX)
             .max_header_size(self.limits.header_bytes * 2)
             .max_buf_size(BUFFER_MAX.max(self.limits.header_bytes * 2));
@@ -239,6 +240,7 @@ impl<H: Handler> Connection<H> {
                 Ok::<_, Infallible>(response.map(|body| TrackedResponse::new(body, running)))
             }
         });
+        self.http.timer(HeadTimer::default());
         let mut connection = pin!(self.http.serve_connection(stream, service));
         let mut cut = self.stopping.clone();
         // The connection stays open between requests until stopping begins; then it closes after
