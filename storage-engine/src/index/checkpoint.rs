@@ -12,6 +12,9 @@ use super::database::{self, Base};
 use super::error::CheckpointError;
 use super::shared::{Frozen, Phase, Shared, Snapshot};
 
+/// An overlay of at least one part in this many of the cache is worth the flushes of another commit.
+const LARGE_PART: usize = 8;
+
 /// A checkpoint that [`super::IndexWriter::freeze`] has begun. Run it where blocking is allowed. If
 /// it is dropped instead, the next freeze begins it again.
 #[derive(Debug)]
@@ -89,13 +92,27 @@ impl Checkpoint {
         before: &Base,
     ) -> Result<Base, redb::Error> {
         let options = &self.shared.options;
-        let written = database::commit(database, |transaction| {
-            database::put_overlay(transaction, options, &self.frozen.overlay, |_, _| true)?;
-            database::put_header(transaction, options, self.frozen.position)
+        let written = self.release_pages(database).and_then(|()| {
+            database::commit(database, |transaction| {
+                database::put_overlay(transaction, options, &self.frozen.overlay, |_, _| true)?;
+                database::put_header(transaction, options, self.frozen.position)
+            })
         });
         let base = written.and_then(|()| before.next(database));
         // redb may hide that the drive is full behind a later error, or ignore it.
         state.first_error().map_or(base, |error| Err(redb::Error::Io(error)))
+    }
+
+    /// Lets a large checkpoint reuse the pages that the previous one has replaced.
+    ///
+    /// redb frees pages only at the end of a commit, and at the end of that one, views still read
+    /// them. Without an empty commit in between, the file holds the dead pages of two checkpoints
+    /// instead of one. With random keys, that is up to a page for each row.
+    fn release_pages(&self, database: &Database) -> Result<(), redb::Error> {
+        if self.frozen.overlay.bytes() < self.shared.options.cache_bytes / LARGE_PART {
+            return Ok(());
+        }
+        database::commit(database, |_| Ok(()))
     }
 }
 

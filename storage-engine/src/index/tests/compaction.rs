@@ -66,6 +66,21 @@ fn names(fs: &Arc<dyn FileSystem>) -> Vec<String> {
 }
 
 #[test]
+fn a_large_checkpoint_reuses_the_pages_that_the_previous_one_replaced() {
+    let (memory, fs) = Memory::new();
+    let (index, writer) = create(&fs);
+    let mut subject = Subject { index, writer, model: Model::new() };
+    subject.change((0..ROWS).map(|row| (row, true)));
+    let one_version = used(&memory);
+    for _ in 0..3 {
+        subject.change((0..ROWS).map(|row| (row, true)));
+        assert!(used(&memory) < one_version * 5 / 2, "{} for {one_version}", used(&memory));
+    }
+    let (index, _) = open(&memory.cut(&mut Dice(1)).1);
+    assert_eq!(contents(&index.view()), subject.model);
+}
+
+#[test]
 fn the_file_shrinks_and_keeps_what_checkpoints_write_meanwhile() {
     let (memory, fs) = Memory::new();
     let subject = Subject::shrunk(&fs);
