@@ -152,7 +152,7 @@ impl SegmentPool {
         Ok(())
     }
 
-    fn flush_zeros(&self, id: u32, len: u64, mut step: u64) -> io::Result<()> {
+    pub(super) fn flush_zeros(&self, id: u32, len: u64, mut step: u64) -> io::Result<()> {
         let (file, clock) = (self.files.get(id)?, &self.world.clock);
         let mut double_at = clock.monotonic() + DOUBLE_STEP_AFTER;
         let mut start = DATA_START;

@@ -2,6 +2,7 @@
 
 use std::io::IoSlice;
 use std::path::Path;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use super::*;
@@ -11,7 +12,7 @@ use crate::format::batch::{BatchBuilder, BatchFields};
 use crate::format::record::{RecordHead, RecordKind};
 use crate::format::segment::DATA_START;
 use crate::limits::PAGE_LEN;
-use coffer_types::DriveId;
+use coffer_types::{Clock, DriveId, Timestamp};
 
 fn opened(world: &TestWorld) -> OpenedDrive {
     let limits = small_limits();
@@ -288,6 +289,40 @@ fn segments_are_filled_in_advance_only_while_there_is_plenty_of_space() {
         assert!(pool.admits(WriteClass::Normal), "the reserve is whole");
         pool.grow_in_background();
         assert_eq!(world.runtime.running(), jobs, "with {capacity} bytes");
+    }
+}
+
+/// Advances by `tick` whenever it is read.
+#[derive(Debug)]
+struct TickingClock {
+    tick: Duration,
+    reads: AtomicU32,
+}
+
+impl Clock for TickingClock {
+    fn wall(&self) -> Timestamp {
+        Timestamp::default()
+    }
+
+    fn monotonic(&self) -> Duration {
+        self.tick * self.reads.fetch_add(1, Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn zeros_are_flushed_in_steps_that_grow_on_a_slow_device() {
+    // The segment has 14 pages after its header.
+    for (tick, flushes) in [(Duration::ZERO, 14), (Duration::from_secs(1), 4)] {
+        let mut world = TestWorld::new();
+        world.ports.clock = Arc::new(TickingClock { tick, reads: 0.into() });
+        let pool = pool(&world);
+        let (path, data) = (pool.paths().segment(1), 2 * PAGE_LEN..);
+        let expected = world.disk.device_bytes(&path);
+        world.disk.change(&path, |bytes| bytes[data].fill(1));
+        let before = world.disk.flushes();
+        pool.flush_zeros(1, expected.len() as u64, PAGE_LEN as u64).expect("filled");
+        assert_eq!(world.disk.flushes() - before, flushes);
+        assert_eq!(world.disk.device_bytes(&path), expected);
     }
 }
 
