@@ -356,7 +356,8 @@ impl Engine {
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
         let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_object");
-        object::put::put(&self.store, put, body).await
+        // Boxed, because each caller up to the connection would copy its 5 KiB.
+        Box::pin(object::put::put(&self.store, put, body)).await
     }
 
     /// Receives a body for a commit to this bucket, before its key is known.
