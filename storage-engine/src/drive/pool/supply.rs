@@ -33,6 +33,8 @@ const READY_FOR_LOG: usize = 1;
 /// Zeros that are flushed at once while nobody waits for their segment. Commits on the same device
 /// queue behind each such flush.
 const BACKGROUND_STEP: u64 = 256 << 10;
+/// The same for a segment that the log has requested. This is about as fast as a single flush.
+const ON_DEMAND_STEP: u64 = 2 << 20;
 /// Steps double this often, so that a device with slow flushes finishes in a few seconds too.
 const DOUBLE_STEP_AFTER: Duration = Duration::from_millis(500);
 
@@ -51,8 +53,7 @@ impl SegmentPool {
         let id = free.map_or_else(|| self.create(), Ok)?;
         let secured = if free.is_some() { self.secure(id) } else { Ok(()) };
         let prepared = secured.and_then(|()| match stream {
-            // The log may be waiting, and a single flush is the fastest.
-            Stream::Log => self.fill(id, u64::MAX),
+            Stream::Log => self.fill(id, ON_DEMAND_STEP),
             Stream::Bulk => Ok(()),
         });
         if prepared.is_err() {
