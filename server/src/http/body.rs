@@ -216,13 +216,14 @@ pub(crate) struct CountedBody<E: Ending> {
     inner: ResponseBody,
     sent: u64,
     error: Option<String>,
-    ending: Option<E>,
+    /// Boxed, because a response is moved many times on its way to the socket.
+    ending: Option<Box<E>>,
 }
 
 impl<E: Ending> CountedBody<E> {
     /// Counts the bytes of a body.
     pub(crate) fn new(inner: ResponseBody, ending: E) -> Self {
-        Self { inner, sent: 0, error: None, ending: Some(ending) }
+        Self { inner, sent: 0, error: None, ending: Some(Box::new(ending)) }
     }
 }
 
