@@ -77,7 +77,7 @@ fn pieces_are_deferred_until_most_bodies_have_some_or_they_are_due() {
     assert!(offer(&mut third, 900));
     assert_eq!(unhashed(), 260, "the rest of the longest piece");
     assert!(offer(&mut third, BACKLOG.deferred));
-    assert_eq!(unhashed(), BACKLOG.deferred);
+    assert_eq!(unhashed(), BACKLOG.deferred - 60, "less the bytes that complete a block");
     third.drain();
     assert_eq!(unhashed(), 0);
 
