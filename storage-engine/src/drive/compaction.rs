@@ -6,19 +6,14 @@
 //! row points to: they are dead bytes. Compaction is local to the drive: no metadata row changes. A
 //! damaged shard is listed in the drive index, so that its object is reported, and copied as it is,
 //! which keeps the blocks of it that are still intact.
-//!
-//! A busy drive is compacted only when much of it is dead. An idle one also *repacks* retired WAL
-//! segments, in the same steps, and stops when requests return.
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::bulk::{Bulk, Queued, scan};
-use super::idle::{self, IdleDetector};
 use super::log::LogSegments;
 use super::pool::{OpenSegment, SegmentPool};
 use super::reader::SegmentReader;
@@ -33,9 +28,6 @@ use crate::ports::{DriveError, File, Fragment, Receipt, World, WriteClass};
 
 /// How long to wait when there is nothing to free, or after an error.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Unflushed batches while repacking. All drives repack at the same time, so this bounds their
-/// memory, and the work that is left when requests return.
-const IDLE_BACKLOG: usize = 2;
 
 /// Frees dead space on one drive.
 pub(crate) struct Compactor {
@@ -47,25 +39,6 @@ pub(crate) struct Compactor {
     pub(super) log: Arc<LogSegments>,
     /// Segments that could not be emptied; left alone until the next start.
     pub(super) skip: Vec<u32>,
-    /// Counts the drive's reads and bulk writes.
-    pub(super) requests: Arc<AtomicU64>,
-    pub(super) idle: IdleDetector,
-    pub(super) repacking: Repacking,
-}
-
-/// How far the repacking of retired WAL segments is.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Repacking {
-    Done,
-    WaitingForIdle,
-    Running,
-}
-
-/// Whether copying yields to requests.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Priority {
-    Normal,
-    Idle,
 }
 
 /// A live shard and its bytes.
@@ -77,9 +50,6 @@ impl Compactor {
         while !is_closing() {
             match self.step().await {
                 Ok(true) => {}
-                Ok(false) if self.repacking == Repacking::WaitingForIdle => {
-                    self.world.runtime.sleep(idle::WINDOW).await;
-                }
                 // A full drive is reported by the writes that it refuses. Deletes may help.
                 Ok(false) | Err(DriveError::Full) => self.world.runtime.sleep(PAUSE).await,
                 Err(error) => {
@@ -100,45 +70,18 @@ impl Compactor {
         }
         let has_room = self.pool.has_room(Stream::Bulk, WriteClass::Normal);
         let need = if has_room { Need::Room } else { Need::Full };
-        let segments = self.segments();
-        match space::plan(&segments, &self.skip, &self.limits, need) {
-            Plan::Rest => self.repack(&segments).await,
+        match space::plan(&self.segments(), &self.skip, &self.limits, need) {
+            Plan::Rest => Ok(false),
             Plan::Checkpoint => self.checkpoint().await.map(|()| true),
             Plan::Release(segment) => {
                 give_back(&self.pool, &self.shards, segment.segment, segment.generation)?;
                 Ok(true)
             }
             Plan::Compact(segment) => {
-                self.compact(&segment, Priority::Normal).await?;
+                self.compact(&segment).await?;
                 Ok(true)
             }
         }
-    }
-
-    /// Repacks one segment if the drive is idle; returns whether there may be more to do.
-    async fn repack(&mut self, segments: &[SegmentUse]) -> Result<bool, DriveError> {
-        let next = space::to_repack(segments, &self.skip, &self.limits);
-        let is_idle = self.is_idle();
-        self.repacking = match next.filter(|_| self.pool.allows_repacking()) {
-            Some(segment) if is_idle => {
-                self.compact(&segment, Priority::Idle).await?;
-                Repacking::Running
-            }
-            Some(_) => Repacking::WaitingForIdle,
-            None => {
-                if is_idle && self.repacking == Repacking::Running {
-                    self.pool.trim_to_target();
-                }
-                Repacking::Done
-            }
-        };
-        Ok(self.repacking == Repacking::Running)
-    }
-
-    /// WAL records count on every drive, because the WAL moves among them.
-    fn is_idle(&mut self) -> bool {
-        let operations = self.requests.load(Ordering::Relaxed) + self.log.set().durable();
-        self.idle.observe(self.world.clock.monotonic(), operations)
     }
 
     fn segments(&self) -> Vec<SegmentUse> {
@@ -156,7 +99,6 @@ impl Compactor {
             Some(SegmentUse {
                 segment,
                 generation: row.generation,
-                stream: row.stream,
                 len: info.len,
                 live_bytes: row.live_bytes,
                 live_records: u64::from(row.live_records),
@@ -177,11 +119,7 @@ impl Compactor {
         done.map_err(|error| DriveError::Failed(chain(&error)))
     }
 
-    async fn compact(
-        &mut self,
-        segment: &SegmentUse,
-        priority: Priority,
-    ) -> Result<(), DriveError> {
+    async fn compact(&mut self, segment: &SegmentUse) -> Result<(), DriveError> {
         let Some(Ok(header)) = self.pool.segment(segment.segment).map(|info| info.header) else {
             return Ok(());
         };
@@ -189,16 +127,9 @@ impl Compactor {
         let stream = header.stream.unwrap_or(Stream::Bulk);
         let file = self.pool.file(segment.segment).map_err(failed)?;
         let reader = SegmentReader::new(header, file, stream, false);
-        let bulk = Arc::clone(&self.bulk);
-        let mut copies = Copies::new(&bulk, self.limits.copy_batch_max());
+        let mut copies = Copies::new(&self.bulk, self.limits.copy_batch_max());
         let mut at = DATA_START;
         while let Some((start, head)) = reader.next(at) {
-            if priority == Priority::Idle {
-                if !self.is_idle() {
-                    return copies.flush().await;
-                }
-                copies.limit_backlog().await?;
-            }
             at = start + head.len as u64;
             let bytes = match reader.batch(start, &head) {
                 Ok(bytes) => Bytes::from(bytes),
@@ -375,14 +306,6 @@ impl<'b> Copies<'b> {
         let batch = std::mem::take(&mut self.waiting);
         self.receipts.push(self.bulk.append_copies(batch).await?);
         Ok(())
-    }
-
-    /// Flushes the batches that were sent, once there are [`IDLE_BACKLOG`] of them.
-    async fn limit_backlog(&mut self) -> Result<(), DriveError> {
-        if self.receipts.len() < IDLE_BACKLOG {
-            return Ok(());
-        }
-        self.bulk.flush(std::mem::take(&mut self.receipts)).await
     }
 
     async fn flush(mut self) -> Result<(), DriveError> {

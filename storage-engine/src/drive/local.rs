@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::future::pending;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use coffer_types::ExtentId;
@@ -14,8 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::buffers::Buffers;
 use super::bulk::Bulk;
-use super::compaction::{Compactor, Repacking};
-use super::idle::IdleDetector;
+use super::compaction::Compactor;
 use super::layout::DrivePaths;
 use super::log::LogSegments;
 use super::pool::SegmentPool;
@@ -40,8 +38,6 @@ pub(crate) struct LocalDrive {
     bulk: Arc<Bulk>,
     log: Arc<LogSegments>,
     reader: Reader,
-    /// Counts reads and bulk writes, so that compaction can tell when the drive is idle.
-    requests: Arc<AtomicU64>,
 }
 
 impl LocalDrive {
@@ -61,7 +57,6 @@ impl LocalDrive {
             shards: Arc::clone(shards),
             bulk: Arc::new(Bulk::start(world, limits, pool, shards, term)),
             log: Arc::clone(log),
-            requests: Arc::default(),
             reader: Reader {
                 pool: Arc::clone(pool),
                 shards: Arc::clone(shards),
@@ -125,14 +120,7 @@ impl LocalDrive {
             bulk: Arc::clone(&self.bulk),
             log: Arc::clone(&self.log),
             skip: Vec::new(),
-            requests: Arc::clone(&self.requests),
-            idle: IdleDetector::default(),
-            repacking: Repacking::Done,
         }
-    }
-
-    fn count_request(&self) {
-        self.requests.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Whether its writers run.
@@ -180,7 +168,6 @@ impl Drive for LocalDrive {
         lane: LaneNumber,
         fragment: Fragment,
     ) -> BoxFuture<'_, Result<Receipt, DriveError>> {
-        self.count_request();
         Box::pin(self.wait(self.bulk.append(lane, fragment)))
     }
 
@@ -211,12 +198,10 @@ impl Drive for LocalDrive {
     }
 
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {
-        self.count_request();
         Box::pin(self.reader.read(range))
     }
 
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>> {
-        self.count_request();
         self.reader.stream(ranges).boxed()
     }
 

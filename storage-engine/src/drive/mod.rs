@@ -6,7 +6,6 @@ pub(crate) mod capacity;
 pub(crate) mod compaction;
 pub(crate) mod drives;
 pub mod health;
-mod idle;
 pub mod layout;
 mod local;
 pub(crate) mod log;

@@ -7,7 +7,6 @@
 //! the unused end of a segment that was open when the process ended. Copying frees only dead space,
 //! and a segment packed by compaction has almost none. So compaction comes to an end.
 
-use crate::format::segment::Stream;
 use crate::limits::{Limits, PAGE_LEN};
 
 /// Estimated bytes of a packed record besides its payload: header, alignment and its entry in the
@@ -25,8 +24,6 @@ pub(crate) struct SegmentUse {
     pub(crate) segment: u32,
     /// Its generation's slot counter.
     pub(crate) generation: u64,
-    /// What it was written as.
-    pub(crate) stream: Stream,
     /// Its length on the file system: the first segments of a drive may be shorter than later ones.
     pub(crate) len: u64,
     /// Payload bytes that a row of the drive index points to.
@@ -100,35 +97,16 @@ pub(crate) fn plan(segments: &[SegmentUse], skip: &[u32], limits: &Limits, need:
     if !enough {
         return Plan::Rest;
     }
-    emptiest(segments.iter(), skip, limits).map_or(Plan::Rest, Plan::Compact)
-}
-
-/// The retired WAL segment to repack when the drive is idle. With small objects, much of it is
-/// commands and padding. Copies go to bulk segments, so this moves each shard at most once.
-pub(crate) fn to_repack(
-    segments: &[SegmentUse],
-    skip: &[u32],
-    limits: &Limits,
-) -> Option<SegmentUse> {
-    emptiest(segments.iter().filter(|segment| segment.stream == Stream::Log), skip, limits)
-}
-
-/// The emptiest of the closed segments that are worth copying.
-fn emptiest<'a>(
-    segments: impl Iterator<Item = &'a SegmentUse>,
-    skip: &[u32],
-    limits: &Limits,
-) -> Option<SegmentUse> {
     let worth = |segment: &&SegmentUse| {
-        segment.closed
-            && !skip.contains(&segment.segment)
+        !skip.contains(&segment.segment)
             && dead(segment, limits) >= reachable(segment, limits) / LEAST_GAIN
     };
     // The lowest live share, compared without dividing.
-    segments.filter(worth).copied().min_by(|a, b| {
+    let emptiest = closed().filter(worth).min_by(|a, b| {
         let (left, right) = (footprint(a) * b.len, footprint(b) * a.len);
         left.cmp(&right).then(a.segment.cmp(&b.segment))
-    })
+    });
+    emptiest.map_or(Plan::Rest, |segment| Plan::Compact(*segment))
 }
 
 #[cfg(test)]
@@ -143,7 +121,6 @@ mod tests {
         SegmentUse {
             segment: number,
             generation: 1,
-            stream: Stream::Bulk,
             len: 64 << 20,
             live_bytes,
             live_records,
@@ -160,17 +137,6 @@ mod tests {
         let third = segment(2, 20 << 20, 20);
         assert_eq!(plan(&[full, half, third], &[], &limits(), Need::Room), Plan::Compact(third));
         assert_eq!(plan(&[full, half, third], &[2], &limits(), Need::Room), Plan::Compact(half));
-    }
-
-    #[test]
-    fn only_retired_wal_segments_with_enough_dead_space_are_repacked() {
-        let bulk = segment(1, 50 << 20, 50);
-        let wal = SegmentUse { stream: Stream::Log, ..bulk };
-        let held = SegmentUse { closed: false, ..wal };
-        let dense = SegmentUse { live_bytes: 58 << 20, ..wal };
-        assert_eq!(to_repack(&[bulk, held, dense], &[], &limits()), None);
-        assert_eq!(to_repack(&[bulk, wal], &[], &limits()), Some(wal));
-        assert_eq!(to_repack(&[wal], &[1], &limits()), None);
     }
 
     #[test]

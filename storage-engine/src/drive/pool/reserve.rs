@@ -21,13 +21,6 @@ impl SegmentPool {
         self.state().space.is_roomy()
     }
 
-    /// Whether there is space for copying that is not urgent. Not where a file system snapshot may
-    /// hold the originals: copies would only add to them.
-    pub(crate) fn allows_repacking(&self) -> bool {
-        let state = self.state();
-        state.space.is_roomy() && !state.space.is_reuse_costly()
-    }
-
     /// Whether uploads get no segment: nothing may be stored under the epoch of this start before
     /// the log has recorded it.
     pub(crate) fn hold_uploads(&self, wait: bool) {

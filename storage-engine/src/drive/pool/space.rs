@@ -202,7 +202,7 @@ impl SpaceAccount {
     }
 
     /// Whether a free segment that was used before must be expected to need its space again.
-    pub(super) fn is_reuse_costly(&self) -> bool {
+    fn is_reuse_costly(&self) -> bool {
         self.overwrite == Overwrite::CopyOnWrite || self.is_shared
     }
 

@@ -3,7 +3,7 @@
 //! - The pool keeps a few free segments for good. Any others are deleted once they have not been
 //!   needed for [`Limits::trim_after`], so a steady stream of overwrites keeps reusing the same files.
 //! - They are deleted at once if the file system lacks the room for checkpoints and dumps, or if
-//!   reusing them would need space, and after an idle drive was repacked.
+//!   reusing them would need space.
 //! - The segment with the newest generation is never deleted: the next start continues counting from
 //!   the newest one that it finds, and takes a later one in the drive index for a loss. If its space
 //!   is needed for a checkpoint, it is truncated to its header instead.
@@ -97,18 +97,6 @@ impl SegmentPool {
         let has_more = self.delete(doomed) == STEP_MAX;
         self.keep_checkpoint_room();
         has_more
-    }
-
-    /// Deletes the free segments beyond those that the pool would create again, without waiting for
-    /// a writer to reuse them. The reserve stays. Blocks.
-    pub(crate) fn trim_to_target(&self) {
-        let mut state = self.state();
-        let kept = (self.target as u64).max(RESERVED_SEGMENTS) * self.segment_len;
-        if state.space.is_worth_returning(0) {
-            let doomed = state.take_bytes(STEP_MAX as u64 * self.segment_len, kept);
-            drop(state);
-            self.delete(doomed);
-        }
     }
 
     /// Deletes free segments until the file system has this many bytes available; returns whether

@@ -302,34 +302,6 @@ fn a_log_segment_is_left_alone_until_it_is_retired() {
 }
 
 #[test]
-fn a_retired_log_segment_is_repacked_only_while_the_drive_is_idle() {
-    let mut drive = TestDrive::first(&tiny());
-    // So much live data that ordinary compaction is not due.
-    for _ in 0..60 {
-        drive.put(7_000).expect("puts");
-    }
-    let (to, rows) = log_segment(&mut drive, 20);
-    drive.shards.insert(&to, &rows).expect("inserts");
-    drive.known.extend(rows.iter().map(|(key, _)| (key.extent, 500)));
-    let later = to.generation + 1;
-    drive.log.open(later, [(0, u32::MAX)].into(), 0);
-    drive.log.begin(later);
-    let retirable = drive.log.retirable(&[(GroupId(1), 1)].into());
-    drive.run(drive.log.retire(&retirable)).expect("retires");
-    drive.settle();
-    for is_busy in [true, false] {
-        if is_busy {
-            drive.check_known();
-        }
-        drive.run(drive.world.ports.runtime.sleep(crate::drive::idle::WINDOW));
-        drive.settle();
-        assert_eq!(drive.pool.header(to.segment, to.generation).is_some(), is_busy);
-    }
-    drive.check_counts();
-    drive.cut(|_| Fate::Garbage).check_known();
-}
-
-#[test]
 fn recovery_may_tell_a_batch_twice() {
     let mut drive = TestDrive::first(&tiny());
     let (to, rows) = log_segment(&mut drive, 5);
