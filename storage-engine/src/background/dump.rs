@@ -30,8 +30,8 @@ use crate::drive::shards::Scanned;
 use crate::error::chain;
 use crate::format::dump::DumpError;
 use crate::format::segment::Stream;
-use crate::index::TakeDumpError;
-use crate::index::dump::{Content, KEPT, Written};
+use crate::index::dump::KEPT;
+use crate::index::{IndexView, TakeDumpError};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::store::Store;
@@ -193,21 +193,19 @@ async fn retire(store: &Store) -> Result<(), String> {
     store.local().log.segments.retire(&segments).await.map_err(|error| chain(&error))
 }
 
-/// Writes a dump to each drive that keeps dumps. The index is read only for the first; each further
-/// drive gets a copy from the one before it.
+/// Writes the same dump to each drive that keeps dumps.
 async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Result<(), String> {
     let (begun, expected) = (DumpSpace::begin(store, group), space.expected(store, group));
-    let keepers = store.drives().members().keepers();
-    let mut previous: Option<Written> = None;
+    let (view, keepers) = (store.view(group), store.drives().members().keepers());
     for pool in keepers {
-        let original = previous.take();
+        let view = view.clone();
         let (own, target) = (store.clone(), Arc::clone(&pool));
-        let work = move || write(&own, &target, group, original.as_ref(), expected);
+        let work = move || write(&own, &target, group, &view, expected);
         let written =
             pool.run("dump", |pool| on_fresh_thread(&*pool.world().runtime, "dump", work));
         let written = written.await.flatten();
         if !(pool.has_failed() && pool.is_one_of_many()) {
-            previous = Some(written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?);
+            written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?;
         }
     }
     space.finish(store, &begun);
@@ -219,19 +217,19 @@ fn write(
     store: &Store,
     pool: &SegmentPool,
     group: GroupId,
-    original: Option<&Written>,
+    view: &IndexView,
     expected: u64,
-) -> Result<Written, TakeDumpError> {
-    let mut written = copy_or_encode(store, pool, group, original);
+) -> Result<(), TakeDumpError> {
+    let mut written = store.dump_book().write(pool, group, view);
     for remedy in [Remedy::SpareSegments, Remedy::OlderDump, Remedy::LastSegment] {
         if written.as_ref().is_err_and(TakeDumpError::is_full)
             && remedy.apply(store, pool, group, expected)
         {
-            written = copy_or_encode(store, pool, group, original);
+            written = store.dump_book().write(pool, group, view);
         }
     }
     match &written {
-        Ok(_) => _ = store.dumps().fetch_add(1, Ordering::Relaxed),
+        Ok(()) => _ = store.dumps().fetch_add(1, Ordering::Relaxed),
         Err(TakeDumpError::Io(cause) | TakeDumpError::Dump(DumpError::Io(cause)))
             if pool.is_one_of_many() =>
         {
@@ -240,27 +238,6 @@ fn write(
         Err(_) => {}
     }
     written
-}
-
-/// Without a usable original, the dump is made from the index as it is by now. The drives then have
-/// dumps of different positions, as after a crash between two of them. Blocks.
-fn copy_or_encode(
-    store: &Store,
-    pool: &SegmentPool,
-    group: GroupId,
-    original: Option<&Written>,
-) -> Result<Written, TakeDumpError> {
-    if let Some(original) = original {
-        match store.dump_book().write(pool, group, Content::CopyOf(original)) {
-            Err(error) if error.implicates_original() => tracing::warn!(
-                file = %original.dump.path.display(),
-                error = chain(&error),
-                "an index snapshot could not be copied, and is written from the index instead"
-            ),
-            copied => return copied,
-        }
-    }
-    store.dump_book().write(pool, group, Content::View(store.view(group)))
 }
 
 /// What is deleted to make room for a dump.

@@ -8,7 +8,7 @@ use coffer_types::GroupId;
 use crate::drive::log::LogSegments;
 use crate::drive::pool::SegmentPool;
 use crate::format::roster::Slot;
-use crate::index::{TakeDumpError, dump};
+use crate::index::{IndexView, TakeDumpError, dump};
 use crate::model::all_groups;
 use crate::ports::{FileSystem, OpenMode};
 
@@ -115,17 +115,16 @@ impl DumpBook {
         &self,
         pool: &SegmentPool,
         group: GroupId,
-        content: dump::Content<'_>,
-    ) -> Result<dump::Written, TakeDumpError> {
+        view: &IndexView,
+    ) -> Result<(), TakeDumpError> {
         let file_system = &pool.world().file_system;
-        let written =
-            pool.dumping(|| dump::write_from(file_system, &pool.paths().dumps(), content))?;
-        let (index, bytes) = (written.dump.position.index, file_len(file_system, &written.dump)?);
+        let file = pool.dumping(|| dump::write(file_system, &pool.paths().dumps(), view))?;
+        let (index, bytes) = (file.position.index, file_len(file_system, &file)?);
         tracing::debug!(group = group.0, index, bytes, "dumped");
         let mut kept = self.kept();
         let dumps = kept.entry((pool.slot(), group)).or_default();
         *dumps = dumps.add(index, bytes);
-        Ok(written)
+        Ok(())
     }
 
     /// Deletes the older dump of a group to make room for a new one; returns whether it did. The

@@ -8,7 +8,7 @@
 //! than the one just written is deleted too: it contains commands that the log has lost, and a
 //! later rebuild must not bring them back.
 
-use std::io::{self, BufRead, BufReader, BufWriter, IoSlice, Read, Write};
+use std::io::{self, BufReader, BufWriter, IoSlice, Read, Write};
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -54,45 +54,6 @@ pub struct Survey {
     pub damaged: Vec<(PathBuf, DumpError)>,
 }
 
-/// A dump that was just written and verified, and can be copied to other drives.
-#[derive(Clone, Debug)]
-pub(crate) struct Written {
-    pub(crate) dump: DumpFile,
-    name: String,
-    file: Arc<dyn File>,
-    summary: DumpSummary,
-}
-
-/// What a new dump is made from.
-pub(crate) enum Content<'a> {
-    /// The rows of an index.
-    View(IndexView),
-    /// The bytes of a dump on another drive.
-    CopyOf(&'a Written),
-}
-
-impl Content<'_> {
-    /// Consumes the view, so that it ends before the dump is flushed and verified: while it exists,
-    /// checkpoints cannot reuse pages, and the index file grows by all that they write.
-    fn write_to(self, mut sink: Sink) -> Result<DumpSummary, TakeDumpError> {
-        match self {
-            Self::View(view) => {
-                let (mut out, summary) = view.dump(BufWriter::with_capacity(BUFFER, sink))?;
-                out.flush()?;
-                Ok(summary)
-            }
-            Self::CopyOf(original) => {
-                let mut source = Source::open(&original.file).map_err(TakeDumpError::Original)?;
-                while let chunk @ [_, ..] = source.fill_buf().map_err(TakeDumpError::Original)? {
-                    let written = sink.write(chunk)?;
-                    source.consume(written);
-                }
-                Ok(original.summary.clone())
-            }
-        }
-    }
-}
-
 impl IndexView {
     /// Writes all rows of the view, overlays included: the dump has the view's position.
     pub fn dump<W: Write>(&self, out: W) -> Result<(W, DumpSummary), TakeDumpError> {
@@ -121,40 +82,31 @@ pub fn write(
     folder: &Path,
     view: &IndexView,
 ) -> Result<DumpFile, TakeDumpError> {
-    Ok(write_from(file_system, folder, Content::View(view.clone()))?.dump)
-}
-
-/// Like [`write()`], for any content. A copy is verified against what was written to its original.
-pub(crate) fn write_from(
-    file_system: &Arc<dyn FileSystem>,
-    folder: &Path,
-    content: Content<'_>,
-) -> Result<Written, TakeDumpError> {
-    let (name, position) = match &content {
-        Content::View(view) => (view.options().name.clone(), view.position()),
-        Content::CopyOf(original) => (original.name.clone(), original.dump.position),
-    };
+    let name = &view.options().name;
+    let position = view.position();
     let named = |kind| folder.join(format!("{name}-{:016x}{kind}{SUFFIX}", position.index));
     let path = named("");
     let unfinished = with_suffix(&path, ".tmp");
-    remove_unfinished(file_system, folder, &name)?;
+    remove_unfinished(file_system, folder, name)?;
     let file = replace(file_system, &unfinished)?;
-    let summary = content.write_to(Sink { file: Arc::clone(&file), offset: 0 })?;
+    let sink = Sink { file: Arc::clone(&file), offset: 0 };
+    let (mut out, written) = view.dump(BufWriter::with_capacity(BUFFER, sink))?;
+    out.flush()?;
     file.sync_data()?;
     file.drop_cache()?;
     let (_, read) = reader(&file)?.verify()?;
-    if read != summary {
+    if read != written {
         return Err(TakeDumpError::Unverified);
     }
-    let same = header_of(file_system, &path, &name, position.index);
+    let same = header_of(file_system, &path, name, position.index);
     // The same index and term mean the same rows, even if the log now continues at another place.
     if same.is_ok_and(|before| before.header().position.term == position.term) {
         file_system.rename(&path, &named(COPY))?;
     }
     file_system.rename(&unfinished, &path)?;
     file_system.sync_dir(folder)?;
-    prune(file_system, folder, &name, position)?;
-    Ok(Written { dump: DumpFile { path, position }, name, file, summary })
+    prune(file_system, folder, name, position)?;
+    Ok(DumpFile { path, position })
 }
 
 /// The path of an index's dump at a log index.
@@ -358,7 +310,9 @@ fn put_block(
 }
 
 fn reader(file: &Arc<dyn File>) -> Result<DumpReader<BufReader<Source>>, DumpError> {
-    DumpReader::open(Source::open(file).map_err(DumpError::Io)?)
+    let len = file.len().map_err(DumpError::Io)?;
+    let source = Source { file: Arc::clone(file), offset: 0, len };
+    DumpReader::open(BufReader::with_capacity(BUFFER, source))
 }
 
 /// Writes a file from its beginning on.
@@ -384,13 +338,6 @@ struct Source {
     file: Arc<dyn File>,
     offset: u64,
     len: u64,
-}
-
-impl Source {
-    fn open(file: &Arc<dyn File>) -> io::Result<BufReader<Self>> {
-        let source = Self { file: Arc::clone(file), offset: 0, len: file.len()? };
-        Ok(BufReader::with_capacity(BUFFER, source))
-    }
 }
 
 impl Read for Source {

@@ -149,20 +149,12 @@ pub enum TakeDumpError {
     /// What was read back is a dump, but not the one that was written.
     #[error("the dump read back from the drive is not the one that was written")]
     Unverified,
-    /// The dump that was to be copied could not be read from its drive.
-    #[error("the dump to be copied could not be read")]
-    Original(#[source] io::Error),
     /// The file system returned an error.
     #[error("the dump's file could not be written")]
     Io(#[from] io::Error),
 }
 
 impl TakeDumpError {
-    /// Whether a copy that has failed with this error may have failed because of its original.
-    pub(crate) fn implicates_original(&self) -> bool {
-        matches!(self, Self::Original(_) | Self::Unverified | Self::Dump(DumpError::Damaged { .. }))
-    }
-
     /// Whether the only cause is a full drive.
     pub(crate) fn is_full(&self) -> bool {
         matches!(self, Self::Io(error) | Self::Dump(DumpError::Io(error)) if is_full(error))

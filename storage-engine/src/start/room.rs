@@ -13,7 +13,6 @@ use crate::drive::shards::ShardIndex;
 use crate::error::chain;
 use crate::format::segment::Stream;
 use crate::index::CheckpointError;
-use crate::index::dump::Content;
 use crate::metadata::state_machine::{Group, StateMachines};
 use crate::ports::WriteClass;
 
@@ -70,8 +69,7 @@ impl Room<'_> {
     /// Writes as many dumps as the log needs to let go of a group's commands.
     fn dump(&self, group: &Group) -> Result<(), String> {
         while self.dumps.on(0, group.id).older < group.writer.position().index {
-            let content = Content::View(group.index.view());
-            self.dumps.write(self.pool, group.id, content).map_err(|it| chain(&it))?;
+            self.dumps.write(self.pool, group.id, &group.index.view()).map_err(|it| chain(&it))?;
         }
         Ok(())
     }

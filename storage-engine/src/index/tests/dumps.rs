@@ -70,21 +70,6 @@ fn a_dump_restores_what_the_view_showed() {
 }
 
 #[test]
-fn a_copy_is_durable_and_a_damaged_original_is_not_copied() {
-    let (memory, fs) = Memory::new();
-    let (index, _writer) = layered(&fs);
-    let original = dump::write_from(&fs, folder(), dump::Content::View(index.view()));
-    let original = original.expect("the drive works");
-    let (other_memory, other) = Memory::new();
-    let copy = || dump::write_from(&other, folder(), dump::Content::CopyOf(&original));
-    assert_eq!(copy().expect("both drives work").dump, original.dump);
-    let intact = memory.bytes(&file(3));
-    memory.tamper(&file(3), |bytes| bytes[500] ^= 1);
-    assert!(copy().expect_err("it is verified").implicates_original());
-    assert_eq!(other_memory.cut(&mut Dice(1)).0.bytes(&file(3)), intact);
-}
-
-#[test]
 fn two_dumps_are_kept_and_none_that_is_ahead() {
     let (memory, fs) = Memory::new();
     let (index, mut writer) = create(&fs);
