@@ -10,12 +10,12 @@ use super::harness::{TestDrive, content, medium, tiny};
 use crate::drive::log::GroupTails;
 use crate::drive::shards::{Location, Scanned, ShardKey};
 use crate::drive::testing::Fate;
-use crate::format::batch::{BatchBuilder, BatchFields};
-use crate::format::crc64;
+use crate::format::batch::{BatchBuilder, BatchFields, RECORDS_MAX};
 use crate::format::record::{RecordHead, RecordKind};
 use crate::format::segment::{DATA_START, Stream};
-use crate::limits::PAGE_LEN;
-use crate::ports::{ReadError, WriteClass};
+use crate::format::{block_checksums, crc64};
+use crate::limits::{Limits, PAGE_LEN};
+use crate::ports::{Drive, Fragment, ReadError, WriteClass};
 
 #[test]
 fn churn_of_ten_times_the_live_data_stays_bounded() {
@@ -54,6 +54,33 @@ fn churn_of_ten_times_the_live_data_stays_bounded() {
         drive.reconcile();
         drive.check_nothing_else();
     }
+}
+
+#[test]
+fn more_tiny_shards_than_a_batch_can_list_are_compacted() {
+    let mut drive = TestDrive::first(&Limits { segment_len: 16 << 20, ..medium() });
+    let extents: Vec<_> = (0..=RECORDS_MAX).map(|_| drive.new_extent()).collect();
+    let fragments = extents.iter().map(|&extent| Fragment {
+        key: ShardKey::whole(extent, 0),
+        group: GroupId(1),
+        shard_offset: 0,
+        last: true,
+        checksums: block_checksums(&content(extent, 1)),
+        payload: vec![content(extent, 1)],
+    });
+    drive.run(drive.drive.write_together(fragments.collect())).expect("written");
+    drive.known.extend(extents.iter().step_by(255).map(|&extent| (extent, 1)));
+    let segment_of = |drive: &TestDrive, extent| {
+        drive.shards.get(ShardKey::whole(extent, 0)).expect("reads").expect("there").segment
+    };
+    let original = segment_of(&drive, extents[0]);
+    assert_eq!(segment_of(&drive, extents[RECORDS_MAX]), original);
+
+    // The restart closes the segment, most of which is unused.
+    let mut drive = drive.killed();
+    drive.settle();
+    assert!(extents.iter().all(|&extent| segment_of(&drive, extent) != original));
+    drive.check_known();
 }
 
 /// The rest of a segment that was open when the process ended has no zeros.
