@@ -297,12 +297,15 @@ impl SpaceAccount {
     /// that space after it has waited for them in vain.
     pub(super) fn request(&mut self, stream: Stream, class: WriteClass, now: Duration) -> bool {
         let is_allowed = self.allows_acquisition(stream, class);
-        if (class, stream) != (WriteClass::Reserve, Stream::Log) {
+        if stream != Stream::Log || class == WriteClass::Normal {
             return is_allowed;
         }
         let deadline = (now.as_secs() + LOG_WAIT_SECS).next_multiple_of(LOG_WAIT_GRID_SECS);
         let has_waited = now.as_secs() >= *self.log_waits_until.get_or_insert(deadline);
-        let can_create = self.is_reuse_costly() && self.fits_segment() && !self.is_dumping;
+        let can_create = match class {
+            WriteClass::Last => self.available() >= self.segment_len,
+            _ => self.is_reuse_costly() && self.fits_segment() && !self.is_dumping,
+        };
         let is_granted = is_allowed || (has_waited && (self.free.all > 0 || can_create));
         if is_granted {
             self.log_waits_until = None;
@@ -316,6 +319,13 @@ impl SpaceAccount {
         match (class, stream) {
             (WriteClass::Normal, Stream::Bulk) if self.uploads_wait => false,
             (WriteClass::Normal, _) => self.capacity() >= self.reserve() + len,
+            // Compaction may be about to turn the last segment into room for a checkpoint, or have
+            // just done so. Without that checkpoint, no segment would become free again.
+            (WriteClass::Last, Stream::Log)
+                if self.free.all.saturating_add(self.available()) < len + self.checkpoint_min() =>
+            {
+                false
+            }
             // The bytes that are kept free in the file system are for this, too.
             (WriteClass::Last, _) => self.free.all.max(self.available()) >= len,
             // If one of several drives has no space for checkpoints, its indexes and dumps are

@@ -500,6 +500,22 @@ fn the_log_gets_the_last_free_segment_if_nothing_else_uses_it() {
 }
 
 #[test]
+fn the_first_log_segment_of_a_start_waits_for_the_last_room_of_a_checkpoint() {
+    for (free, available, waits) in
+        [(100, 0, true), (0, 100, true), (100, 50, false), (0, 150, false), (200, 0, false)]
+    {
+        let mut space = SpaceAccount::new(100);
+        space.keep(300);
+        space.set_free(FreeBytes { all: free, fresh: 0 });
+        space.set_reported(available);
+        let mut is_granted =
+            |second| space.request(Stream::Log, WriteClass::Last, Duration::from_secs(second));
+        assert_eq!(is_granted(0), !waits, "{free} free, {available} available");
+        assert!(is_granted(5), "{free} free, {available} available");
+    }
+}
+
+#[test]
 fn on_one_of_several_copy_on_write_drives_the_log_waits_for_the_space_of_checkpoints() {
     let mut space = SpaceAccount::new(100);
     space.set_overwrite(crate::ports::Overwrite::CopyOnWrite);
