@@ -25,7 +25,7 @@ fn a_scenario_replays_event_by_event() {
 fn seeds_that_once_failed() {
     for (scenario, seed, event) in [
         (Scenario::CatchUp, 1, "failed in catch-up"),
-        (Scenario::CatchUp, 13, "objects unavailable"),
+        (Scenario::CatchUp, 19, "objects unavailable"),
         (Scenario::RotDrain, 2, "drained after rot"),
         (Scenario::Spanning, 1, "claim tested"),
         (Scenario::Spanning, 26, "upload over return"),
