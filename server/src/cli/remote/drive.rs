@@ -130,8 +130,10 @@ impl DrainArgs {
             }
             let waits = if all.pace == 0 {
                 PAUSED
+            } else if all.drives.iter().any(|drive| !drive.leaving && !drive.state.serves()) {
+                "another drive is offline, which can delay the drain: see `coffer drive list`"
             } else {
-                "waiting for index snapshots, backups and the redundancy count"
+                "waiting for running uploads, index snapshots, backups and the redundancy count"
             };
             line.show(&all.moving.map_or_else(|| waits.to_owned(), progress));
             thread::sleep(POLL_INTERVAL);
