@@ -20,7 +20,7 @@ PLOT_TOP = 84
 ROW_HEIGHT = 24
 
 TITLE = "Coffer's request rate divided by the peer's"
-LEGEND = "Right of 1x, Coffer is faster. The scale is logarithmic, and a tick marks each goal."
+LEGEND = "Right of 1x, Coffer is faster (logarithmic scale). Ticks mark goals; orange misses one."
 # The chart has its own background, because a page's theme can differ from the system's.
 STYLE = """
 text { font: 13px system-ui, sans-serif; fill: #1f2328 }
@@ -155,11 +155,13 @@ def draw(rows: list[Row]) -> Iterator[str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("report", nargs="+", type=Path, help="later rows replace earlier ones")
+    parser.add_argument("report", nargs="+", type=Path, help="later figures replace earlier ones")
     rows: dict[str, Row] = {}
     try:
         for path in parser.parse_args().report:
-            rows |= read_rows(path)
+            for name, row in read_rows(path).items():
+                if row.ratio is not None or name not in rows:
+                    rows[name] = row
         if all(row.ratio is None for row in rows.values()):
             raise ReportError("no comparison was measured: run `coffer-bench --only vs- --json`")
     except (OSError, ReportError) as error:

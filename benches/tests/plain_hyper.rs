@@ -69,3 +69,13 @@ fn a_server_that_is_not_there_is_an_error() {
         .expect("coffer-load runs");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
 }
+
+#[test]
+fn a_load_that_has_no_objects_to_work_on_is_rejected() {
+    let server = server();
+    for operation in ["get", "head", "delete"] {
+        let output = load(&server, &format!("--op {operation} --count 5"));
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains("--preload"), "{output:?}");
+    }
+}

@@ -15,9 +15,9 @@ use coffer_benches::process::busy_share;
 
 /// Measures each goal of the store: goal, value, pass or miss.
 ///
-/// The exit code is 0 if all goals passed, 3 if one was missed, 1 if something could not be
-/// measured. Goals in CPU time are scaled by the time that a plain hyper server needs in the same
-/// run on this machine.
+/// The exit code is 3 if a goal was missed, 1 if a measurement failed, and otherwise 0, also if
+/// goals were skipped for lack of a binary to compare with. Goals in CPU time are scaled by the time
+/// that a plain hyper server needs in the same run on this machine.
 #[derive(Parser)]
 #[command(name = "coffer-bench", version)]
 struct Arguments {
@@ -42,7 +42,7 @@ struct Arguments {
     /// Bytes of each of those objects.
     #[arg(long, default_value = "1024")]
     growth_size: NonZeroUsize,
-    /// Folder on the disk to measure. It needs 50 GB; all files created there are deleted again.
+    /// Folder on the disk to measure. It needs 50 GB; only an interrupted run leaves files there.
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
     /// Measure for a shorter time, for a rough first result.

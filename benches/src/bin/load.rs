@@ -130,6 +130,12 @@ impl Arguments {
             Ok(kind) => Operation::One(kind),
             Err(_) => Operation::Mixed(self.op.parse::<Mix>()?),
         };
+        let objects = self.objects.unwrap_or(self.preload);
+        if objects == 0
+            && matches!(operation, Operation::One(Kind::Get | Kind::Head | Kind::Delete))
+        {
+            anyhow::bail!("--op {} needs objects: give --preload or --objects", self.op);
+        }
         let seconds = |value| Duration::try_from_secs_f64(value).context("not a time in seconds");
         Ok(Plan {
             operation,
@@ -142,7 +148,7 @@ impl Arguments {
             },
             size: self.size,
             concurrency: self.concurrency.max(1),
-            objects: self.objects.unwrap_or(self.preload),
+            objects,
             first: self.first,
             signing: self.payload,
             warmup: seconds(self.warmup)?,
