@@ -174,7 +174,6 @@ impl OpenShards<'_> {
             self.pool.number_after(*last);
         }
         opened.index.keep_in_use(&self.pool.segments()).map_err(|error| refused(&error))?;
-        report.gone = opened.index.gone();
         Ok((opened, loss))
     }
 

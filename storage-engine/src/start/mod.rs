@@ -280,6 +280,10 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     };
     let replay::Replayed { states, end, mut losses } = replay.run(rebuild, &mut report)?;
     losses.extend(loss);
+    if !is_many {
+        // Only now: the scan may have found copies that an interrupted compaction left.
+        report.gone = members[0].shards.gone();
+    }
     if !is_many && identity.incompatible & CLUSTER != 0 {
         // Otherwise the cluster counts these shards as whole, and does not rebuild them.
         member::list_cut_off(&members[0]).map_err(|error| refused(&error))?;

@@ -476,8 +476,6 @@ fn a_segment_file_that_is_gone_is_told_until_nothing_refers_to_it() {
         assert!(report.gone.iter().any(|line| line.contains("its file is gone")), "{report:?}");
         assert_eq!(damage(&store), report.gone);
         (0..100).for_each(|number| put(&world, &store, number, 40_000));
-        // Otherwise gc continues after the next start, and lowers the count that it has reported.
-        world.runtime.run_for(Duration::from_secs(30));
         world.runtime.run(close(&store)).expect("it closes");
     }
     // The file comes back, and is lost again.
