@@ -88,6 +88,7 @@ fn waiting_log(held: &[HeldSegment], group: GroupId, dumps: &KeptDumps, applied:
 /// Dumps groups and retires log segments until the store closes.
 pub(crate) async fn run(store: Store) {
     let mut space = DumpSpace::new(&store);
+    space.inspect_dumps(&store).await;
     let mut quiet_until = Duration::ZERO;
     while !store.is_closing() {
         store.checkpoint_taken_or_a_second().await;

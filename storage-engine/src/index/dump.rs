@@ -24,7 +24,8 @@ use super::view::IndexView;
 use super::writer::IndexWriter;
 use super::{IndexOptions, Position, TableId};
 use crate::format::dump::{
-    Block, DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part,
+    Block, DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer,
+    trailer_len,
 };
 use crate::ports::{File, FileSystem, OpenMode};
 
@@ -191,6 +192,24 @@ pub fn kept(file_system: &Arc<dyn FileSystem>, folder: &Path, name: &str) -> io:
         }
     }
     Ok(survey)
+}
+
+/// The number of rows in the largest dump of an index. Reads only the trailers, and ignores those
+/// that are unreadable: finding damage is the scrub's job.
+pub(crate) fn most_rows(
+    file_system: &Arc<dyn FileSystem>,
+    folder: &Path,
+    options: &IndexOptions,
+) -> u64 {
+    let rows = |path: &Path| {
+        let file = file_system.open(path, OpenMode::Read).ok()?;
+        let mut trailer = vec![0; trailer_len(options.tables.len())];
+        let offset = file.len().ok()?.checked_sub(trailer.len() as u64)?;
+        file.read_exact_at(&mut trailer, offset).ok()?;
+        rows_in_trailer(&trailer)
+    };
+    let dumps = list(file_system, folder, &options.name).unwrap_or_default();
+    dumps.iter().filter_map(|(_, path)| rows(path)).max().unwrap_or(0)
 }
 
 /// Verifies an index's dumps, newest first, until one is intact. `intact` holds only that one, or

@@ -19,7 +19,10 @@ use coffer_types::GroupId;
 use super::waiting_log;
 use crate::commit::KeptDumps;
 use crate::drive::log::HeldSegment;
+use crate::drive::pool::SegmentPool;
 use crate::format::segment::Stream;
+use crate::index::IndexError;
+use crate::index::dump::most_rows;
 use crate::model::all_groups;
 use crate::ports::WriteClass;
 use crate::store::Store;
@@ -54,6 +57,9 @@ pub(super) struct DumpSpace {
     /// The most shards that were stored since the last round.
     peak_shards: u64,
     shards_at_review: u64,
+    /// The rows in the dumps that earlier processes wrote, until a round has replaced them. They show
+    /// deletes from before the start, which `peak_shards` cannot.
+    inherited_rows: u64,
 }
 
 impl DumpSpace {
@@ -73,6 +79,22 @@ impl DumpSpace {
             busy: Duration::ZERO,
             peak_shards: 0,
             shards_at_review: 0,
+            inherited_rows: 0,
+        }
+    }
+
+    /// Counts the rows in the dumps that earlier processes wrote.
+    pub(super) async fn inspect_dumps(&mut self, store: &Store) {
+        let keepers = store.drives().members().keepers();
+        for pool in keepers {
+            let own = store.clone();
+            let count = move |pool: &SegmentPool| {
+                let (file_system, folder) = (&pool.world().file_system, pool.paths().dumps());
+                let rows = |group| most_rows(file_system, &folder, own.index(group).options());
+                all_groups().map(rows).fold(0, u64::saturating_add)
+            };
+            let rows = pool.run("dump", count).await;
+            self.inherited_rows = self.inherited_rows.max(rows.unwrap_or(0));
         }
     }
 
@@ -158,14 +180,17 @@ impl DumpSpace {
         let (copies, segment_len) = (members.copies() as u64, store.limits().segment_len);
         let dumps = all_groups().map(|group| store.dump_book().of(group));
         let dumps = copies * dumps.map(|it| it.bytes + it.older_bytes).sum::<u64>();
+        let is_smaller = shards < self.peak_shards / 4 * 3
+            || (self.inherited_rows > 0
+                && estimated_rows(store).is_ok_and(|rows| rows < self.inherited_rows / 4 * 3));
         // Not while the deletes go on: the dumps would be outdated at once.
-        let has_shrunk = shards < self.peak_shards / 4 * 3 && shards >= before - before / 100;
+        let has_shrunk = is_smaller && shards >= before - before / 100;
         let dead_log = dead_log(store);
         let is_due = !members.are_enough(|pool| pool.has_room(Stream::Bulk, WriteClass::Normal))
             || (has_shrunk && dumps + dead_log > 2 * copies * segment_len)
             || dead_log > (3 * copies * segment_len).max(dumps).max(live / 4);
         if is_due {
-            self.peak_shards = shards;
+            (self.peak_shards, self.inherited_rows) = (shards, 0);
         }
         is_due
     }
@@ -177,6 +202,18 @@ fn applied(store: &Store, group: GroupId) -> u64 {
 
 fn changed(store: &Store, group: GroupId) -> u64 {
     store.checkpoints().changed_bytes(group, store.index(group))
+}
+
+/// Roughly how many rows all groups have. Changes since the last checkpoint count as new rows,
+/// unless they are removals.
+fn estimated_rows(store: &Store) -> Result<u64, IndexError> {
+    let rows = |group| {
+        let index = store.index(group);
+        let (status, count) = (index.status(), index.row_count()?);
+        let changes = (status.active.rows + status.frozen.rows) as u64;
+        Ok((count.stored + changes).saturating_sub(2 * count.removed))
+    };
+    all_groups().map(rows).sum()
 }
 
 /// The bytes in the segments of the log, on all drives, that are not live shards.

@@ -59,6 +59,7 @@ use std::io;
 use crc_fast::{CrcAlgorithm, Digest};
 
 pub use read::{Block, DumpReader};
+pub(crate) use read::{rows_in_trailer, trailer_len};
 pub use write::DumpWriter;
 
 use crate::format::Position;

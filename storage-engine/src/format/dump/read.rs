@@ -208,6 +208,21 @@ impl<R: Read> DumpReader<R> {
     }
 }
 
+/// The length of the trailer of a dump with this many tables.
+pub(crate) fn trailer_len(tables: usize) -> usize {
+    8 + 8 * tables + 16
+}
+
+/// The number of rows that a trailer states, in all tables together. `None` if it is damaged.
+pub(crate) fn rows_in_trailer(trailer: &[u8]) -> Option<u64> {
+    let (checked, checksum) = trailer.split_last_chunk()?;
+    if !checked.starts_with(TRAILER_MAGIC) || crc(&[checked]) != u64::from_be_bytes(*checksum) {
+        return None;
+    }
+    let counts = checked.get(8..checked.len().checked_sub(8)?)?.as_chunks().0;
+    counts.iter().try_fold(0_u64, |sum, rows| sum.checked_add(u64::from_be_bytes(*rows)))
+}
+
 fn decode_header(body: &[u8]) -> Option<DumpHeader> {
     let position = Position::from_bytes(&number(body, 16));
     let mut rest = &body[HEADER_FIXED..];

@@ -10,6 +10,7 @@ use crate::format::segment::Stream;
 use crate::limits::Limits;
 use crate::model::{StoredHeader, WriteCondition};
 use crate::object::WriteOptions;
+use crate::object::delete::DeleteObject;
 use crate::object::put::{self, PutObject};
 use crate::ports::WriteClass;
 use crate::start::open;
@@ -115,21 +116,62 @@ fn steady_overwrites_reuse_their_files() {
 
 /// Objects without bytes whose rows are large.
 fn put_rows(world: &TestWorld, store: &Store, numbers: Range<u8>) {
-    for number in numbers {
-        let object = PutObject {
+    numbers.for_each(|number| put_row(world, store, number, &"x".repeat(1_900)));
+}
+
+fn put_row(world: &TestWorld, store: &Store, number: u8, value: &str) {
+    let object = PutObject {
+        bucket: bucket().into(),
+        key: key(number),
+        length: Some(0),
+        headers: Vec::new(),
+        user_metadata: (0..4)
+            .map(|it| StoredHeader { name: format!("name-{it}"), value: value.to_owned() })
+            .collect(),
+        class: 0,
+        condition: WriteCondition::default(),
+        options: WriteOptions::default(),
+    };
+    world.runtime.run(put::put(store, object, pin!(Once(None)))).expect("written");
+}
+
+#[test]
+fn dumps_shrink_after_deletes_of_an_earlier_process() {
+    let dump_bytes = |world: &TestWorld| -> usize {
+        let names = world.disk.names().into_iter();
+        let dumps = names.filter(|name| name.extension().is_some_and(|it| it == "dump"));
+        dumps.map(|name| world.disk.device_bytes(&name).len()).sum()
+    };
+    let world = TestWorld::new();
+    let store = start(&world);
+    create_bucket(&world, &store);
+    // Dumps are compressed, so repeated letters would take no space.
+    let noise = |seed: u8| {
+        let word = |at| format!("{:016x}", xxhash_rust::xxh3::xxh3_64(&[seed, at]));
+        (0..110).map(word).collect::<Vec<_>>().concat()
+    };
+    (0..200).for_each(|number| put_row(&world, &store, number, &noise(number)));
+    wait(&world, 12);
+    let before = dump_bytes(&world);
+    assert!(before > 500_000, "{before}");
+    // All at once: a large log would be another reason for new dumps.
+    let deletes = (0..200).map(|number| {
+        let object = DeleteObject {
             bucket: bucket().into(),
             key: key(number),
-            length: Some(0),
-            headers: Vec::new(),
-            user_metadata: (0..4)
-                .map(|it| StoredHeader { name: format!("name-{it}"), value: "x".repeat(1_900) })
-                .collect(),
-            class: 0,
+            version: None,
             condition: WriteCondition::default(),
-            options: WriteOptions::default(),
+            bypass_governance: false,
         };
-        world.runtime.run(put::put(store, object, pin!(Once(None)))).expect("written");
-    }
+        delete::delete(&store, object)
+    });
+    world.runtime.run(futures::future::try_join_all(deletes)).expect("deleted");
+    drop(store);
+
+    let world = world.after_kill();
+    let _store = start(&world);
+    wait(&world, 12);
+    assert!(dump_bytes(&world) < before / 10, "{before}, then {}", dump_bytes(&world));
 }
 
 /// Each dump is larger than the fixed reserve.
