@@ -44,9 +44,12 @@ fn a_store_becomes_healthy_after_a_loss_is_accepted_once() {
 
 #[test]
 fn a_full_store_accepts_deletes() {
-    for (scenario, seed) in
-        [(Scenario::Full, 686), (Scenario::Full, 784), (Scenario::CopyOnWrite, 995)]
-    {
+    for (scenario, seed) in [
+        (Scenario::Full, 686),
+        (Scenario::Full, 784),
+        (Scenario::CopyOnWrite, 311),
+        (Scenario::CopyOnWrite, 995),
+    ] {
         assert_passes(scenario, seed, "store filled");
     }
 }

@@ -227,7 +227,7 @@ impl Members {
     pub(super) fn for_log(&self, class: WriteClass, seed: u64, full: &[Slot]) -> Vec<Pool> {
         let mut order = placement::by_room(self.targets().map(|pool| (pool, pool.room())), seed);
         order
-            .sort_by_cached_key(|it| full.contains(&it.slot()) || !it.has_room(Stream::Log, class));
+            .sort_by_cached_key(|it| (full.contains(&it.slot()), !it.has_room(Stream::Log, class)));
         self.pick(order)
     }
 

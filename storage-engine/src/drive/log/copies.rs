@@ -43,6 +43,32 @@ impl Coming {
         Self(members.for_log(class, generation.unwrap_or(0), full).into_iter().map(ask).collect())
     }
 
+    /// Checks that enough drives would provide a copy, and adds the others to `full`.
+    ///
+    /// A copy that is acquired in vain uses up its drive's wait for the last space and, on a
+    /// copy-on-write file system, the space itself. Full drives would then refuse in turn.
+    pub(super) async fn check_space(
+        members: &Members,
+        class: WriteClass,
+        full: &mut Vec<Slot>,
+    ) -> Result<(), DriveError> {
+        if members.copies() == 1 || members.are_enough(|pool| pool.has_room(Stream::Log, class)) {
+            return Ok(());
+        }
+        let mut checks = Vec::new();
+        for pool in members.targets() {
+            checks.push(async move {
+                let _asked = pool.ask();
+                let offers = pool.run("log-segment", move |pool| pool.offers_to_log(class)).await;
+                (offers == Some(false)).then(|| pool.slot())
+            });
+        }
+        let refusing: Vec<_> = join_all(checks).await.into_iter().flatten().collect();
+        full.extend(&refusing);
+        let is_possible = members.are_enough(|pool| !refusing.contains(&pool.slot()));
+        if is_possible || refusing.is_empty() { Ok(()) } else { Err(DriveError::Full) }
+    }
+
     pub(super) fn pools(&self) -> impl Iterator<Item = &Arc<SegmentPool>> + Clone {
         self.0.iter().map(|(pool, _)| pool)
     }

@@ -213,6 +213,9 @@ impl LogStream {
         let mut attempts = set.members().pools().count() + usize::from(self.coming.is_some());
         loop {
             let members = set.ready().await?;
+            if self.coming.is_none() {
+                Coming::check_space(&members, self.class, &mut full).await?;
+            }
             let ask = || Coming::ask((&set, &members), self.class, self.next_sequence, &full);
             match self.coming.take().unwrap_or_else(ask).wait(&mut full).await {
                 Ok(Some(next)) => match set.ready().await {

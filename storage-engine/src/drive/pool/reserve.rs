@@ -32,6 +32,13 @@ impl SegmentPool {
         self.state().space.allows_acquisition(stream, class)
     }
 
+    /// Whether the log would get a segment now, if necessary from the last space. Blocks.
+    pub(crate) fn offers_to_log(&self, class: WriteClass) -> bool {
+        // After an error, the acquisition runs into it too, and reports it.
+        self.refresh_space().is_err()
+            || self.state().space.offers_to_log(class, self.world.clock.monotonic())
+    }
+
     /// The bytes that the file system has for other files, when it was last asked.
     pub(crate) fn available(&self) -> u64 {
         self.state().space.available()

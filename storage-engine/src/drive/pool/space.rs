@@ -296,8 +296,20 @@ impl SpaceAccount {
     /// they may have nothing to free until more is deleted, and deletes need the log. So the log gets
     /// that space after it has waited for them in vain.
     pub(super) fn request(&mut self, stream: Stream, class: WriteClass, now: Duration) -> bool {
-        let is_allowed = self.allows_acquisition(stream, class);
         if stream != Stream::Log || class == WriteClass::Normal {
+            return self.allows_acquisition(stream, class);
+        }
+        let is_granted = self.offers_to_log(class, now);
+        if is_granted {
+            self.log_waits_until = None;
+        }
+        is_granted
+    }
+
+    /// Whether [`Self::request`] would give the log a segment. Starts the wait, but does not end it.
+    pub(super) fn offers_to_log(&mut self, class: WriteClass, now: Duration) -> bool {
+        let is_allowed = self.allows_acquisition(Stream::Log, class);
+        if is_allowed || class == WriteClass::Normal {
             return is_allowed;
         }
         let deadline = (now.as_secs() + LOG_WAIT_SECS).next_multiple_of(LOG_WAIT_GRID_SECS);
@@ -306,11 +318,7 @@ impl SpaceAccount {
             WriteClass::Last => self.available() >= self.segment_len,
             _ => self.is_reuse_costly() && self.fits_segment() && !self.is_dumping,
         };
-        let is_granted = is_allowed || (has_waited && (self.free.all > 0 || can_create));
-        if is_granted {
-            self.log_waits_until = None;
-        }
-        is_granted
+        has_waited && (self.free.all > 0 || can_create)
     }
 
     /// Whether a segment may be taken for a stream.

@@ -516,6 +516,18 @@ fn the_first_log_segment_of_a_start_waits_for_the_last_room_of_a_checkpoint() {
 }
 
 #[test]
+fn an_offer_of_the_last_space_stands_until_the_log_takes_it() {
+    let mut space = SpaceAccount::new(100);
+    space.keep(300);
+    space.set_free(FreeBytes { all: 100, fresh: 0 });
+    let (class, at) = (WriteClass::Reserve, Duration::from_secs);
+    assert!(!space.offers_to_log(class, at(0)));
+    assert!(space.offers_to_log(class, at(5)) && space.offers_to_log(class, at(6)));
+    assert!(space.request(Stream::Log, class, at(6)));
+    assert!(!space.offers_to_log(class, at(6)));
+}
+
+#[test]
 fn on_one_of_several_copy_on_write_drives_the_log_waits_for_the_space_of_checkpoints() {
     let mut space = SpaceAccount::new(100);
     space.set_overwrite(crate::ports::Overwrite::CopyOnWrite);
