@@ -55,6 +55,11 @@ fn a_full_store_accepts_deletes() {
 }
 
 #[test]
+fn a_full_mirror_is_not_read_only_after_a_kill() {
+    assert_passes(Scenario::CopyOnWrite, 1501, "snapshot");
+}
+
+#[test]
 fn a_copy_on_write_store_returns_space_and_accepts_writes_again() {
     for seed in [197, 526, 603, 624, 757, 883] {
         assert_passes(Scenario::CopyOnWrite, seed, "store filled");

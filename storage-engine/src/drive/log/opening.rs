@@ -35,7 +35,13 @@ pub(crate) async fn start<A: Applier>(
     let is_doubtful = open.end.doubtful.is_some() || set.members().away().next().is_some();
     let (mut writer, (tell, begun)) = (Writer::new(open, start.clone()), oneshot::channel());
     let run = async move {
-        let begun = if is_doubtful || writer.has_plenty() { writer.begin().await } else { Ok(()) };
+        let mut begun =
+            if is_doubtful || writer.has_plenty() { writer.begin().await } else { Ok(()) };
+        if is_doubtful && matches!(begun, Err(DriveError::Full)) {
+            // No job runs yet that could free space, and without this batch the store is read-only.
+            set.members().pools().for_each(|pool| pool.end_log_wait());
+            begun = writer.begin().await;
+        }
         match begun {
             // Reads need no space, and the first command tries again.
             Err(DriveError::Full) if !is_doubtful => {}

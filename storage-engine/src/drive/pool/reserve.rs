@@ -39,6 +39,11 @@ impl SegmentPool {
             || self.state().space.offers_to_log(class, self.world.clock.monotonic())
     }
 
+    /// Lets the log take the last space without waiting for the background jobs.
+    pub(crate) fn end_log_wait(&self) {
+        self.state().space.end_log_wait();
+    }
+
     /// The bytes that the file system has for other files, when it was last asked.
     pub(crate) fn available(&self) -> u64 {
         self.state().space.available()

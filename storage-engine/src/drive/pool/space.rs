@@ -321,6 +321,10 @@ impl SpaceAccount {
         has_waited && (self.free.all > 0 || can_create)
     }
 
+    pub(super) fn end_log_wait(&mut self) {
+        self.log_waits_until = Some(0);
+    }
+
     /// Whether a segment may be taken for a stream.
     pub(super) fn allows_acquisition(&self, stream: Stream, class: WriteClass) -> bool {
         let len = self.segment_len;
