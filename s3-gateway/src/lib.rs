@@ -45,6 +45,7 @@ mod request;
 mod route;
 mod service;
 mod settings;
+mod sha256;
 mod storage_class;
 mod tagging;
 mod unbuilt;

@@ -7,8 +7,9 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use futures::Stream;
 use s3s::Body;
-use s3s::crypto::{Checksum, Sha256};
 use s3s::stream::upload_stream::UploadStreamError;
+
+use crate::sha256::Sha256;
 
 /// Ends without an error only if the body has the announced length and hash.
 pub(super) struct HashedBody {

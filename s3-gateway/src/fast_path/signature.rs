@@ -4,18 +4,21 @@
 //! Nothing is decoded, sorted or trimmed here. A request that would need it fails to verify, and so
 //! goes to the library.
 
+use std::sync::Arc;
+
 use aws_lc_rs::constant_time::verify_slices_are_equal;
+use aws_lc_rs::hmac;
 use coffer_access::Secret;
 use coffer_types::Timestamp;
 use hex_simd::{AsOut, AsciiCase};
 use hyper::http::request::Parts;
-use s3s::crypto::{Checksum, Sha256};
 use s3s_sigv4::AmzDate;
 use zeroize::Zeroizing;
 
 use super::headers::{AMZ_PREFIX, RegularHeaders};
 use super::signing_keys::{Fingerprint, SigningKeys};
 use crate::config::{CLOCK_SKEW_MAX_SECS, Region};
+use crate::sha256::Sha256;
 use crate::workarounds::chunks::Chain;
 
 const SERVICE: &str = "s3";
@@ -73,8 +76,8 @@ impl<'a> Authorization<'a> {
         let mut digits = [0; 64];
         let hash = hex(&Sha256::checksum(&request), &mut digits);
         let text = ["AWS4-HMAC-SHA256", headers.date, self.scope, hash].join("\n");
-        let mut matches = |key: &[u8; 32]| {
-            let expected = hex(&s3s_sigv4::calculate_signature_with_key(&text, key), &mut digits);
+        let mut matches = |key: &hmac::Key| {
+            let expected = hex(hmac::sign(key, text.as_bytes()).as_ref(), &mut digits);
             verify_slices_are_equal(expected.as_bytes(), self.signature.as_bytes()).is_ok()
         };
         let fingerprint = Fingerprint::of(self.scope, secret);
@@ -82,7 +85,7 @@ impl<'a> Authorization<'a> {
             return matches(&key);
         }
         let key = s3s_sigv4::derive_signing_key(secret.expose(), &self.time, self.region, SERVICE);
-        let key = Zeroizing::new(key);
+        let key = Arc::new(hmac::Key::new(hmac::HMAC_SHA256, Zeroizing::new(key).as_slice()));
         let is_valid = matches(&key);
         // Only senders who know a secret can evict the keys of others.
         if is_valid {
@@ -129,7 +132,7 @@ impl<'a> Authorization<'a> {
     }
 }
 
-fn hex<'a>(digest: &[u8; 32], digits: &'a mut [u8; 64]) -> &'a str {
+fn hex<'a>(digest: &[u8], digits: &'a mut [u8; 64]) -> &'a str {
     hex_simd::encode_as_str(digest, digits.as_mut_slice().as_out(), AsciiCase::Lower)
 }
 

@@ -4,16 +4,19 @@
 //! caller looks up for each request. So nothing has to be invalidated when an access key is rotated
 //! or deleted: its entry can no longer be found.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use aws_lc_rs::hmac;
 use coffer_access::Secret;
-use s3s::crypto::{Checksum, Sha256};
-use zeroize::Zeroizing;
+
+use crate::sha256::Sha256;
 
 /// Keys that share a slot replace each other.
 const SLOTS: usize = 1_024;
 
-type SigningKey = Zeroizing<[u8; 32]>;
+/// With its padding already hashed, which is a third of the work of a signature. aws-lc wipes it
+/// when it is dropped.
+type SigningKey = Arc<hmac::Key>;
 
 /// Identifies a signing key.
 #[derive(PartialEq, Eq)]
@@ -46,7 +49,7 @@ impl SigningKeys {
     pub(super) fn get(&self, fingerprint: &Fingerprint) -> Option<SigningKey> {
         let slot = self.slot(fingerprint);
         let entry = slot.as_ref().filter(|entry| entry.fingerprint == *fingerprint)?;
-        Some(entry.key.clone())
+        Some(Arc::clone(&entry.key))
     }
 
     pub(super) fn insert(&self, fingerprint: Fingerprint, key: SigningKey) {
@@ -73,8 +76,9 @@ mod tests {
             Fingerprint(hash)
         };
         let keys = SigningKeys::new();
-        keys.insert(ending_in(1), Zeroizing::new([7; 32]));
-        assert_eq!(keys.get(&ending_in(1)).as_deref(), Some(&[7; 32]));
+        let key = Arc::new(hmac::Key::new(hmac::HMAC_SHA256, &[7; 32]));
+        keys.insert(ending_in(1), Arc::clone(&key));
+        assert!(keys.get(&ending_in(1)).is_some_and(|found| Arc::ptr_eq(&found, &key)));
         assert!(keys.get(&ending_in(2)).is_none());
     }
 }

@@ -21,12 +21,13 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use futures::Stream;
 use hyper::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue};
-use s3s::crypto::{Checksum, Sha256};
 use s3s::stream::aws_chunked_stream::AwsChunkedStreamError as ChunkError;
 use s3s::{Body, S3Request, StdError};
 use s3s_sigv4::{AmzDate, AuthorizationV4};
 use subtle::ConstantTimeEq;
 use zeroize::Zeroizing;
+
+use crate::sha256::Sha256;
 
 use crate::error::BodyFailure;
 
