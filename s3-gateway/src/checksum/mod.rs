@@ -48,6 +48,10 @@ impl ClaimedDigests {
         let mut claimed = Self::parse_md5(headers)?;
         let is_checksum = |name: &HeaderName| name.as_str().starts_with("x-amz-checksum-");
         if headers.keys().any(is_checksum) {
+            // A misspelt name must not leave the body unverified.
+            if headers.keys().any(|name| is_checksum(name) && !is_known(name.as_str())) {
+                return Err(unsupported());
+            }
             for (algorithm, name) in NAMES {
                 for value in headers.get_all(name) {
                     let value = parse_value(algorithm, name, value.as_bytes())?;
@@ -123,6 +127,12 @@ impl ClaimedDigests {
         }
         Err(unsupported())
     }
+}
+
+/// Whether S3 defines this `x-amz-checksum-` header.
+fn is_known(name: &str) -> bool {
+    matches!(name, "x-amz-checksum-algorithm" | "x-amz-checksum-mode" | "x-amz-checksum-type")
+        || NAMES.iter().any(|(_, known)| *known == name)
 }
 
 fn unsupported() -> Failure {

@@ -152,9 +152,9 @@ fn check_redirect(location: &[u8]) -> Result<(), Failure> {
 }
 
 fn without_aws_chunked(encodings: &[u8]) -> Vec<u8> {
-    let kept = encodings.split(|byte| *byte == b',').map(<[u8]>::trim_ascii);
-    let kept: Vec<_> = kept.filter(|coding| !coding.eq_ignore_ascii_case(b"aws-chunked")).collect();
-    kept.join(&b',')
+    let mut kept: Vec<_> = encodings.split(|byte| *byte == b',').collect();
+    kept.retain(|coding| !coding.trim_ascii().eq_ignore_ascii_case(b"aws-chunked"));
+    kept.join(&b',').trim_ascii().to_vec()
 }
 
 /// User metadata as the engine keeps it: in order of names, within the limit.
