@@ -1,6 +1,7 @@
 //! Bodies: cut short, too slow, too large, or not the bytes that were announced.
 
-use std::io;
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -42,11 +43,24 @@ fn wrong_digests_store_nothing() {
             (put(length).header("content-md5", "YWJj"), "InvalidDigest"),
             (put(length).header("x-amz-checksum-crc32", "AAAAAQ=="), "BadDigest"),
             (put(length).header("x-amz-checksum-crc32", "bad"), "InvalidRequest"),
+            (put(length).header("x-amz-checksum-crc23", "AAAAAQ=="), "InvalidRequest"),
             (put(length).payload_hash(sha), "XAmzContentSHA256Mismatch"),
         ] {
             refused(&battery.send(&request, &body), 400, code);
         }
     }
+    battery.survived();
+}
+
+#[test]
+fn a_list_of_encodings_keeps_its_spelling() {
+    let battery = Battery::new();
+    for (sent, stored) in [("gzip, br", "gzip, br"), ("aws-chunked, gzip,br", "gzip,br")] {
+        assert_eq!(battery.send(&put(1).header("content-encoding", sent), b"x").status, 200);
+        let response = battery.send(&Request::new("GET", "/bucket/key"), b"");
+        assert_eq!(response.header("content-encoding"), Some(stored));
+    }
+    assert_eq!(battery.send(&Request::new("DELETE", "/bucket/key"), b"").status, 204);
     battery.survived();
 }
 
@@ -106,6 +120,34 @@ fn a_body_that_trickles_but_moves_is_taken() {
         connection.send(byte).expect("still taken");
     }
     assert_eq!(connection.receive().expect("an answer").status, 200);
+    assert_eq!(battery.send(&Request::new("DELETE", "/bucket/key"), b"").status, 204);
+    battery.survived();
+}
+
+#[test]
+fn a_download_times_out_only_if_the_client_stops_reading() {
+    // Much more than the socket buffers hold.
+    let body = pattern(7, 24 << 20);
+    let battery = Battery::with_config("[limits]\nidle_timeout = \"3 s\"\n");
+    assert_eq!(battery.send(&put(body.len()), &body).status, 200);
+    let get = Request::new("GET", "/bucket/key");
+    let [mut steady, mut stalled] = [(); 2].map(|()| {
+        let mut stream = TcpStream::connect(battery.server.s3).expect("connected");
+        stream.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+        stream.write_all(&battery.server.signer().head(&get)).expect("sent");
+        stream
+    });
+    // Too slow to free a third of a 4 MiB send buffer within the timeout.
+    let mut received = vec![0; body.len()];
+    let (slow, rest) = received.split_at_mut(2 << 20);
+    for piece in slow.chunks_mut(64 << 10) {
+        steady.read_exact(piece).expect("the download continues");
+        thread::sleep(Duration::from_millis(250));
+    }
+    steady.read_exact(rest).expect("the download continues");
+    let head_len = received.windows(4).position(|four| four == b"\r\n\r\n").expect("a head") + 4;
+    assert!(body.starts_with(&received[head_len..]), "the bytes differ");
+    assert!(is_cut(&stalled.read_exact(&mut received)));
     assert_eq!(battery.send(&Request::new("DELETE", "/bucket/key"), b"").status, 204);
     battery.survived();
 }

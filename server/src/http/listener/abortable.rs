@@ -14,6 +14,8 @@ use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
+use super::send_probe::SendProbe;
+
 /// Tells an [`AbortableStream`] that closing it would look like the end of a response.
 #[derive(Clone, Default)]
 pub(super) struct ResetSwitch(Arc<AtomicBool>);
@@ -30,11 +32,12 @@ pub(super) struct AbortableStream {
     stream: TcpStream,
     switch: ResetSwitch,
     is_armed: bool,
+    probe: SendProbe,
 }
 
 impl AbortableStream {
-    pub(super) fn new(stream: TcpStream, switch: ResetSwitch) -> Self {
-        Self { stream, switch, is_armed: false }
+    pub(super) fn new(stream: TcpStream, switch: ResetSwitch, probe: SendProbe) -> Self {
+        Self { stream, switch, is_armed: false, probe }
     }
 
     fn follow_switch(&mut self) -> io::Result<()> {
@@ -58,12 +61,11 @@ impl AsyncRead for AbortableStream {
 
 impl AsyncWrite for AbortableStream {
     fn poll_write(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.follow_switch()?;
-        Pin::new(&mut self.stream).poll_write(cx, bytes)
+        self.poll_write_vectored(cx, &[io::IoSlice::new(bytes)])
     }
 
     fn poll_write_vectored(
@@ -72,7 +74,8 @@ impl AsyncWrite for AbortableStream {
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         self.follow_switch()?;
-        Pin::new(&mut self.stream).poll_write_vectored(cx, slices)
+        let Self { stream, probe, .. } = &mut *self;
+        probe.poll_write(stream, cx, slices)
     }
 
     fn is_write_vectored(&self) -> bool {

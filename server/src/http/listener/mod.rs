@@ -7,6 +7,7 @@
 
 mod abortable;
 mod head_timer;
+mod send_probe;
 mod socket;
 
 use std::convert::Infallible;
@@ -32,7 +33,9 @@ use tokio_rustls::rustls::ProtocolVersion;
 
 use self::abortable::{AbortableStream, ResetSwitch};
 use self::head_timer::HeadTimer;
+use self::send_probe::SendProbe;
 use crate::config::ListenerLimits;
+use crate::failure::chain;
 use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::http::body::BoxError;
 use crate::http::connection_metrics::ConnectionMetrics;
@@ -190,7 +193,8 @@ impl<H: Handler> Connection<H> {
 
     async fn handshake_and_serve(self, stream: TcpStream, slot: Arc<ConnectionSlot>) {
         let peer = self.peer;
-        let stream = AbortableStream::new(stream, self.reset.clone());
+        let probe = SendProbe::new(self.limits.idle_timeout);
+        let stream = AbortableStream::new(stream, self.reset.clone(), probe);
         let Some(tls) = self.tls.clone() else {
             return self.serve_http(stream, slot, None).await;
         };
@@ -264,7 +268,7 @@ impl<H: Handler> Connection<H> {
             }
         };
         if let Err(error) = ended {
-            tracing::debug!(%peer, %error, "the connection ended with an error");
+            tracing::debug!(%peer, error = chain(&error), "the connection ended with an error");
         }
     }
 }
