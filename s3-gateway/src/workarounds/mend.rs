@@ -70,18 +70,20 @@ pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {
 
 /// Refuses control characters where the library expects an operation, a number, a date or a flag. It
 /// repeats the value in its answer, which XML cannot hold then, so the client would be told of an
-/// internal error.
+/// internal error. It also logs an unknown operation, so one that may have swallowed the signature of
+/// a garbled presigned URL is rejected too.
 pub(crate) fn check_values(uri: &Uri) -> Result<(), Failure> {
     const TYPED: [&str; 4] =
         ["fetch-owner", "partNumber", "part-number-marker", "response-expires"];
     let is_unwritable = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
-    let query = uri.query().filter(|query| query.contains('%') || !query.is_ascii());
-    let fields = form_urlencoded::parse(query.unwrap_or_default().as_bytes());
-    for (name, _) in fields.filter(|(_, value)| value.contains(is_unwritable)) {
-        if name == "x-id" {
+    let query = uri
+        .query()
+        .filter(|query| query.contains('%') || !query.is_ascii() || query.contains("x-id="));
+    for (name, value) in form_urlencoded::parse(query.unwrap_or_default().as_bytes()) {
+        if name == "x-id" && !value.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
             return Err(Failure::new(Code::InvalidRequest, "x-id is not the name of an operation"));
         }
-        if name.starts_with("max-") || TYPED.contains(&&*name) {
+        if (name.starts_with("max-") || TYPED.contains(&&*name)) && value.contains(is_unwritable) {
             let message = format!("The value of {name} has a control character.");
             return Err(Failure::new(Code::InvalidArgument, message));
         }

@@ -103,6 +103,20 @@ fn a_garbled_share_link_is_logged_without_its_secret() {
 }
 
 #[test]
+fn the_protocol_library_logs_no_signature_of_a_garbled_url() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let launch = Launch::on(&directory.path().join("drive"));
+    let server = launch.configured("[log]\naccess = true\nlevel = \"info,s3s=debug\"\n").start();
+    for separator in ["%26", "%2526", "?", ";"] {
+        let path = format!("/bucket/key?x-id=GetObject{separator}X-Amz-Signature=deadbeef");
+        let response = plain_get(server.s3, &path).expect("a response");
+        assert_eq!(response.status, 400);
+        line_of(&server, &response);
+    }
+    assert!(!server.log().contains("deadbeef"), "{}", server.log());
+}
+
+#[test]
 fn a_garbled_presigned_url_is_logged_without_its_signature() {
     let directory = tempfile::tempdir().expect("a directory");
     let launch = Launch::on(&directory.path().join("drive"));
