@@ -119,7 +119,9 @@ fn run_on_drives(
     is_ephemeral: bool,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
-    let shares = open_files::share(memory::connections(settings.limits.connections))?;
+    let is_erasure_coded = settings.drives.len() > 2 || settings.cluster.is_some();
+    let connections = memory::connections(settings.limits.connections, is_erasure_coded);
+    let shares = open_files::share(connections)?;
     memory::check();
     let runtime = runtime()?;
     let served = runtime.block_on(serve(settings, shares, stop, is_ephemeral, log));

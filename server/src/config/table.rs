@@ -417,7 +417,8 @@ pub(crate) const SETTINGS: &[Setting] = &[
              shorter than 10 s: if longer ones exceed their share while a connection waits, the \
              newest is aborted. `coffer_s3_connections_gave_way_total` counts evictions. The \
              effective limit is lower with fewer than about 4,700 open files (`ulimit -Hn`), and \
-             under a memory limit it is one per MiB above 96.",
+             under a memory limit it is one per MiB above 96, or half that with erasure \
+             coding.",
         ),
     one("limits.header_bytes", None, "64 KiB")
         .about("Maximum size of the request line and headers")

@@ -36,12 +36,18 @@ pub(crate) fn upload_budget(wanted: usize) -> usize {
 
 /// How many of the `wanted` connections to the S3 port there is memory for: each has buffers of its
 /// own, and anybody can fill them.
-pub(crate) fn connections(wanted: usize) -> usize {
-    let most = limit().map_or(wanted, |limit| (limit >> 20).saturating_sub(96).max(16));
+pub(crate) fn connections(wanted: usize, is_erasure_coded: bool) -> usize {
+    let most = limit().map_or(wanted, |limit| connections_within(limit, is_erasure_coded));
     if most < wanted {
         tracing::info!("the memory limit allows {most} S3 connections at once; further ones wait");
     }
     wanted.min(most)
+}
+
+fn connections_within(limit: usize, is_erasure_coded: bool) -> usize {
+    // A stalled upload keeps its incomplete stripe of up to 1.5 MiB, outside the upload budget.
+    let mib_each = if is_erasure_coded { 2 } else { 1 };
+    ((limit >> 20).saturating_sub(96) / mib_each).max(16)
 }
 
 /// Warns if there is little.
@@ -60,6 +66,13 @@ pub(crate) fn check() {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn connections_leave_room_for_incomplete_stripes() {
+        assert_eq!(connections_within(512 << 20, false), 416);
+        assert_eq!(connections_within(512 << 20, true), 208);
+        assert_eq!(connections_within(64 << 20, true), 16);
+    }
 
     #[test]
     fn the_lowest_limit_above_the_process_counts() {
