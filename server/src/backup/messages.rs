@@ -151,10 +151,14 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
             format!("All backups are intact ({count}); {read} verified."),
         );
     }
+    // A new backup rewrites only the files that it needs itself.
+    let advice = if whole.last() > damaged.last() {
+        "The newest backup is intact. A new one would not repair the older ones."
+    } else {
+        "Create a new backup, which copies the corrupt data again. Older backups may stay corrupt."
+    };
     let text = format!(
-        "Corrupt backups: {:?}; intact: {:?}. Create a new backup, which copies the corrupt data \
-         again. \
-         Problems ({}): {}.",
+        "Corrupt backups: {:?}; intact: {:?}. {advice} Problems ({}): {}.",
         Vec::from_iter(damaged),
         Vec::from_iter(whole),
         problems.len(),
@@ -239,6 +243,22 @@ pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_backup_is_advised_only_if_the_newest_is_corrupt() {
+        let advises = |whole: &[u64], damaged: &[u64]| {
+            let result = Verified {
+                whole: whole.iter().copied().collect(),
+                damaged: damaged.iter().copied().collect(),
+                problems: vec!["a file is corrupt".to_owned()],
+                bytes: 0,
+            };
+            verified(&result).message.contains("Create a new backup")
+        };
+        assert!(advises(&[], &[1]));
+        assert!(advises(&[1], &[2, 3]));
+        assert!(!advises(&[4], &[1, 2, 3]));
+    }
 
     #[test]
     fn progress_tells_only_what_it_knows() {
