@@ -105,7 +105,14 @@ impl LoadMember<'_> {
         }
         let found = scan::streams(pool, shards, &[Stream::Log, Stream::Bulk]);
         pool.release(&found.map_err(|error| refused(&error))?.unused);
-        list_cut_off(&member).map_err(|error| refused(&error))?;
+        let cut_off = list_cut_off(&member).map_err(|error| refused(&error))?;
+        if cut_off > 0 {
+            tracing::warn!(
+                drive = %root,
+                shards = cut_off,
+                "segment files are truncated; the damaged shards will be rebuilt from other drives"
+            );
+        }
         if !self.only_checks {
             shards.set_filled().map_err(|error| refused(&error))?;
         }
@@ -113,8 +120,10 @@ impl LoadMember<'_> {
     }
 }
 
-/// Lists the shards as damaged that lie past the end of a truncated file.
-pub(super) fn list_cut_off(Member { pool, shards }: &Member) -> Result<(), ShardIndexError> {
+/// Lists the shards as damaged that lie past the end of a truncated file, and returns their number.
+/// All shards of a file without a header are listed too, but not counted: they may be intact.
+pub(super) fn list_cut_off(Member { pool, shards }: &Member) -> Result<u64, ShardIndexError> {
+    let mut cut_off = 0;
     for info in pool.segments().iter().filter(|info| info.missing > 0 || info.header.is_err()) {
         let Some(row) = shards.segment(info.id).filter(|row| row.live_records > 0) else {
             continue;
@@ -123,10 +132,11 @@ pub(super) fn list_cut_off(Member { pool, shards }: &Member) -> Result<(), Shard
             // Without a header nothing in the file is certain. The mover reads what is listed.
             if info.header.is_err() || location.offset + u64::from(location.len) > info.len {
                 shards.note_damaged(key, &location)?;
+                cut_off += u64::from(info.header.is_ok());
             }
         }
     }
-    Ok(())
+    Ok(cut_off)
 }
 
 /// Creates the folders of indexes and dumps if they are missing: their contents can be rebuilt.

@@ -71,6 +71,24 @@ fn a_segment_that_was_deleted_or_truncated_is_rebuilt() {
 }
 
 #[test]
+fn a_truncated_segment_is_reported_and_costs_only_one_full_start() {
+    let mut site = stopped_store();
+    let all = segments(&site.at("c"));
+    let bulk = all.iter().find(|segment| segment.purpose == SegmentUse::Bulk).expect("shards");
+    // The first cut loses one of three shards, and the second another.
+    for len in ["700K", "400K"] {
+        site.shell(&format!("truncate -s {len} c/seg/{:08x}.seg", bulk.id));
+        site.serve(DRIVES);
+        site.server.announce("damaged");
+        assert!(!stop_healthy(&mut site), "{len}");
+        assert!(site.server.log().contains("segment files are truncated"), "{len}");
+        site.serve(DRIVES);
+        assert!(stop_healthy(&mut site), "{len}");
+    }
+    assert_survives_without(site, "a");
+}
+
+#[test]
 fn any_other_change_leads_to_a_full_start() {
     let mut site = stopped_store();
     site.shell("mkdir old && cp -a a b c old");

@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::commit::group_name;
 use crate::drive::layout::{self, DrivePaths};
-use crate::drive::pool::{SegmentInfo, SegmentPool};
+use crate::drive::pool::SegmentPool;
 use crate::drive::shards::ShardIndex;
 use crate::format::clean_stop::StopRecord;
 use crate::limits::PAGE_LEN;
@@ -46,11 +46,16 @@ pub(super) fn of_files(
 /// Of the segments that hold shards; `None` if the drive has known damage. A start drops the rows of
 /// segments that are missing or of another generation, so those change the digest.
 pub(super) fn of_segments(pool: &SegmentPool, shards: &ShardIndex) -> Option<u64> {
-    let is_intact = |info: &SegmentInfo| info.free || (info.header.is_ok() && info.missing == 0);
-    if !pool.segments().iter().all(is_intact) || !shards.damaged(1).ok()?.is_empty() {
+    let mut in_use = pool.segments();
+    in_use.retain(|info| !info.free);
+    if in_use.iter().any(|info| info.header.is_err()) || !shards.damaged(1).ok()?.is_empty() {
         return None;
     }
     let mut bytes = Vec::new();
+    // A truncated file stays short after its shards were rebuilt, so only a new length is a change.
+    for info in in_use.iter().filter(|info| info.missing > 0) {
+        bytes.extend([u64::from(info.id), info.len].map(u64::to_le_bytes).as_flattened());
+    }
     for (id, row) in shards.segments().into_iter().filter(|(_, row)| row.live_records > 0) {
         for number in [u64::from(id), row.generation, row.live_records.into(), row.live_bytes] {
             bytes.extend(number.to_le_bytes());
