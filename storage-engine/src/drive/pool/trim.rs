@@ -259,6 +259,11 @@ impl SegmentPool {
             match allocated {
                 Ok(()) => return self.state().space.granted(bytes),
                 Err(error) if is_full(&error) => {}
+                // Running out of space can abort a journal. No other write would notice that,
+                // because uploads are already rejected.
+                Err(error) if error.kind() == io::ErrorKind::ReadOnlyFilesystem => {
+                    return self.health.fail_in("a test for free space", &error);
+                }
                 Err(_) => return,
             }
         }

@@ -237,3 +237,17 @@ fn a_quota_leaves_the_reserve_to_deletes_and_may_be_raised() {
         try_put(&world, &store, number, 20_000).expect("there is room");
     }
 }
+
+#[test]
+fn a_full_drive_that_turns_read_only_is_reported_as_failed() {
+    let world = TestWorld::new();
+    let store = start(&world);
+    create_bucket(&world, &store);
+    world.disk.set_quota(world.disk.used() + (1 << 20));
+    fill(&world, &store, 0);
+    wait(&world, 30);
+    assert!(crate::status::failure(&store).is_none());
+    world.disk.abort();
+    wait(&world, 10);
+    assert!(crate::status::failure(&store).is_some());
+}
