@@ -3,6 +3,7 @@
 
 #![expect(clippy::cast_precision_loss, reason = "sizes are far below 2^52 bytes")]
 
+use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
@@ -24,6 +25,8 @@ pub(super) const NAMES: &[&str] =
 const DRIVES: usize = 6;
 /// For each wait; long enough for ten million objects.
 const TIMEOUT: Duration = Duration::from_mins(20);
+/// Before the second backup, 1 % of every so many consecutive objects are overwritten.
+const OVERWRITE_STEP: usize = 10_000;
 
 /// A stopped store, and what was measured with it.
 struct Store {
@@ -69,7 +72,9 @@ impl Store {
         let drive = Drive::new(&bench.dir)?;
         let server = start(bench, &drive)?;
         wait::until_healthy(&server, TIMEOUT)?;
-        write(bench, &server, objects)?;
+        let puts = puts(bench, &server, 0..objects);
+        prepare(server.endpoint(), &puts)?;
+        clean_run(&server, &puts)?;
         let filled = usage_when_idle(&server)?;
         server.stop()?;
         Ok(Self { drive, objects, filled, starts: Vec::new() })
@@ -149,7 +154,11 @@ impl Store {
         };
         let first = cpu_of_backup()?;
         let first_mib = mib(bytes_in(&target)?);
-        write(bench, &server, self.objects / 100)?;
+        // Objects of all ages: the extents of similar ones are adjacent, which is the cheapest case.
+        for first in (0..self.objects).step_by(OVERWRITE_STEP) {
+            let count = (self.objects - first).min(OVERWRITE_STEP as u64).div_ceil(100);
+            clean_run(&server, &puts(bench, &server, first..first + count))?;
+        }
         let second = cpu_of_backup()?;
         let added = mib(bytes_in(&target)?) - first_mib;
         server.stop()?;
@@ -166,19 +175,19 @@ fn start(bench: &Bench, drive: &Drive) -> anyhow::Result<Server> {
     drive.start_with(&bench.binary, (&drive.further_drives(DRIVES)?, None), TIMEOUT)
 }
 
-/// Writes or overwrites the first `count` objects, whose keys are spread over the whole index.
-fn write(bench: &Bench, server: &Server, count: u64) -> anyhow::Result<()> {
+/// Writes or overwrites the objects with these numbers, whose keys are spread over the whole index.
+fn puts(bench: &Bench, server: &Server, numbers: Range<u64>) -> Plan {
     let mut puts = Plan {
         size: bench.growth_size,
-        count: Some(count),
+        first: numbers.start,
+        count: Some(numbers.end - numbers.start),
         warmup: Duration::ZERO,
         duration: None,
         ..plan(bench, server, Kind::Put, "growth")
     };
     puts.keys.order = Order::Random;
     puts.sending.distinct = true;
-    prepare(server.endpoint(), &puts)?;
-    clean_run(server, &puts).map(drop)
+    puts
 }
 
 fn usage_when_idle(server: &Server) -> anyhow::Result<Usage> {

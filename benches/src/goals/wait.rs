@@ -4,6 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
+use coffer_mgmt_api::Drives;
 
 use super::block;
 use super::server::Server;
@@ -38,11 +39,18 @@ pub(super) fn probe(server: &Server, path: &str) -> anyhow::Result<Vec<u8>> {
     block(async { client.call(request, PROBE_TIMEOUT).await.context(path.to_owned()) })
 }
 
-/// Waits until Coffer reports that it is serving with full redundancy.
+/// Waits until `coffer status` would report a healthy store. `/healthz` alone says `serving` while
+/// the indexes are still being verified.
 pub(super) fn until_healthy(server: &Server, timeout: Duration) -> anyhow::Result<()> {
+    let client = Client::of_service(server.management(), PayloadSigning::Signed, "coffer");
+    let request = Request { method: "GET", path: "/api/v1/drives", ..Request::default() };
     retry(server, timeout, || {
         let health: serde_json::Value = serde_json::from_slice(&probe(server, "/healthz")?)?;
         ensure!(health["state"] == "serving", "failing checks: {}", health["failing_checks"]);
+        let body = block(async { Ok(client.call(request, PROBE_TIMEOUT).await?) })?;
+        let drives: Drives = serde_json::from_slice(&body)?;
+        ensure!(!drives.unchecked, "the indexes are not verified yet");
+        ensure!(drives.safe || drives.redundancy.is_none(), "redundancy is not complete");
         Ok(())
     })
 }
