@@ -37,13 +37,6 @@ fn a_server_that_is_not_built_is_named() {
 }
 
 #[test]
-fn what_is_done_by_hand_says_so() {
-    let output = bench(&["--only", "peers"]);
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert!(text(&output).starts_with("by hand"), "{output:?}");
-}
-
-#[test]
 fn without_an_earlier_binary_nothing_is_held_against_it() {
     let output = bench(&["--only", "before-put"]);
     assert_eq!(output.status.code(), Some(0), "{output:?}");

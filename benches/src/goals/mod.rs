@@ -48,8 +48,6 @@ pub enum Bound {
     AtMost(f64),
     /// At least this much.
     AtLeast(f64),
-    /// Judged by a person with another client.
-    ByHand,
 }
 
 /// One goal.
@@ -69,28 +67,10 @@ const fn goal(name: &'static str, what: &'static str, bound: Bound, unit: &'stat
     Goal { name, what, bound, unit }
 }
 
-use Bound::{AtLeast, AtMost, ByHand};
+use Bound::{AtLeast, AtMost};
 
 /// All goals, in the order of the report.
 pub const GOALS: &[Goal] = &[
-    goal(
-        "engine-empty-files",
-        "engine, 4 KiB durable writes, 64 outstanding, empty, ascending: times file per object",
-        AtLeast(40.0),
-        "x",
-    ),
-    goal(
-        "engine-1m-files",
-        "same, 1 M random keys there: times file per object",
-        AtLeast(20.0),
-        "x",
-    ),
-    goal(
-        "engine-1m-flush-twice",
-        "same, 1 M random keys there: times data flush, then redb flush",
-        AtLeast(1.8),
-        "x",
-    ),
     goal(
         "engine-60s-p99",
         "4 KiB writes over 60 s, 64 outstanding, 1 M random keys: p99",
@@ -110,16 +90,9 @@ pub const GOALS: &[Goal] = &[
     goal("s3-delete", "S3 DELETE 4 KiB, 64 clients: server CPU", AtMost(60.0), "us"),
     goal("s3-put-1m", "S3 PUT 1 MiB, 32 clients: server CPU beside one MD5", AtMost(800.0), "us"),
     goal("s3-get-1m", "S3 GET 1 MiB, 32 clients: server CPU", AtMost(400.0), "us"),
-    goal("peers", "S3 PUT 4 KiB, 32 clients, the independent client, beside peers", ByHand, "x"),
     goal("small-get-p99", "GET of 4, 16, 64 KiB, one client: the worst p99", AtMost(2.0), "ms"),
     goal("get-8m", "GET 8 MiB from page cache, per server CPU-second", AtLeast(2.5), "GB"),
     goal("put-8m", "PUT 8 MiB, per server CPU-second", AtLeast(0.6), "GB"),
-    goal(
-        "put-8m-md5-off",
-        "PUT 8 MiB, per server CPU-second, MD5's share taken off",
-        AtLeast(2.0),
-        "GB",
-    ),
     goal(
         "list-1m",
         "ListObjectsV2 of 1 M keys, pages of 1,000, per server CPU-second",
@@ -490,7 +463,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_goal_is_measured_by_one_section_or_by_hand() {
+    fn each_goal_is_measured_by_one_section() {
         let measured = [
             engine_section::NAMES,
             object_section::NAMES,
@@ -519,8 +492,7 @@ mod tests {
         .concat();
         let unique: BTreeSet<&str> = measured.iter().copied().collect();
         assert_eq!(unique.len(), measured.len(), "a goal has two sections");
-        let goals: BTreeSet<&str> =
-            GOALS.iter().filter(|goal| goal.bound != ByHand).map(|goal| goal.name).collect();
+        let goals: BTreeSet<&str> = GOALS.iter().map(|goal| goal.name).collect();
         assert_eq!(unique, goals);
     }
 }

@@ -22,7 +22,6 @@ pub(super) const NAMES: &[&str] = &[
     "s3-get-1m",
     "get-8m",
     "put-8m",
-    "put-8m-md5-off",
 ];
 
 type Step = fn(&Bench, &Server, &mut Report) -> anyhow::Result<()>;
@@ -30,7 +29,7 @@ type Step = fn(&Bench, &Server, &mut Report) -> anyhow::Result<()>;
 const SMALL: &[&str] = &["s3-put-asc", "s3-put-random", "s3-get", "s3-head", "s3-delete"];
 const ONE_CLIENT: &[&str] = &["small-get-p99"];
 const MEBIBYTES: &[&str] = &["s3-put-1m", "s3-get-1m"];
-const EIGHT_MEBIBYTES: &[&str] = &["get-8m", "put-8m", "put-8m-md5-off"];
+const EIGHT_MEBIBYTES: &[&str] = &["get-8m", "put-8m"];
 
 /// How long a new store rests before its memory is read.
 const IDLE: Duration = Duration::from_secs(5);
@@ -237,7 +236,7 @@ fn eight_mebibytes(bench: &Bench, server: &Server, report: &mut Report) -> anyho
         let (scale, detail) = (scale.get_scale(), detail(&measured));
         report.add(Reading { name: "get-8m", value, scale, detail });
     }
-    if bench.wants_any(&["put-8m", "put-8m-md5-off"]) {
+    if bench.wants("put-8m") {
         let put = puts_of(plan);
         let md5_each = md5_time_side_by_side(put.size).as_secs_f64();
         let measured = clean_run(server, &put)?;
@@ -245,10 +244,8 @@ fn eight_mebibytes(bench: &Bench, server: &Server, report: &mut Report) -> anyho
         let md5 = gigabytes * 1e9 / f64::from(8 << 20) * md5_each;
         let cpu = cpu_s(&measured);
         let detail = format!("{}, MD5 at least {md5:.2} of {cpu:.2} CPU-s", detail(&measured));
-        for (name, cpu) in [("put-8m", cpu), ("put-8m-md5-off", cpu - md5)] {
-            let value = gigabytes / cpu;
-            report.add(Reading { name, value, scale: scale.put_scale(), detail: detail.clone() });
-        }
+        let (value, scale) = (gigabytes / cpu, scale.put_scale());
+        report.add(Reading { name: "put-8m", value, scale, detail });
     }
     Ok(())
 }

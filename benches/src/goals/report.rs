@@ -31,8 +31,6 @@ enum Verdict {
     Miss,
     /// Could not be measured.
     Failed,
-    /// For a person to measure.
-    ByHand,
     /// Not measured, because something that this needs was not given.
     Skipped,
 }
@@ -113,7 +111,6 @@ impl Report {
             let reading = self.readings.get(goal.name);
             let scale = reading.map_or(1.0, |reading| reading.scale);
             let verdict = match (goal.bound, reading) {
-                (Bound::ByHand, _) => Verdict::ByHand,
                 (_, None) if self.skipped.contains(goal.name) => Verdict::Skipped,
                 (_, None) => Verdict::Failed,
                 (bound, Some(reading)) if passes(bound, reading) => Verdict::Pass,
@@ -139,19 +136,18 @@ impl Report {
 
 /// Scales a goal to this machine. If it takes more CPU time than stated, a limit on time is raised,
 /// and a minimum of work per CPU-second is lowered.
-fn scaled(bound: Bound, scale: f64) -> Option<f64> {
+fn scaled(bound: Bound, scale: f64) -> f64 {
     match bound {
-        Bound::AtMost(most) => Some(most * scale),
-        Bound::AtLeast(least) => Some(least / scale),
-        Bound::ByHand => None,
+        Bound::AtMost(most) => most * scale,
+        Bound::AtLeast(least) => least / scale,
     }
 }
 
 fn passes(bound: Bound, reading: &Reading) -> bool {
-    match (bound, scaled(bound, reading.scale)) {
-        (Bound::AtMost(_), Some(most)) => reading.value <= most,
-        (Bound::AtLeast(_), Some(least)) => reading.value >= least,
-        _ => false,
+    let limit = scaled(bound, reading.scale);
+    match bound {
+        Bound::AtMost(_) => reading.value <= limit,
+        Bound::AtLeast(_) => reading.value >= limit,
     }
 }
 
@@ -159,10 +155,9 @@ fn goal_text(goal: &Goal, scale: f64) -> String {
     let sign = match goal.bound {
         Bound::AtMost(_) => "<=",
         Bound::AtLeast(_) => ">=",
-        Bound::ByHand => return "by hand".to_owned(),
     };
-    let stated = scaled(goal.bound, 1.0).unwrap_or_default();
-    let here = scaled(goal.bound, scale).unwrap_or_default();
+    let stated = scaled(goal.bound, 1.0);
+    let here = scaled(goal.bound, scale);
     if (scale - 1.0).abs() < f64::EPSILON {
         format!("{sign} {} {}", short(stated), goal.unit)
     } else {
@@ -186,7 +181,6 @@ impl fmt::Display for Report {
                 Verdict::Pass => "pass",
                 Verdict::Miss => "MISS",
                 Verdict::Failed => "FAILED",
-                Verdict::ByHand => "by hand",
                 Verdict::Skipped => "skipped",
             };
             let value = line.value.map_or_else(|| "-".to_owned(), short);
@@ -237,7 +231,6 @@ mod tests {
         report.fail(&["s3-get"], "the server did not start");
         assert_eq!(report.exit_code(), 1);
         assert!(report.to_string().contains("the server did not start"));
-        assert_eq!(Report::new(|name| name == "peers").exit_code(), 0);
     }
 
     #[test]
