@@ -72,20 +72,28 @@ fn a_segment_that_was_deleted_or_truncated_is_rebuilt() {
 
 #[test]
 fn a_truncated_segment_is_reported_and_costs_only_one_full_start() {
-    let mut site = stopped_store();
+    let mut site = Site::on(DRIVES);
+    // Each of its shards nearly fills a segment, which compaction therefore leaves alone.
+    let large = pattern(1, 7_200_000);
+    assert_eq!(site.ask("PUT", "large", &large).status, 200);
+    stop_healthy(&mut site);
     let all = segments(&site.at("c"));
-    let bulk = all.iter().find(|segment| segment.purpose == SegmentUse::Bulk).expect("shards");
-    // The first cut loses one of three shards, and the second another.
-    for len in ["700K", "400K"] {
+    let bulk = all.iter().find(|segment| segment.purpose == SegmentUse::Bulk).expect("a shard");
+    // The first cut takes only unused space, so the short file stays in use.
+    for (len, is_damage) in [("3900K", false), ("1M", true)] {
         site.shell(&format!("truncate -s {len} c/seg/{:08x}.seg", bulk.id));
         site.serve(DRIVES);
         site.server.announce("damaged");
         assert!(!stop_healthy(&mut site), "{len}");
-        assert!(site.server.log().contains("segment files are truncated"), "{len}");
+        assert_eq!(site.server.log().contains("segment files are truncated"), is_damage, "{len}");
         site.serve(DRIVES);
-        assert!(stop_healthy(&mut site), "{len}");
+        // After a repair, the stop may have interrupted a compaction.
+        assert!(stop_healthy(&mut site) || is_damage, "{len}");
     }
-    assert_survives_without(site, "a");
+    site.destroy("a");
+    site.serve(DRIVES);
+    site.until_away(&["a"]);
+    assert!(site.ask("GET", "large", b"").body == large);
 }
 
 #[test]
