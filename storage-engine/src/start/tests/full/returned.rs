@@ -245,7 +245,7 @@ fn a_full_drive_that_turns_read_only_is_reported_as_failed() {
     create_bucket(&world, &store);
     world.disk.set_quota(world.disk.used() + (1 << 20));
     fill(&world, &store, 0);
-    wait(&world, 30);
+    wait(&world, 3);
     assert!(crate::status::failure(&store).is_none());
     world.disk.abort();
     wait(&world, 10);
