@@ -93,7 +93,7 @@ fn a_truncated_segment_is_reported_and_costs_only_one_full_start() {
     site.destroy("a");
     site.serve(DRIVES);
     site.until_away(&["a"]);
-    assert!(site.ask("GET", "large", b"").body == large);
+    assert!(site.ask("GET", "large", b"").body == large, "the bytes differ");
 }
 
 #[test]
