@@ -27,9 +27,8 @@ use s3s_sigv4::{AmzDate, AuthorizationV4};
 use subtle::ConstantTimeEq;
 use zeroize::Zeroizing;
 
-use crate::sha256::Sha256;
-
 use crate::error::BodyFailure;
+use crate::sha256::Sha256;
 
 /// The most bytes of a chunk, and so of what is received before a forged chunk is noticed.
 pub(crate) const CHUNK_MAX: usize = 16 << 20;

@@ -68,10 +68,10 @@ pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {
     Err(Failure::of(Code::InvalidUri))
 }
 
-/// Refuses control characters where the library expects an operation, a number, a date or a flag. It
-/// repeats the value in its answer, which XML cannot hold then, so the client would be told of an
-/// internal error. It also logs an unknown operation, so one that may have swallowed the signature of
-/// a garbled presigned URL is rejected too.
+/// Rejects control characters where the library expects a number, a date or a flag, and an `x-id`
+/// that is not alphanumeric. The library repeats the value in its response, where invalid XML would
+/// cause an internal error. It also logs an unknown `x-id`, which can contain the signature of a
+/// garbled presigned URL.
 pub(crate) fn check_values(uri: &Uri) -> Result<(), Failure> {
     const TYPED: [&str; 4] =
         ["fetch-owner", "partNumber", "part-number-marker", "response-expires"];

@@ -5,11 +5,11 @@ use coffer_access::Secret;
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use hyper::http::request::Parts;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
-use s3s::crypto::{Checksum, Sha256};
 use s3s_sigv4::{AmzDate, AuthorizationV4, CredentialV4, PresignedUrlV4};
 
 use super::{Context, WhiteSpace};
 use crate::config::DEFAULT_REGION;
+use crate::sha256::Sha256;
 use crate::workarounds::chunks::Chain;
 
 /// The bytes that a canonical query encodes.
