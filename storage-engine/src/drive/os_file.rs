@@ -16,6 +16,7 @@
 
 use std::fmt;
 use std::io::{self, IoSlice, IoSliceMut};
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
@@ -38,6 +39,9 @@ const FILE_MODE: Mode = Mode::RUSR.union(Mode::WUSR);
 const DIR_MODE: Mode = Mode::RWXU;
 /// Bytes that are unshared with one call. XFS wants that much free space even if nothing is shared.
 const UNSHARE_STEP: u64 = 1 << 20;
+/// Bytes that are prefetched with one call. Linux cuts a longer request to the device's read-ahead
+/// size, and this is its default.
+const PREFETCH_STEP: usize = 128 << 10;
 
 /// The types of file systems that do not overwrite in place, as `statfs` reports them.
 const XFS: u32 = 0x5846_5342;
@@ -425,6 +429,13 @@ impl File for OsFile {
             // Nothing is cached, or this file system (or kernel) cannot tell.
             Err(Errno::AGAIN | Errno::OPNOTSUPP | Errno::NOSYS) => Ok(0),
             Err(errno) => Err(self.failed("read", errno)),
+        }
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        for offset in range.clone().step_by(PREFETCH_STEP) {
+            let len = NonZeroU64::new((range.end - offset).min(PREFETCH_STEP as u64));
+            let _ = rustix::fs::fadvise(&self.fd, offset, len, Advice::WillNeed);
         }
     }
 

@@ -18,6 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use redb::StorageBackend;
 
 use super::mirror::Mirror;
+use super::prefetch::Prefetcher;
 use super::verifier::Verifier;
 use crate::ports::File;
 use crate::shadow::ShadowFile;
@@ -94,15 +95,22 @@ pub(super) struct FileBackend {
     verifier: Verifier,
     /// If these are adopted, a corrupt page is looked for in each of them.
     copies: Option<Arc<Mirror>>,
+    prefetcher: Option<Prefetcher>,
 }
 
 impl FileBackend {
     pub(super) fn new(file: Arc<dyn File>, state: Arc<BackendState>) -> Self {
-        Self { file, copies: state.mirror.clone(), state, verifier: Verifier::default() }
+        let copies = state.mirror.clone();
+        Self { file, copies, state, verifier: Verifier::default(), prefetcher: None }
     }
 
     pub(super) fn with_copies(self, copies: Option<Arc<Mirror>>) -> Self {
         Self { copies, ..self }
+    }
+
+    /// For a database that will read all its pages.
+    pub(super) fn with_prefetcher(self, prefetcher: Prefetcher) -> Self {
+        Self { prefetcher: Some(prefetcher), ..self }
     }
 
     fn read_from_other_copy(&self, offset: u64, out: &mut [u8]) -> bool {
@@ -128,6 +136,9 @@ impl StorageBackend for FileBackend {
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         self.state.call(|| {
+            if let Some(prefetcher) = &self.prefetcher {
+                prefetcher.before_read(offset);
+            }
             let read = self.file.read_exact_at(out, offset);
             match read.and_then(|()| self.verifier.verify(offset, out)) {
                 Err(error) if is_damage(error.kind()) && self.read_from_other_copy(offset, out) => {

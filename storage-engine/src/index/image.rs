@@ -4,6 +4,7 @@
 //! meanwhile: a page is saved before it is first overwritten, in a file without a name.
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -90,6 +91,10 @@ impl File for Image {
 
     fn try_read_at(&self, _: &mut [u8], _: u64) -> io::Result<usize> {
         Ok(0)
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        self.mirror.prefetch(range);
     }
 
     fn len(&self) -> io::Result<u64> {

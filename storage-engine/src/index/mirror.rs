@@ -9,6 +9,7 @@ mod adopted;
 mod replacement;
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
@@ -354,6 +355,12 @@ impl File for Mirror {
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
         self.any(|file| file.try_read_at(buffer, offset))
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        if let Some(first) = self.copies.load().iter().find(|copy| copy.is_whole) {
+            first.file.prefetch(range);
+        }
     }
 
     fn len(&self) -> io::Result<u64> {

@@ -40,6 +40,7 @@ mod mirror;
 mod open;
 mod overlay;
 mod pages;
+mod prefetch;
 mod range;
 mod recover;
 mod saved;

@@ -18,6 +18,7 @@ use super::database::{self, Base, Loaded};
 use super::error::{OpenIndexError, is_full};
 use super::files::{Place, replace, sync_parent, with_suffix};
 use super::mirror::Mirror;
+use super::prefetch::Prefetcher;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
 use crate::ports::{File, FileSystem, OpenMode};
@@ -220,9 +221,10 @@ pub(super) fn check_file(
 ) -> Result<Position, OpenIndexError> {
     settle(&*file)?;
     let state = Arc::new(BackendState::default());
+    let prefetcher = Prefetcher::new(Arc::clone(&file));
     let backend =
         FileBackend::shadow(file, &options.name, Arc::clone(&state)).map_err(OpenIndexError::Io)?;
-    let backend = backend.with_copies(copies);
+    let backend = backend.with_copies(copies).with_prefetcher(prefetcher);
     let (loaded, _) = open_database(backend, &state, &Arc::new(options.clone()))?;
     guarded(&state, || {
         let Loaded { mut database, base } = loaded;

@@ -176,6 +176,10 @@ pub trait File: Send + Sync + Debug {
     /// with [`Self::read_exact_at`], where blocking is allowed.
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize>;
 
+    /// Asks the system to load a range into the page cache. It is only a hint, so failures are left
+    /// to the reads that follow. May block.
+    fn prefetch(&self, _range: Range<u64>) {}
+
     /// Makes written bytes durable, and the new length if they made the file longer. After an
     /// error, it is unknown which bytes since the last success are durable, and calling this again
     /// does not help. If there was only no space, the file can be used again after

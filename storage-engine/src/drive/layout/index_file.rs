@@ -8,6 +8,7 @@
 //! the drive until it ends. To the file, that is a power cut.
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
@@ -138,6 +139,16 @@ impl File for IndexFile {
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
         self.before_read(offset, buffer.len() as u64)?;
         self.file.try_read_at(buffer, offset)
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        let Waiting { world, health, .. } = &*self.drive;
+        // It can wait for the device like a read, so a hung drive must be noticed here, too.
+        let _asked = health.may_be_given_up().then(|| health.ask(world.clock.monotonic()));
+        let _ = self.call(move |file| {
+            file.prefetch(range);
+            Ok(())
+        });
     }
 
     fn sync_data(&self) -> io::Result<()> {

@@ -4,6 +4,7 @@
 //! either on any drive. The name only has to be durable before the next checkpoint is.
 
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -122,6 +123,10 @@ impl File for NewFile {
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
         self.file.try_read_at(buffer, offset)
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        self.file.prefetch(range);
     }
 
     fn len(&self) -> io::Result<u64> {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::memory::Memory;
 use super::*;
+use crate::index::prefetch::WINDOW;
 use crate::index::{IndexError, OpenIndexError};
 
 /// Overwrites all rows.
@@ -51,4 +52,32 @@ fn rot_from_before_it_was_opened_is_found() {
     assert!(matches!(without_room, Err(OpenIndexError::Damaged(_))), "{without_room:?}");
     index.condemn("a check");
     assert!(matches!(index.view().get(OBJECTS, &[0, 0]), Err(IndexError::Damaged)));
+}
+
+#[test]
+fn only_a_check_prefetches_and_it_requests_each_used_window_once() {
+    let (memory, fs) = Memory::new();
+    let (index, mut writer) = create(&fs);
+    let mut transaction = writer.begin();
+    for row in 0..3_000_u16 {
+        transaction.put(OBJECTS, &row.to_le_bytes(), &[b'x'; 1_000]);
+    }
+    transaction.commit(at(1));
+    checkpoint(&mut writer);
+    index.close().expect("closed");
+    let (index, _) = open(&fs);
+    assert!(index.view().get(OBJECTS, &[0, 0]).expect("intact").is_some());
+    assert_eq!(memory.take_prefetched(), []);
+
+    index.check((&fs, path()), || true, || true).expect("it is intact");
+    let prefetched = memory.take_prefetched();
+    let file = memory.bytes(path());
+    let windows = (0..).zip(file.chunks(usize::try_from(WINDOW).expect("small")));
+    let used: Vec<_> =
+        windows.filter(|(_, bytes)| bytes.windows(9).any(|it| it == b"xxxxxxxxx")).collect();
+    assert!(used.len() >= 3);
+    for (number, _) in used {
+        let window = number * WINDOW..(number + 1) * WINDOW;
+        assert_eq!(prefetched.iter().filter(|range| **range == window).count(), 1, "{window:?}");
+    }
 }

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -50,6 +51,7 @@ struct Disk {
     full: bool,
     writes: u64,
     panic: bool,
+    prefetched: Vec<Range<u64>>,
 }
 
 impl Disk {
@@ -103,6 +105,11 @@ impl Memory {
     pub(crate) fn set_full_after(&self, calls: Option<u64>) {
         let mut disk = self.disk();
         (disk.fuse, disk.full) = (calls, true);
+    }
+
+    /// The ranges that were prefetched since the last call, in any file.
+    pub(crate) fn take_prefetched(&self) -> Vec<Range<u64>> {
+        std::mem::take(&mut self.disk().prefetched)
     }
 
     /// Writing calls so far.
@@ -263,6 +270,10 @@ impl File for Handle {
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
         self.read_exact_at(buffer, offset).map(|()| buffer.len())
+    }
+
+    fn prefetch(&self, range: Range<u64>) {
+        self.memory.disk().prefetched.push(range);
     }
 
     fn sync_data(&self) -> io::Result<()> {
