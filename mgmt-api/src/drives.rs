@@ -132,6 +132,13 @@ pub struct Drives {
     pub history: Vec<Moved>,
 }
 
+impl Drives {
+    /// Whether the indexes are verified, and all data has its redundancy if there are several drives.
+    pub fn are_healthy(&self) -> bool {
+        !self.unchecked && (self.safe || self.redundancy.is_none())
+    }
+}
+
 /// A finished rebuild, drain or rebalance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

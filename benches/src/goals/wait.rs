@@ -49,8 +49,7 @@ pub(super) fn until_healthy(server: &Server, timeout: Duration) -> anyhow::Resul
         ensure!(health["state"] == "serving", "failing checks: {}", health["failing_checks"]);
         let body = block(async { Ok(client.call(request, PROBE_TIMEOUT).await?) })?;
         let drives: Drives = serde_json::from_slice(&body)?;
-        ensure!(!drives.unchecked, "the indexes are not verified yet");
-        ensure!(drives.safe || drives.redundancy.is_none(), "redundancy is not complete");
+        ensure!(drives.are_healthy(), "indexes or redundancy are not verified yet");
         Ok(())
     })
 }

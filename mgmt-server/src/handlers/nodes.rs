@@ -90,9 +90,7 @@ fn single_node(
         epoch: 0,
         this_node: id.clone(),
         leader: Some(id.clone()),
-        healthy: api.process.overview(allowed).state == State::Serving
-            && !drives.unchecked
-            && (drives.safe || drives.redundancy.is_none()),
+        healthy: api.process.overview(allowed).state == State::Serving && drives.are_healthy(),
         tolerates: 0,
         nodes: vec![NodeInfo {
             id,

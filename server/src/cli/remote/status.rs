@@ -44,8 +44,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let Overview { state, stored, backup, certificate_expires_at, needs, .. } =
         args.server.call(&GetOverview {})?;
     let drives = args.server.call(&ListDrives {}).ok();
-    let healthy = state == State::Serving
-        && drives.as_ref().is_some_and(|it| !it.unchecked && (it.safe || it.redundancy.is_none()));
+    let healthy = state == State::Serving && drives.as_ref().is_some_and(Drives::are_healthy);
     let scrub = args.server.call(&GetScrub {}).ok();
     let status =
         Status { healthy, state, drives, stored, backup, certificate_expires_at, scrub, needs };
