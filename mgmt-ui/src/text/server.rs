@@ -17,7 +17,7 @@ texts! {
     capacity = "Raw capacity";
     free_of(total) = "free of {total}";
     objects_take(size) = "Data and parity {size}";
-    others_take(size) = "Other files {size}";
+    others_take(size) = "Reserved and other {size}";
     free(size) = "Free {size}";
     not_soon = "Not full within 5 years";
     no_forecast = "Forecast available after 24 hours";
@@ -186,6 +186,9 @@ texts! {
     room_for(size) = "Usable free space: {size}";
     drive_away_why = "Reconnect it, or add an empty directory as a replacement.";
     lacks_room = "Not enough free space to rebuild or rebalance. Add a drive.";
+    indexes_verifying = "Verifying the indexes after startup.";
+    indexes_verifying_why = "Requests are served meanwhile. Backups and drains wait, and the \
+        command line does not report the store as healthy yet.";
     redundancy_scanning = "Scanning objects.";
     redundancy_scanning_why = "The figures below may be out of date.";
     at_last_count = "Redundancy level";

@@ -75,6 +75,10 @@ fn protection(all: &Drives, page: Page) -> AnyView {
         inside.insert(0, parts::note(Mood::Plain, text::drives_of_node(node), why, link));
     }
     inside.extend(all.redundancy.is_some().then(|| limits(all)).into_iter().flatten());
+    if all.unchecked {
+        let why = text::indexes_verifying_why().into_any();
+        inside.push(parts::note(Mood::Plain, text::indexes_verifying(), why, ().into_any()));
+    }
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
             Mood::Plain,
