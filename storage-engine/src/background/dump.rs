@@ -221,12 +221,14 @@ fn write(
     view: &IndexView,
     expected: u64,
 ) -> Result<(), TakeDumpError> {
-    let mut written = store.dump_book().write(pool, group, view);
+    // A shutdown waits for this job, and a dump of millions of rows outlasts its timeout.
+    let attempt = || store.dump_book().write(pool, group, view, &|| store.is_closing());
+    let mut written = attempt();
     for remedy in [Remedy::SpareSegments, Remedy::OlderDump, Remedy::LastSegment] {
         if written.as_ref().is_err_and(TakeDumpError::is_full)
             && remedy.apply(store, pool, group, expected)
         {
-            written = store.dump_book().write(pool, group, view);
+            written = attempt();
         }
     }
     match &written {

@@ -36,6 +36,9 @@ const SUFFIX: &str = ".dump";
 const COPY: &str = ".copy";
 const UNFINISHED: &str = ".dump.tmp";
 const BUFFER: usize = 1 << 20;
+/// Rows between two checks for a shutdown. A shorter dump is always finished: that is quick, and a
+/// stop counts as clean only if no dump is owed.
+pub(super) const ROWS_PER_CHECK: u64 = 50_000;
 
 /// A dump on the drive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +61,14 @@ pub struct Survey {
 impl IndexView {
     /// Writes all rows of the view, overlays included: the dump has the view's position.
     pub fn dump<W: Write>(&self, out: W) -> Result<(W, DumpSummary), TakeDumpError> {
+        self.dump_until(out, &|| false)
+    }
+
+    fn dump_until<W: Write>(
+        &self,
+        out: W,
+        is_stopping: &dyn Fn() -> bool,
+    ) -> Result<(W, DumpSummary), TakeDumpError> {
         let options = self.options();
         let header = DumpHeader {
             name: options.name.clone(),
@@ -65,10 +76,15 @@ impl IndexView {
             tables: options.tables.iter().map(|&name| name.to_owned()).collect(),
         };
         let mut writer = DumpWriter::new(out, &header)?;
+        let mut rows = 0_u64;
         for (id, _) in (0..).map(TableId).zip(options.tables) {
             for row in self.range(id, Bound::Unbounded, Bound::Unbounded) {
                 let (key, value) = row?;
                 writer.push(u16::from(id.0), &key, &value)?;
+                rows += 1;
+                if rows.is_multiple_of(ROWS_PER_CHECK) && is_stopping() {
+                    return Err(TakeDumpError::Stopped);
+                }
             }
         }
         Ok(writer.finish()?)
@@ -83,6 +99,16 @@ pub fn write(
     folder: &Path,
     view: &IndexView,
 ) -> Result<DumpFile, TakeDumpError> {
+    write_until(file_system, folder, view, &|| false)
+}
+
+/// Like [`write()`], but abandons a long dump when `is_stopping` says so. Its unfinished file stays.
+pub(crate) fn write_until(
+    file_system: &Arc<dyn FileSystem>,
+    folder: &Path,
+    view: &IndexView,
+    is_stopping: &dyn Fn() -> bool,
+) -> Result<DumpFile, TakeDumpError> {
     let name = &view.options().name;
     let position = view.position();
     let named = |kind| folder.join(format!("{name}-{:016x}{kind}{SUFFIX}", position.index));
@@ -91,7 +117,8 @@ pub fn write(
     remove_unfinished(file_system, folder, name)?;
     let file = replace(file_system, &unfinished)?;
     let sink = Sink { file: Arc::clone(&file), offset: 0 };
-    let (mut out, written) = view.dump(BufWriter::with_capacity(BUFFER, sink))?;
+    let (mut out, written) =
+        view.dump_until(BufWriter::with_capacity(BUFFER, sink), is_stopping)?;
     out.flush()?;
     file.sync_data()?;
     file.drop_cache()?;

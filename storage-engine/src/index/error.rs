@@ -149,6 +149,9 @@ pub enum TakeDumpError {
     /// What was read back is a dump, but not the one that was written.
     #[error("the dump read back from the drive is not the one that was written")]
     Unverified,
+    /// The store began to shut down.
+    #[error("the dump was abandoned for a shutdown")]
+    Stopped,
     /// The file system returned an error.
     #[error("the dump's file could not be written")]
     Io(#[from] io::Error),

@@ -69,7 +69,8 @@ impl Room<'_> {
     /// Writes as many dumps as the log needs to let go of a group's commands.
     fn dump(&self, group: &Group) -> Result<(), String> {
         while self.dumps.on(0, group.id).older < group.writer.position().index {
-            self.dumps.write(self.pool, group.id, &group.index.view()).map_err(|it| chain(&it))?;
+            let view = group.index.view();
+            self.dumps.write(self.pool, group.id, &view, &|| false).map_err(|it| chain(&it))?;
         }
         Ok(())
     }

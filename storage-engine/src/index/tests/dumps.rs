@@ -7,7 +7,7 @@ use super::memory::{Dice, Memory};
 use super::{NAMES, OBJECTS, at, checkpoint, create, open, options, path, put, rows};
 use crate::format::dump::{DumpError, Part};
 use crate::index::{
-    Index, IndexOptions, IndexWriter, OpenIndexError, Position, RestoreError, dump,
+    Index, IndexOptions, IndexWriter, OpenIndexError, Position, RestoreError, TakeDumpError, dump,
 };
 use crate::ports::FileSystem;
 
@@ -248,4 +248,25 @@ fn a_cut_while_restoring_leaves_nothing_half_built() {
         drop(restored);
         assert_eq!(rows(&restore(&fs, 3).0.view(), OBJECTS), expected);
     }
+}
+
+#[test]
+fn a_shutdown_abandons_only_a_long_dump_and_keeps_the_earlier_ones() {
+    let (_, fs) = Memory::new();
+    let (index, mut writer) = create(&fs);
+    put(&mut writer, 1, &[(NAMES, "a", "x")]);
+    dump::write_until(&fs, folder(), &index.view(), &|| true).expect("it is short");
+
+    let mut transaction = writer.begin();
+    for row in 0..dump::ROWS_PER_CHECK {
+        transaction.put(OBJECTS, &row.to_be_bytes(), b"");
+    }
+    transaction.commit(at(2));
+    let stopped = dump::write_until(&fs, folder(), &index.view(), &|| true);
+    assert!(matches!(stopped, Err(TakeDumpError::Stopped)), "{stopped:?}");
+    let kept = dump::kept(&fs, folder(), "group-1").expect("listed").intact;
+    assert_eq!(kept.iter().map(|it| it.position).collect::<Vec<_>>(), [at(1)]);
+
+    dump::write_until(&fs, folder(), &index.view(), &|| false).expect("nothing stops it");
+    assert_eq!(fs.list_dir(folder()).expect("listed").len(), 2, "the unfinished file is gone");
 }
