@@ -18,7 +18,7 @@ pub enum BackupError {
     Target(io::Error),
     /// The target has other files.
     #[error(
-        "the target has {0:?} and is no backup of Coffer: name an empty one; nothing was changed"
+        "the target has {0:?} and is not a Coffer backup: name an empty one; nothing was changed"
     )]
     NotOurs(String),
     /// The target has the backups of another store.
@@ -53,7 +53,7 @@ pub enum BackupError {
     #[error("there is no such backup: check the target, and see `coffer backup list`")]
     NoBackup,
     /// The backup has no such bucket.
-    #[error("backup {1} has no bucket {0}: choose an older one with --at or --number")]
+    #[error("backup {1} has no bucket {0}: check the name, or choose an older backup")]
     NoBucket(BucketName, u64),
     /// A file is missing or has changed.
     #[error(

@@ -13,7 +13,7 @@ use crate::backup::{Site, flip, until};
 fn what_is_no_target_of_this_store_is_left_alone() {
     let (site, other) = (Site::new(), Site::new());
     site.run("backup", 1, "specify a target");
-    site.run("backup .", 1, "is no backup of Coffer");
+    site.run("backup .", 1, "is not a Coffer backup");
     site.run("backup data/b", 1, "inside this store");
     site.run("backup no/such/folder", 1, "see that it exists");
     site.run("backup s3://far", 1, "--s3-url");
