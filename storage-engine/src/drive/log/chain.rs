@@ -73,6 +73,22 @@ impl Found {
         Start::parse(first.payload().ok()?).ok()
     }
 
+    /// The highest sequence that can count in earlier segments.
+    ///
+    /// A `Start` states it. If that is damaged, the first intact batch head still bounds it, since
+    /// this segment uses the sequences from there on. Without the bound, a batch that the start
+    /// dropped would be replayed in place of acknowledged ones.
+    pub(super) fn kept_before(&self) -> u64 {
+        if let Some(start) = self.start() {
+            return start.kept_sequence;
+        }
+        self.next(DATA_START).map_or(u64::MAX, |(at, head)| {
+            // A lost first batch had at least one record.
+            let lost = u64::from(at > DATA_START);
+            head.first_sequence.saturating_sub(1 + lost)
+        })
+    }
+
     /// The last term and index of each group before it. Nothing if its first batch is damaged: a
     /// group whose record is missing would look as if it had no commands.
     pub(super) fn tails_before(&self) -> GroupTails {

@@ -365,7 +365,7 @@ impl<E> Walk<'_, '_, E> {
                 (reader, at) = (reader + 1, DATA_START);
                 continue;
             };
-            if head.first_sequence > self.limits[reader] {
+            if head.last_sequence > self.limits[reader] {
                 // The unacknowledged tail of an earlier process: a later start did not keep it.
                 (reader, at) = (reader + 1, DATA_START);
                 continue;
@@ -593,7 +593,7 @@ fn kept_limits(readers: &[Found]) -> Vec<u64> {
     let mut limits = vec![limit; readers.len()];
     for (reader, slot) in readers.iter().zip(&mut limits).rev() {
         *slot = limit;
-        limit = limit.min(reader.start().map_or(u64::MAX, |start| start.kept_sequence));
+        limit = limit.min(reader.kept_before());
     }
     limits
 }

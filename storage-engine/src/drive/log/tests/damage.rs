@@ -11,7 +11,9 @@ use crate::drive::layout::DrivePaths;
 use crate::drive::log::recovery::{Damaged, From};
 use crate::drive::shards::Location;
 use crate::drive::testing::{Fate, ROOT, TestWorld};
-use crate::format::record::header_len;
+use crate::format::batch::{BatchHead, BatchView};
+use crate::format::record::{RecordKind, header_len};
+use crate::format::segment::DATA_START;
 use crate::limits::PAGE_LEN;
 
 /// Payload bytes of each of the ten shards.
@@ -309,5 +311,71 @@ fn every_flipped_byte_of_a_batch_is_found() {
         assert!(found.damage.len() == 1, "offset {}: {:?}", offset - place.start, found.damage);
         assert!(found.bodies.len() >= 9);
         rot(&world, place.segment, offset);
+    }
+}
+
+/// A log whose second start dropped a torn batch of `torn` commands and then wrote the commands 100
+/// and 101. Returns it with the place of command 100, which follows the first batch of that start.
+fn restarted_after_a_torn_batch(torn: u64) -> (TestWorld, BatchPlace) {
+    let mut log = Log::first(&TestWorld::new());
+    log.propose(proposal(0, 0));
+    log.settle();
+    log.propose(small(1, 0, &Bytes::from(vec![7; LEN])));
+    (2..=torn).for_each(|number| log.propose(proposal(number, 0)));
+    log.settle();
+    let shard = log.shards()[0].1.clone();
+    let world = log.stopped();
+    rot(&world, shard.segment, shard.offset);
+
+    let mut log = Log::first(&world);
+    assert_eq!(log.recovered.numbers(), [0]);
+    for number in [100, 101] {
+        log.propose(proposal(number, 0));
+        log.settle();
+    }
+    let place = log.places()[0];
+    (log.stopped(), place)
+}
+
+/// The first batch of a start has 11 records, so these tails are shorter, as long, and longer.
+const TORN_COMMANDS: [u64; 3] = [1, 10, 20];
+
+#[test]
+fn a_damaged_start_record_does_not_revive_the_dropped_tail() {
+    for torn in TORN_COMMANDS {
+        let (world, place) = restarted_after_a_torn_batch(torn);
+        let bytes = world.disk.device_bytes(&path(place.segment));
+        let segment = pool_of(&world).segment(place.segment).expect("it is there").header;
+        let segment = segment.expect("intact").segment_ref();
+        let batch = &bytes[usize::try_from(DATA_START).expect("small")..];
+        let head = BatchHead::parse(batch, &segment).expect("intact");
+        let view = BatchView::new(&head, batch, &segment).expect("intact");
+        let start = view.records().next().expect("a record").1.expect("intact");
+        assert_eq!(start.record.head().kind, RecordKind::Start);
+        let payload = DATA_START + start.payload_offset as u64;
+
+        // In the header of the record, then in its payload.
+        for offset in [payload - 40, payload + 8] {
+            rot(&world, place.segment, offset);
+            let found = found_on(&world);
+            assert_eq!(found.numbers(), [0, 100, 101], "{torn} torn commands, rot at {offset}");
+            assert_eq!(found.check_order(), Ok(()));
+            let is_in_place = found.damage.iter().all(|damage| damage.segment == place.segment);
+            assert!(is_in_place, "{:?}", found.damage);
+            rot(&world, place.segment, offset);
+        }
+    }
+}
+
+#[test]
+fn the_dropped_tail_does_not_hide_a_lost_first_batch() {
+    for torn in TORN_COMMANDS {
+        let (world, place) = restarted_after_a_torn_batch(torn);
+        rot(&world, place.segment, DATA_START + 30);
+        let found = found_on(&world);
+        assert!(found.numbers().ends_with(&[100, 101]), "{torn}: {:?}", found.numbers());
+        let loss = found.damage.last().expect("the loss is reported");
+        assert_eq!((loss.segment, loss.offset), (place.segment, DATA_START), "{torn}");
+        assert!(loss.what.may_lose_commands());
     }
 }
