@@ -113,7 +113,7 @@ impl Reader {
             let absent = ReadError::Absent { extent, offset };
             let (key, location) = match known.take() {
                 Some(known) => known,
-                None => self.locate(range, offset)?.ok_or(absent)?,
+                None => self.shards.locate(extent, range.shard, offset)?.ok_or(absent)?,
             };
             let (cut, buffer) = self.plan_read(&location, range, offset);
             let place = location.place();
@@ -164,29 +164,6 @@ impl Reader {
         }
     }
 
-    /// The fragment that holds an offset of a shard.
-    fn locate(
-        &self,
-        range: ShardRange,
-        offset: u64,
-    ) -> Result<Option<(ShardKey, Location)>, ReadError> {
-        let key = ShardKey::whole(range.extent, range.shard);
-        // Most extents have one fragment, or are read from their start.
-        if let Some(first) = self.shards.get(key)? {
-            if holds(&first, offset) {
-                return Ok(Some((key, first)));
-            }
-            // Unless the upload was slow, all but the last are equally long.
-            let fragment = u32::try_from(offset / u64::from(first.len.max(1))).unwrap_or(0);
-            let key = ShardKey { fragment, ..key };
-            if let Some(location) = self.shards.get(key)?.filter(|it| holds(it, offset)) {
-                return Ok(Some((key, location)));
-            }
-        }
-        let fragments = self.shards.fragments(range.extent, range.shard)?;
-        Ok(fragments.into_iter().find(|(_, location)| holds(location, offset)))
-    }
-
     /// Reads whole blocks: from the page cache if they are there, otherwise on a thread that may
     /// block.
     async fn blocks(
@@ -235,12 +212,6 @@ pub(super) fn read_error(extent: ExtentId, error: &io::Error) -> ReadError {
     }
 }
 
-/// Whether an offset of the shard lies in this fragment.
-fn holds(location: &Location, offset: u64) -> bool {
-    let start = u64::from(location.shard_offset);
-    (start..start + u64::from(location.len)).contains(&offset)
-}
-
 struct Streaming {
     reader: Reader,
     ranges: Vec<ShardRange>,
@@ -277,7 +248,7 @@ impl Streaming {
         }
         let after = self.places.partition_point(|(_, it)| u64::from(it.shard_offset) <= offset);
         let (key, location) = self.places.get(after.checked_sub(1)?)?;
-        holds(location, offset).then(|| (*key, location.clone()))
+        location.holds(offset).then(|| (*key, location.clone()))
     }
 }
 

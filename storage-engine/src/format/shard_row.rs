@@ -124,6 +124,12 @@ pub const fn block_count(len: u32) -> usize {
 }
 
 impl Location {
+    /// Whether an offset of the shard lies in this fragment.
+    pub(crate) fn holds(&self, offset: u64) -> bool {
+        let start = u64::from(self.shard_offset);
+        (start..start + u64::from(self.len)).contains(&offset)
+    }
+
     /// Where it lies.
     pub const fn place(&self) -> Place {
         Place { segment: self.segment, generation: self.generation, offset: self.offset }

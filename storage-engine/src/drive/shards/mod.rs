@@ -38,6 +38,7 @@ mod audit;
 mod change;
 mod checkpoint;
 mod damaged;
+mod locate;
 mod reconcile;
 mod scrub;
 mod segment_row;

@@ -355,3 +355,18 @@ fn what_a_start_found_damaged_waits_for_the_next_one_if_it_breaks_off() {
     let found = [1, 2, 3].map(|n| index.get(key(n, 0)).expect("reads"));
     assert_eq!(found, [Some(damaged[0].1.clone()), Some(copy), Some(damaged[2].1.clone())]);
 }
+
+#[test]
+fn fragments_after_a_lost_one_are_located() {
+    let world = TestWorld::new();
+    let index = open(&world);
+    let row = |fragment: u32, shard_offset, len| {
+        (key(1, fragment), Location { shard_offset, ..location(1, 8 * u64::from(fragment), len) })
+    };
+    let rows = [row(1, 100, 10), row(3, 150, 50)];
+    index.insert(&to(1, 4096), &rows).expect("inserts");
+    let locate = |offset| index.locate(key(1, 0).extent, 0, offset).expect("reads");
+    assert_eq!(locate(105).as_ref(), Some(&rows[0]));
+    assert_eq!(locate(199).as_ref(), Some(&rows[1]));
+    assert_eq!([0, 110, 200].map(locate), [None, None, None]);
+}
