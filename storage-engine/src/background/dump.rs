@@ -222,7 +222,7 @@ fn write(
     expected: u64,
 ) -> Result<(), TakeDumpError> {
     // A shutdown waits for this job, and a dump of millions of rows outlasts its timeout.
-    let attempt = || store.dump_book().write(pool, group, view, &|| store.is_closing());
+    let attempt = || store.dump_book().write(pool, group, view, &|| !store.is_closing());
     let mut written = attempt();
     for remedy in [Remedy::SpareSegments, Remedy::OlderDump, Remedy::LastSegment] {
         if written.as_ref().is_err_and(TakeDumpError::is_full)

@@ -116,10 +116,10 @@ impl DumpBook {
         pool: &SegmentPool,
         group: GroupId,
         view: &IndexView,
-        is_stopping: &dyn Fn() -> bool,
+        goes_on: &dyn Fn() -> bool,
     ) -> Result<(), TakeDumpError> {
         let (file_system, folder) = (&pool.world().file_system, pool.paths().dumps());
-        let file = pool.dumping(|| dump::write_until(file_system, &folder, view, is_stopping))?;
+        let file = pool.dumping(|| dump::write_while(file_system, &folder, view, goes_on))?;
         let (index, bytes) = (file.position.index, file_len(file_system, &file)?);
         tracing::debug!(group = group.0, index, bytes, "dumped");
         let mut kept = self.kept();

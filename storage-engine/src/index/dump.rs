@@ -61,13 +61,13 @@ pub struct Survey {
 impl IndexView {
     /// Writes all rows of the view, overlays included: the dump has the view's position.
     pub fn dump<W: Write>(&self, out: W) -> Result<(W, DumpSummary), TakeDumpError> {
-        self.dump_until(out, &|| false)
+        self.dump_while(out, &|| true)
     }
 
-    fn dump_until<W: Write>(
+    fn dump_while<W: Write>(
         &self,
         out: W,
-        is_stopping: &dyn Fn() -> bool,
+        goes_on: &dyn Fn() -> bool,
     ) -> Result<(W, DumpSummary), TakeDumpError> {
         let options = self.options();
         let header = DumpHeader {
@@ -82,7 +82,7 @@ impl IndexView {
                 let (key, value) = row?;
                 writer.push(u16::from(id.0), &key, &value)?;
                 rows += 1;
-                if rows.is_multiple_of(ROWS_PER_CHECK) && is_stopping() {
+                if rows.is_multiple_of(ROWS_PER_CHECK) && !goes_on() {
                     return Err(TakeDumpError::Stopped);
                 }
             }
@@ -99,15 +99,15 @@ pub fn write(
     folder: &Path,
     view: &IndexView,
 ) -> Result<DumpFile, TakeDumpError> {
-    write_until(file_system, folder, view, &|| false)
+    write_while(file_system, folder, view, &|| true)
 }
 
-/// Like [`write()`], but abandons a long dump when `is_stopping` says so. Its unfinished file stays.
-pub(crate) fn write_until(
+/// Like [`write()`], but abandons a long dump once `goes_on` is false. Its unfinished file stays.
+pub(crate) fn write_while(
     file_system: &Arc<dyn FileSystem>,
     folder: &Path,
     view: &IndexView,
-    is_stopping: &dyn Fn() -> bool,
+    goes_on: &dyn Fn() -> bool,
 ) -> Result<DumpFile, TakeDumpError> {
     let name = &view.options().name;
     let position = view.position();
@@ -117,8 +117,7 @@ pub(crate) fn write_until(
     remove_unfinished(file_system, folder, name)?;
     let file = replace(file_system, &unfinished)?;
     let sink = Sink { file: Arc::clone(&file), offset: 0 };
-    let (mut out, written) =
-        view.dump_until(BufWriter::with_capacity(BUFFER, sink), is_stopping)?;
+    let (mut out, written) = view.dump_while(BufWriter::with_capacity(BUFFER, sink), goes_on)?;
     out.flush()?;
     file.sync_data()?;
     file.drop_cache()?;
@@ -358,7 +357,9 @@ fn put_block(
 fn reader(file: &Arc<dyn File>) -> Result<DumpReader<BufReader<Source>>, DumpError> {
     let len = file.len().map_err(DumpError::Io)?;
     let source = Source { file: Arc::clone(file), offset: 0, len };
-    DumpReader::open(BufReader::with_capacity(BUFFER, source))
+    // The buffer is zeroed before its first use, and most dumps are much shorter.
+    let capacity = usize::try_from(len).map_or(BUFFER, |len| len.min(BUFFER));
+    DumpReader::open(BufReader::with_capacity(capacity, source))
 }
 
 /// Writes a file from its beginning on.

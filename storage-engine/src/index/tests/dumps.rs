@@ -255,18 +255,18 @@ fn a_shutdown_abandons_only_a_long_dump_and_keeps_the_earlier_ones() {
     let (_, fs) = Memory::new();
     let (index, mut writer) = create(&fs);
     put(&mut writer, 1, &[(NAMES, "a", "x")]);
-    dump::write_until(&fs, folder(), &index.view(), &|| true).expect("it is short");
+    dump::write_while(&fs, folder(), &index.view(), &|| false).expect("it is short");
 
     let mut transaction = writer.begin();
     for row in 0..dump::ROWS_PER_CHECK {
         transaction.put(OBJECTS, &row.to_be_bytes(), b"");
     }
     transaction.commit(at(2));
-    let stopped = dump::write_until(&fs, folder(), &index.view(), &|| true);
+    let stopped = dump::write_while(&fs, folder(), &index.view(), &|| false);
     assert!(matches!(stopped, Err(TakeDumpError::Stopped)), "{stopped:?}");
     let kept = dump::kept(&fs, folder(), "group-1").expect("listed").intact;
     assert_eq!(kept.iter().map(|it| it.position).collect::<Vec<_>>(), [at(1)]);
 
-    dump::write_until(&fs, folder(), &index.view(), &|| false).expect("nothing stops it");
+    dump::write_while(&fs, folder(), &index.view(), &|| true).expect("nothing stops it");
     assert_eq!(fs.list_dir(folder()).expect("listed").len(), 2, "the unfinished file is gone");
 }
