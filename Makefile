@@ -8,7 +8,7 @@ SHELL := /usr/bin/env bash
 .DEFAULT_GOAL := help
 .PHONY: help run release package toolchain build-tests test test-rust test-slow test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
-        bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
+        bench check lint fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
         test-image test-deploy soak-cluster vet mypy actionlint qualify test-qualify \
         scan-dependencies scan-image bench-peers
 
@@ -103,7 +103,9 @@ toolchain:
 
 # --- Checking --------------------------------------------------------------------------------
 
-check: fmt ruff mypy biome shellcheck actionlint vet deny clippy doc tidy
+check: lint doc
+
+lint: fmt ruff mypy biome shellcheck actionlint vet deny clippy tidy
 
 vet:
 	@$(call without,go); cd tests/linearizability; gofmt -d . | (! grep .); \
