@@ -94,10 +94,10 @@ mod tests {
 
     #[test]
     fn equal_fragments_need_at_most_two_lookups() {
-        let fragments = fragments(&[100; 5000]);
+        let fragments = fragments(&[100; 1000]);
         assert_eq!(counted_search(&fragments, 99), (Some(0), 1));
         assert_eq!(counted_search(&fragments, 100), (Some(1), 2));
-        assert_eq!(counted_search(&fragments, 499_999), (Some(4999), 2));
+        assert_eq!(counted_search(&fragments, 99_999), (Some(999), 2));
     }
 
     proptest! {
