@@ -56,6 +56,13 @@ fn space_is_accounted_for_after_a_copy_of_one_of_two_equal_objects() {
     assert_eq!(run(604, &options).failure, None);
 }
 
+/// A flush fails before the indexes are verified, and a backup is waiting for that check.
+#[test]
+fn a_backup_does_not_wait_for_a_check_on_a_failed_drive() {
+    let options = RunOptions { cuts: 8, ..options(&[Place::Restore]) };
+    assert_eq!(run(32, &options).failure, None);
+}
+
 #[test]
 fn every_place_is_struck() {
     for place in Place::ALL {

@@ -5,10 +5,12 @@
 //! index is damaged fails, and opening it again rebuilds that.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::GroupId;
+use futures::future::select;
 
 use crate::commit::group_name;
 use crate::drive::LocalDrive;
@@ -82,12 +84,32 @@ fn describe(name: &str, remedy: &str) -> String {
     format!("an index is damaged ({name}): {remedy}")
 }
 
-/// Waits for the check of the long files. Returns whether the indexes of the groups can be trusted.
-pub(crate) async fn passed(store: &Store) -> bool {
-    let checked = store.clone();
-    let wait = async move { checked.checkpoints().checked.until(true).await };
+/// Why the indexes of the groups cannot be trusted.
+pub(crate) enum NotPassed {
+    /// With what to tell the operator.
+    Damaged(String),
+    /// The check needs a writable drive, for the pages that change while it runs.
+    DrivesFailed,
+    Closing,
+}
+
+/// Waits for the check of the long files, as long as it can finish.
+pub(crate) async fn passed(store: &Store) -> Result<(), NotPassed> {
+    let own = store.clone();
+    let wait = async move {
+        let checked = &own.checkpoints().checked;
+        let can_finish = || own.drives().serving().iter().any(|drive| !drive.pool().has_failed());
+        while !checked.is_on() && can_finish() {
+            select(pin!(checked.until(true)), pin!(own.sleep(own.limits().look_every))).await;
+        }
+    };
     store.tasks().until_closing(Box::pin(wait)).await;
-    store.checkpoints().checked.is_on() && store.local().damaged_index.get().is_none()
+    match store.local().damaged_index.get() {
+        Some(why) => Err(NotPassed::Damaged(why.clone())),
+        None if store.checkpoints().checked.is_on() => Ok(()),
+        None if store.is_closing() => Err(NotPassed::Closing),
+        None => Err(NotPassed::DrivesFailed),
+    }
 }
 
 /// Checks the index of a group, and all copies that the start has adopted. Returns whether that is

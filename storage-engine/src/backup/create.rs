@@ -13,7 +13,7 @@ use super::store_keys::last_with_replaced_key;
 use super::table_copy::{TableCopy, candidates};
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
-use crate::background::index_check;
+use crate::background::index_check::{self, NotPassed};
 use crate::commit::Baseline;
 use crate::format::backup::{Blob, Manifest, Rows, Summary};
 use crate::format::identity::CLUSTER;
@@ -77,10 +77,13 @@ impl Snapshot {
         progress: &Progress,
     ) -> Result<Made, BackupError> {
         let store = self.store.clone();
-        if !index_check::passed(&store).await {
-            let why = store.local().damaged_index.get().cloned();
-            return Err(why.map_or(BackupError::Stopped, BackupError::Index));
-        }
+        index_check::passed(&store).await.map_err(|reason| match reason {
+            NotPassed::Damaged(why) => BackupError::Index(why),
+            NotPassed::DrivesFailed => BackupError::Index(
+                "a drive failed before the index was verified; restart the server".to_owned(),
+            ),
+            NotPassed::Closing => BackupError::Stopped,
+        })?;
         // Both write documents.
         let mut writer =
             self.term.scope(Writer::open(repository, &store, !options.continues)).await?;
