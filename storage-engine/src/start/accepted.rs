@@ -15,7 +15,6 @@ use super::loss::Loss;
 use super::versions::{CheckReport, check_bytes};
 use super::{Load, Loaded, Member, load, refused};
 use crate::damage::DamagedVersion;
-use crate::drive::layout;
 use crate::drive::log::recovery::{Damage, Damaged};
 use crate::drive::pool::SegmentInfo;
 use crate::drive::shards::Scanned;
@@ -198,8 +197,8 @@ pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
     }
     for member @ Member { pool, shards } in &loaded.members {
         settle_files(&loaded, member)?;
-        let noted = layout::note_end(&*pool.world().file_system, pool.paths(), loaded.end.sequence);
-        noted.map_err(|error| refused(&error))?;
+        pool.record_log_end(&loaded.identity.roster, loaded.end.sequence)
+            .map_err(|error| refused(&error))?;
         let before = WriterEpoch(u32::try_from(loaded.end.term).unwrap_or(u32::MAX));
         // A member gets the lost rows back from its cluster.
         if loaded.identity.incompatible & CLUSTER == 0 {

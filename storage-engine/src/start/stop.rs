@@ -7,9 +7,9 @@ use futures::future::{Either, join_all, select};
 
 use super::clean_stop::Draft;
 use crate::commit::{self, Released};
+use crate::drive::LocalDrive;
 use crate::drive::health::SILENT_MAX;
 use crate::drive::shards::{Scanned, ShardIndexError};
-use crate::drive::{LocalDrive, layout};
 use crate::error::chain;
 use crate::format::segment::Stream;
 use crate::index::CheckpointError;
@@ -50,9 +50,9 @@ async fn stop(store: &Store) -> Result<(), MetadataError> {
             tracing::info!(%error, "the stop was not recorded; the next start takes longer");
         }
         let Some(sequence) = closed.sequence else { return Ok(()) };
+        let roster = own.drives().members().roster.clone();
         for drive in own.drives().serving() {
-            let fs = &*drive.pool().world().file_system;
-            if let Err(error) = layout::note_end(fs, drive.paths(), sequence) {
+            if let Err(error) = drive.pool().record_log_end(&roster, sequence) {
                 // The next start can do without this additional evidence. The cause of the failure
                 // was reported before.
                 tracing::info!(%error, "the end of the log could not be recorded");

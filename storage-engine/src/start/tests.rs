@@ -11,6 +11,7 @@ mod restarts;
 mod rotated;
 mod scrubbed;
 mod shrunk;
+mod stale_roster;
 
 use std::path::PathBuf;
 use std::pin::{Pin, pin};

@@ -22,6 +22,9 @@ pub(super) struct Membership {
     is_one_of_many: AtomicBool,
     /// Locked while `drive.id` is written.
     identity: Mutex<Identity>,
+    /// The term of the roster in `drive.id`. It is older than that of `identity` if the drive was
+    /// too full for the write.
+    durable_term: AtomicU64,
     key_file: Mutex<()>,
     /// As long as anybody has the pool, the drive cannot be opened again: not even by this process,
     /// and not while a call to it hangs.
@@ -41,6 +44,7 @@ impl Membership {
             device: None,
             is_one_of_many: identity.roster.is_many().into(),
             identity: Mutex::new(identity.clone()),
+            durable_term: AtomicU64::new(identity.roster.epoch.term),
             key_file: Mutex::default(),
             lock: Mutex::default(),
             space: Mutex::new(Space { total: 0, available: 0 }),
@@ -123,7 +127,22 @@ impl SegmentPool {
         let keep = || layout::keep(&*self.world.file_system, &self.paths, &identity);
         keep().or_else(
             |error| if is_full(&error) && self.give_up_one() { keep() } else { Err(error) },
-        )
+        )?;
+        self.membership.durable_term.store(identity.roster.epoch.term, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Records how far the log is durable. Blocks.
+    ///
+    /// The record has no term, so a start attributes it to the term of the drive's roster. A drive
+    /// that missed the current roster gets that first: otherwise it would seem to have been written
+    /// to without the others, and the start would be refused.
+    pub(crate) fn record_log_end(&self, roster: &Roster, sequence: u64) -> io::Result<()> {
+        let durable_term = self.membership.durable_term.load(Ordering::Relaxed);
+        if roster.is_many() && durable_term < roster.epoch.term {
+            self.write_roster(roster)?;
+        }
+        layout::note_end(&*self.world.file_system, &self.paths, sequence)
     }
 
     /// Tries whether the drive takes a write, and perhaps a flush, and leaves a number there. Blocks.

@@ -59,6 +59,8 @@ struct State {
     overwrite: Option<Overwrite>,
     /// Writes and flushes of segments that still succeed before one finds no space.
     calls_with_space: Option<u32>,
+    /// No write below this folder finds space, not even one that overwrites.
+    full_folder: Option<PathBuf>,
     /// Flushes that still succeed before one fails.
     good_flushes: Option<u32>,
     good_folder_syncs: Option<u32>,
@@ -102,6 +104,9 @@ impl State {
 
     /// Whether this is the write or flush that is to find no space.
     fn lacks_space(&mut self, path: &Path) -> bool {
+        if self.full_folder.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+            return true;
+        }
         if !path.parent().is_some_and(|folder| folder.ends_with("seg"))
             && !path.to_string_lossy().contains("consensus.redb")
         {
@@ -267,6 +272,10 @@ impl MemoryDisk {
 
     pub(crate) fn writes(&self) -> u64 {
         self.state().writes
+    }
+
+    pub(crate) fn set_full_folder(&self, folder: Option<PathBuf>) {
+        self.state().full_folder = folder;
     }
 
     pub(crate) fn set_mounted(&self, mounted: bool) {
