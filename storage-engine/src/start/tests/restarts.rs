@@ -22,7 +22,7 @@ pub(super) fn with_small_objects(world: &TestWorld, drives: u8, objects: u8) -> 
     store
 }
 
-fn stopped(drives: u8, objects: u8) -> TestWorld {
+pub(super) fn stopped(drives: u8, objects: u8) -> TestWorld {
     let world = TestWorld::new();
     let store = with_small_objects(&world, drives, objects);
     world.runtime.run(close(&store)).expect("it closes");

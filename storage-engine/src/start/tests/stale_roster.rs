@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::restarts::{open_on, with_small_objects};
+use super::restarts::{open_on, stopped};
 use super::*;
 use crate::start::{Load, Protection, accepted, load};
 
@@ -19,8 +19,7 @@ fn put_small_objects(world: &TestWorld, store: &Store) {
 #[test]
 fn a_drive_that_was_full_at_a_start_is_accepted_after_a_clean_stop() {
     for full_drive in 0..3 {
-        let world = TestWorld::new();
-        stop(&world, with_small_objects(&world, 3, 1));
+        let world = stopped(3, 1);
         world.disk.set_full_folder(Some(format!("/drive-{full_drive}").into()));
         let (store, _) = open_on(&world, 3);
         world.disk.set_full_folder(None);
@@ -36,8 +35,7 @@ fn a_drive_that_was_full_at_a_start_is_accepted_after_a_clean_stop() {
 
 #[test]
 fn a_returned_drive_is_accepted_after_a_crash_while_a_loss_is_accepted() {
-    let world = TestWorld::new();
-    stop(&world, with_small_objects(&world, 5, 1));
+    let world = stopped(5, 1);
     world.disk.move_folder(Path::new("/drive-4"), Some(Path::new("/away")));
     let (store, _) = open_on(&world, 4);
     put_small_objects(&world, &store);
