@@ -8,6 +8,11 @@ use coffer_tests::{client_if_any, installed, package_script};
 const LIMIT: Duration = Duration::from_mins(10);
 
 #[test]
+fn parallel_scripts_get_distinct_ports() {
+    package_script("distinct_ports.py").passes(1, LIMIT);
+}
+
+#[test]
 fn curl() {
     package_script("with_curl.py").passes(3, LIMIT);
 }

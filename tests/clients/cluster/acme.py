@@ -6,7 +6,7 @@ import unittest
 from contextlib import closing
 from pathlib import Path
 
-from nodes import COFFER, Cluster, Request, unused_port, wait
+from nodes import COFFER, Cluster, Request, free_port, wait
 from pebble import Connection, Pebble, fetch
 from store import Wire, run
 
@@ -134,7 +134,7 @@ class OneNode(Case):
         self.assertEqual(self.wait_for_certificate(node), serial)
 
     def test_http_validation_and_a_further_name(self):
-        node, port = self.node, unused_port()
+        node, port = self.node, free_port()
         self.configure(http_listen=f"127.0.0.1:{port}")
         self.pebble.start(port)
         node.launch()

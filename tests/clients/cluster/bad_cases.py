@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from founding import assert_fails, create_store, is_formatted, wait_for_log
-from nodes import Cluster, Key, Request, unused_port, wait
+from nodes import Cluster, Key, Request, free_port, wait
 from small_drives import small_drive
 
 
@@ -96,7 +96,7 @@ class Directories(unittest.TestCase):
             assert_fails(copy, f"a copy of the node that is running at {node.address}")
 
             node.kill()
-            node.address = f"127.0.0.1:{unused_port()}"
+            node.address = f"127.0.0.1:{free_port()}"
             node.start()
             wait("it has moved", lambda: members(node, "address")[own] == node.address)
             check_carries_its_share(cluster, objects, node)
@@ -105,7 +105,7 @@ class Directories(unittest.TestCase):
         with filled_cluster() as (cluster, objects):
             for node in cluster.nodes:
                 node.kill()
-                node.address = f"127.0.0.1:{unused_port()}"
+                node.address = f"127.0.0.1:{free_port()}"
             cluster.peers[:] = [node.address for node in cluster.nodes]
             cluster.start()
             objects.check(cluster.nodes)

@@ -19,7 +19,6 @@ import os
 import secrets
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -37,7 +36,6 @@ from store import COFFER, ROOT, Key, Request, Store, free_port, until
 __all__ = ["COFFER", "ROOT", "Balancer", "Cluster", "Key", "Node", "Request", "s3_client", "until"]
 
 SESSION = botocore.session.get_session()
-USED_PORTS = set()
 
 
 def s3_client(url, key=ROOT, retries=False, **config):
@@ -55,20 +53,6 @@ def s3_client(url, key=ROOT, retries=False, **config):
     )
 
 
-def unused_port():
-    """A port that is free for TCP and UDP, and that no stopped node of this script has."""
-    while True:
-        port = free_port()
-        with socket.socket(type=socket.SOCK_DGRAM) as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in USED_PORTS:
-            USED_PORTS.add(port)
-            return port
-
-
 class Node(Store):
     """One process. Its ports stay the same across restarts. Without `peers` it runs alone."""
 
@@ -76,10 +60,10 @@ class Node(Store):
         os.mkdir(folder)
         self.folder = folder
         self.drives = [f"{folder}/drive-{number}" for number in range(drives)]
-        self.port, self.management = unused_port(), unused_port()
+        self.port, self.management = free_port(), free_port()
         self.host = f"127.0.0.1:{self.port}"
         self.url = f"http://{self.host}"
-        self.address = f"127.0.0.1:{unused_port()}"
+        self.address = f"127.0.0.1:{free_port()}"
         self.peers, self.key_file = [], f"{folder}/cluster.key"
         self.binary, self.prefix = COFFER, []
         self.environment = {

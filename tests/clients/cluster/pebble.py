@@ -9,7 +9,7 @@ import subprocess
 from contextlib import closing
 from pathlib import Path
 
-from nodes import unused_port, wait
+from nodes import free_port, wait
 
 
 class Connection(http.client.HTTPConnection):
@@ -48,7 +48,7 @@ class Pebble:
 
     def __init__(self, folder):
         self.folder = Path(folder)
-        self.port, self.management = unused_port(), unused_port()
+        self.port, self.management = free_port(), free_port()
         self.directory = f"https://127.0.0.1:{self.port}/dir"
         self.ca_file, self.roots = self.folder / "api.pem", self.folder / "roots.pem"
         self.processes = []
@@ -59,7 +59,7 @@ class Pebble:
 
     def start(self, validated_port, lifetime=3600):
         """Validates names on this port, and issues certificates for `lifetime` seconds."""
-        dns = f"127.0.0.1:{unused_port()}"
+        dns = f"127.0.0.1:{free_port()}"
         flags = ["-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6="]
         self.launch("pebble-challtestsrv", f"-dns01={dns}", "-management=127.0.0.1:0", *flags)
         config = {

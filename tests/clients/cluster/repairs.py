@@ -9,7 +9,7 @@ from pathlib import Path
 
 from bad_cases import check_carries_its_share, filled_cluster, members, replace_directory
 from founding import assert_fails, wait_for_log
-from nodes import unused_port, wait
+from nodes import free_port, wait
 
 
 def unplug(drive):
@@ -67,7 +67,7 @@ class Removal(unittest.TestCase):
         with filled_cluster() as (cluster, _):
             cluster.announce("cannot reach")
             node, new = cluster.nodes[0], cluster.add(start=False)
-            wrong = f"127.0.0.1:{unused_port()}"
+            wrong = f"127.0.0.1:{free_port()}"
             new.launch("--cluster-advertise", wrong)
             wait("it is reported", lambda: wrong in warnings(node))
             new.kill()

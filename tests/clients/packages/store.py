@@ -8,7 +8,6 @@ import collections
 import http.client
 import json
 import os
-import random
 import re
 import shutil
 import socket
@@ -22,6 +21,7 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.config import Config
 from botocore.credentials import Credentials
+from ports import free_port
 
 COFFER = os.environ["COFFER"]
 BUCKET = "packages"
@@ -58,18 +58,6 @@ def until(what, holds, limit=30):
     while not holds():
         assert time.monotonic() < end, f"after {limit} s it is still not so that {what}"
         time.sleep(0.02)
-
-
-def free_port():
-    """Below the ports of outgoing connections, and below those of the tests in Rust."""
-    while True:
-        port = random.randrange(10_000, 20_000)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-                return port
-            except OSError:
-                continue
 
 
 class Wire:
