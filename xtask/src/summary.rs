@@ -8,7 +8,7 @@
 //! - `BROKEN: STEP`, when a harness exited with an error. It counts only if no test failed.
 //! - `NOT RUN: WHAT`, for suites that belong to another make target.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, BufRead, Write};
 
 #[derive(Debug, Default)]
@@ -17,9 +17,9 @@ struct Totals {
     failed: usize,
     ignored: usize,
     failures: BTreeSet<String>,
-    /// Where and why each thread panicked. The harness names a test's thread after the test.
-    causes: BTreeMap<String, String>,
-    /// The thread whose panic message is on the next line.
+    /// The first panic of each thread. The harness names a test's thread after the test.
+    panics: BTreeMap<String, Panic>,
+    /// The thread whose panic message is being read.
     panicking: Option<String>,
     /// The reason for each skipped test.
     skipped: BTreeMap<String, String>,
@@ -27,7 +27,46 @@ struct Totals {
 }
 
 /// Panic messages can hold a whole server log.
-const MAX_CAUSE_CHARS: usize = 400;
+const MAX_LINE_CHARS: usize = 400;
+const MAX_LAST_LINES: usize = 30;
+
+/// The parts of a panic that explain it, for CI systems that keep only the end of the output.
+#[derive(Debug, Default)]
+struct Panic {
+    location: String,
+    first_line: Option<String>,
+    /// If a client script has failed, its traceback is here.
+    last_lines: VecDeque<String>,
+}
+
+impl Panic {
+    fn add_line(&mut self, line: &str) {
+        let line: String = line.chars().take(MAX_LINE_CHARS).collect();
+        if self.first_line.is_none() {
+            self.first_line = Some(line);
+        } else if !line.is_empty() {
+            if self.last_lines.len() == MAX_LAST_LINES {
+                self.last_lines.pop_front();
+            }
+            self.last_lines.push_back(line);
+        }
+    }
+
+    fn write(&self, output: &mut impl Write) -> io::Result<()> {
+        let first_line = self.first_line.as_deref().unwrap_or_default();
+        writeln!(output, "  {} {first_line}", self.location)?;
+        self.last_lines.iter().try_for_each(|line| writeln!(output, "    {line}"))
+    }
+}
+
+/// Whether the harness or the panic handler wrote this line, so that a panic message has ended.
+fn ends_panic_message(line: &str) -> bool {
+    line == "failures:"
+        || (line.starts_with("---- ") && line.ends_with(" stdout ----"))
+        || ["test ", "note: run with", "stack backtrace:"]
+            .iter()
+            .any(|start| line.starts_with(start))
+}
 
 /// Returns whether tests ran and none failed.
 pub(crate) fn run(input: impl BufRead, mut output: impl Write) -> io::Result<bool> {
@@ -48,16 +87,19 @@ pub(crate) fn run(input: impl BufRead, mut output: impl Write) -> io::Result<boo
 
 impl Totals {
     fn record_panic(&mut self, line: &str) {
-        if let Some(cause) = self.panicking.take().and_then(|name| self.causes.get_mut(&name)) {
-            cause.push(' ');
-            cause.extend(line.chars().take(MAX_CAUSE_CHARS));
-        } else if let Some((name, rest)) =
+        if let Some((name, rest)) =
             line.strip_prefix("thread '").and_then(|rest| rest.split_once('\''))
             && let Some((_, location)) = rest.split_once(" panicked at ")
-            && !self.causes.contains_key(name)
         {
-            self.causes.insert(name.to_owned(), location.to_owned());
-            self.panicking = Some(name.to_owned());
+            self.panicking = (!self.panics.contains_key(name)).then(|| name.to_owned());
+            let panic = Panic { location: location.to_owned(), ..Panic::default() };
+            self.panics.entry(name.to_owned()).or_insert(panic);
+        } else if ends_panic_message(line) {
+            self.panicking = None;
+        } else if let Some(panic) =
+            self.panicking.as_ref().and_then(|name| self.panics.get_mut(name))
+        {
+            panic.add_line(line);
         }
     }
 
@@ -94,8 +136,8 @@ impl Totals {
         }
         for failure in &self.failures {
             writeln!(output, "FAILED: {failure}")?;
-            if let Some(cause) = self.causes.get(failure) {
-                writeln!(output, "  {cause}")?;
+            if let Some(panic) = self.panics.get(failure) {
+                panic.write(output)?;
             }
         }
         let passed = self.passed.saturating_sub(self.skipped.len());
@@ -148,6 +190,28 @@ mod tests {
              test result: FAILED. 0 passed; 1 failed; 0 ignored\n",
         );
         assert!(summary.starts_with("FAILED: a::b\n  a.rs:1:2: wrong status\ntotal"), "{summary}");
+    }
+
+    #[test]
+    fn a_long_panic_message_is_listed_with_its_end() {
+        let (_, summary) = summarize(&format!(
+            "test a ... FAILED\n\
+             thread 'a' (7) panicked at a.rs:1:2:\n\
+             the client failed:\n\
+             an early line\n\
+             {}\n\
+             AssertionError: the port is in use\n\
+             \n\
+             ---- b stdout ----\n\
+             what another test printed\n\
+             test result: FAILED. 0 passed; 1 failed; 0 ignored\n",
+            "a log line\n".repeat(MAX_LAST_LINES)
+        ));
+        let expected = format!(
+            "FAILED: a\n  a.rs:1:2: the client failed:\n{}    AssertionError: the port is in use\ntotal",
+            "    a log line\n".repeat(MAX_LAST_LINES - 1)
+        );
+        assert!(summary.starts_with(&expected), "{summary}");
     }
 
     #[test]
