@@ -13,7 +13,6 @@ use std::time::Duration;
 
 use coffer_tests::{Keys, Launch, Output, Server, coffer, free_port, plain_get, run_for_output};
 
-const READY_MAX: Duration = Duration::from_secs(2);
 const WRITTEN_MAX: u64 = 128 << 20;
 /// Long enough for a refusal on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -25,13 +24,11 @@ fn generated(drive: &Path) -> Launch {
 }
 
 #[test]
-fn a_first_start_is_quick_small_and_tells_the_next_step() {
+fn a_first_start_is_small_and_tells_the_next_step() {
     let folder = tempfile::tempdir().expect("a folder");
     let drive = folder.path().join("drive");
-    let mut server = generated(&drive).start_unready();
-    let ready = server.wait_until_ready(READY_MAX);
+    let mut server = generated(&drive).start();
     let written = written_bytes(&server).max(occupied_bytes(&drive));
-    println!("ready after {} ms, {} MiB written", ready.as_millis(), written >> 20);
     assert!(written <= WRITTEN_MAX, "{written} bytes written");
 
     let credentials = drive.join("credentials");

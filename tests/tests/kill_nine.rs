@@ -1,5 +1,5 @@
 //! `kill -9` under load, ten times over: every acknowledged write is there with the right bytes,
-//! nothing deleted comes back, and the server is ready again within two seconds.
+//! and nothing deleted comes back. The benchmark `ready-killed` measures how long a restart takes.
 //!
 //! Two loads run at once. The raw one keeps some connections busy with puts, overwrites and
 //! deletes, and knows for each key what was acknowledged and what was under way. After the kill a
@@ -20,7 +20,6 @@ use coffer_tests::{Connection, Launch, Request, Server, Signer, client_script, o
 const ROUNDS: u64 = 10;
 const CONNECTIONS: u64 = 4;
 const LOAD_TIME: Duration = Duration::from_millis(1_500);
-const REOPEN_MAX: Duration = Duration::from_secs(2);
 /// Sizes on both sides of every border: inline, one block, several, large.
 const SIZES: [usize; 8] = [0, 1, 900, 4_096, 65_536, 65_537, 200_000, 1_200_000];
 const KEYS_PER_CONNECTION: u64 = 40;
@@ -47,7 +46,6 @@ fn nothing_acknowledged_is_lost_in_ten_rounds() {
     server.create_bucket("raw");
     server.create_bucket("sdk");
     let model = Model::default();
-    let mut slowest = Duration::ZERO;
     let mut acknowledged = 0;
     for round in 0..ROUNDS {
         let written = length(journal);
@@ -65,9 +63,7 @@ fn nothing_acknowledged_is_lost_in_ten_rounds() {
         let loader = boto.wait().expect("the loader ends with the server");
         assert!(loader.success(), "boto3 was refused, not cut off: {loader}");
 
-        server = launch.start_unready();
-        let reopened = server.wait_until_ready(REOPEN_MAX);
-        slowest = slowest.max(reopened);
+        server = launch.start();
         verify(&server, &model, round);
     }
     let report = client_script("loader.py", &server).arg("verify").arg("sdk").arg(journal);
@@ -75,11 +71,7 @@ fn nothing_acknowledged_is_lost_in_ten_rounds() {
     server.stop();
     let check = offline("check", &launch.drive);
     assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
-    println!(
-        "kill -9, {ROUNDS} rounds: raw {acknowledged} answers and boto3 {}, slowest reopening {} ms",
-        report.trim(),
-        slowest.as_millis()
-    );
+    println!("kill -9, {ROUNDS} rounds: raw {acknowledged} answers and boto3 {}", report.trim());
 }
 
 fn length(file: &str) -> u64 {

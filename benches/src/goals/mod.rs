@@ -31,6 +31,7 @@ mod report;
 mod rounds;
 mod server;
 mod sessions_section;
+mod start_section;
 mod uploads_section;
 mod wait;
 
@@ -181,6 +182,8 @@ pub const GOALS: &[Goal] = &[
     goal("browser-zip-1m", "zip of 1 MiB objects: times the server CPU of GETs", AtMost(1.3), "x"),
     goal("browser-zip-memory", "zip of 1 GiB: more peak memory than of 16 MiB", AtMost(16.0), "MB"),
     goal("browser-first-page", "folder of 1 M keys: times the latency of 1,000", AtMost(1.2), "x"),
+    goal("ready-new", "ready at a first start: slowest of ten", AtMost(2_000.0), "ms"),
+    goal("ready-killed", "ready after writes and kill -9: slowest of ten", AtMost(2_000.0), "ms"),
     goal("ready-1m", "ready with 1 M objects after a clean stop", AtMost(200.0), "ms"),
     goal(
         "emptied-1m",
@@ -414,6 +417,7 @@ impl Bench {
         let sections: [(&str, &[&str], Section); _] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
+            ("starts", start_section::NAMES, start_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
             ("parts and copies", parts_section::NAMES, parts_section::measure),
             ("checksums", checksums_section::NAMES, checksums_section::measure),
@@ -467,6 +471,7 @@ mod tests {
         let measured = [
             engine_section::NAMES,
             object_section::NAMES,
+            start_section::NAMES,
             uploads_section::NAMES,
             parts_section::NAMES,
             limits_section::NAMES,
