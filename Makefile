@@ -55,7 +55,7 @@ FUZZ_SECONDS         ?= 60
 FUZZ_GATEWAY_SECONDS ?= 600
 
 FUZZ_GATEWAY := xml chunks range query headers
-FUZZ_STORED  := $(filter-out $(FUZZ_GATEWAY),$(patsubst fuzz/fuzz_targets/%.rs,%,$(wildcard fuzz/fuzz_targets/*.rs)))
+FUZZ_STORED  := $(filter-out $(FUZZ_GATEWAY),$(patsubst tools/fuzz/fuzz_targets/%.rs,%,$(wildcard tools/fuzz/fuzz_targets/*.rs)))
 
 help:
 	@echo 'make run       build, and start a store in $(DATA)'
@@ -216,7 +216,7 @@ SLOW_CASES := $(shell grep '^[a-z]' tests/slow.txt 2>/dev/null)
 
 # Unit and property tests, the conformance suites, and real clients against the real binary.
 # Simulations do not depend on real time, so they run at low priority while the other tests wait.
-# The seeds below 120 are run by a test in simulator/tests/histories.rs.
+# The seeds below 120 are run by a test in tools/simulator/tests/histories.rs.
 test: tools build-tests
 	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
 	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
@@ -413,7 +413,7 @@ soak-cluster: toolchain $(CHECKER)
 
 # No sanitizer: Coffer has no `unsafe` of its own, and a sanitizer needs a nightly toolchain. All
 # targets are built first, then one runs on each core; its log is shown when it ends. If a target
-# fails, `make fuzz` fails, and the input is kept in fuzz/artifacts/.
+# fails, `make fuzz` fails, and the input is kept in tools/fuzz/artifacts/.
 # Link-time optimisation would cost minutes for each target.
 fuzz: export CARGO_PROFILE_RELEASE_LTO := off
 fuzz-%: export CARGO_PROFILE_RELEASE_LTO := off
@@ -427,7 +427,7 @@ fuzz-%:
 	@echo '== $* for $(if $(filter $*,$(FUZZ_GATEWAY)),$(FUZZ_GATEWAY_SECONDS),$(FUZZ_SECONDS)) s'
 	@env -u MAKEFLAGS $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION) fuzz run --sanitizer none $* -- \
 	  -max_total_time=$(if $(filter $*,$(FUZZ_GATEWAY)),$(FUZZ_GATEWAY_SECONDS),$(FUZZ_SECONDS)) \
-	  $(patsubst %,-dict=%,$(wildcard fuzz/words/$*.dict)) -len_control=20 -print_final_stats=1 \
+	  $(patsubst %,-dict=%,$(wildcard tools/fuzz/words/$*.dict)) -len_control=20 -print_final_stats=1 \
 	  > $(TARGET)/fuzz-$*.log 2>&1 && failed= || failed=yes; \
 	grep -vE '^#|NEW_(FUNC|PC)|# Uses:' $(TARGET)/fuzz-$*.log; \
 	grep -E '^#[0-9]' $(TARGET)/fuzz-$*.log | sed -n '1p; $$p'; \

@@ -14,7 +14,7 @@ const TIMEOUT: Duration = Duration::from_mins(4);
 /// The directories whose Markdown pages are checked.
 const PAGE_DIRECTORIES: [&str; 9] = [
     "",
-    "benches",
+    "tools/benches",
     "docs",
     "docs/decisions",
     "docs/monitoring",

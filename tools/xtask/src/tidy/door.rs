@@ -1,0 +1,49 @@
+//! The door to the engine: fronts reach stored data only through `access::Store`, which requires a
+//! proof, so they must not name the engine itself.
+
+use super::Finding;
+use super::source::Repository;
+
+/// The crates that answer requests from outside.
+const FRONTS: [&str; 3] = ["s3-gateway/", "packages/registries/", "mgmt-server/"];
+
+pub(super) fn check(repository: &Repository) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for source in &repository.sources {
+        if !FRONTS.iter().any(|front| source.path.starts_with(front)) {
+            continue;
+        }
+        let imported = source.imports.iter().map(|import| (import.path.clone(), import.line));
+        for (path, line) in imported.chain(source.paths()) {
+            let names_engine = path.first().is_some_and(|it| it == "coffer_storage_engine")
+                && path.iter().any(|segment| segment == "Engine");
+            if names_engine && !source.is_test_line(line) {
+                let advice = "a front reaches the engine through `coffer_access::Store` alone, which \
+                              takes the proof that the sender may";
+                findings.push(source.finding(line, "door", advice.to_owned()));
+            }
+        }
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::check;
+    use crate::tidy::tree::{Tree, places};
+
+    #[test]
+    fn fronts_do_not_name_the_engine() {
+        let engine = "use coffer_storage_engine::Engine;\n";
+        let path = "fn f(e: &coffer_storage_engine::engine::Engine) {}\n";
+        let types = "use coffer_storage_engine::engine::ObjectRead;\n";
+        let tree = Tree::new()
+            .with("s3-gateway/src/a.rs", engine)
+            .with("mgmt-server/src/b.rs", path)
+            .with("s3-gateway/src/c.rs", types)
+            .with("access/src/store.rs", engine)
+            .with("s3-gateway/tests/d.rs", engine);
+        let found = ["mgmt-server/src/b.rs:1: door", "s3-gateway/src/a.rs:1: door"];
+        assert_eq!(places(&check(&tree.read())), found);
+    }
+}
