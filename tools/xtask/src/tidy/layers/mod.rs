@@ -6,6 +6,9 @@
 //! be read, tested and changed knowing only what it imports. Test code may import anything, and so
 //! may the crate root. The rule sees paths that begin with `crate::`, in a `use` or inline.
 
+mod engine;
+mod server;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Finding;
@@ -22,68 +25,7 @@ struct LayeredCrate {
     layers: Layers,
 }
 
-const CRATES: [LayeredCrate; 2] = [
-    LayeredCrate { src: "storage-engine/src/", root: "lib.rs", layers: ENGINE_LAYERS },
-    LayeredCrate { src: "server/src/", root: "main.rs", layers: SERVER_LAYERS },
-];
-
-const ENGINE_LAYERS: Layers = &[
-    // Values, and what needs nothing but them.
-    &[
-        "damage",
-        "encryption",
-        "error",
-        "limits",
-        "model",
-        "planted",
-        "read_gate",
-        "switch",
-        "sync",
-        "watch",
-    ],
-    // Bytes on disk, the world as traits, and what needs only these.
-    &["format", "md5", "peers", "ports", "shadow", "tasks"],
-    // What holds rows and bytes.
-    &["drive", "index"],
-    // What rows mean, where bytes go, and how a change becomes durable.
-    &["commit", "consensus_log", "extents", "metadata", "remote"],
-    // What every use case works on.
-    &["store"],
-    // Use cases, and what runs in the background.
-    &[
-        "attributes",
-        "audit",
-        "background",
-        "bucket",
-        "changes",
-        "cluster_drives",
-        "documents",
-        "feed",
-        "keys",
-        "lifecycle",
-        "multipart",
-        "object",
-        "replica",
-        "status",
-    ],
-    // Opening a store, and checking one that is closed.
-    &["backup", "check", "start"],
-    // The public API.
-    &["engine"],
-    // Entry points for the tests of other crates.
-    &["fuzzing", "ports/suite"],
-];
-
-const SERVER_LAYERS: Layers = &[
-    &["failure", "text_file", "units"],
-    &["config"],
-    &["host"],
-    &["audit_file", "http", "ldap", "oauth"],
-    &["observability"],
-    &["acme", "backup", "nodes", "routes"],
-    &["wiring"],
-    &["cli"],
-];
+const CRATES: &[LayeredCrate] = &[engine::CRATE, server::CRATE];
 
 /// An import of another module.
 struct Import<'a> {
@@ -147,7 +89,7 @@ impl LayeredCrate {
 
 fn without_layer(source: &Source, line: usize, path: &str) -> Finding {
     let advice = format!(
-        "`{path}` is in no layer; add its module to tools/xtask/src/tidy/layers.rs and to \
+        "`{path}` is in no layer; add its module to tools/xtask/src/tidy/layers/ and to \
          ARCHITECTURE.md, or move it into an existing module"
     );
     source.finding(line, "layer", advice)

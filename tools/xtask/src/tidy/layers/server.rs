@@ -1,0 +1,17 @@
+//! The layers of the server, lowest first.
+
+use super::{LayeredCrate, Layers};
+
+pub(super) const CRATE: LayeredCrate =
+    LayeredCrate { src: "server/src/", root: "main.rs", layers: LAYERS };
+
+const LAYERS: Layers = &[
+    &["failure", "text_file", "units"],
+    &["config"],
+    &["host"],
+    &["audit_file", "http", "ldap", "oauth"],
+    &["observability"],
+    &["acme", "backup", "nodes", "routes"],
+    &["wiring"],
+    &["cli"],
+];
