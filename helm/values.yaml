@@ -78,7 +78,7 @@ persistence:
   # has added, so that the pod finds the store when the first volume is replaced.
   extraDrives: []
 
-# Settings by their keys in docs/settings.md, as in `s3.region: eu-1` or `trusted_proxies: [10.0.0.0/8]`.
+# Settings by their keys in docs/operations/settings.md, as in `s3.region: eu-1` or `trusted_proxies: [10.0.0.0/8]`.
 # Behind an ingress, set s3.url, management.url and trusted_proxies.
 settings: {}
 

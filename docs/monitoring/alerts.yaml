@@ -42,7 +42,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A drive is out of service. `coffer status` names it: bring it back or replace it. See docs/drives.md."
+          summary: "A drive is out of service. `coffer status` names it: bring it back or replace it. See docs/operations/drives.md."
 
       - alert: CofferNoBackup
         expr: coffer_backup_exists == 0

@@ -2,7 +2,7 @@
 
 It knows nothing of how anything is stored. The rules are those of the user guide ("Using S3
 Versioning", "Working with delete markers", "Adding preconditions"); where Coffer's answer is another
-one, docs/s3-compatibility.md says so. Names are ordered by their UTF-8 bytes.
+one, docs/s3/s3-compatibility.md says so. Names are ordered by their UTF-8 bytes.
 """
 
 import base64

@@ -1,4 +1,5 @@
-//! What is on a drive, read from its files as `docs/durability.md` and the format describe them.
+//! What is on a drive, read from its files as `docs/operations/durability.md` and the format
+//! describe them.
 
 use std::fs::{self, File};
 use std::io::Read;

@@ -12,14 +12,18 @@ use coffer_tests::{Launch, coffer, files_in, installed, run_for_output};
 
 const TIMEOUT: Duration = Duration::from_mins(4);
 /// The directories whose Markdown pages are checked.
-const PAGE_DIRECTORIES: [&str; 9] = [
+const PAGE_DIRECTORIES: [&str; 13] = [
     "",
     "tools/benches",
     "docs",
     "docs/decisions",
+    "docs/identity",
     "docs/monitoring",
     "docs/operations",
+    "docs/packages",
     "docs/reference",
+    "docs/s3",
+    "docs/start",
     "helm",
     "tests/interface",
 ];
@@ -33,14 +37,15 @@ fn the_lines_of_the_first_upload_work_as_pasted() {
 
 #[test]
 fn the_uploads_of_the_guide_work_as_pasted() {
-    let output = run_section("docs/getting-started.md", "## Upload from the command line", 9, "");
+    let output =
+        run_section("docs/start/getting-started.md", "## Upload from the command line", 9, "");
     assert_eq!(output.matches("HTTP/1.1 200").count(), 2, "{output}");
 }
 
 #[test]
 fn the_bucket_recipes_work_as_pasted() {
     let config = "[s3]\nwebsite_domains = [\"sites.example.com\"]\n";
-    let output = run_section("docs/buckets.md", "## Recipes", 25, config);
+    let output = run_section("docs/s3/buckets.md", "## Recipes", 25, config);
     // The trace of the commands is in the output too, so look for whole lines.
     let has_line = |start: &str| {
         output.lines().any(|line| line.trim().to_ascii_lowercase().starts_with(start))

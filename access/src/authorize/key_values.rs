@@ -1,4 +1,5 @@
-//! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
+//! The values of the condition keys that depend on the request. `docs/identity/policies.md` lists
+//! them.
 
 use std::collections::BTreeMap;
 

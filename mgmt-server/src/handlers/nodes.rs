@@ -73,7 +73,8 @@ async fn change<'a, A: Action>(
 }
 
 fn cluster(api: &Api) -> Result<&dyn ClusterService, NodeChangeError> {
-    let detail = "this server is not part of a cluster: see docs/cluster.md to add nodes";
+    let detail =
+        "this server is not part of a cluster: see docs/operations/cluster.md to add nodes";
     api.cluster.as_deref().ok_or_else(|| NodeChangeError::Rejected(detail.to_owned()))
 }
 

@@ -14,7 +14,7 @@
 //! service, store         shared HTTP code; the only path to objects
 //! ```
 //!
-//! `docs/packages.md` describes the layout of the objects.
+//! `docs/packages/packages.md` describes the layout of the objects.
 
 mod accounts;
 mod archive;

@@ -1,5 +1,5 @@
 //! Every operation of the S3 API, and whether it is implemented. The table in
-//! `docs/s3-compatibility.md` is tested against this one.
+//! `docs/s3/s3-compatibility.md` is tested against this one.
 
 mod setting;
 
@@ -381,7 +381,7 @@ mod tests {
 
     use super::*;
 
-    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/s3-compatibility.md");
+    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/s3/s3-compatibility.md");
     const BEGIN: &str = "<!-- operations: begin -->\n";
     const END: &str = "<!-- operations: end -->";
 

@@ -301,7 +301,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .details("Each schema also limits its own caches."),
     one("oidc.issuer", None, "")
         .about("Issuer URL of the OpenID Connect provider for the console")
-        .details("Exactly as in its tokens. See [single sign-on](../sso.md)."),
+        .details("Exactly as in its tokens. See [single sign-on](../identity/sso.md)."),
     one("oidc.client_id", None, "")
         .about("Client ID at the OpenID Connect provider")
         .details("Required with `oidc.issuer`."),
@@ -330,7 +330,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .details("It follows the words `Sign in with`."),
     one("github.client_id", None, "")
         .about("Client ID of the GitHub OAuth app for the console")
-        .details("See [single sign-on](../sso.md#github)."),
+        .details("See [single sign-on](../identity/sso.md#github)."),
     one("github.client_secret_file", None, "")
         .about("File with the client secret of the GitHub OAuth app")
         .details("One line, read at startup."),
@@ -342,7 +342,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .details("The API of the latter is below `/api/v3`."),
     many("web_identity.issuers", None)
         .about("Issuer URLs whose tokens may assume roles")
-        .details("Exactly as in their tokens. See [web identity](../web-identity.md)."),
+        .details("Exactly as in their tokens. See [web identity](../identity/web-identity.md)."),
     many("web_identity.audiences", None)
         .about("Audiences that web identity tokens may have")
         .details("Required with issuers. Choose one that no other service accepts."),
@@ -373,9 +373,9 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("sso.grace_period", None, "24 h")
         .about("How long users keep access while their provider cannot confirm them")
         .details("At least twice `sso.recheck_interval`, and at most 90 days."),
-    one("ldap.url", None, "")
-        .about("LDAP server for sign-in")
-        .details("`ldaps://HOST` for TLS, or `ldap://HOST` for StartTLS. See [LDAP](../ldap.md)."),
+    one("ldap.url", None, "").about("LDAP server for sign-in").details(
+        "`ldaps://HOST` for TLS, or `ldap://HOST` for StartTLS. See [LDAP](../identity/ldap.md).",
+    ),
     one("ldap.ca_file", None, "")
         .about("Certificate authorities of the LDAP server")
         .details("A PEM file. By default, those of the system."),

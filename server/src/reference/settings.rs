@@ -10,7 +10,7 @@ const INTRODUCTION: &str = "\
 
 Each setting is a key of `coffer.toml` and an environment variable; some are also flags of
 `coffer serve`. Flags override variables, and variables override the file. In a variable, a list is
-separated by commas. The [configuration guide](../settings.md) explains the syntax of sizes and
+separated by commas. The [configuration guide](../operations/settings.md) explains the syntax of sizes and
 durations.";
 
 #[test]

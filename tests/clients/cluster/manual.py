@@ -1,4 +1,4 @@
-"""Runs the commands of docs/cluster.md in one shell, with free ports."""
+"""Runs the commands of docs/operations/cluster.md in one shell, with free ports."""
 
 import contextlib
 import os
@@ -57,7 +57,7 @@ class Manual(unittest.TestCase):
         return folder
 
     def test_every_command_works_and_every_alert_has_its_metric(self):
-        blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "cluster.md").read_text(), re.DOTALL)
+        blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "operations/cluster.md").read_text(), re.DOTALL)
         blocks.insert(1, "coffer bucket create survivor")
         blocks.append('coffer bucket list > buckets; curl -sf "$COFFER_ENDPOINT/metrics" > metrics')
         folder = self.run_script("\n".join(blocks))

@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 from fixture import ROOT, TENANT, IamCase, Key, Request, client, policy
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
-MANUAL = Path(__file__).resolve().parents[3] / "docs/iam-api.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/identity/iam-api.md"
 
 
 def documented_actions():

@@ -10,7 +10,7 @@ import unittest
 from declarative import DeclarativeCase, Repository
 from store import COFFER, ROOT, run
 
-PAGE = (pathlib.Path(__file__).parents[3] / "docs/declarative-example.md").read_text()
+PAGE = (pathlib.Path(__file__).parents[3] / "docs/packages/declarative-example.md").read_text()
 EXAMPLE = re.search(r"(?s)<<'END'\n(.*?)\nEND", PAGE)[1]
 
 

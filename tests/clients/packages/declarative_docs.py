@@ -1,4 +1,4 @@
-"""The commands, responses and tables of docs/declarative.md."""
+"""The commands, responses and tables of docs/packages/declarative.md."""
 
 import json
 import os
@@ -10,7 +10,7 @@ import unittest
 from declarative import DeclarativeCase, Repository, sha256
 from store import COFFER, ROOT, run
 
-PAGE = (pathlib.Path(__file__).parents[3] / "docs/declarative.md").read_text()
+PAGE = (pathlib.Path(__file__).parents[3] / "docs/packages/declarative.md").read_text()
 MARK = "--- expect "
 
 

@@ -12,14 +12,14 @@ from mock_upstream import MockUpstream, reply
 from replicas import ReplicaCase, contents
 from store import COFFER, ROOT, run, until
 
-DOCS = pathlib.Path(__file__).parents[3] / "docs"
+DOCS = pathlib.Path(__file__).parents[3] / "docs/packages"
 ARTIFACT = "acme/tool/1.0.0/linux"
 PROXY = f"/v1/proxy/{ARTIFACT}/blob"
 EXAMPLE_ORIGIN = "https://packages.example.com"
 
 
 def blocks(page, heading):
-    """The fenced blocks of one section of `docs/declarative-PAGE.md`."""
+    """The fenced blocks of one section of `docs/packages/declarative-PAGE.md`."""
     text = (DOCS / f"declarative-{page}.md").read_text()
     section = re.search(rf"(?ms)^#+ {heading}\n(.*?)(?=^##|\Z)", text)[1]
     return re.findall(r"(?ms)^```\w*\n(.*?)^```", section)

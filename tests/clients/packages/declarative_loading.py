@@ -7,7 +7,7 @@ import unittest
 
 from declarative import DeclarativeCase, Repository, find_route, respond, route, step
 
-MANUAL = pathlib.Path(__file__).parents[3] / "docs" / "declarative-schema.md"
+MANUAL = pathlib.Path(__file__).parents[3] / "docs/packages" / "declarative-schema.md"
 CATEGORIES = ["document", "storage", "operations", "routes", "authorization", "invariants"]
 
 

@@ -1,4 +1,5 @@
-//! The callers against the IAM and STS APIs. The IAM actions are those of `docs/iam-api.md`.
+//! The callers against the IAM and STS APIs. The IAM actions are those of
+//! `docs/identity/iam-api.md`.
 
 use coffer_tests::{Keys, Request, Response, Server, Signer};
 
@@ -6,7 +7,7 @@ use super::callers::{Caller, Others};
 use super::temporary::{self, Session, TOKEN_HEADER};
 use super::{POLICY, Results, web_identity};
 
-const MANUAL: &str = include_str!("../../../docs/iam-api.md");
+const MANUAL: &str = include_str!("../../../docs/identity/iam-api.md");
 const STS_ACTIONS: [&str; 4] =
     ["GetCallerIdentity", "GetSessionToken", "AssumeRole", "AssumeRoleWithWebIdentity"];
 

@@ -1,5 +1,5 @@
 //! The same callers against every operation of S3. The operations are those of the table in
-//! `docs/s3-compatibility.md`, which a test of the gateway compares with its own.
+//! `docs/s3/s3-compatibility.md`, which a test of the gateway compares with its own.
 
 use coffer_tests::{
     Keys, Request, Response, Server, Signer, Visitor, base64, crc32_header, manage,
@@ -13,7 +13,7 @@ use crate::matrix::callers::{ANNA, Caller, Others};
 use crate::matrix::temporary::{Session, TOKEN_HEADER};
 
 const OPERATIONS: &str = include_str!("operations.txt");
-const DOCUMENTED: &str = include_str!("../../../docs/s3-compatibility.md");
+const DOCUMENTED: &str = include_str!("../../../docs/s3/s3-compatibility.md");
 
 /// How a request is sent.
 enum Door {

@@ -56,7 +56,7 @@ mod tests {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
         let bundle = bundle(&docs).expect("the repository's docs");
         let files: Vec<&str> = bundle.split_terminator('\0').step_by(2).collect();
-        assert!(files.contains(&"console.md") && files.contains(&"operations/backup.md"));
+        assert!(files.contains(&"start/console.md") && files.contains(&"operations/backup.md"));
         assert!(!files.iter().any(|file| file.starts_with("decisions/") || file.contains(".png")));
         assert!(!bundle.contains("\n<!--"));
     }

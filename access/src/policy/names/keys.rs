@@ -1,8 +1,9 @@
 //! The condition keys. Their names are compared without case, as AWS does.
 //!
-//! Each key has the value that it has on AWS; `docs/policies.md` lists them. [`Key::Absent`] is only
-//! for keys that AWS also omits from a comparable request: one by an IAM user outside any
-//! organization or VPC, to a bucket without access points or attribute-based access control.
+//! Each key has the value that it has on AWS; `docs/identity/policies.md` lists them.
+//! [`Key::Absent`] is only for keys that AWS also omits from a comparable request: one by an IAM
+//! user outside any organization or VPC, to a bucket without access points or attribute-based
+//! access control.
 
 use super::{ActionName, ActionSet};
 use crate::acl::Permission;
@@ -347,7 +348,7 @@ mod tests {
 
     #[test]
     fn the_manual_lists_every_key() {
-        let manual = include_str!("../../../../docs/policies.md");
+        let manual = include_str!("../../../../docs/identity/policies.md");
         let missing: Vec<_> = all()
             .map(|(name, _)| name)
             .filter(|name| {

@@ -1,7 +1,7 @@
 //! Zig packages, for `zig fetch`, Zion and clients of GitHub's releases API.
 //!
 //! A request's path is normalized by [`route`] and then offered to [`upload`], [`auth`],
-//! [`community`] and [`read`]. `docs/zig-api.md` lists the routes.
+//! [`community`] and [`read`]. `docs/packages/zig-api.md` lists the routes.
 
 mod auth;
 mod client;

@@ -90,8 +90,10 @@ fn alerts(need: Need) -> Vec<String> {
         | Need::Provider { why }
         | Need::Backup { why } => why,
         Need::Damaged { found, count } => {
-            let mut lines =
-                vec!["corruption found: check the drive, and see docs/durability.md".to_owned()];
+            let mut lines = vec![
+                "corruption found: check the drive, and see docs/operations/durability.md"
+                    .to_owned(),
+            ];
             let is_partial = count > found.len() as u64;
             lines.extend(found);
             lines.extend(is_partial.then(|| "and more: `coffer check` lists all".to_owned()));

@@ -4,8 +4,8 @@
 //! mod ─► executor ─► one file for each group of operations ─► state ─► variables ─► context
 //! ```
 //!
-//! A request is authorized ([`grant`]) before its first step. `docs/declarative-operations.md`
-//! specifies each operation.
+//! A request is authorized ([`grant`]) before its first step.
+//! `docs/packages/declarative-operations.md` specifies each operation.
 
 mod blobs;
 mod body;

@@ -245,7 +245,7 @@ fn every_object_but_a_template_rejects_unknown_keys() {
 
 #[test]
 fn the_manual_lists_every_check() {
-    let manual = include_str!("../../../../../docs/declarative-schema.md");
+    let manual = include_str!("../../../../../docs/packages/declarative-schema.md");
     for id in CHECK_IDS {
         assert!(manual.contains(&format!("| `{id}` |")), "{id}");
     }
