@@ -1,8 +1,8 @@
 //! The manual's pages, the links between them, and searching them. It needs no browser, so its
 //! tests run on the host.
 //!
-//! `console-build` bundles the Markdown files of `docs/` into one text: each file's path and then
-//! its content, both followed by a NUL.
+//! `console-build` bundles the pages that `docs/SUMMARY.md` lists into one text: each page's group,
+//! title, path and content, each followed by a NUL.
 
 use std::sync::OnceLock;
 
@@ -10,19 +10,21 @@ use crate::markdown::{self, Anchors, Step};
 
 /// The path of the table of contents. Pages are below it.
 pub(crate) const PATH: &str = "/manual";
-/// The page that comes first in the table of contents.
-const FIRST_FILE: &str = "getting-started.md";
 /// How many characters of context an excerpt has before the match, and in total.
 const EXCERPT_LEAD: usize = 40;
 const EXCERPT_LENGTH: usize = 180;
 
-/// All pages, grouped by directory.
+/// All pages, in the order of the table of contents.
 pub(crate) struct Manual {
     pub(crate) pages: Vec<Page>,
 }
 
 /// One Markdown file.
 pub(crate) struct Page {
+    /// The part of the table of contents that lists it.
+    pub(crate) group: String,
+    /// Its name in the table of contents.
+    pub(crate) title: String,
     /// Its path below `docs/`.
     file: String,
     pub(crate) source: String,
@@ -51,19 +53,24 @@ impl Manual {
     /// Splits a bundle into pages.
     pub(crate) fn parse(bundle: &str) -> Self {
         let mut fields = bundle.split('\0').map(str::to_owned);
-        let mut pages = Vec::<Page>::new();
-        while let (Some(file), Some(source)) = (fields.next(), fields.next()) {
-            let page = Page { file, source, sections: OnceLock::new() };
-            // Each call of `sort_by` adds a copy of the sorting code to the console.
-            let position = pages.partition_point(|other| other.order() < page.order());
-            pages.insert(position, page);
+        let mut pages = Vec::new();
+        while let (Some(group), Some(title), Some(file), Some(source)) =
+            (fields.next(), fields.next(), fields.next(), fields.next())
+        {
+            pages.push(Page { group, title, file, source, sections: OnceLock::new() });
         }
         Self { pages }
     }
 
-    /// The page at a path of the console.
+    /// The page at a path of the console. Released versions link to shorter paths, so a file name
+    /// alone selects the first page of that name, and a directory its index.
     pub(crate) fn page(&self, path: &str) -> Option<&Page> {
-        self.pages.iter().find(|page| page.path() == path)
+        let name = path.strip_prefix(PATH)?;
+        let ending_with = |end: String| self.pages.iter().find(|page| page.path().ends_with(&end));
+        [path.to_owned(), name.to_owned(), format!("{path}/index")]
+            .into_iter()
+            .filter(|end| end.starts_with('/'))
+            .find_map(ending_with)
     }
 
     /// The console URL for a relative link in `from`; `None` if its target is not in the manual.
@@ -115,30 +122,23 @@ impl Manual {
 }
 
 impl Page {
-    /// Its path in the console. A `README.md` has the path of its directory.
+    /// Its path in the console. A `README.md` is the `index` of its directory: the directory's own
+    /// path may select a page of the same name, such as `packages/packages.md`.
     pub(crate) fn path(&self) -> String {
-        let name = self.file.trim_end_matches(".md").trim_end_matches("/README");
-        format!("{PATH}/{name}")
+        match self.file.strip_suffix("/README.md") {
+            Some(directory) => format!("{PATH}/{directory}/index"),
+            None => format!("{PATH}/{}", self.file.trim_end_matches(".md")),
+        }
     }
 
     /// Its directory below `docs/`; empty at the top level.
-    pub(crate) fn directory(&self) -> &str {
+    fn directory(&self) -> &str {
         self.file.rsplit_once('/').map_or("", |(directory, _)| directory)
-    }
-
-    /// Its first top-level heading, or else its file name.
-    pub(crate) fn title(&self) -> &str {
-        self.source.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or(&self.file)
     }
 
     /// Its sections, in order.
     pub(crate) fn sections(&self) -> &[Section] {
         self.sections.get_or_init(|| sections_of(&self.source))
-    }
-
-    fn order(&self) -> impl Ord {
-        let is_first = self.file == FIRST_FILE || self.file.ends_with("/README.md");
-        (self.directory(), !is_first, self.file.as_str())
     }
 }
 
@@ -186,16 +186,36 @@ fn excerpt(text: &str, offset: usize) -> String {
 mod tests {
     use super::*;
 
-    const BUNDLE: &str = "drives.md\0# Drives\nKeep a backup.\n## Drive `failure`\nReplace it.\0\
-        operations/backup.md\0# Backup\nCopies a drive.\0\
-        operations/README.md\0# Operations\0\
-        getting-started.md\0# Getting started\0";
+    const BUNDLE: &str = "\
+        Start\0Disks\0drives.md\0# Drives\nKeep a backup.\n## Drive `failure`\nReplace it.\0\
+        Packages\0Packages\0packages/README.md\0# Packages\0\
+        Packages\0Registries\0packages/packages.md\0# Registries\0\
+        Operations\0Operations\0operations/README.md\0# Operations\0\
+        Operations\0Configuration\0operations/settings.md\0# Configuration\0\
+        Operations\0Backup\0operations/backup.md\0# Backup\nCopies a drive.\0\
+        Reference\0Settings\0reference/settings.md\0# Settings\0";
 
     #[test]
-    fn introductions_come_first_in_each_directory() {
-        let paths: Vec<_> = Manual::parse(BUNDLE).pages.iter().map(Page::path).collect();
-        let expected = ["getting-started", "drives", "operations", "operations/backup"];
+    fn pages_keep_the_order_groups_and_titles_of_the_bundle() {
+        let pages = Manual::parse(BUNDLE).pages;
+        let paths: Vec<_> = pages.iter().take(4).map(Page::path).collect();
+        let expected = ["drives", "packages/index", "packages/packages", "operations/index"];
         assert_eq!(paths, expected.map(|name| format!("/manual/{name}")));
+        assert_eq!([&pages[0].group, &pages[0].title], ["Start", "Disks"]);
+    }
+
+    #[test]
+    fn short_paths_select_a_file_name_and_then_a_directory() {
+        let manual = Manual::parse(BUNDLE);
+        let file = |path| manual.page(path).map(|page| page.file.as_str());
+        assert_eq!(file("/manual/settings"), Some("operations/settings.md"));
+        assert_eq!(file("/manual/reference/settings"), Some("reference/settings.md"));
+        assert_eq!(file("/manual/packages"), Some("packages/packages.md"));
+        assert_eq!(file("/manual/packages/index"), Some("packages/README.md"));
+        assert_eq!(file("/manual/operations"), Some("operations/README.md"));
+        for path in ["/manual", "/manual/", "/manual/tings", "/manual/s3/settings", "/settings"] {
+            assert_eq!(file(path), None, "{path}");
+        }
     }
 
     #[test]
@@ -204,7 +224,7 @@ mod tests {
         let page = manual.page("/manual/operations/backup").expect("in the bundle");
         let resolve = |link| manual.resolve(page, link);
         assert_eq!(resolve("../drives.md#a").as_deref(), Some("/manual/drives#a"));
-        assert_eq!(resolve("README.md").as_deref(), Some("/manual/operations"));
+        assert_eq!(resolve("README.md").as_deref(), Some("/manual/operations/index"));
         assert_eq!(resolve("#b").as_deref(), Some("/manual/operations/backup#b"));
         assert_eq!(resolve("../../drives.md"), None);
         assert_eq!(resolve("../decisions/0001.md"), None);

@@ -83,6 +83,8 @@ walk("the manual is searched and read without leaving the server", async (open) 
   await main.getByRole("link", { name: "Backup and restore" }).waitFor();
   const paths = await main.getByRole("link").evaluateAll((all) => all.map((a) => a.pathname));
   assert.ok(paths.length > 20 && !paths.some((path) => path.includes("decisions")), `${paths}`);
+  const groups = await main.getByRole("heading", { level: 2 }).allTextContents();
+  assert.deepEqual(groups, ["Start", "S3", "Identity", "Packages", "Operations", "Reference"]);
 
   await page.getByRole("searchbox", { name: "Search the manual" }).fill("coming minio");
   await main.getByRole("link", { name: "Operations › Coming from MinIO" }).waitFor();
@@ -92,7 +94,7 @@ walk("the manual is searched and read without leaving the server", async (open) 
   await main.getByRole("link", { name: "TLS", exact: true }).click();
   const isAtTop = async () => Math.abs((await page.locator("#tls").boundingBox()).y) < 100;
   await becomes(isAtTop, true);
-  assert.equal(page.url(), `${CONSOLE}/manual/settings#tls`);
+  assert.equal(page.url(), `${CONSOLE}/manual/operations/settings#tls`);
 
   // Every link between pages leads to a page, and to an anchor on it.
   const [targets, links] = [new Set(), new Set()];
@@ -111,6 +113,11 @@ walk("the manual is searched and read without leaving the server", async (open) 
   assert.deepEqual([...links].filter((link) => !targets.has(link)), []);
   assert.equal(downloads(), 1);
   assert.deepEqual(requests.filter((url) => !url.startsWith(CONSOLE)), []);
+
+  // Released versions link to pages without their directory.
+  await page.goto(`${CONSOLE}/manual/settings#tls`);
+  await page.locator('article[data-path="/manual/operations/settings"]').waitFor();
+  await becomes(isAtTop, true);
 });
 
 walk("unsaved edits are kept unless the user agrees to discard them", async (open) => {

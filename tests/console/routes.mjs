@@ -23,7 +23,7 @@ export const ROUTES = [
   ["drives", "/drives", "Drives"],
   ["backups", "/backups", "Backups"],
   ["settings", "/settings", "Settings"],
-  ["manual", "/manual", "Guides"],
+  ["manual", "/manual", "Operations"],
   ["manual-page", "/manual/operations/docker", "Docker and Compose"],
   ["welcome", "/welcome", "Welcome"],
   ["gallery", "/gallery", "Gallery"],

@@ -12,7 +12,7 @@ use crate::address::{self, Address};
 use crate::api::Failed;
 use crate::live::Live;
 use crate::manual::{Hit, Manual, PATH, Page};
-use crate::{browser, format, parts, text};
+use crate::{browser, parts, text};
 
 /// The most search results that are shown.
 const MAX_HITS: usize = 50;
@@ -27,7 +27,7 @@ pub(crate) fn contents() -> AnyView {
         navigate(&address::to(PATH, &[("find", &typed)]), true);
     });
     let body = parts::loaded(load(), move |manual| match query().trim() {
-        "" => directories(manual),
+        "" => groups(manual),
         query => results(manual.search(query)),
     });
     vec![parts::head(text::manual(), text::manual_why(), search), body].into_any()
@@ -80,14 +80,10 @@ async fn download() -> Option<String> {
     response.text().await.ok()
 }
 
-fn directories(manual: &Manual) -> AnyView {
-    let groups = manual.pages.chunk_by(|one, other| one.directory() == other.directory());
-    let cards = groups.map(|pages| {
-        let title = match pages[0].directory() {
-            "" => text::manual_guides(),
-            directory => text::manual_directory(format::capitalized(directory)),
-        };
-        let links = pages.iter().map(|page| link(page.path(), page.title())).collect();
+fn groups(manual: &Manual) -> AnyView {
+    let cards = manual.pages.chunk_by(|one, other| one.group == other.group).map(|pages| {
+        let title = text::manual_group(&pages[0].group);
+        let links = pages.iter().map(|page| link(page.path(), &page.title)).collect();
         parts::card("c3", title, ().into_any(), parts::within("in toc", list(links)))
     });
     parts::within("grid", cards.collect::<Vec<_>>().into_any())
@@ -117,7 +113,7 @@ fn results(hits: Vec<Hit<'_>>) -> AnyView {
         let url = format!("{}#{}", page.path(), section.anchor);
         let label = match section.tag {
             "h1" => section.heading.clone(),
-            _ => format!("{} › {}", page.title(), section.heading),
+            _ => format!("{} › {}", page.title, section.heading),
         };
         view! { <li><a href=url>{label}</a><p class="sub">{excerpt}</p></li> }.into_any()
     });

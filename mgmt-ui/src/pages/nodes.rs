@@ -66,7 +66,7 @@ fn summary(list: &Nodes, page: Dialogs) -> AnyView {
 }
 
 fn manual_link() -> AnyView {
-    parts::link_button("link", text::add_nodes(), format!("{}/cluster", manual::PATH))
+    parts::link_button("link", text::add_nodes(), format!("{}/operations/cluster", manual::PATH))
 }
 
 /// It names the members that are up, since the configured peers may have left.

@@ -27,8 +27,7 @@ texts! {
     manual = "Manual";
     manual_why = "The documentation for this version of Coffer. It works offline.";
     manual_search = "Search the manual";
-    manual_guides = "Guides";
-    manual_directory(name) = "{name}";
+    manual_group(name) = "{name}";
     manual_contents = "Contents and search";
     manual_on_this_page = "On this page";
     manual_results = "Search results";

@@ -83,7 +83,7 @@ impl Build<'_> {
 
         // The manual is packed on its own, so that editing a page does not pack the module again.
         let docs = self.workspace.join("docs");
-        let bundle = manual::bundle(&docs)?;
+        let manual::Bundle { text: bundle, inputs: pages } = manual::bundle(&docs)?;
         let parts = [app.directory.as_os_str().as_encoded_bytes(), bundle.as_bytes()];
         let site = cache::entry(&compiled.module.with_file_name("manual"), &parts, |directory| {
             self.add_manual(&app, &bundle, directory)
@@ -91,8 +91,7 @@ impl Build<'_> {
 
         let mut inputs = compiled.inputs;
         inputs.extend(names::source_files().map(|file| crate_dir.join(file)));
-        // Cargo watches everything below a directory, so it also notices new pages.
-        inputs.push(docs);
+        inputs.extend(pages);
         Ok(Console { expression: site.table, inputs })
     }
 

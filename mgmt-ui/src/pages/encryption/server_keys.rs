@@ -47,7 +47,7 @@ pub(super) fn card() -> AnyView {
     let help = parts::link_button(
         "link",
         text::server_keys_help(),
-        format!("{}/key-rotation", manual::PATH),
+        format!("{}/identity/key-rotation", manual::PATH),
     );
     parts::card("server-keys", text::server_keys(), help, rows.into_any())
 }
