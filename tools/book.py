@@ -17,7 +17,7 @@ DOCS = ROOT / "docs"
 # The site's directory for the added files.
 ADDED = Path("repository")
 # A fenced code block, which is left alone, or the file of a relative link.
-BLOCK_OR_LINK = re.compile(r"^```.*?^```|(?<=\]\()(?P<file>[^():#\s]+)(?=[#)])", re.M | re.S)
+BLOCK_OR_LINK = re.compile(r"(?ms)^```.*?^```|(?<=\]\()(?P<file>[^():#\s]+)(?=[#)])")
 
 Chapter = dict[str, Any]
 
