@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::Stream;
+use futures::future::BoxFuture;
 use reqwest::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue};
 use reqwest::redirect::Policy;
 use rustls::{CertificateError, InvalidMessage};
@@ -152,8 +153,11 @@ impl HttpClient {
     }
 
     /// Sends a request whose URI is a path with its query. The caller sets a timeout.
-    pub async fn send(&self, request: hyper::Request<Bytes>) -> Result<Response, HttpError> {
-        self.execute(request.map(reqwest::Body::from)).await
+    pub fn send(
+        &self,
+        request: hyper::Request<Bytes>,
+    ) -> BoxFuture<'_, Result<Response, HttpError>> {
+        Box::pin(async move { self.execute(request.map(reqwest::Body::from)).await })
     }
 
     /// Sends a request with a streamed body. An error in the stream closes the connection, so the
@@ -220,16 +224,18 @@ impl Response {
     }
 
     /// Reads a body of at most `max` bytes.
-    pub async fn bytes(mut self, max: usize) -> Result<Bytes, HttpError> {
-        let announced = self.0.content_length().and_then(|len| usize::try_from(len).ok());
-        let mut body = Vec::with_capacity(announced.unwrap_or(0).min(max));
-        while let Some(chunk) = self.0.chunk().await? {
-            if chunk.len() > max - body.len() {
-                return Err(HttpError::TooLong(max));
+    pub fn bytes(mut self, max: usize) -> BoxFuture<'static, Result<Bytes, HttpError>> {
+        Box::pin(async move {
+            let announced = self.0.content_length().and_then(|len| usize::try_from(len).ok());
+            let mut body = Vec::with_capacity(announced.unwrap_or(0).min(max));
+            while let Some(chunk) = self.0.chunk().await? {
+                if chunk.len() > max - body.len() {
+                    return Err(HttpError::TooLong(max));
+                }
+                body.extend_from_slice(&chunk);
             }
-            body.extend_from_slice(&chunk);
-        }
-        Ok(body.into())
+            Ok(body.into())
+        })
     }
 }
 

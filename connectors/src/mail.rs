@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use lettre::message::{Mailbox, SinglePart};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
@@ -127,16 +128,18 @@ impl Mailer {
     }
 
     /// Hands a message to the relay. Retries use the same `id`, so that mailboxes drop duplicates.
-    pub async fn send(&self, mail: &Mail, id: &str) -> Result<(), MailError> {
-        let message = Message::builder()
-            .message_id(Some(format!("<{id}@{}>", self.from.email.domain())))
-            .from(self.from.clone())
-            .to(Mailbox::new(None, mail.to.parse()?))
-            .subject(mail.subject.replace(char::is_control, " "))
-            .singlepart(SinglePart::plain(mail.text.clone()))?;
-        let sent = tokio::time::timeout(TIMEOUT, self.transport.send(message)).await;
-        sent.map_err(|_| MailError::Timeout)??;
-        Ok(())
+    pub fn send<'a>(&'a self, mail: &'a Mail, id: &'a str) -> BoxFuture<'a, Result<(), MailError>> {
+        Box::pin(async move {
+            let message = Message::builder()
+                .message_id(Some(format!("<{id}@{}>", self.from.email.domain())))
+                .from(self.from.clone())
+                .to(Mailbox::new(None, mail.to.parse()?))
+                .subject(mail.subject.replace(char::is_control, " "))
+                .singlepart(SinglePart::plain(mail.text.clone()))?;
+            let sent = tokio::time::timeout(TIMEOUT, self.transport.send(message)).await;
+            sent.map_err(|_| MailError::Timeout)??;
+            Ok(())
+        })
     }
 }
 

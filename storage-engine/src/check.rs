@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
+
 use crate::commit::{DumpBook, group_name};
 use crate::drive::layout::DrivePaths;
 use crate::error::{OpenError, chain};
@@ -28,28 +30,38 @@ pub use crate::start::CheckReport;
 
 /// Checks a stopped store. If the store is read-only, everything that the check has to write is
 /// kept in memory: up to a whole index, if one is damaged.
-pub async fn check(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
-    let work_world = world.clone();
-    blocking(&world, move || run(config, work_world)).await?
+pub fn check(
+    config: EngineConfig,
+    world: World,
+) -> BoxFuture<'static, Result<CheckReport, OpenError>> {
+    Box::pin(async move {
+        let work_world = world.clone();
+        blocking(&world, move || run(config, work_world)).await?
+    })
 }
 
 /// Rebuilds all indexes of a stopped store from dumps and log, and a lost identity of its drive
 /// from the segments; returns what was rebuilt. If the log has lost commands and the loss is
 /// accepted, each group continues with the index or dump that is furthest ahead.
-pub async fn rebuild_index(config: EngineConfig, world: World) -> Result<Vec<String>, OpenError> {
-    let (asked, work_world) = (config.clone(), world.clone());
-    let rebuilt = blocking(&world, move || rebuild(asked, work_world)).await?;
-    if !config.accept_loss || !matches!(rebuilt, Err(OpenError::Lost(_))) {
-        return rebuilt;
-    }
-    // The log itself has to record where it continues, so the store is opened and closed once.
-    let (store, report) = match start::open(config, world).await {
-        // Only its cluster can replace what a member has lost, and the first error says how.
-        Err(OpenError::Member) => return rebuilt,
-        opened => opened?,
-    };
-    start::close(&store).await.map_err(|error| refused(&error))?;
-    Ok(told(report))
+pub fn rebuild_index(
+    config: EngineConfig,
+    world: World,
+) -> BoxFuture<'static, Result<Vec<String>, OpenError>> {
+    Box::pin(async move {
+        let (asked, work_world) = (config.clone(), world.clone());
+        let rebuilt = blocking(&world, move || rebuild(asked, work_world)).await?;
+        if !config.accept_loss || !matches!(rebuilt, Err(OpenError::Lost(_))) {
+            return rebuilt;
+        }
+        // The log itself has to record where it continues, so the store is opened and closed once.
+        let (store, report) = match start::open(config, world).await {
+            // Only its cluster can replace what a member has lost, and the first error says how.
+            Err(OpenError::Member) => return rebuilt,
+            opened => opened?,
+        };
+        start::close(&store).await.map_err(|error| refused(&error))?;
+        Ok(told(report))
+    })
 }
 
 fn rebuild(config: EngineConfig, world: World) -> Result<Vec<String>, OpenError> {

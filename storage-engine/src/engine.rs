@@ -1,4 +1,7 @@
 //! The façade: the public API of the engine for the crates above. It contains no logic.
+//!
+//! Methods that wait return boxed futures. An `async fn` would be compiled again in each crate that
+//! awaits it, with that crate's optimisation level, and callers would copy its large state.
 
 mod cluster;
 mod consensus_log;
@@ -18,6 +21,7 @@ use std::time::Duration;
 
 use coffer_types::telemetry::STORE_SPANS;
 use coffer_types::{AccountId, BucketName, GroupId, ObjectKey, UploadId};
+use futures::future::BoxFuture;
 
 use crate::attributes::{ChangeAttributes, FoundAttributes, LockConfiguration, UploadAttributes};
 use crate::audit::{AuditCursor, AuditEntry, AuditStream, Retention, StoredEntry, Trail};
@@ -70,12 +74,14 @@ pub struct Engine {
 
 impl Engine {
     /// Opens the drives and replays their log. The engine is ready to serve when this returns.
-    pub async fn open(
+    pub fn open(
         config: EngineConfig,
         world: World,
-    ) -> Result<(Self, StartReport), OpenError> {
-        let (store, report) = crate::start::open(config, world).await?;
-        Ok((Self { store }, report))
+    ) -> BoxFuture<'static, Result<(Self, StartReport), OpenError>> {
+        Box::pin(async move {
+            let (store, report) = crate::start::open(config, world).await?;
+            Ok((Self { store }, report))
+        })
     }
 
     /// The same engine, used on behalf of `asker`: the log records the asker with every command
@@ -115,17 +121,17 @@ impl Engine {
     }
 
     /// Removes the entries that are too old or too many from every trail of the audit.
-    pub async fn trim_audit(&self, keep: Retention) -> Result<(), MetadataError> {
-        self.trim_audit_with_grace(keep, Duration::ZERO).await
+    pub fn trim_audit(&self, keep: Retention) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(async move { self.trim_audit_with_grace(keep, Duration::ZERO).await })
     }
 
     /// The same, but keeps all entries younger than `grace`, which a follower may not have read.
-    pub async fn trim_audit_with_grace(
+    pub fn trim_audit_with_grace(
         &self,
         keep: Retention,
         grace: Duration,
-    ) -> Result<(), MetadataError> {
-        audit::trim(&self.store, keep, grace).await
+    ) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(audit::trim(&self.store, keep, grace))
     }
 
     /// The audit log of all accounts. The streams pin views of the indexes, so drop them soon.
@@ -137,8 +143,8 @@ impl Engine {
     /// checkpoints the indexes and releases the lock. When this returns, even with an error, the
     /// engine no longer touches any file, and the drive can be opened again at once. Uploads and
     /// reads that are still in progress fail.
-    pub async fn close(&self) -> Result<(), MetadataError> {
-        crate::start::close(&self.store).await
+    pub fn close(&self) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(crate::start::close(&self.store))
     }
 
     /// Exact statistics, without scanning the stored objects.
@@ -154,8 +160,8 @@ impl Engine {
 
     /// Takes an empty folder into service, in the place of a missing drive if there is one; or a
     /// drive of this store that has returned.
-    pub async fn add_drive(&self, path: &Path) -> Result<(), DriveChangeError> {
-        life::add(&self.store, path).await
+    pub fn add_drive<'a>(&'a self, path: &'a Path) -> BoxFuture<'a, Result<(), DriveChangeError>> {
+        Box::pin(life::add(&self.store, path))
     }
 
     /// What draining a drive would mean, or why it would be refused.
@@ -164,19 +170,25 @@ impl Engine {
     }
 
     /// Begins to move all that a drive has to the others. Then it leaves the roster.
-    pub async fn drain_drive(&self, path: &Path) -> Result<Drain, DriveChangeError> {
-        life::drain(&self.store, path).await
+    pub fn drain_drive<'a>(
+        &'a self,
+        path: &'a Path,
+    ) -> BoxFuture<'a, Result<Drain, DriveChangeError>> {
+        Box::pin(life::drain(&self.store, path))
     }
 
     /// Keeps a drive that is being drained.
-    pub async fn cancel_drain(&self, path: &Path) -> Result<(), DriveChangeError> {
-        life::cancel(&self.store, path).await
+    pub fn cancel_drain<'a>(
+        &'a self,
+        path: &'a Path,
+    ) -> BoxFuture<'a, Result<(), DriveChangeError>> {
+        Box::pin(life::cancel(&self.store, path))
     }
 
     /// Sets the share of its time that the mover works while clients are served, in percent. With 0
     /// it heals only last copies, for which it never rests.
-    pub async fn set_pace(&self, percent: u8) -> Result<(), DriveChangeError> {
-        life::set_pace(&self.store, percent).await
+    pub fn set_pace(&self, percent: u8) -> BoxFuture<'_, Result<(), DriveChangeError>> {
+        Box::pin(life::set_pace(&self.store, percent))
     }
 
     /// The folders of the drives that are in service.
@@ -211,35 +223,45 @@ impl Engine {
     }
 
     /// Brings objects of a backup back. Nothing that is there is replaced.
-    pub async fn restore_objects(
-        &self,
-        restore: RestoreObjects<'_>,
-        progress: &Progress,
-    ) -> Result<RestoredObjects, BackupError> {
-        backup::restore_objects(&self.store, restore, progress).await
+    pub fn restore_objects<'a>(
+        &'a self,
+        restore: RestoreObjects<'a>,
+        progress: &'a Progress,
+    ) -> BoxFuture<'a, Result<RestoredObjects, BackupError>> {
+        Box::pin(backup::restore_objects(&self.store, restore, progress))
     }
 
     /// Gives a bucket that was just created the settings that the bucket `from` has in a backup, and
     /// returns it as it is then. Lifecycle rules are restored only under the same name.
-    pub async fn restore_bucket_settings(
-        &self,
-        backup: &Backup,
-        from: &BucketName,
-        into: &BucketInfo,
-    ) -> Result<BucketInfo, BackupError> {
-        backup::restore_settings(&self.store, backup, from, into).await
+    pub fn restore_bucket_settings<'a>(
+        &'a self,
+        backup: &'a Backup,
+        from: &'a BucketName,
+        into: &'a BucketInfo,
+    ) -> BoxFuture<'a, Result<BucketInfo, BackupError>> {
+        Box::pin(backup::restore_settings(&self.store, backup, from, into))
     }
 
     /// Creates a bucket.
-    pub async fn create_bucket(&self, create: CreateBucket) -> Result<BucketInfo, BucketError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.create_bucket");
-        bucket::create::create(&self.store, create).await
+    pub fn create_bucket(
+        &self,
+        create: CreateBucket,
+    ) -> BoxFuture<'_, Result<BucketInfo, BucketError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.create_bucket");
+            bucket::create::create(&self.store, create).await
+        })
     }
 
     /// Deletes an empty bucket.
-    pub async fn delete_bucket(&self, bucket: &BucketRef) -> Result<(), BucketError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_bucket");
-        bucket::remove::remove(&self.store, bucket).await
+    pub fn delete_bucket<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_bucket");
+            bucket::remove::remove(&self.store, bucket).await
+        })
     }
 
     /// Looks a bucket up.
@@ -258,31 +280,31 @@ impl Engine {
     }
 
     /// Enables or suspends versioning.
-    pub async fn set_versioning(
-        &self,
-        bucket: &BucketRef,
+    pub fn set_versioning<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         versioning: Versioning,
-    ) -> Result<(), BucketError> {
-        bucket::versioning::set(&self.store, bucket, versioning).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(bucket::versioning::set(&self.store, bucket, versioning))
     }
 
     /// Enables object lock on a bucket with versioning, or changes its default retention. It cannot
     /// be disabled again.
-    pub async fn set_object_lock(
-        &self,
-        bucket: &BucketRef,
+    pub fn set_object_lock<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         lock: LockConfiguration,
-    ) -> Result<(), BucketError> {
-        bucket::settings::set_lock(&self.store, bucket, lock).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(bucket::settings::set_lock(&self.store, bucket, lock))
     }
 
     /// Sets or removes the encryption of writes that request none.
-    pub async fn set_default_encryption(
-        &self,
-        bucket: &BucketRef,
+    pub fn set_default_encryption<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         encryption: Option<BucketEncryption>,
-    ) -> Result<(), BucketError> {
-        bucket::settings::set_encryption(&self.store, bucket, encryption).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(bucket::settings::set_encryption(&self.store, bucket, encryption))
     }
 
     /// The current moment of a bucket, to pass to [`Self::drop_prefix`] as `until`. It includes
@@ -295,25 +317,25 @@ impl Engine {
     /// objects, versions, delete markers and open uploads. When this returns, the deletion is
     /// durable and no reader sees them any more; their space is reclaimed in the background. Later
     /// writes are kept, even if this is called again with the same `until`.
-    pub async fn drop_prefix(
-        &self,
-        bucket: &BucketRef,
-        prefix: &str,
+    pub fn drop_prefix<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        prefix: &'a str,
         until: BucketMoment,
-    ) -> Result<(), BucketError> {
-        bucket::empty::drop_prefix(&self.store, bucket, prefix, until).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(bucket::empty::drop_prefix(&self.store, bucket, prefix, until))
     }
 
     /// As [`Self::drop_prefix`] up to the current moment, for a request that names no moment. Its
     /// `fingerprint` is committed with the drop and kept for hours, during which a call with the
     /// same fingerprint deletes nothing.
-    pub async fn drop_prefix_once(
-        &self,
-        bucket: &BucketRef,
-        prefix: &str,
+    pub fn drop_prefix_once<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        prefix: &'a str,
         fingerprint: [u8; 32],
-    ) -> Result<bucket::DropOnceOutcome, BucketError> {
-        bucket::empty::drop_prefix_once(&self.store, bucket, prefix, fingerprint).await
+    ) -> BoxFuture<'a, Result<bucket::DropOnceOutcome, BucketError>> {
+        Box::pin(bucket::empty::drop_prefix_once(&self.store, bucket, prefix, fingerprint))
     }
 
     /// What was dropped from a bucket and is still being swept, oldest first.
@@ -323,8 +345,8 @@ impl Engine {
 
     /// Creates a reader of the feed, which receives everything that is applied from now on. A
     /// reader that exists already keeps its position.
-    pub async fn open_feed(&self, name: &str) -> Result<(), FeedError> {
-        feed::open(&self.store, name).await
+    pub fn open_feed<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), FeedError>> {
+        Box::pin(feed::open(&self.store, name))
     }
 
     /// The next events of a group for a reader, at most `limit`; none if it is at the end.
@@ -340,51 +362,63 @@ impl Engine {
 
     /// Records durably that the reader has processed the events of a group up to and including
     /// `to`.
-    pub async fn advance_feed(&self, name: &str, group: GroupId, to: u64) -> Result<(), FeedError> {
-        feed::advance(&self.store, name, group, to).await
+    pub fn advance_feed<'a>(
+        &'a self,
+        name: &'a str,
+        group: GroupId,
+        to: u64,
+    ) -> BoxFuture<'a, Result<(), FeedError>> {
+        Box::pin(feed::advance(&self.store, name, group, to))
     }
 
     /// Removes the reader.
-    pub async fn close_feed(&self, name: &str) -> Result<(), FeedError> {
-        feed::close(&self.store, name).await
+    pub fn close_feed<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), FeedError>> {
+        Box::pin(feed::close(&self.store, name))
     }
 
     /// Puts an object. When this returns, data and metadata are durable.
-    pub async fn put_object(
-        &self,
+    pub fn put_object<'a>(
+        &'a self,
         put: PutObject,
-        body: Pin<&mut (dyn Body + '_)>,
-    ) -> Result<PutDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_object");
-        // Boxed, because each caller up to the connection would copy its 5 KiB.
-        Box::pin(object::put::put(&self.store, put, body)).await
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<PutDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_object");
+            object::put::put(&self.store, put, body).await
+        })
     }
 
     /// Receives a body for a commit to this bucket, before its key is known.
-    pub async fn stage(
-        &self,
-        bucket: &BucketRef,
+    pub fn stage<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         length: Option<u64>,
-        body: Pin<&mut (dyn Body + '_)>,
-    ) -> Result<Staged, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
-        changes::stage(&self.store, bucket, length, body).await
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
+            changes::stage(&self.store, bucket, length, body).await
+        })
     }
 
     /// Makes all of these changes, in their order, or none. When this returns, they are durable.
-    pub async fn commit_changes(
-        &self,
-        bucket: &BucketRef,
+    pub fn commit_changes<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         changes: Vec<Change>,
-    ) -> Result<(), CommitError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.commit_changes");
-        changes::commit(&self.store, bucket, changes).await
+    ) -> BoxFuture<'a, Result<(), CommitError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.commit_changes");
+            changes::commit(&self.store, bucket, changes).await
+        })
     }
 
     /// Finds a version and opens its bytes.
-    pub async fn get_object(&self, get: GetObject) -> Result<ObjectRead, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.get_object");
-        object::get::get(&self.store, get).await
+    pub fn get_object(&self, get: GetObject) -> BoxFuture<'_, Result<ObjectRead, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.get_object");
+            object::get::get(&self.store, get).await
+        })
     }
 
     /// Finds a version. `range` and `part` are ignored.
@@ -410,34 +444,45 @@ impl Engine {
     }
 
     /// Changes one attribute of a version, and returns all of them as they are afterwards.
-    pub async fn change_attributes(
+    pub fn change_attributes(
         &self,
         change: ChangeAttributes,
-    ) -> Result<FoundAttributes, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.change_attributes");
-        attributes::change(&self.store, change).await
+    ) -> BoxFuture<'_, Result<FoundAttributes, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.change_attributes");
+            attributes::change(&self.store, change).await
+        })
     }
 
     /// Deletes a version or hides a key.
-    pub async fn delete_object(&self, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_object");
-        object::delete::delete(&self.store, delete).await
+    pub fn delete_object(
+        &self,
+        delete: DeleteObject,
+    ) -> BoxFuture<'_, Result<DeleteDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.delete_object");
+            object::delete::delete(&self.store, delete).await
+        })
     }
 
     /// Copies an object. Errors of the source are [`ObjectError::Source`].
-    pub async fn copy_object(
+    pub fn copy_object(
         &self,
         source: CopySource,
         target: CopyTarget,
-    ) -> Result<CopyDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_object");
-        object::copy::copy(&self.store, source, target).await
+    ) -> BoxFuture<'_, Result<CopyDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_object");
+            object::copy::copy(&self.store, source, target).await
+        })
     }
 
     /// Begins an upload in parts.
-    pub async fn begin_upload(&self, begin: BeginUpload) -> Result<UploadId, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.begin_upload");
-        multipart::begin::begin(&self.store, begin).await
+    pub fn begin_upload(&self, begin: BeginUpload) -> BoxFuture<'_, Result<UploadId, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.begin_upload");
+            multipart::begin::begin(&self.store, begin).await
+        })
     }
 
     /// The attributes and the encryption that an open upload was begun with.
@@ -451,39 +496,47 @@ impl Engine {
     }
 
     /// Puts a part. When this returns, it is durable.
-    pub async fn put_part(
-        &self,
+    pub fn put_part<'a>(
+        &'a self,
         put: PutPart,
-        body: Pin<&mut (dyn Body + '_)>,
-    ) -> Result<PartDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_part");
-        multipart::part::put(&self.store, put, body).await
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<PartDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_part");
+            multipart::part::put(&self.store, put, body).await
+        })
     }
 
     /// Creates a part from stored bytes. Errors of the source are [`ObjectError::Source`].
-    pub async fn copy_part(
+    pub fn copy_part(
         &self,
         source: CopySource,
         copy: CopyPart,
-    ) -> Result<PartDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_part");
-        multipart::part::copy(&self.store, source, copy).await
+    ) -> BoxFuture<'_, Result<PartDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_part");
+            multipart::part::copy(&self.store, source, copy).await
+        })
     }
 
     /// Creates an object from the uploaded parts. Repeating the call within a day returns the same
     /// result.
-    pub async fn complete_upload(
+    pub fn complete_upload(
         &self,
         complete: CompleteUpload,
-    ) -> Result<CompleteDone, ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.complete_upload");
-        multipart::complete::complete(&self.store, complete).await
+    ) -> BoxFuture<'_, Result<CompleteDone, ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.complete_upload");
+            multipart::complete::complete(&self.store, complete).await
+        })
     }
 
     /// Drops an open upload and its parts.
-    pub async fn abort_upload(&self, upload: UploadRef) -> Result<(), ObjectError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.abort_upload");
-        multipart::abort::abort(&self.store, upload).await
+    pub fn abort_upload(&self, upload: UploadRef) -> BoxFuture<'_, Result<(), ObjectError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.abort_upload");
+            multipart::abort::abort(&self.store, upload).await
+        })
     }
 
     /// A page of the parts of an open upload.
@@ -540,15 +593,20 @@ impl Engine {
     }
 
     /// Writes or removes a document; returns its new revision (0 when removed).
-    pub async fn put_document(&self, put: PutDocument) -> Result<u64, DocumentError> {
-        documents::access::put(&self.store, &[put]).await
+    pub fn put_document(&self, put: PutDocument) -> BoxFuture<'_, Result<u64, DocumentError>> {
+        Box::pin(async move { documents::access::put(&self.store, &[put]).await })
     }
 
     /// Writes and removes documents: all of them, or none if one has another revision than expected.
     /// Returns the revision of those that were written; 0 if all were removed.
-    pub async fn put_documents(&self, puts: &[PutDocument]) -> Result<u64, DocumentError> {
-        let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_documents");
-        documents::access::put(&self.store, puts).await
+    pub fn put_documents<'a>(
+        &'a self,
+        puts: &'a [PutDocument],
+    ) -> BoxFuture<'a, Result<u64, DocumentError>> {
+        Box::pin(async move {
+            let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_documents");
+            documents::access::put(&self.store, puts).await
+        })
     }
 
     /// All accounts that own buckets, each with the number of its buckets.
@@ -558,12 +616,10 @@ impl Engine {
 
     /// Gives new names to buckets that have lost theirs, and makes `owner` their owner. Returns the
     /// new names.
-    pub async fn adopt_buckets(&self, owner: AccountId) -> Result<Vec<BucketName>, BucketError> {
-        bucket::adopt::adopt(&self.store, owner).await
-    }
-
-    /// Whether any bucket belongs to the account.
-    pub fn owns_buckets(&self, owner: AccountId) -> Result<bool, BucketError> {
-        bucket::read::owns_any(&self.store, owner)
+    pub fn adopt_buckets(
+        &self,
+        owner: AccountId,
+    ) -> BoxFuture<'_, Result<Vec<BucketName>, BucketError>> {
+        Box::pin(bucket::adopt::adopt(&self.store, owner))
     }
 }

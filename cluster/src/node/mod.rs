@@ -14,6 +14,7 @@ use coffer_storage_engine::ports::World;
 use coffer_storage_engine::ports::network::{Network, Peer};
 use coffer_storage_engine::{Engine, EngineConfig, StartReport};
 use coffer_types::NodeId;
+use futures::future::BoxFuture;
 
 pub use self::recover::{RecoverOptions, Recovery, recover};
 pub use self::status::{ClusterStatus, NodeState, NodeStatus};
@@ -45,13 +46,15 @@ impl Node {
     /// Opens the node's store, after founding or joining a cluster if it is not a member yet.
     ///
     /// That waits for the peers without a limit, and logs for whom. A member starts without them.
-    pub async fn start(
+    pub fn start(
         config: NodeConfig,
         engine: EngineConfig,
         world: World,
         network: Arc<dyn Network>,
-    ) -> Result<Self, StartError> {
-        Box::pin(start::start(config, engine, Client { world, network })).await
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(
+            async move { Box::pin(start::start(config, engine, Client { world, network })).await },
+        )
     }
 
     /// The engine. Reads are current only after its barrier.
@@ -116,40 +119,51 @@ impl Node {
 
     /// Begins to move all data off the node with this id or address. The leader removes it when it
     /// is empty.
-    pub async fn drain(&self, node: &str) -> Result<NodeId, ChangeError> {
-        changes::request(&self.member, Operation::Drain, node).await
+    pub fn drain<'a>(&'a self, node: &'a str) -> BoxFuture<'a, Result<NodeId, ChangeError>> {
+        Box::pin(async move { changes::request(&self.member, Operation::Drain, node).await })
     }
 
     /// Keeps a node that is being drained.
-    pub async fn cancel_drain(&self, node: &str) -> Result<NodeId, ChangeError> {
-        changes::request(&self.member, Operation::CancelDrain, node).await
+    pub fn cancel_drain<'a>(&'a self, node: &'a str) -> BoxFuture<'a, Result<NodeId, ChangeError>> {
+        Box::pin(async move { changes::request(&self.member, Operation::CancelDrain, node).await })
     }
 
     /// Gives up a node that is away, and its shards, for good. Fails if objects may need them.
-    pub async fn remove(&self, node: &str) -> Result<NodeId, ChangeError> {
-        changes::request(&self.member, Operation::Remove, node).await
+    pub fn remove<'a>(&'a self, node: &'a str) -> BoxFuture<'a, Result<NodeId, ChangeError>> {
+        Box::pin(async move { changes::request(&self.member, Operation::Remove, node).await })
     }
 
     /// The same as [`Self::remove`], even if objects are lost with the node.
-    pub async fn remove_accepting_loss(&self, node: &str) -> Result<NodeId, ChangeError> {
-        changes::request(&self.member, Operation::RemoveAcceptingLoss, node).await
+    pub fn remove_accepting_loss<'a>(
+        &'a self,
+        node: &'a str,
+    ) -> BoxFuture<'a, Result<NodeId, ChangeError>> {
+        Box::pin(async move {
+            changes::request(&self.member, Operation::RemoveAcceptingLoss, node).await
+        })
     }
 
     /// Passes leadership on before a stop, so that the others need no election timeout.
-    pub async fn hand_over(&self) {
-        self.member.raft.hand_over().await;
+    pub fn hand_over(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.member.raft.hand_over().await;
+        })
     }
 
     /// Waits until the node cannot continue. The caller then stops it.
-    pub async fn until_exit(&self) -> Exit {
-        let exit = self.member.exit.subscribe().wait_for(Option::is_some).await;
-        exit.expect("it was waited for")
+    pub fn until_exit(&self) -> BoxFuture<'_, Exit> {
+        Box::pin(async move {
+            let exit = self.member.exit.subscribe().wait_for(Option::is_some).await;
+            exit.expect("it was waited for")
+        })
     }
 
     /// Ends all tasks and closes the engine. The node can be started again at once.
-    pub async fn stop(&self) -> Result<(), MetadataError> {
-        self.member.tasks.stop().await;
-        self.member.raft.stop().await;
-        self.member.engine.close().await
+    pub fn stop(&self) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(async move {
+            self.member.tasks.stop().await;
+            self.member.raft.stop().await;
+            self.member.engine.close().await
+        })
     }
 }

@@ -57,27 +57,29 @@ pub struct Recovery {
 }
 
 /// Recovers the stopped node in the configured directories. It contacts no other node.
-pub async fn recover(
+pub fn recover(
     storage: EngineConfig,
     world: World,
     options: RecoverOptions,
-) -> Result<Recovery, StartError> {
-    if inspect(&storage, &world).await?.is_some_and(|stored| stored.is_removed) {
-        return Err(StartError::Removed);
-    }
-    let client = Client { world, network: Arc::new(Offline) };
-    let opened = Opened::open(&storage, &client, LEVEL).await?;
-    let prepared = prepare(&opened, &options).await;
-    let closed = opened.close().await;
-    let Prepared { keep, recovery, term } = prepared?;
-    closed?;
-    let Some(term) = term else { return Ok(recovery) };
+) -> BoxFuture<'static, Result<Recovery, StartError>> {
+    Box::pin(async move {
+        if inspect(&storage, &world).await?.is_some_and(|stored| stored.is_removed) {
+            return Err(StartError::Removed);
+        }
+        let client = Client { world, network: Arc::new(Offline) };
+        let opened = Opened::open(&storage, &client, LEVEL).await?;
+        let prepared = prepare(&opened, &options).await;
+        let closed = opened.close().await;
+        let Prepared { keep, recovery, term } = prepared?;
+        closed?;
+        let Some(term) = term else { return Ok(recovery) };
 
-    let cluster = ClusterId::random(&*client.world.rand);
-    let opened = Opened::open(&storage, &client, LEVEL).await?;
-    let committed = commit(&opened, cluster, keep, term).await;
-    committed.and(opened.close().await)?;
-    Ok(Recovery { cluster: Some(cluster), ..recovery })
+        let cluster = ClusterId::random(&*client.world.rand);
+        let opened = Opened::open(&storage, &client, LEVEL).await?;
+        let committed = commit(&opened, cluster, keep, term).await;
+        committed.and(opened.close().await)?;
+        Ok(Recovery { cluster: Some(cluster), ..recovery })
+    })
 }
 
 struct Prepared {

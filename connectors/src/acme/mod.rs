@@ -5,6 +5,7 @@ mod transport;
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use instant_acme::{
     Account, AuthorizationStatus, Identifier, NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
 };
@@ -79,25 +80,35 @@ impl Authority {
     }
 
     /// Creates an account, which accepts the terms of service.
-    pub async fn register(&self, email: Option<&str>) -> Result<AccountKey, AcmeError> {
-        let contact = email.map(|email| format!("mailto:{email}"));
-        let contact = contact.as_deref();
-        let new = NewAccount {
-            contact: contact.as_slice(),
-            terms_of_service_agreed: true,
-            only_return_existing: false,
-        };
-        let builder = Account::builder_with_http(Box::new(self.transport.clone()));
-        let (account, credentials) = builder.create(&new, self.directory.clone(), None).await?;
-        let pkcs8 = Zeroizing::new(credentials.private_key().secret_pkcs8_der().to_vec());
-        Ok(AccountKey { url: account.id().to_owned(), pkcs8 })
+    pub fn register<'a>(
+        &'a self,
+        email: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<AccountKey, AcmeError>> {
+        Box::pin(async move {
+            let contact = email.map(|email| format!("mailto:{email}"));
+            let contact = contact.as_deref();
+            let new = NewAccount {
+                contact: contact.as_slice(),
+                terms_of_service_agreed: true,
+                only_return_existing: false,
+            };
+            let builder = Account::builder_with_http(Box::new(self.transport.clone()));
+            let (account, credentials) = builder.create(&new, self.directory.clone(), None).await?;
+            let pkcs8 = Zeroizing::new(credentials.private_key().secret_pkcs8_der().to_vec());
+            Ok(AccountKey { url: account.id().to_owned(), pkcs8 })
+        })
     }
 
     /// Reads the directory, for requests of this account.
-    pub async fn session(&self, account: &AccountKey) -> Result<Session, AcmeError> {
-        let builder = Account::builder_with_http(Box::new(self.transport.clone()));
-        let key = account.pkcs8.as_slice().into();
-        Ok(Session(builder.from_parts(account.url.clone(), key, self.directory.clone()).await?))
+    pub fn session<'a>(
+        &'a self,
+        account: &'a AccountKey,
+    ) -> BoxFuture<'a, Result<Session, AcmeError>> {
+        Box::pin(async move {
+            let builder = Account::builder_with_http(Box::new(self.transport.clone()));
+            let key = account.pkcs8.as_slice().into();
+            Ok(Session(builder.from_parts(account.url.clone(), key, self.directory.clone()).await?))
+        })
     }
 }
 
@@ -106,32 +117,34 @@ pub struct Session(Account);
 
 impl Session {
     /// Begins an order of one certificate for all names.
-    pub async fn order(
-        &self,
-        domains: &[String],
+    pub fn order<'a>(
+        &'a self,
+        domains: &'a [String],
         kind: ChallengeType,
-    ) -> Result<PendingOrder, AcmeError> {
-        let names: Vec<_> = domains.iter().cloned().map(Identifier::Dns).collect();
-        let mut order = self.0.new_order(&NewOrder::new(&names)).await.map_err(order_error)?;
-        let mut challenges = Vec::new();
-        let mut authorizations = order.authorizations();
-        while let Some(authorization) = authorizations.next().await {
-            let mut authorization = authorization?;
-            // Authorities remember recent validations.
-            if authorization.status == AuthorizationStatus::Valid {
-                continue;
+    ) -> BoxFuture<'a, Result<PendingOrder, AcmeError>> {
+        Box::pin(async move {
+            let names: Vec<_> = domains.iter().cloned().map(Identifier::Dns).collect();
+            let mut order = self.0.new_order(&NewOrder::new(&names)).await.map_err(order_error)?;
+            let mut challenges = Vec::new();
+            let mut authorizations = order.authorizations();
+            while let Some(authorization) = authorizations.next().await {
+                let mut authorization = authorization?;
+                // Authorities remember recent validations.
+                if authorization.status == AuthorizationStatus::Valid {
+                    continue;
+                }
+                let domain = authorization.identifier().to_string();
+                let challenge = authorization.challenge(kind.clone()).filter(|challenge| {
+                    challenge.token.len() <= TOKEN_MAX && domains.contains(&domain)
+                });
+                let Some(challenge) = challenge else {
+                    return Err(AcmeError::NoChallenge { kind, domain });
+                };
+                let key_authorization = challenge.key_authorization().as_str().to_owned();
+                challenges.push(Challenge { domain, key_authorization });
             }
-            let domain = authorization.identifier().to_string();
-            let challenge = authorization.challenge(kind.clone()).filter(|challenge| {
-                challenge.token.len() <= TOKEN_MAX && domains.contains(&domain)
-            });
-            let Some(challenge) = challenge else {
-                return Err(AcmeError::NoChallenge { kind, domain });
-            };
-            let key_authorization = challenge.key_authorization().as_str().to_owned();
-            challenges.push(Challenge { domain, key_authorization });
-        }
-        Ok(PendingOrder { order, kind, challenges })
+            Ok(PendingOrder { order, kind, challenges })
+        })
     }
 }
 
@@ -158,21 +171,23 @@ pub struct PendingOrder {
 
 impl PendingOrder {
     /// Requests validation, and then the certificate.
-    pub async fn complete(mut self) -> Result<Issued, AcmeError> {
-        let mut authorizations = self.order.authorizations();
-        while let Some(authorization) = authorizations.next().await {
-            let mut authorization = authorization?;
-            if authorization.status == AuthorizationStatus::Pending
-                && let Some(mut challenge) = authorization.challenge(self.kind.clone())
-            {
-                challenge.set_ready().await?;
+    pub fn complete(mut self) -> BoxFuture<'static, Result<Issued, AcmeError>> {
+        Box::pin(async move {
+            let mut authorizations = self.order.authorizations();
+            while let Some(authorization) = authorizations.next().await {
+                let mut authorization = authorization?;
+                if authorization.status == AuthorizationStatus::Pending
+                    && let Some(mut challenge) = authorization.challenge(self.kind.clone())
+                {
+                    challenge.set_ready().await?;
+                }
             }
-        }
-        if self.order.poll_ready(&POLLING).await? != OrderStatus::Ready {
-            return Err(AcmeError::Validation(self.validation_problem().await?));
-        }
-        let key = Zeroizing::new(self.order.finalize().await?);
-        Ok(Issued { chain: self.order.poll_certificate(&POLLING).await?, key })
+            if self.order.poll_ready(&POLLING).await? != OrderStatus::Ready {
+                return Err(AcmeError::Validation(self.validation_problem().await?));
+            }
+            let key = Zeroizing::new(self.order.finalize().await?);
+            Ok(Issued { chain: self.order.poll_certificate(&POLLING).await?, key })
+        })
     }
 
     /// The order says only that it is invalid. The reason is in one of its challenges.

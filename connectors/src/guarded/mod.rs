@@ -14,6 +14,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use reqwest::Method;
 use reqwest::header::{
     ACCEPT_ENCODING, CONTENT_ENCODING, HeaderMap, HeaderName, HeaderValue, LOCATION,
@@ -103,19 +104,25 @@ impl Default for GuardedClient {
 
 impl GuardedClient {
     /// Sends a request once, and follows its redirects.
-    pub async fn send(&self, request: &GuardedRequest) -> Result<GuardedResponse, GuardedError> {
-        let Timeouts { connect, read } = request.timeouts;
-        let response = tokio::time::timeout(connect + read, self.follow(request)).await;
-        let response = response.map_err(|_| GuardedError::ReadTimeout(connect + read))??;
-        // Passing such a body on would store compressed bytes as the content.
-        let has_other = |name, plain: &[u8]| {
-            let mut encodings = response.headers().get_all(name).iter();
-            encodings.any(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(plain))
-        };
-        if has_other(CONTENT_ENCODING, b"identity") || has_other(TRANSFER_ENCODING, b"chunked") {
-            return Err(GuardedError::Encoded);
-        }
-        Ok(GuardedResponse::new(Response(response), read))
+    pub fn send<'a>(
+        &'a self,
+        request: &'a GuardedRequest,
+    ) -> BoxFuture<'a, Result<GuardedResponse, GuardedError>> {
+        Box::pin(async move {
+            let Timeouts { connect, read } = request.timeouts;
+            let response = tokio::time::timeout(connect + read, self.follow(request)).await;
+            let response = response.map_err(|_| GuardedError::ReadTimeout(connect + read))??;
+            // Passing such a body on would store compressed bytes as the content.
+            let has_other = |name, plain: &[u8]| {
+                let mut encodings = response.headers().get_all(name).iter();
+                encodings.any(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(plain))
+            };
+            if has_other(CONTENT_ENCODING, b"identity") || has_other(TRANSFER_ENCODING, b"chunked")
+            {
+                return Err(GuardedError::Encoded);
+            }
+            Ok(GuardedResponse::new(Response(response), read))
+        })
     }
 
     async fn follow(&self, request: &GuardedRequest) -> Result<reqwest::Response, GuardedError> {

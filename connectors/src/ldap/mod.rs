@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
+use futures::future::BoxFuture;
 use futures::future::{Either, select};
 use ldap3::Ldap;
 use rustls::ClientConfig;
@@ -127,51 +128,67 @@ impl LdapClient {
     }
 
     /// The user with this name.
-    pub async fn find_by_name(&self, name: &str) -> Result<Option<Person>, LdapError> {
-        if name.is_empty() || name.len() > NAME_MAX || name.contains(char::is_control) {
-            return Ok(None);
-        }
-        self.find(&self.config.schema.name_attribute, name.as_bytes()).await
+    pub fn find_by_name<'a>(
+        &'a self,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<Option<Person>, LdapError>> {
+        Box::pin(async move {
+            if name.is_empty() || name.len() > NAME_MAX || name.contains(char::is_control) {
+                return Ok(None);
+            }
+            self.find(&self.config.schema.name_attribute, name.as_bytes()).await
+        })
     }
 
     /// The user with this ID.
-    pub async fn find_by_id(&self, id: &[u8]) -> Result<Option<Person>, LdapError> {
-        self.find(&self.config.schema.id_attribute, id).await
+    pub fn find_by_id<'a>(
+        &'a self,
+        id: &'a [u8],
+    ) -> BoxFuture<'a, Result<Option<Person>, LdapError>> {
+        Box::pin(self.find(&self.config.schema.id_attribute, id))
     }
 
     /// Whether the directory accepts this password for the user.
-    pub async fn verify(&self, dn: &str, password: &str) -> Result<bool, LdapError> {
-        // Without a name or a password, a bind is anonymous and may succeed (RFC 4513, section
-        // 5.1). A server written in C may end the password at a NUL.
-        if dn.is_empty()
-            || password.is_empty()
-            || password.contains('\0')
-            || password.len() > PASSWORD_MAX
-        {
-            return Ok(false);
-        }
-        let bind = |mut ldap: Ldap| async move {
-            let result = ldap.simple_bind(dn, password).await?;
-            if BIND_REJECTED.contains(&result.rc) {
-                tracing::debug!(dn, code = result.rc, "the directory rejected a user");
+    pub fn verify<'a>(
+        &'a self,
+        dn: &'a str,
+        password: &'a str,
+    ) -> BoxFuture<'a, Result<bool, LdapError>> {
+        Box::pin(async move {
+            // Without a name or a password, a bind is anonymous and may succeed (RFC 4513, section
+            // 5.1). A server written in C may end the password at a NUL.
+            if dn.is_empty()
+                || password.is_empty()
+                || password.contains('\0')
+                || password.len() > PASSWORD_MAX
+            {
                 return Ok(false);
             }
-            result.success()?;
-            Ok(true)
-        };
-        self.connected(bind).await
+            let bind = |mut ldap: Ldap| async move {
+                let result = ldap.simple_bind(dn, password).await?;
+                if BIND_REJECTED.contains(&result.rc) {
+                    tracing::debug!(dn, code = result.rc, "the directory rejected a user");
+                    return Ok(false);
+                }
+                result.success()?;
+                Ok(true)
+            };
+            self.connected(bind).await
+        })
     }
 
     /// Tests the connection, the service account, the search bases and the filters. With
     /// `needs_groups`, a directory without any group fails too.
-    pub async fn probe(&self, needs_groups: bool) -> Result<(), LdapError> {
-        let probe = |mut ldap: Ldap| async move {
-            self.bind_service_account(&mut ldap).await?;
-            self.config.schema.probe(&mut ldap).await?;
-            self.check_attributes(&mut ldap).await?;
-            self.config.schema.check_matches(&mut ldap, needs_groups).await
-        };
-        self.connected(probe).await
+    pub fn probe(&self, needs_groups: bool) -> BoxFuture<'_, Result<(), LdapError>> {
+        Box::pin(async move {
+            let probe = |mut ldap: Ldap| async move {
+                self.bind_service_account(&mut ldap).await?;
+                self.config.schema.probe(&mut ldap).await?;
+                self.check_attributes(&mut ldap).await?;
+                self.config.schema.check_matches(&mut ldap, needs_groups).await
+            };
+            self.connected(probe).await
+        })
     }
 
     async fn find(&self, attribute: &str, value: &[u8]) -> Result<Option<Person>, LdapError> {

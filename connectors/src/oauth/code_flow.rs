@@ -137,19 +137,27 @@ impl CodeFlow {
     }
 
     /// Redeems the code with which the browser came back.
-    pub async fn redeem(&self, attempt: Attempt<'_>, code: &str) -> Result<Tokens, OAuthError> {
-        let request = self
-            .client
-            .exchange_code(AuthorizationCode::new(code.to_owned()))
-            .set_redirect_uri(redirect_url(attempt)?)
-            .set_pkce_verifier(PkceCodeVerifier::new(attempt.verifier.to_owned()));
-        tokens(request.request_async(&self.transport).await)
+    pub fn redeem<'a>(
+        &'a self,
+        attempt: Attempt<'a>,
+        code: &'a str,
+    ) -> BoxFuture<'a, Result<Tokens, OAuthError>> {
+        Box::pin(async move {
+            let request = self
+                .client
+                .exchange_code(AuthorizationCode::new(code.to_owned()))
+                .set_redirect_uri(redirect_url(attempt)?)
+                .set_pkce_verifier(PkceCodeVerifier::new(attempt.verifier.to_owned()));
+            tokens(request.request_async(&self.transport).await)
+        })
     }
 
     /// Redeems a refresh token, which the provider may then invalidate.
-    pub async fn refresh(&self, token: &str) -> Result<Tokens, OAuthError> {
-        let token = RefreshToken::new(token.to_owned());
-        tokens(self.client.exchange_refresh_token(&token).request_async(&self.transport).await)
+    pub fn refresh<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Result<Tokens, OAuthError>> {
+        Box::pin(async move {
+            let token = RefreshToken::new(token.to_owned());
+            tokens(self.client.exchange_refresh_token(&token).request_async(&self.transport).await)
+        })
     }
 }
 

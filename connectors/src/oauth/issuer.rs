@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 use serde::Deserialize;
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
@@ -66,25 +67,27 @@ impl Issuer {
     }
 
     /// Its endpoints.
-    pub async fn discovery(&self) -> Result<Discovery, OAuthError> {
-        Ok(self.documents().await?.discovery.clone())
+    pub fn discovery(&self) -> BoxFuture<'_, Result<Discovery, OAuthError>> {
+        Box::pin(async move { Ok(self.documents().await?.discovery.clone()) })
     }
 
     /// The claims of a valid token for one of these audiences.
-    pub async fn verify(
-        &self,
-        token: &str,
-        audiences: &[String],
+    pub fn verify<'a>(
+        &'a self,
+        token: &'a str,
+        audiences: &'a [String],
         now: Timestamp,
-    ) -> Result<Claims, OAuthError> {
-        let verify =
-            |documents: Arc<Documents>| documents.keys.verify(token, &self.url, audiences, now);
-        let result = verify(self.documents().await?);
-        if matches!(result, Err(TokenProblem::Signature)) {
-            // The issuer may have a new key.
-            return Ok(verify(self.refresh().await?)?);
-        }
-        Ok(result?)
+    ) -> BoxFuture<'a, Result<Claims, OAuthError>> {
+        Box::pin(async move {
+            let verify =
+                |documents: Arc<Documents>| documents.keys.verify(token, &self.url, audiences, now);
+            let result = verify(self.documents().await?);
+            if matches!(result, Err(TokenProblem::Signature)) {
+                // The issuer may have a new key.
+                return Ok(verify(self.refresh().await?)?);
+            }
+            Ok(result?)
+        })
     }
 
     async fn documents(&self) -> Result<Arc<Documents>, OAuthError> {

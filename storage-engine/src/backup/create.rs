@@ -4,6 +4,7 @@
 use std::ops::Bound;
 
 use coffer_types::{ExtentId, GroupId};
+use futures::future::BoxFuture;
 use zeroize::Zeroizing;
 
 use super::packs::Packer;
@@ -70,26 +71,28 @@ struct Copied {
 
 impl Snapshot {
     /// Copies to the target what it lacks. Whatever an attempt has copied counts for the next one.
-    pub async fn back_up(
+    pub fn back_up<'a>(
         self,
-        repository: &Repository,
+        repository: &'a Repository,
         options: BackupOptions,
-        progress: &Progress,
-    ) -> Result<Made, BackupError> {
-        let store = self.store.clone();
-        index_check::passed(&store).await.map_err(|reason| match reason {
-            NotPassed::Damaged(why) => BackupError::Index(why),
-            NotPassed::DrivesFailed => BackupError::Index(
-                "a drive failed before the index was verified; restart the server".to_owned(),
-            ),
-            NotPassed::Closing => BackupError::Stopped,
-        })?;
-        // Both write documents.
-        let mut writer =
-            self.term.scope(Writer::open(repository, &store, !options.continues)).await?;
-        let made = self.term.scope(Box::pin(self.commit(&mut writer, options, progress))).await;
-        writer.unlock().await;
-        made
+        progress: &'a Progress,
+    ) -> BoxFuture<'a, Result<Made, BackupError>> {
+        Box::pin(async move {
+            let store = self.store.clone();
+            index_check::passed(&store).await.map_err(|reason| match reason {
+                NotPassed::Damaged(why) => BackupError::Index(why),
+                NotPassed::DrivesFailed => BackupError::Index(
+                    "a drive failed before the index was verified; restart the server".to_owned(),
+                ),
+                NotPassed::Closing => BackupError::Stopped,
+            })?;
+            // Both write documents.
+            let mut writer =
+                self.term.scope(Writer::open(repository, &store, !options.continues)).await?;
+            let made = self.term.scope(Box::pin(self.commit(&mut writer, options, progress))).await;
+            writer.unlock().await;
+            made
+        })
     }
 
     async fn commit(

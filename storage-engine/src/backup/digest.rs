@@ -1,6 +1,7 @@
 //! A hash of all rows, with which the simulator compares a backup with a full scan of its snapshot.
 
 use coffer_types::GroupId;
+use futures::future::BoxFuture;
 
 use super::{Backup, BackupError, Snapshot, chunks};
 use crate::index::TableId;
@@ -27,16 +28,18 @@ impl Snapshot {
 
 impl Backup {
     /// Hashes all rows as a restore reads them. Equal to [`Snapshot::rows_digest`].
-    pub async fn rows_digest(&self) -> Result<[u8; 32], BackupError> {
-        let mut hasher = blake3::Hasher::new();
-        for (group, rows) in all_groups().zip(&self.manifest.groups) {
-            for chunk in &rows.chunks {
-                for (key, value) in self.repository.table(chunk).await?.rows() {
-                    add_row(&mut hasher, group, &chunk.table, key, value);
+    pub fn rows_digest(&self) -> BoxFuture<'_, Result<[u8; 32], BackupError>> {
+        Box::pin(async move {
+            let mut hasher = blake3::Hasher::new();
+            for (group, rows) in all_groups().zip(&self.manifest.groups) {
+                for chunk in &rows.chunks {
+                    for (key, value) in self.repository.table(chunk).await?.rows() {
+                        add_row(&mut hasher, group, &chunk.table, key, value);
+                    }
                 }
             }
-        }
-        Ok(hasher.finalize().into())
+            Ok(hasher.finalize().into())
+        })
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 
 use super::BackupError;
 use crate::drive::is_media_error;
@@ -45,6 +46,9 @@ pub(super) fn files_of(chunk: &Chunk) -> impl Iterator<Item = File> {
     let packs = chunk.packed.iter().flat_map(|packed| &packed.packs).map(|pack| (PACKS, *pack));
     row_files_of(chunk).chain(places).chain(packs)
 }
+
+/// A backup's number, and its summary unless the manifest is unreadable.
+type NumberedSummary = (u64, Result<Summary, BackupError>);
 
 /// The backups in a target. Cheap to clone.
 #[derive(Clone)]
@@ -105,35 +109,40 @@ impl Repository {
     }
 
     /// Each backup by its number, or why it cannot be read; the newest first.
-    pub async fn list(&self) -> Result<Vec<(u64, Result<Summary, BackupError>)>, BackupError> {
-        let mut all = Vec::new();
-        for listed in self.listed().await? {
-            match self.manifest(listed).await {
-                Err(error @ BackupError::Target(_)) => return Err(error),
-                read => all.push((listed.number, read.map(|manifest| manifest.summary))),
+    pub fn list(&self) -> BoxFuture<'_, Result<Vec<NumberedSummary>, BackupError>> {
+        Box::pin(async move {
+            let mut all = Vec::new();
+            for listed in self.listed().await? {
+                match self.manifest(listed).await {
+                    Err(error @ BackupError::Target(_)) => return Err(error),
+                    read => all.push((listed.number, read.map(|manifest| manifest.summary))),
+                }
             }
-        }
-        Ok(all)
+            Ok(all)
+        })
     }
 
     /// Finds a backup. One that cannot be read is never passed over for an older one.
-    pub async fn find(&self, which: Which) -> Result<Backup, BackupError> {
-        for listed in self.listed().await? {
-            if matches!(which, Which::Number(number) if number != listed.number) {
-                continue;
+    pub fn find(&self, which: Which) -> BoxFuture<'_, Result<Backup, BackupError>> {
+        Box::pin(async move {
+            for listed in self.listed().await? {
+                if matches!(which, Which::Number(number) if number != listed.number) {
+                    continue;
+                }
+                let manifest = self.manifest(listed).await?;
+                // To the second, as times are shown.
+                if !matches!(which, Which::At(at) if manifest.summary.time.as_secs() > at.as_secs())
+                {
+                    return Ok(Backup {
+                        number: listed.number,
+                        manifest,
+                        repository: self.clone(),
+                        unlocked: None,
+                    });
+                }
             }
-            let manifest = self.manifest(listed).await?;
-            // To the second, as times are shown.
-            if !matches!(which, Which::At(at) if manifest.summary.time.as_secs() > at.as_secs()) {
-                return Ok(Backup {
-                    number: listed.number,
-                    manifest,
-                    repository: self.clone(),
-                    unlocked: None,
-                });
-            }
-        }
-        Err(BackupError::NoBackup)
+            Err(BackupError::NoBackup)
+        })
     }
 
     /// The newest first.

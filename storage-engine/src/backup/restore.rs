@@ -12,6 +12,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use futures::future::BoxFuture;
+
 use super::fill::{Filling, Layouts, free_space};
 use super::plan::Plan;
 use super::{Backup, BackupError, Progress, Stage, chunks};
@@ -59,48 +61,57 @@ impl Backup {
     /// A key that is given has to be the backup's for its secrets to open; it is written to the
     /// drives if `writes_key`. With `accept_loss`, damaged packs give what they can. Returns the
     /// number of extents that the store lacks.
-    pub async fn restore_drives(
-        &self,
+    pub fn restore_drives<'a>(
+        &'a self,
         mut config: EngineConfig,
         writes_key: bool,
-        world: &World,
-        progress: &Progress,
-    ) -> Result<u64, BackupError> {
-        let fs = &*world.file_system;
-        let mut drives = Restoring::begin_all(fs, &config.drives).map_err(BackupError::store)?;
-        // The first drives get the indexes and dumps, which a store keeps on its largest.
-        drives.sort_by_cached_key(|drive| {
-            Reverse(fs.space(drive.root()).ok().and_then(|space| space.total.checked_ilog2()))
-        });
-        config.drives = drives.iter().map(|drive| PathBuf::from(drive.root())).collect();
-        let manifest = Blob::of(&self.manifest.encode()).name();
-        let job = &format!("{manifest} {} {}", drives.len(), config.protection.parity);
-        let fresh =
-            Attempt { config: &config, world, progress, drives: &drives, job, is_resumed: false };
-        let Filled { loaded, lacking } = match self.resume(fresh).await? {
-            Some(filled) => filled,
-            None => {
-                for drive in &drives {
-                    drive.clear(fs).map_err(BackupError::store)?;
+        world: &'a World,
+        progress: &'a Progress,
+    ) -> BoxFuture<'a, Result<u64, BackupError>> {
+        Box::pin(async move {
+            let fs = &*world.file_system;
+            let mut drives =
+                Restoring::begin_all(fs, &config.drives).map_err(BackupError::store)?;
+            // The first drives get the indexes and dumps, which a store keeps on its largest.
+            drives.sort_by_cached_key(|drive| {
+                Reverse(fs.space(drive.root()).ok().and_then(|space| space.total.checked_ilog2()))
+            });
+            config.drives = drives.iter().map(|drive| PathBuf::from(drive.root())).collect();
+            let manifest = Blob::of(&self.manifest.encode()).name();
+            let job = &format!("{manifest} {} {}", drives.len(), config.protection.parity);
+            let fresh = Attempt {
+                config: &config,
+                world,
+                progress,
+                drives: &drives,
+                job,
+                is_resumed: false,
+            };
+            let Filled { loaded, lacking } = match self.resume(fresh).await? {
+                Some(filled) => filled,
+                None => {
+                    for drive in &drives {
+                        drive.clear(fs).map_err(BackupError::store)?;
+                    }
+                    self.fill_drives(fresh, fresh.format()?).await?
                 }
-                self.fill_drives(fresh, fresh.format()?).await?
+            };
+            // From here on the drives get another identity, with which they cannot be resumed.
+            for drive in &drives {
+                drive.set_job(fs, "").map_err(BackupError::store)?;
             }
-        };
-        // From here on the drives get another identity, with which they cannot be resumed.
-        for drive in &drives {
-            drive.set_job(fs, "").map_err(BackupError::store)?;
-        }
-        let (store, key) = (self.manifest.store, writes_key.then_some(&loaded.key));
-        for (restoring, Member { pool, .. }) in drives.into_iter().zip(&loaded.members) {
-            let (drive, mount_point) = (pool.drive(), pool.is_mount());
-            let incompatible = loaded.identity.incompatible | self.manifest.features;
-            let identity =
-                Identity { drive, store, mount_point, incompatible, ..loaded.identity.clone() };
-            let finished =
-                restoring.finish(&*pool.world().file_system, pool.paths(), &identity, key);
-            finished.map_err(BackupError::store)?;
-        }
-        Ok(lacking)
+            let (store, key) = (self.manifest.store, writes_key.then_some(&loaded.key));
+            for (restoring, Member { pool, .. }) in drives.into_iter().zip(&loaded.members) {
+                let (drive, mount_point) = (pool.drive(), pool.is_mount());
+                let incompatible = loaded.identity.incompatible | self.manifest.features;
+                let identity =
+                    Identity { drive, store, mount_point, incompatible, ..loaded.identity.clone() };
+                let finished =
+                    restoring.finish(&*pool.world().file_system, pool.paths(), &identity, key);
+                finished.map_err(BackupError::store)?;
+            }
+            Ok(lacking)
+        })
     }
 
     /// Continues an interrupted restore; `None` if the drives have to be emptied instead.

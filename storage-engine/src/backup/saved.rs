@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use coffer_types::{BucketName, ExtentId, GroupId, ObjectKey, PartNumber, VersionSeq};
+use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt};
 
 use super::repository::{PACKS, PLACES, if_whole, path};
@@ -43,19 +44,30 @@ pub(super) type History = (ObjectKey, Vec<SavedVersion>);
 
 impl Backup {
     /// The bucket that had this name.
-    pub async fn bucket(&self, name: &BucketName) -> Result<SavedBucket, BackupError> {
-        let missing = || BackupError::NoBucket(name.clone(), self.number);
-        let named = self.row::<NameRow>(GroupId::SYSTEM, name.as_str().as_bytes()).await?;
-        let named = named.ok_or_else(missing)?;
-        let row = self.row::<BucketRow>(named.group()?, &named.bucket.to_bytes()).await?;
-        let row = row.filter(|row| row.state == BucketState::Open).ok_or_else(missing)?;
-        Ok(SavedBucket { info: create::info(name.clone(), named, row.clone())?, row })
+    pub fn bucket<'a>(
+        &'a self,
+        name: &'a BucketName,
+    ) -> BoxFuture<'a, Result<SavedBucket, BackupError>> {
+        Box::pin(async move {
+            let missing = || BackupError::NoBucket(name.clone(), self.number);
+            let named = self.row::<NameRow>(GroupId::SYSTEM, name.as_str().as_bytes()).await?;
+            let named = named.ok_or_else(missing)?;
+            let row = self.row::<BucketRow>(named.group()?, &named.bucket.to_bytes()).await?;
+            let row = row.filter(|row| row.state == BucketState::Open).ok_or_else(missing)?;
+            Ok(SavedBucket { info: create::info(name.clone(), named, row.clone())?, row })
+        })
     }
 
     /// A document that is not sealed.
-    pub async fn document(&self, kind: &str, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
-        let row = self.row::<DocumentRow>(GroupId::SYSTEM, &document_key(kind, name)).await?;
-        Ok(row.filter(|row| !row.sealed).map(|row| row.bytes))
+    pub fn document<'a>(
+        &'a self,
+        kind: &'a str,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, BackupError>> {
+        Box::pin(async move {
+            let row = self.row::<DocumentRow>(GroupId::SYSTEM, &document_key(kind, name)).await?;
+            Ok(row.filter(|row| !row.sealed).map(|row| row.bytes))
+        })
     }
 
     /// Appends the versions of a chunk whose rows begin with `stem`.

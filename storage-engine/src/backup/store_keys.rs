@@ -1,6 +1,7 @@
 //! Finds the store key of a backup that is older than a rotation.
 
 use coffer_types::GroupId;
+use futures::future::BoxFuture;
 
 use super::repository::{Listed, if_whole};
 use super::{Backup, BackupError, Repository, Which};
@@ -37,21 +38,26 @@ impl Backup {
     }
 
     /// Its store key, if that is `key`, or if a later backup in the same target was made with `key`.
-    pub async fn key_from(&self, key: &StoreKey) -> Result<Option<StoreKey>, BackupError> {
-        if self.opens_with(key) {
-            return Ok(Some(key.clone()));
-        }
-        for listed in self.repository.listed().await? {
-            if listed.number <= self.number {
-                break;
+    pub fn key_from<'a>(
+        &'a self,
+        key: &'a StoreKey,
+    ) -> BoxFuture<'a, Result<Option<StoreKey>, BackupError>> {
+        Box::pin(async move {
+            if self.opens_with(key) {
+                return Ok(Some(key.clone()));
             }
-            let result = self.key_through(listed.number, key).await;
-            // Other errors are skipped: damage in a later backup may be why this one is restored.
-            if matches!(result, Ok(Some(_)) | Err(BackupError::Target(_))) {
-                return result;
+            for listed in self.repository.listed().await? {
+                if listed.number <= self.number {
+                    break;
+                }
+                let result = self.key_through(listed.number, key).await;
+                // Other errors are skipped: damage in a later backup may be why this one is restored.
+                if matches!(result, Ok(Some(_)) | Err(BackupError::Target(_))) {
+                    return result;
+                }
             }
-        }
-        Ok(None)
+            Ok(None)
+        })
     }
 
     async fn key_through(

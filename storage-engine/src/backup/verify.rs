@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 
 use super::repository::{DAMAGED, File, files_of, if_whole, path};
 use super::{BackupError, Progress, Repository, Stage};
@@ -23,37 +24,44 @@ pub struct Verified {
 impl Repository {
     /// Compares each file with its name, once however many backups have it. Damaged files are noted
     /// in the target, so that the next backup does not count on them.
-    pub async fn verify(&self, progress: &Progress) -> Result<Verified, BackupError> {
-        let mut verified = Verified::default();
-        let mut files = BTreeMap::<File, BTreeSet<u64>>::new();
-        for listed in self.listed().await? {
-            let number = listed.number;
-            verified.whole.insert(number);
-            let Some(manifest) = if_whole(self.manifest(listed).await)? else {
-                verified.note([number], format!("{} is damaged", listed.path()));
-                continue;
-            };
-            if manifest.summary.lacking > 0 {
-                let why = format!("backup {number} lacks objects that the store could not read");
-                verified.note([number], why);
+    pub fn verify<'a>(
+        &'a self,
+        progress: &'a Progress,
+    ) -> BoxFuture<'a, Result<Verified, BackupError>> {
+        Box::pin(async move {
+            let mut verified = Verified::default();
+            let mut files = BTreeMap::<File, BTreeSet<u64>>::new();
+            for listed in self.listed().await? {
+                let number = listed.number;
+                verified.whole.insert(number);
+                let Some(manifest) = if_whole(self.manifest(listed).await)? else {
+                    verified.note([number], format!("{} is damaged", listed.path()));
+                    continue;
+                };
+                if manifest.summary.lacking > 0 {
+                    let why =
+                        format!("backup {number} lacks objects that the store could not read");
+                    verified.note([number], why);
+                }
+                for file in manifest.chunks().flat_map(files_of) {
+                    files.entry(file).or_default().insert(number);
+                }
             }
-            for file in manifest.chunks().flat_map(files_of) {
-                files.entry(file).or_default().insert(number);
+            if verified.whole.is_empty() && verified.damaged.is_empty() {
+                return Err(BackupError::NoBackup);
             }
-        }
-        if verified.whole.is_empty() && verified.damaged.is_empty() {
-            return Err(BackupError::NoBackup);
-        }
-        progress.begin(Stage::Bytes, files.keys().fold(0, |sum, it| sum.saturating_add(it.1.len)));
-        for (file, backups) in files {
-            if if_whole(self.read(file).await)?.is_some() {
-                verified.bytes += file.1.len;
-                progress.advance(file.1.len);
-            } else {
-                self.report(file, backups, &mut verified).await?;
+            progress
+                .begin(Stage::Bytes, files.keys().fold(0, |sum, it| sum.saturating_add(it.1.len)));
+            for (file, backups) in files {
+                if if_whole(self.read(file).await)?.is_some() {
+                    verified.bytes += file.1.len;
+                    progress.advance(file.1.len);
+                } else {
+                    self.report(file, backups, &mut verified).await?;
+                }
             }
-        }
-        Ok(verified)
+            Ok(verified)
+        })
     }
 
     /// Reports a file that these backups need, unless a server has pruned them meanwhile.

@@ -75,8 +75,3 @@ pub(crate) fn owners(store: &Store) -> Result<BTreeMap<AccountId, usize>, Bucket
     }
     Ok(owners)
 }
-
-/// Whether any bucket belongs to an account.
-pub(crate) fn owns_any(store: &Store, owner: AccountId) -> Result<bool, BucketError> {
-    Ok(query::owns_any(&store.view(GroupId::SYSTEM), owner)?)
-}

@@ -4,6 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 
 use coffer_types::{ChecksumValue, GroupId};
+use futures::future::BoxFuture;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::bucket::BucketRef;
@@ -69,24 +70,32 @@ impl Staged {
     }
 
     /// Opens at most `len` of its bytes, from `first` on. They can be read as long as it exists.
-    pub async fn read(&self, first: u64, len: u64) -> Result<ByteStream, ObjectError> {
-        let Taken { size, extents, small, key, .. } = &*self.taken;
-        let whole = extents.iter().map(|new| ExtentRun { extent: new.id, offset: 0, len: new.len });
-        let range = Span { first, len: len.min(size.saturating_sub(first)) };
-        let content =
-            Content::of_body(&self.store, &whole.collect::<Vec<_>>(), *size, key.clone(), range);
-        let stored = match (small.first(), content.runs.first()) {
-            (Some(small), Some(run)) => {
-                let [first, len] =
-                    [run.offset, run.len].map(|it| usize::try_from(it).expect("small"));
-                Some(Opened::Whole(small.bytes.slice(first..first + len)))
-            }
-            _ => content.read(&self.store, self.group).await?,
-        };
-        let Some(stored) = stored else { return Ok(stream::empty().boxed()) };
-        Ok(match content.decrypt(&self.store, stored)? {
-            Opened::Whole(bytes) => once(bytes),
-            Opened::Pieces(pieces) => pieces.map_err(ObjectError::from).boxed(),
+    pub fn read(&self, first: u64, len: u64) -> BoxFuture<'_, Result<ByteStream, ObjectError>> {
+        Box::pin(async move {
+            let Taken { size, extents, small, key, .. } = &*self.taken;
+            let whole =
+                extents.iter().map(|new| ExtentRun { extent: new.id, offset: 0, len: new.len });
+            let range = Span { first, len: len.min(size.saturating_sub(first)) };
+            let content = Content::of_body(
+                &self.store,
+                &whole.collect::<Vec<_>>(),
+                *size,
+                key.clone(),
+                range,
+            );
+            let stored = match (small.first(), content.runs.first()) {
+                (Some(small), Some(run)) => {
+                    let [first, len] =
+                        [run.offset, run.len].map(|it| usize::try_from(it).expect("small"));
+                    Some(Opened::Whole(small.bytes.slice(first..first + len)))
+                }
+                _ => content.read(&self.store, self.group).await?,
+            };
+            let Some(stored) = stored else { return Ok(stream::empty().boxed()) };
+            Ok(match content.decrypt(&self.store, stored)? {
+                Opened::Whole(bytes) => once(bytes),
+                Opened::Pieces(pieces) => pieces.map_err(ObjectError::from).boxed(),
+            })
         })
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::{ClusterId, NodeId};
+use futures::future::BoxFuture;
 
 use super::{Engine, EngineConfig, OpenError, StartReport};
 use crate::documents::DocumentView;
@@ -13,23 +14,25 @@ use crate::replica::{Barrier, ClusterLinks, LeaderTerm, Replica, Topology, found
 
 impl Engine {
     /// Opens a member of a cluster. This needs no leader, and never formats a store.
-    pub async fn open_member(
+    pub fn open_member(
         config: EngineConfig,
         world: World,
         links: ClusterLinks,
-    ) -> Result<(Self, StartReport), OpenError> {
-        let (store, report) = crate::start::open_with(config, world, Some(links)).await?;
-        Ok((Self { store }, report))
+    ) -> BoxFuture<'static, Result<(Self, StartReport), OpenError>> {
+        Box::pin(async move {
+            let (store, report) = crate::start::open_with(config, world, Some(links)).await?;
+            Ok((Self { store }, report))
+        })
     }
 
     /// Makes this store the only voter of a new cluster. It must then be closed, and opened with
     /// [`Self::open_member`].
-    pub async fn found_cluster(
+    pub fn found_cluster(
         &self,
         cluster: ClusterId,
         address: String,
-    ) -> Result<(), MetadataError> {
-        founding::found(&self.store, cluster, address).await
+    ) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(founding::found(&self.store, cluster, address))
     }
 
     /// The handle for consensus; `None` without peers.
@@ -58,8 +61,8 @@ impl Engine {
     }
 
     /// Waits until this node shows everything that any node has acknowledged.
-    pub async fn barrier(&self) -> Result<Barrier, MetadataError> {
-        self.store.barrier().await
+    pub fn barrier(&self) -> BoxFuture<'_, Result<Barrier, MetadataError>> {
+        Box::pin(self.store.barrier())
     }
 
     /// The term of a barrier, if this node is its leader.
@@ -73,11 +76,13 @@ impl Engine {
     }
 
     /// Returns once this node does not lead in this term; never without peers.
-    pub async fn until_term_ends(&self, term: LeaderTerm) {
-        match self.store.cluster() {
-            Some(cluster) => cluster.until_term_ends(term).await,
-            None => std::future::pending().await,
-        }
+    pub fn until_term_ends(&self, term: LeaderTerm) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            match self.store.cluster() {
+                Some(cluster) => cluster.until_term_ends(term).await,
+                None => std::future::pending().await,
+            }
+        })
     }
 
     /// Starts a job in the scope of each term that this node leads, and drops it when the term ends.

@@ -4,6 +4,7 @@ mod lost;
 mod store_key;
 
 use coffer_types::AccountId;
+use futures::future::BoxFuture;
 
 use super::Engine;
 use crate::bucket::BucketRef;
@@ -46,26 +47,29 @@ impl Engine {
     }
 
     /// Changes a key, and returns it as it is afterwards; a deleted one as it was.
-    pub async fn change_encryption_key(
-        &self,
-        key: &KeyRef,
+    pub fn change_encryption_key<'a>(
+        &'a self,
+        key: &'a KeyRef,
         change: KeyChange,
-    ) -> Result<KeyInfo, KeyError> {
-        keys::manage::change(&self.store, key, change).await
+    ) -> BoxFuture<'a, Result<KeyInfo, KeyError>> {
+        Box::pin(keys::manage::change(&self.store, key, change))
     }
 
     /// The buckets that have versions under a key. This reads the metadata of all versions of its
     /// account.
-    pub async fn encryption_key_usage(&self, key: &KeyRef) -> Result<Vec<KeyUsage>, KeyError> {
-        keys::usage::of_key(&self.store, key).await
+    pub fn encryption_key_usage<'a>(
+        &'a self,
+        key: &'a KeyRef,
+    ) -> BoxFuture<'a, Result<Vec<KeyUsage>, KeyError>> {
+        Box::pin(keys::usage::of_key(&self.store, key))
     }
 
     /// As [`Self::begin_upload`], and also returns how the upload is encrypted and when it expires.
-    pub async fn begin_described_upload(
+    pub fn begin_described_upload(
         &self,
         begin: BeginUpload,
-    ) -> Result<BeginDone, ObjectError> {
-        multipart::begin::begin_described(&self.store, begin).await
+    ) -> BoxFuture<'_, Result<BeginDone, ObjectError>> {
+        Box::pin(multipart::begin::begin_described(&self.store, begin))
     }
 
     /// Fails if an upload, open or recently completed, is not encrypted as `expected`.

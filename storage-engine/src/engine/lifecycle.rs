@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+
 use super::Engine;
 use crate::bucket::{BucketError, BucketRef};
 use crate::lifecycle::{
@@ -12,8 +14,8 @@ use crate::lifecycle::{
 impl Engine {
     /// Shortens the day that lifecycle rules count, for tests. Only the start that creates the store
     /// can choose a length; later ones can use that one, or 24 hours. Locks are not affected.
-    pub async fn set_lifecycle_day(&self, length: Duration) -> Result<(), DayError> {
-        day::set(&self.store, length).await
+    pub fn set_lifecycle_day(&self, length: Duration) -> BoxFuture<'_, Result<(), DayError>> {
+        Box::pin(day::set(&self.store, length))
     }
 
     /// Starts to carry out lifecycle rules, once. Nothing expires before this call.
@@ -28,12 +30,12 @@ impl Engine {
 
     /// Replaces the rules of a bucket, or removes them. When this returns, the earlier rules remove
     /// nothing more. A bucket that had no rules accepts the clock as right.
-    pub async fn set_lifecycle(
-        &self,
-        bucket: &BucketRef,
+    pub fn set_lifecycle<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         rules: Option<LifecycleRules>,
-    ) -> Result<(), BucketError> {
-        rules::set(&self.store, bucket, rules).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(rules::set(&self.store, bucket, rules))
     }
 
     /// What draft rules would remove, among a bounded number of versions and uploads.

@@ -1,6 +1,7 @@
 //! The calls about the shards of a cluster.
 
 use coffer_types::NodeId;
+use futures::future::BoxFuture;
 
 use super::{Drain, DriveChangeError, Engine, Moved, Moving, Redundancy, ShardSafety};
 use crate::background::cluster::{safety, space, throttle};
@@ -34,8 +35,8 @@ pub struct Rebalancing {
 impl Engine {
     /// Sets bits of [`crate::format::identity`] on the drives, so that older versions reject them.
     /// Call it before every write that needs them; only the first call costs anything.
-    pub async fn require_feature(&self, bits: u64) -> Result<(), MetadataError> {
-        self.store.require_feature(bits).await
+    pub fn require_feature(&self, bits: u64) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(self.store.require_feature(bits))
     }
 
     /// The state of a cluster's rebalancer. This needs no leader.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_types::{StoreId, WriterEpoch};
+use futures::future::BoxFuture;
 use futures::future::join_all;
 
 use super::{Engine, OpenError};
@@ -27,13 +28,15 @@ impl Engine {
 
     /// Whether the store opened read-only, but all its drives are there and have space by now. Then
     /// opening it again makes it writable.
-    pub async fn has_regained_space(&self) -> bool {
-        let members = Arc::clone(&self.store.drives().members());
-        if !self.store.drives().set().is_read_only() || members.away().next().is_some() {
-            return false;
-        }
-        let checks = members.in_service().map(|pool| pool.run("space", has_space));
-        join_all(checks).await.into_iter().all(|result| result == Some(true))
+    pub fn has_regained_space(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let members = Arc::clone(&self.store.drives().members());
+            if !self.store.drives().set().is_read_only() || members.away().next().is_some() {
+                return false;
+            }
+            let checks = members.in_service().map(|pool| pool.run("space", has_space));
+            join_all(checks).await.into_iter().all(|result| result == Some(true))
+        })
     }
 
     /// What an empty node needs to join this store.
@@ -52,28 +55,31 @@ impl Engine {
     }
 
     /// Whether this member has accepted a loss since it got its raft id.
-    pub async fn has_lost_log(&self) -> Result<bool, OpenError> {
-        install::has_lost_log(&self.store).await
+    pub fn has_lost_log(&self) -> BoxFuture<'_, Result<bool, OpenError>> {
+        Box::pin(install::has_lost_log(&self.store))
     }
 
     /// Records that this member's state cannot be trusted under its current cluster and raft id.
-    pub async fn mark_lost_log(&self) -> Result<(), OpenError> {
-        install::mark_lost_log(&self.store).await
+    pub fn mark_lost_log(&self) -> BoxFuture<'_, Result<(), OpenError>> {
+        Box::pin(install::mark_lost_log(&self.store))
     }
 
     /// Records that this node was removed, so that it does not start again.
-    pub async fn mark_removed(&self) -> Result<(), OpenError> {
-        install::mark_removed(&self.store).await
+    pub fn mark_removed(&self) -> BoxFuture<'_, Result<(), OpenError>> {
+        Box::pin(install::mark_removed(&self.store))
     }
 
     /// How much could be read with only the drives in these cluster slots.
-    pub async fn readability(&self, slots: BTreeSet<u16>) -> Result<Readability, OpenError> {
-        install::readability(&self.store, slots).await
+    pub fn readability(
+        &self,
+        slots: BTreeSet<u16>,
+    ) -> BoxFuture<'_, Result<Readability, OpenError>> {
+        Box::pin(install::readability(&self.store, slots))
     }
 
     /// Keeps this node's shards up to an epoch even if no metadata refers to them.
-    pub async fn keep_orphans(&self, epoch: WriterEpoch) -> Result<(), OpenError> {
-        install::keep_orphans(&self.store, epoch).await
+    pub fn keep_orphans(&self, epoch: WriterEpoch) -> BoxFuture<'_, Result<(), OpenError>> {
+        Box::pin(install::keep_orphans(&self.store, epoch))
     }
 }
 

@@ -1,16 +1,18 @@
 //! The quotas of buckets.
 
+use futures::future::BoxFuture;
+
 use super::Engine;
 use crate::bucket::{BucketError, BucketRef, QuotaUsage, quota};
 
 impl Engine {
     /// Sets or removes the quota of a bucket. One below its usage only stops its growth.
-    pub async fn set_quota(
-        &self,
-        bucket: &BucketRef,
+    pub fn set_quota<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
         bytes: Option<u64>,
-    ) -> Result<(), BucketError> {
-        quota::set(&self.store, bucket, bytes).await
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(quota::set(&self.store, bucket, bytes))
     }
 
     /// The quota of a bucket, and its usage.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coffer_types::GroupId;
+use futures::future::BoxFuture;
 
 use crate::engine::Engine;
 use crate::error::OpenError;
@@ -17,12 +18,14 @@ use crate::tasks::blocking;
 impl Engine {
     /// The buckets of a stopped store whose encrypted versions nobody could read after
     /// [`crate::replace_lost_key`]. There are none if the store key is not lost.
-    pub async fn versions_lost_with_store_key(
+    pub fn versions_lost_with_store_key(
         config: EngineConfig,
         world: World,
-    ) -> Result<Vec<KeyUsage>, OpenError> {
-        let work_world = world.clone();
-        blocking(&world, move || survey(config, work_world)).await?
+    ) -> BoxFuture<'static, Result<Vec<KeyUsage>, OpenError>> {
+        Box::pin(async move {
+            let work_world = world.clone();
+            blocking(&world, move || survey(config, work_world)).await?
+        })
     }
 }
 

@@ -1,5 +1,7 @@
 //! The part of the façade that rotates the store key.
 
+use futures::future::BoxFuture;
+
 use crate::engine::Engine;
 use crate::format::store_key::{StoreKey, StoreKeyId};
 use crate::keys::{StoreKeyError, StoreKeyStatus, store_key};
@@ -17,26 +19,29 @@ impl Engine {
 
     /// Makes `next`, or a generated key, the store key. The previous one opens the store until
     /// [`Self::retire_store_key`].
-    pub async fn rotate_store_key(&self, next: Option<StoreKey>) -> Result<(), StoreKeyError> {
-        store_key::rotate(&self.store, next).await
+    pub fn rotate_store_key(
+        &self,
+        next: Option<StoreKey>,
+    ) -> BoxFuture<'_, Result<(), StoreKeyError>> {
+        Box::pin(store_key::rotate(&self.store, next))
     }
 
     /// This node's part of a rotation: updates its drives, and records which key it would start
     /// with. `configured` is the key in its settings now.
-    pub async fn follow_store_key(
+    pub fn follow_store_key(
         &self,
         configured: Option<StoreKeyId>,
-    ) -> Result<(), StoreKeyError> {
-        store_key::follow(&self.store, configured).await
+    ) -> BoxFuture<'_, Result<(), StoreKeyError>> {
+        Box::pin(store_key::follow(&self.store, configured))
     }
 
     /// Encrypts all secrets with the current key.
-    pub async fn reseal_secrets(&self) -> Result<(), StoreKeyError> {
-        store_key::reseal_secrets(&self.store).await
+    pub fn reseal_secrets(&self) -> BoxFuture<'_, Result<(), StoreKeyError>> {
+        Box::pin(store_key::reseal_secrets(&self.store))
     }
 
     /// Ends the overlap. Unless `is_forced`, fails while a node could not start without it.
-    pub async fn retire_store_key(&self, is_forced: bool) -> Result<(), StoreKeyError> {
-        store_key::retire(&self.store, is_forced).await
+    pub fn retire_store_key(&self, is_forced: bool) -> BoxFuture<'_, Result<(), StoreKeyError>> {
+        Box::pin(store_key::retire(&self.store, is_forced))
     }
 }

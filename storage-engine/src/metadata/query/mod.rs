@@ -11,7 +11,7 @@ mod versions;
 
 use std::ops::Bound;
 
-use coffer_types::{AccountId, BucketId, BucketName, ObjectKey, VersionSeq};
+use coffer_types::{BucketId, BucketName, ObjectKey, VersionSeq};
 
 use super::MetadataError;
 use super::rows::{
@@ -96,12 +96,6 @@ pub(crate) fn names(
         found.push((bucket_name(&key)?, row));
     }
     Ok((found, false))
-}
-
-/// Whether an account owns a bucket.
-pub(crate) fn owns_any(view: &IndexView, owner: AccountId) -> Result<bool, MetadataError> {
-    let list = ListBuckets { owner, prefix: String::new(), after: None, limit: 1 };
-    Ok(!names(view, &list)?.0.is_empty())
 }
 
 /// The bucket name of a key of `names`.
