@@ -83,9 +83,9 @@ pub use session::*;
 pub use setting::*;
 pub use share::*;
 pub use sso::*;
-pub use table::ENDPOINTS;
 #[cfg(feature = "openapi")]
 pub use table::openapi_document;
+pub use table::{ENDPOINTS, Visitor, visit_endpoints};
 pub use token::*;
 pub use totp::*;
 pub use user::*;

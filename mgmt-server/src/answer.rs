@@ -6,20 +6,22 @@ use std::hash::{DefaultHasher, Hasher};
 
 use axum::body::Body;
 use axum::response::Response;
-use coffer_mgmt_api::{Endpoint, JSON_TYPE, Method, REQUEST_ID_HEADER, has_fields};
+use coffer_mgmt_api::{JSON_TYPE, Line, Method, REQUEST_ID_HEADER, has_fields};
 use coffer_types::RequestId;
 use hyper::header::{self, HeaderValue};
 use hyper::{HeaderMap, StatusCode};
 use serde::Serialize;
 
+/// The body of a success as JSON; `None` for a type without fields.
+pub(crate) fn body<T: Serialize>(value: &T) -> Option<Vec<u8>> {
+    has_fields::<T>().then(|| json(value))
+}
+
 /// The response of an endpoint that succeeded. `asked` are the headers of the request.
-pub(crate) fn success<E: Endpoint>(answer: &E::Answer, asked: &HeaderMap) -> Response {
-    let status = StatusCode::from_u16(E::LINE.status).expect("the table has real statuses");
-    if !has_fields::<E::Answer>() {
-        return bare(status);
-    }
-    let body = json(answer);
-    if E::LINE.method != Method::Get {
+pub(crate) fn success(line: &Line, body: Option<Vec<u8>>, asked: &HeaderMap) -> Response {
+    let status = StatusCode::from_u16(line.status).expect("the table has real statuses");
+    let Some(body) = body else { return bare(status) };
+    if line.method != Method::Get {
         return with_type(status, JSON_TYPE, body);
     }
     let tag = tag(&body);
@@ -84,7 +86,7 @@ fn is_known(asked: &HeaderMap, tag: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use coffer_mgmt_api::{
-        CreateSignInLink, Hidden, ListSessions, RevokeSession, Sessions, SignInLink,
+        CreateSignInLink, Endpoint, Hidden, ListSessions, RevokeSession, Sessions, SignInLink,
     };
     use coffer_types::Timestamp;
 
@@ -95,7 +97,7 @@ mod tests {
         if !known.is_empty() {
             asked.insert(header::IF_NONE_MATCH, HeaderValue::try_from(known).expect("a value"));
         }
-        success::<ListSessions>(&Sessions { sessions: Vec::new() }, &asked)
+        success(&ListSessions::LINE, body(&Sessions { sessions: Vec::new() }), &asked)
     }
 
     #[test]
@@ -116,9 +118,9 @@ mod tests {
     #[test]
     fn the_table_says_the_status() {
         let link = SignInLink { url: Hidden::new("x"), ends: Timestamp::from_millis(1) };
-        let made = success::<CreateSignInLink>(&link, &HeaderMap::new());
+        let made = success(&CreateSignInLink::LINE, body(&link), &HeaderMap::new());
         assert_eq!((made.status().as_u16(), made.headers().get(header::ETAG)), (201, None));
-        let gone = success::<RevokeSession>(&(), &HeaderMap::new());
+        let gone = success(&RevokeSession::LINE, body(&()), &HeaderMap::new());
         assert_eq!((gone.status().as_u16(), gone.headers().get(header::CONTENT_TYPE)), (204, None));
     }
 }

@@ -31,25 +31,37 @@ where
 }
 
 /// Whether requests of an endpoint may have a query.
-pub(crate) fn takes_query<E: Endpoint>() -> bool {
+pub(crate) const fn takes_query<E: Endpoint>() -> bool {
     has_fields::<E>() && !E::LINE.method.has_body()
 }
 
 /// The fields of a request, from where its endpoint has them.
 pub(crate) fn fields<E: Endpoint>(query: &str, body: &[u8]) -> Result<E, Failure> {
-    if has_fields::<E>() && E::LINE.method.has_body() {
-        // Without a body, every field has its default.
-        return parse(if body.is_empty() { b"{}" } else { body });
-    }
-    if !body.is_empty() {
+    if !(body.is_empty() || has_fields::<E>() && E::LINE.method.has_body()) {
         return Err(Failure::unexpected_body());
     }
-    if takes_query::<E>() { parse_query(query) } else { parse(b"{}") }
+    // A constant, so that only one of the two parsers is compiled for an endpoint.
+    if const { takes_query::<E>() } {
+        parse_query(query)
+    } else {
+        // Without a body, every field has its default.
+        parse(if body.is_empty() { b"{}" } else { body })
+    }
 }
 
-/// Parses a body. Only a JSON object is accepted: serde would also fill the fields of a struct from
-/// an array, and use the defaults of those that are missing.
+/// Parses a body.
 pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
+    let body = object_text(body)?;
+    let mut text = serde_json::Deserializer::from_str(&body);
+    let parsed = serde_path_to_error::deserialize(&mut text)
+        .map_err(|error| Failure::json(error.inner(), name_of(error.path())))?;
+    text.end().map_err(|error| Failure::json(&error, None))?;
+    Ok(parsed)
+}
+
+/// The text of a body. Only a JSON object is accepted: serde would also fill the fields of a struct
+/// from an array, and use the defaults of those that are missing.
+fn object_text(body: &[u8]) -> Result<String, Failure> {
     // The body may be a file as an editor saved it, with a byte order mark or in UTF-16.
     let body = text_file::decode(body).map_err(Failure::encoding)?;
     if !body.trim_ascii_start().starts_with('{') {
@@ -58,11 +70,7 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
     if count_values(&body) > VALUES_MAX {
         return Err(Failure::too_many_values(VALUES_MAX));
     }
-    let mut text = serde_json::Deserializer::from_str(&body);
-    let parsed = serde_path_to_error::deserialize(&mut text)
-        .map_err(|error| Failure::json(error.inner(), name_of(error.path())))?;
-    text.end().map_err(|error| Failure::json(&error, None))?;
-    Ok(parsed)
+    Ok(body)
 }
 
 /// An upper bound on the values nested in a JSON text: each follows a bracket or a comma.

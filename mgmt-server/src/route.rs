@@ -5,9 +5,7 @@
 
 use std::sync::Arc;
 
-use axum::Extension;
-use axum::extract::rejection::RawPathParamsRejection;
-use axum::extract::{RawPathParams, Request, State};
+use axum::extract::Request;
 use axum::response::Response;
 use coffer_access::action::Action;
 use coffer_access::{
@@ -15,9 +13,10 @@ use coffer_access::{
     Subject, UNSIGNED_PAYLOAD, Visit,
 };
 use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
-use coffer_mgmt_api::{At, Endpoint, Needs};
+use coffer_mgmt_api::{At, Endpoint, Line, Needs};
 use coffer_package_registries::Caller;
-use coffer_types::AccountId;
+use coffer_types::{AccountId, RequestId};
+use futures::future::BoxFuture;
 use hyper::HeaderMap;
 use hyper::header::{self, HeaderName, HeaderValue};
 
@@ -26,8 +25,7 @@ use crate::auth::{self, Sender, Signed};
 use crate::failure::Failure;
 use crate::{answer, body};
 
-/// What the server does for an endpoint. A line of the table without one fails the test
-/// `every_endpoint_has_a_route`, which compares what `router()` mounted with `ENDPOINTS`.
+/// What the server does for an endpoint.
 pub(crate) trait Handled: Endpoint {
     /// Rejects a valid body for a difference that its parsed form no longer shows.
     fn check_body(&self, _body: &[u8]) -> Result<(), Failure> {
@@ -132,66 +130,117 @@ impl<T> Reply<T> {
     }
 }
 
-/// Answers a request for this endpoint.
-pub(crate) async fn run<E: Handled>(
-    State(api): State<Arc<Api>>,
-    Extension(sent): Extension<Sent>,
-    placeholders: Result<RawPathParams, RawPathParamsRejection>,
-    request: Request,
+/// An endpoint with its types erased. There are hundreds, so only [`start`] is compiled for each,
+/// and everything else once.
+#[derive(Clone, Copy)]
+pub(crate) struct Route {
+    pub(crate) line: Line,
+    takes_query: bool,
+    start: for<'a> fn(&'a Api, Authenticated<'_>) -> Result<Running<'a>, Failure>,
+}
+
+/// A request whose sender is known, before it is parsed.
+struct Authenticated<'a> {
+    principal: Principal,
+    visit: Visit,
+    signed: Option<Signed>,
+    placeholder: Result<String, String>,
+    query: &'a str,
+    body: &'a [u8],
+}
+
+/// A handler at work. It yields the JSON of its response, if that has a body.
+type Running<'a> = BoxFuture<'a, Result<Reply<Option<Vec<u8>>>, Failure>>;
+
+impl Route {
+    pub(crate) fn of<E: Handled>() -> Self {
+        Self { line: E::LINE, takes_query: body::takes_query::<E>(), start: start::<E> }
+    }
+
+    /// Responds to a request. `placeholder` is `None` if the path is not UTF-8.
+    pub(crate) async fn run(
+        &self,
+        api: &Api,
+        placeholder: Option<String>,
+        request: Request,
+        sent: Sent,
+    ) -> Response {
+        let id = sent.id;
+        let mut actor = Actor::default();
+        let result = self.carry_out(api, placeholder, request, sent, &mut actor).await;
+        finish(result, id, self.line, actor)
+    }
+
+    /// Sets `actor` once the caller is authenticated, so that failures name the caller too.
+    async fn carry_out(
+        &self,
+        api: &Api,
+        placeholder: Option<String>,
+        request: Request,
+        sent: Sent,
+        actor: &mut Actor,
+    ) -> Result<Response, Failure> {
+        let (head, body) = request.into_parts();
+        if head.uri.query().is_some() && !self.takes_query {
+            return Err(Failure::query());
+        }
+        let mut visit = Visit {
+            sent,
+            agent: text_of(&head.headers, &header::USER_AGENT),
+            cookies: text_of(&head.headers, &header::COOKIE),
+            headers: ApiHeaders::default(),
+        };
+        let (Sender { principal, session, signed }, body) =
+            auth::identify(api, self.line.needs, &head, body, self.line.body_max(), &visit).await?;
+        *actor = api.people.actor(&principal);
+        visit.headers = policy_headers(&head.headers, session.is_some());
+        visit.sent.session = session;
+        let request = Authenticated {
+            principal,
+            visit,
+            signed,
+            placeholder: placeholder.ok_or_else(|| "the path is not valid UTF-8".to_owned()),
+            query: head.uri.query().unwrap_or_default(),
+            body: &body,
+        };
+        let reply = (self.start)(api, request)?.await?;
+        let mut response = answer::success(&self.line, reply.answer, &head.headers);
+        if let Some(cookie) = reply.cookie {
+            response.headers_mut().insert(header::SET_COOKIE, cookie);
+        }
+        Ok(response)
+    }
+}
+
+/// Parses a request for `E`, and calls its handler.
+fn start<'a, E: Handled>(api: &'a Api, request: Authenticated<'_>) -> Result<Running<'a>, Failure> {
+    let Authenticated { principal, visit, signed, placeholder, query, body } = request;
+    let at = placeholder.and_then(|text| E::At::from_path(&text));
+    let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
+    let what = body::fields::<E>(query, body)?;
+    what.check_body(body)?;
+    let access = Arc::clone(&api.access);
+    let handler = E::handle(api, Asked { principal, access, visit, at, what, signed });
+    Ok(Box::pin(async move {
+        let Reply { answer, cookie } = handler.await?;
+        Ok(Reply { answer: answer::body(&answer), cookie })
+    }))
+}
+
+/// Turns a handler's result into the response, and adds what the access log reads from it.
+pub(crate) fn finish(
+    result: Result<Response, Failure>,
+    id: RequestId,
+    line: Line,
+    actor: Actor,
 ) -> Response {
-    // Paths that are not UTF-8 are rejected; a path without a placeholder stands for "".
-    let placeholder = placeholders.ok().map(|all| {
-        let first = all.iter().next();
-        first.map_or_else(String::new, |(_, value)| value.to_owned())
-    });
-    let id = sent.id;
-    let mut actor = Actor::default();
-    let mut response = match carry_out::<E>(&api, placeholder, request, sent, &mut actor).await {
+    let mut response = match result {
         Ok(response) => answer::finished(response, id),
         Err(failure) => failure.answer(id),
     };
-    // For the access log.
-    response.extensions_mut().insert(E::LINE);
+    response.extensions_mut().insert(line);
     response.extensions_mut().insert(actor);
     response
-}
-
-/// Sets `actor` once the caller is authenticated, so that failures name the caller too.
-async fn carry_out<E: Handled>(
-    api: &Api,
-    placeholder: Option<String>,
-    request: Request,
-    sent: Sent,
-    actor: &mut Actor,
-) -> Result<Response, Failure> {
-    let (head, body) = request.into_parts();
-    if head.uri.query().is_some() && !body::takes_query::<E>() {
-        return Err(Failure::query());
-    }
-    let mut visit = Visit {
-        sent,
-        agent: text_of(&head.headers, &header::USER_AGENT),
-        cookies: text_of(&head.headers, &header::COOKIE),
-        headers: ApiHeaders::default(),
-    };
-    let (sender, body) =
-        auth::identify(api, E::LINE.needs, &head, body, E::LINE.body_max(), &visit).await?;
-    *actor = api.people.actor(&sender.principal);
-    let at = placeholder.ok_or_else(|| "the path is not valid UTF-8".to_owned());
-    let at = at.and_then(|text| E::At::from_path(&text));
-    let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
-    let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;
-    what.check_body(&body)?;
-    let Sender { principal, session, signed } = sender;
-    visit.headers = policy_headers(&head.headers, session.is_some());
-    visit.sent.session = session;
-    let access = Arc::clone(&api.access);
-    let reply = E::handle(api, Asked { principal, access, visit, at, what, signed }).await?;
-    let mut response = answer::success::<E>(&reply.answer, &head.headers);
-    if let Some(cookie) = reply.cookie {
-        response.headers_mut().insert(header::SET_COOKIE, cookie);
-    }
-    Ok(response)
 }
 
 /// What conditions of policies see of an authenticated request.

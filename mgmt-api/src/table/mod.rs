@@ -22,6 +22,16 @@ macro_rules! endpoints {
 
         pub(super) const LINES: &[$crate::Line] = &[$(<$name as $crate::Endpoint>::LINE),*];
 
+        /// A visitor of every endpoint of this area.
+        pub trait Area: $($crate::Visitor<$name> +)* Sized {
+            /// Visits them in the order of the table.
+            fn visit_area(&mut self) {
+                $(<Self as $crate::Visitor<$name>>::visit(self);)*
+            }
+        }
+
+        impl<V: $($crate::Visitor<$name> +)* Sized> Area for V {}
+
         #[cfg(feature = "openapi")]
         pub(super) const OPERATIONS: &[fn(&mut $crate::openapi::Builder)] =
             &[$($crate::openapi::Builder::endpoint::<$name>),*];
@@ -56,6 +66,41 @@ const AREAS: [&[Line]; 11] = [
 
 /// All endpoints.
 pub const ENDPOINTS: &[Line] = &concatenated::<{ count() }>();
+
+/// Does something with the type of an endpoint. Unlike a generic method, an implementation may
+/// require more of `E` than this crate knows, such as a handler.
+pub trait Visitor<E> {
+    /// Called once for `E`.
+    fn visit(&mut self);
+}
+
+/// Visits all endpoints, in the order of [`ENDPOINTS`].
+pub fn visit_endpoints<V>(visitor: &mut V)
+where
+    V: server::Area
+        + identity::Area
+        + buckets::Area
+        + bucket_settings::Area
+        + keys::Area
+        + limits::Area
+        + objects::Area
+        + shares::Area
+        + packages::Area
+        + community::Area
+        + declarative::Area,
+{
+    server::Area::visit_area(visitor);
+    identity::Area::visit_area(visitor);
+    buckets::Area::visit_area(visitor);
+    bucket_settings::Area::visit_area(visitor);
+    keys::Area::visit_area(visitor);
+    limits::Area::visit_area(visitor);
+    objects::Area::visit_area(visitor);
+    shares::Area::visit_area(visitor);
+    packages::Area::visit_area(visitor);
+    community::Area::visit_area(visitor);
+    declarative::Area::visit_area(visitor);
+}
 
 /// Generates the OpenAPI document of all endpoints.
 #[cfg(feature = "openapi")]

@@ -14,7 +14,7 @@ use hyper::header;
 use crate::api::Api;
 use crate::auth::{self, StreamSender};
 use crate::failure::Failure;
-use crate::{answer, route};
+use crate::route;
 
 /// An authenticated request whose body has not been read.
 pub(super) struct Streamed {
@@ -35,14 +35,7 @@ pub(super) async fn run<F: Future<Output = Result<Response, Failure>>>(
         Ok(streamed) => Box::pin(handle(streamed)).await,
         Err(failure) => Err(failure),
     };
-    let mut response = match result {
-        Ok(response) => answer::finished(response, id),
-        Err(failure) => failure.answer(id),
-    };
-    // For the access log.
-    response.extensions_mut().insert(line);
-    response.extensions_mut().insert(actor);
-    response
+    route::finish(result, id, line, actor)
 }
 
 impl Streamed {
