@@ -18,10 +18,8 @@ use anyhow::{Context, Result, bail, ensure};
 use names::Sources;
 use pack::{Packed, Site};
 
-/// The largest compressed module of a release, in bytes. Larger ones load too slowly.
-const MODULE_MAX: usize = 900_000;
-/// The most that a first visit to a release downloads, in bytes.
-const VISIT_MAX: usize = 1_100_000;
+/// A release warns about a larger compressed module, in bytes. The benchmark has the same goal.
+const MODULE_GOAL: usize = 900_000;
 
 const INDEX_FILE: &str = "index.html";
 
@@ -34,7 +32,7 @@ const PACKER_SOURCES: [&str; 3] =
 pub enum Mode {
     /// Build time: no link-time optimisation, and light compression.
     Fast,
-    /// Download size, which is also checked against its limits.
+    /// Download size.
     Release,
 }
 
@@ -75,7 +73,7 @@ impl Build<'_> {
             let bindings = bind(&compiled.module, &directory.join("bindings"))?;
             let site = Site::new(&sources, &bindings.script, &bindings.module, self.mode)?;
             if self.mode == Mode::Release {
-                check_sizes(&site)?;
+                warn_if_large(&site);
             }
             fs::write(directory.join(INDEX_FILE), &site.index)?;
             site.assets.iter().map(|asset| write_asset(directory, asset)).collect()
@@ -137,19 +135,13 @@ fn bind(module: &Path, scratch: &Path) -> Result<Bindings> {
     Ok(Bindings { script, module })
 }
 
-fn check_sizes(site: &Site) -> Result<()> {
-    let mut visit = site.index.len();
+/// The size depends on the compiler's version too, so it must never fail an installation.
+fn warn_if_large(site: &Site) {
     for Packed { name, br, .. } in &site.assets {
-        visit += br.len();
-        let is_module = Path::new(name).extension().is_some_and(|kind| kind == "wasm");
-        ensure!(
-            !is_module || br.len() <= MODULE_MAX,
-            "the console's module has {} bytes; the limit is {MODULE_MAX}",
-            br.len()
-        );
+        if br.len() > MODULE_GOAL {
+            println!("cargo::warning={name} has {} bytes; the goal is {MODULE_GOAL}", br.len());
+        }
     }
-    ensure!(visit <= VISIT_MAX, "a first visit loads {visit} bytes; the limit is {VISIT_MAX}");
-    Ok(())
 }
 
 /// Writes an asset into `directory`, and returns its line in the server's table.

@@ -1,5 +1,5 @@
-//! PUT, GET, HEAD and DELETE of 4 KiB, compared with an earlier binary. Each of the two has a drive
-//! of its own, and they run in turn.
+//! PUT, GET, HEAD and DELETE of 4 KiB, and PUT and GET of 1 MiB, compared with an earlier binary.
+//! Each of the two has a drive of its own, and they run in turn.
 
 use std::path::Path;
 use std::time::Duration;
@@ -10,16 +10,27 @@ use super::server::Drive;
 use super::{Bench, Reading, Report};
 use crate::load::{KeySpace, Kind, Operation, Order, Plan, prepare};
 
-pub(super) const NAMES: &[&str] = &["before-put", "before-get", "before-head", "before-delete"];
+pub(super) const NAMES: &[&str] = &[
+    "before-put",
+    "before-get",
+    "before-head",
+    "before-delete",
+    "before-large-put",
+    "before-large-get",
+];
 
 /// Objects that are read.
 const OBJECTS: u64 = 50_000;
+const LARGE_OBJECTS: u64 = 256;
+/// The most large objects that a round writes.
+const LARGE_PUTS: u64 = 500;
 
 /// One of the two binaries, and what each operation costs with it, round by round.
 struct Side<'a> {
     binary: &'a Path,
     drive: Drive,
     costs: [Vec<f64>; NAMES.len()],
+    rates: [Vec<f64>; NAMES.len()],
 }
 
 pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
@@ -30,7 +41,8 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
     };
     let rounds = if bench.quick { 3 } else { 7 };
     let side = |binary| -> anyhow::Result<Side<'_>> {
-        Ok(Side { binary, drive: Drive::new(&bench.dir)?, costs: Default::default() })
+        let drive = Drive::new(&bench.dir)?;
+        Ok(Side { binary, drive, costs: Default::default(), rates: Default::default() })
     };
     let mut sides = [side(before)?, side(&bench.binary)?];
     // The first round writes the objects that all rounds read, and is not counted.
@@ -48,9 +60,12 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
                 value: median(&new.costs[what]) / median(&old.costs[what]),
                 scale: 1.0,
                 detail: format!(
-                    "{rounds} rounds in turn, server CPU: now {} us, before {} us",
+                    "{rounds} rounds in turn, server CPU: now {} us, before {} us; \
+                     rate: now {}/s, before {}/s",
                     spread(&new.costs[what], 1),
-                    spread(&old.costs[what], 1)
+                    spread(&old.costs[what], 1),
+                    spread(&new.rates[what], 0),
+                    spread(&old.rates[what], 0)
                 ),
             });
         }
@@ -78,15 +93,29 @@ impl Side<'_> {
         let there = put.all.operations;
         let operation = Operation::One(Kind::Delete);
         let deletes = Plan { operation, objects: there, warmup: Duration::ZERO, ..puts };
-        let measured = [
-            put,
-            clean_run(&server, &gets)?,
-            clean_run(&server, &heads)?,
-            clean_run(&server, &deletes)?,
-        ];
+        let (get, head) = (clean_run(&server, &gets)?, clean_run(&server, &heads)?);
+        let delete = clean_run(&server, &deletes)?;
+
+        let bucket = "before-large".to_owned();
+        let mut large_gets = Plan { bucket, size: 1 << 20, concurrency: 32, ..gets };
+        large_gets.objects = if round == 0 { LARGE_OBJECTS } else { 0 };
+        prepare(server.endpoint(), &large_gets)?;
+        large_gets.objects = LARGE_OBJECTS;
+        let large_get = clean_run(&server, &large_gets)?;
+        let large_puts = Plan {
+            operation: Operation::One(Kind::Put),
+            first: LARGE_OBJECTS + round * LARGE_PUTS,
+            count: Some(LARGE_PUTS),
+            warmup: Duration::ZERO,
+            ..large_gets
+        };
+        let large_put = clean_run(&server, &large_puts)?;
         if round > 0 {
-            for (measured, costs) in measured.iter().zip(&mut self.costs) {
-                costs.push(cpu_us(measured));
+            for (what, measured) in
+                [put, get, head, delete, large_put, large_get].iter().enumerate()
+            {
+                self.costs[what].push(cpu_us(measured));
+                self.rates[what].push(measured.all.per_second);
             }
         }
         server.stop()

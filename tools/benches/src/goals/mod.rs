@@ -12,6 +12,7 @@ mod browser_section;
 mod checksums_section;
 mod cluster_section;
 mod console_section;
+mod console_size_section;
 mod drives_section;
 mod encryption_section;
 mod engine_section;
@@ -178,6 +179,8 @@ pub const GOALS: &[Goal] = &[
     goal("console-narrow", "the one bucket of a user among 5,000: server CPU", AtMost(10.0), "ms"),
     goal("console-idle", "an open, idle tab: share of a core", AtMost(0.05), "%"),
     goal("console-upload", "PUT 8 MiB in the console: times the CPU over S3", AtMost(1.1), "x"),
+    goal("console-size-module", "the WebAssembly module, with Brotli", AtMost(900.0), "kB"),
+    goal("console-size-visit", "all files of a first visit, with Brotli", AtMost(1_100.0), "kB"),
     goal("browser-zip-4k", "zip of 4 KiB objects: times the server CPU of GETs", AtMost(1.3), "x"),
     goal("browser-zip-1m", "zip of 1 MiB objects: times the server CPU of GETs", AtMost(1.3), "x"),
     goal("browser-zip-memory", "zip of 1 GiB: more peak memory than of 16 MiB", AtMost(16.0), "MB"),
@@ -314,6 +317,18 @@ pub const GOALS: &[Goal] = &[
         AtMost(1.02),
         "x",
     ),
+    goal(
+        "before-large-put",
+        "S3 PUT 1 MiB, 32 clients: times the server CPU of an earlier binary",
+        AtMost(1.05),
+        "x",
+    ),
+    goal(
+        "before-large-get",
+        "S3 GET 1 MiB, 32 clients: times the server CPU of an earlier binary",
+        AtMost(1.05),
+        "x",
+    ),
     goal("large-get-1m-1-files", "GET 1 MiB, 1 client, beside plain files", AtLeast(0.9), "x"),
     goal("large-get-1m-1-peer", "GET 1 MiB, 1 client, beside versitygw", AtLeast(1.0), "x"),
     goal("large-get-1m-32-files", "GET 1 MiB, 32 clients, beside plain files", AtLeast(0.9), "x"),
@@ -426,6 +441,7 @@ impl Bench {
             ("sessions", sessions_section::NAMES, sessions_section::measure),
             ("encryption", encryption_section::NAMES, encryption_section::measure),
             ("the console", console_section::NAMES, console_section::measure),
+            ("the console's size", console_size_section::NAMES, console_size_section::measure),
             ("the object browser", browser_section::NAMES, browser_section::measure),
             ("an earlier binary", before_section::NAMES, before_section::measure),
             ("GET of large objects", large_gets_section::NAMES, large_gets_section::measure),
@@ -480,6 +496,7 @@ mod tests {
             checksums_section::NAMES,
             encryption_section::NAMES,
             console_section::NAMES,
+            console_size_section::NAMES,
             browser_section::NAMES,
             before_section::NAMES,
             large_gets_section::NAMES,
