@@ -24,7 +24,7 @@ VENV      := $(TOOLS)/venv
 
 CARGO_DEB_VERSION  := 3.8.0
 CARGO_DENY_VERSION := 0.19.0
-CARGO_FUZZ_VERSION := 0.13.2
+NEXTEST_VERSION    := 0.9.132
 RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
 MINIO_VERSION      := 2025.01.20.14.49.07
@@ -41,7 +41,7 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 1)))
 
 # How much the simulator runs: seeds in `make test`, and power cuts in `make soak`, a twentieth of
 # them at least in each of the places where it cuts. Then for how many seconds each fuzz target
-# runs: those for persisted bytes and cookies, and those for S3 requests.
+# runs.
 TEST_SEEDS           ?= 200
 TEST_DRIVE_SEEDS     ?= 80
 TEST_SCENARIO_SEEDS  ?= 48
@@ -51,11 +51,7 @@ SOAK_SCENARIO_SEEDS  ?= 1600
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
-FUZZ_SECONDS         ?= 60
-FUZZ_GATEWAY_SECONDS ?= 600
-
-FUZZ_GATEWAY := xml chunks range query headers
-FUZZ_STORED  := $(filter-out $(FUZZ_GATEWAY),$(patsubst tools/fuzz/fuzz_targets/%.rs,%,$(wildcard tools/fuzz/fuzz_targets/*.rs)))
+FUZZ_SECONDS         ?= 120
 
 help:
 	@echo 'make run       build, and start a store in $(DATA)'
@@ -197,9 +193,15 @@ endif
 build-tests: toolchain
 	cargo build --locked --workspace --bins --tests
 
-CARGO_TEST := cargo test --locked --workspace --no-fail-fast
-BLACKBOX   := $(CARGO_TEST) --test blackbox -- --test-threads $(TEST_THREADS)
-SUMMARY    := 2>&1 | $(TARGET)/debug/xtask summary
+NEXTEST := $(TOOLS)/bin/cargo-nextest-$(NEXTEST_VERSION)
+SUMMARY := 2>&1 | $(TARGET)/debug/xtask summary
+
+# $(call nextest,ARGUMENTS) runs tests, for the summary. Those that skip themselves say so in a file.
+nextest = { export SKIPPED_TESTS=$$(mktemp); \
+	  $(NEXTEST) nextest run --locked --workspace --no-output-indent --test-threads $(TEST_THREADS) $(1) \
+	    || echo 'BROKEN: nextest'; \
+	  cat $$SKIPPED_TESTS; rm $$SKIPPED_TESTS; }
+BLACKBOX := --ignore-default-filter --test blackbox
 
 # $(call simulate,NAME,ARGUMENTS) counts as one test in the summary.
 simulate = if nice -n 19 $(TARGET)/debug/simulator --jobs 1 $(2); then \
@@ -208,11 +210,6 @@ simulate = if nice -n 19 $(TARGET)/debug/simulator --jobs 1 $(2); then \
 # Porcupine, an outside checker, judges the histories of simulated and real clusters.
 CHECKER   := $(TOOLS)/bin/linearizability
 HISTORIES := $(TARGET)/histories
-
-# A test of the simulator that keeps one core busy for minutes.
-LONG_SIMULATIONS := nothing_acknowledged_is_lost_and_nothing_torn
-# The tests that `make test` leaves to `make test-slow`.
-SLOW_CASES := $(shell grep '^[a-z]' tests/slow.txt 2>/dev/null)
 
 # Unit and property tests, the conformance suites, and real clients against the real binary.
 # Simulations do not depend on real time, so they run at low priority while the other tests wait.
@@ -223,29 +220,27 @@ test: tools build-tests
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
 	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
 	   } > $(TARGET)/seeds.log 2>&1 & \
-	  { nice -n 19 $(CARGO_TEST) --test histories -- --exact $(LONG_SIMULATIONS) \
-	      || echo 'BROKEN: long simulations'; \
-	  } > $(TARGET)/simulations.log 2>&1 & \
-	  $(CARGO_TEST) -- --test-threads $(TEST_THREADS) --exact $(LONG_SIMULATIONS:%=--skip %) \
-	    $(SLOW_CASES:%=--skip %) || echo 'BROKEN: cargo test'; \
-	  echo 'waiting for the simulations'; wait; cat $(TARGET)/seeds.log $(TARGET)/simulations.log; \
+	  $(call nextest); \
+	  cargo test --locked --workspace --doc || echo 'BROKEN: doc tests'; \
+	  echo 'waiting for the simulations'; wait; cat $(TARGET)/seeds.log; \
 	  echo 'NOT RUN: make $(SLOW_TESTS) (in make test-all), and make test-image'; \
 	} $(SUMMARY)
 
+# The tests that .config/nextest.toml leaves out of `make test`.
 test-slow: tools build-tests
-	$(CARGO_TEST) -- --test-threads $(TEST_THREADS) --exact $(SLOW_CASES) $(SUMMARY)
+	@$(call nextest,--ignore-default-filter --filterset 'not default()') $(SUMMARY)
 
 # Without the black-box tests; needs nothing but the toolchain.
 test-rust: toolchain
-	$(CARGO_TEST) --exclude coffer-tests
+	cargo test --locked --workspace --no-fail-fast --exclude coffer-tests
 
 # Only the black-box tests, or those whose names contain ONLY.
 test-clients: tools build-tests
-	$(BLACKBOX) $(ONLY) $(SUMMARY)
+	@$(call nextest,$(BLACKBOX) $(ONLY)) $(SUMMARY)
 
 # Only the console in a real browser. Each page is photographed.
 test-console: tools build-tests
-	$(BLACKBOX) console:: $(SUMMARY)
+	@$(call nextest,$(BLACKBOX) console::) $(SUMMARY)
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
 # Replaces the pictures in the README by those of today's console.
@@ -259,7 +254,7 @@ test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litest
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
                    $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed $(TOOLS)/oidc/.installed \
                    $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
-	$(CARGO_TEST) --test more_clients $(SUMMARY)
+	@$(call nextest,--test more_clients $(ONLY)) $(SUMMARY)
 
 # Records anew what package tools send, and what they are answered.
 record-packages: tools build-tests
@@ -301,7 +296,14 @@ test-all: check test $(SLOW_TESTS)
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
 tools: $(VENV)/.installed $(TOOLS)/js/.installed $(TOOLS)/console/.installed \
        $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed \
-       $(TOOLS)/zig-0.15.2/.installed $(CHECKER)
+       $(TOOLS)/zig-0.15.2/.installed $(CHECKER) $(NEXTEST)
+
+$(NEXTEST): | toolchain
+ifdef MICROMAMBA
+	$(call prebuilt,cargo-nextest=$(NEXTEST_VERSION),cargo-nextest)
+else
+	$(call compiled,cargo-nextest,$(NEXTEST_VERSION))
+endif
 
 ifdef MICROMAMBA
 $(TOOLS)/bin/rclone:
@@ -411,30 +413,9 @@ soak-cluster: toolchain $(CHECKER)
 	  > /dev/null 2>&1 && exit 1 || [[ $$? == 3 ]]
 	@$(call without,go); $(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
 
-# No sanitizer: Coffer has no `unsafe` of its own, and a sanitizer needs a nightly toolchain. All
-# targets are built first, then one runs on each core; its log is shown when it ends. If a target
-# fails, `make fuzz` fails, and the input is kept in tools/fuzz/artifacts/.
-# Link-time optimisation would cost minutes for each target.
-fuzz: export CARGO_PROFILE_RELEASE_LTO := off
-fuzz-%: export CARGO_PROFILE_RELEASE_LTO := off
-fuzz: $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION)
-	$< fuzz build --sanitizer none
-	$(MAKE) --no-print-directory --jobs $(JOBS) --keep-going --output-sync=target \
-	  $(FUZZ_STORED:%=fuzz-%) $(FUZZ_GATEWAY:%=fuzz-%)
-
-# The files for `-dict` list words that a target's parser knows.
-fuzz-%:
-	@echo '== $* for $(if $(filter $*,$(FUZZ_GATEWAY)),$(FUZZ_GATEWAY_SECONDS),$(FUZZ_SECONDS)) s'
-	@env -u MAKEFLAGS $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION) fuzz run --sanitizer none $* -- \
-	  -max_total_time=$(if $(filter $*,$(FUZZ_GATEWAY)),$(FUZZ_GATEWAY_SECONDS),$(FUZZ_SECONDS)) \
-	  $(patsubst %,-dict=%,$(wildcard tools/fuzz/words/$*.dict)) -len_control=20 -print_final_stats=1 \
-	  > $(TARGET)/fuzz-$*.log 2>&1 && failed= || failed=yes; \
-	grep -vE '^#|NEW_(FUNC|PC)|# Uses:' $(TARGET)/fuzz-$*.log; \
-	grep -E '^#[0-9]' $(TARGET)/fuzz-$*.log | sed -n '1p; $$p'; \
-	[[ -z $$failed ]]
-
-$(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION): | toolchain
-	$(call compiled,cargo-fuzz,$(CARGO_FUZZ_VERSION))
+# All fuzz targets, or those that ONLY names. An input that fails is kept in tools/fuzz/artifacts/.
+fuzz: toolchain
+	FUZZ_SECONDS=$(FUZZ_SECONDS) tools/fuzz/run.sh $(ONLY)
 
 VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
@@ -480,8 +461,8 @@ QUALIFY  := COFFER=$(TARGET)/release/coffer $(VENV)/bin/python -B tests/qualify/
   --output $(TARGET)/qualify --generator $(TARGET)/release/coffer-load --llvm-cov $(LLVM_COV)
 
 # $(call faults,FILTERS) runs black-box tests against the release binary.
-faults = COFFER_BIN=$(TARGET)/release/coffer $(CARGO_TEST) --test blackbox \
-  --test more_clients -- --test-threads 1 $(1) $(SUMMARY)
+faults = COFFER_BIN=$(TARGET)/release/coffer cargo test --locked --workspace --no-fail-fast \
+  --test blackbox --test more_clients -- --test-threads 1 $(1) $(SUMMARY)
 
 # See tests/qualify/README.md.
 qualify: release tools build-tests test-qualify $(LLVM_COV)
@@ -490,7 +471,7 @@ qualify: release tools build-tests test-qualify $(LLVM_COV)
 	rm -rf $(TARGET)/qualify
 	$(QUALIFY) $(QUALIFY_FLAGS) \
 	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
-	  --suite faults-3 '$(call faults,cluster:: cluster_failures cluster_repairs is_cut_off)'
+	  --suite faults-3 '$(call faults,cluster:: cluster_failures is_cut_off)'
 
 test-qualify:
 	cd tests/qualify && $(PYTHON) -B -m unittest --buffer

@@ -19,6 +19,7 @@ mod dates;
 mod drive;
 mod freshness;
 mod payload;
+mod ports;
 mod python;
 mod server;
 mod sign;
@@ -31,10 +32,11 @@ pub use connection::{Connection, Response};
 pub use dates::{http_date, iso_date, parse_http_date, parse_iso_date};
 pub use drive::{Segment, SegmentUse, bytes_in, files_in, flip_a_byte, offline, segments};
 pub use payload::{base64, crc32_header, pattern};
+pub use ports::free_port;
 pub use python::{
     Script, Talk, client_if_any, client_program, client_script, cluster_script, iam_script,
     installed, oidc_script, package_script, skip, tests_in, with_client, with_server,
 };
-pub use server::{Keys, Launch, Server, free_port, plain_get};
+pub use server::{Keys, Launch, Server, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};
 pub use visitor::{Visitor, assert_problem, audit, manage, remote, try_manage};

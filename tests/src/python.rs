@@ -1,6 +1,7 @@
 //! Scripts and programs in `tests/clients/`, run with the pinned clients of `make tools`.
 
 use std::env;
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
@@ -221,10 +222,14 @@ pub fn client_if_any(name: &str, made: &str) -> Option<PathBuf> {
 
 /// Reports that the current test is skipped, for the summary at the end of `make test`.
 pub fn skip(reason: &str) {
-    // The harness names the thread after the test. It hides what a passing test prints with
-    // `eprintln!`, so write to the stream itself.
+    // The harness names the thread after the test.
     let line = format!("SKIPPED: {}: {reason}\n", thread::current().name().unwrap_or("a test"));
-    io::stderr().write_all(line.as_bytes()).expect("standard error");
+    // Runners hide what a passing test prints, so the Makefile collects these lines in a file.
+    let mut output: Box<dyn Write> = match env::var_os("SKIPPED_TESTS") {
+        Some(path) => Box::new(File::options().create(true).append(true).open(path).expect("ours")),
+        None => Box::new(io::stderr()),
+    };
+    output.write_all(line.as_bytes()).expect("writable");
 }
 
 fn tools() -> PathBuf {

@@ -6,11 +6,10 @@
 
 use std::fs::{self, Permissions};
 use std::io::{BufRead, BufReader, Read};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -18,7 +17,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::terminal::{process_on_terminal, within_terminal};
-use crate::{Connection, Request, Response, Signer, coffer};
+use crate::{Connection, Request, Response, Signer, coffer, free_port};
 
 /// How long a start may take before the test gives up. Suites that demand a faster start measure
 /// it.
@@ -426,23 +425,6 @@ fn follow(stream: impl Read + Send + 'static, log: &Arc<Mutex<Vec<String>>>) -> 
 
 fn local(port: u16) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, port))
-}
-
-/// A free port. It is below the range from which the kernel assigns ports to outgoing connections,
-/// so that no connection of another test takes it before the server does.
-pub fn free_port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    const FIRST: u16 = 20_000;
-    const COUNT: u16 = 12_000;
-    let spread = u16::try_from(std::process::id() % u32::from(COUNT)).expect("below COUNT");
-    loop {
-        let step = NEXT.fetch_add(1, Ordering::Relaxed);
-        let offset = (u32::from(spread) + u32::from(step)) % u32::from(COUNT);
-        let port = FIRST + u16::try_from(offset).expect("below COUNT");
-        if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
-            return port;
-        }
-    }
 }
 
 #[cfg(test)]

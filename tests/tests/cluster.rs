@@ -58,3 +58,18 @@ fn forwarding_and_settings() {
 fn key_rotation_and_handover() {
     cluster_script("operations.py").arg("UnderLoad").passes(2, LIMIT);
 }
+
+#[test]
+fn repairs_by_removing_nodes() {
+    cluster_script("repairs.py").arg("Removal").passes(4, LIMIT);
+}
+
+#[test]
+fn repairs_by_recovering_from_a_survivor() {
+    cluster_script("repairs.py").arg("Recovery").passes(3, LIMIT);
+}
+
+#[test]
+fn repairs_of_a_damaged_member() {
+    cluster_script("repairs.py").arg("DamagedMember").passes(5, LIMIT);
+}

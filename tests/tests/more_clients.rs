@@ -202,11 +202,6 @@ fn cluster_bad_cases() {
 }
 
 #[test]
-fn cluster_repairs() {
-    cluster_script("repairs.py").passes(12, Duration::from_mins(30));
-}
-
-#[test]
 fn cluster_unfit_nodes() {
     cluster_script("unfit_nodes.py").passes(4, 2 * LIMIT);
 }

@@ -1,7 +1,8 @@
 //! `cargo xtask summary`: copies the output of `make test`, and ends it with what failed, what was
 //! skipped, and one line of totals.
 //!
-//! It reads the result lines of Rust's test harness, and these markers:
+//! It reads the result lines of nextest and of Rust's test harness, whose output nextest shows for
+//! a test that failed, and these markers:
 //!
 //! - `SKIPPED: TEST: REASON`, from a test that returned early. The harness counts it as passed.
 //! - `PASSED: STEP` and `FAILED: STEP`, from a step of the Makefile without a harness.
@@ -113,6 +114,10 @@ impl Totals {
             self.passed += number_before(result, " passed");
             self.failed += number_before(result, " failed");
             self.ignored += number_before(result, " ignored");
+        } else if let Some(result) = line.trim_start().strip_prefix("Summary [") {
+            // Failures are counted from their output above. The tests that nextest calls skipped
+            // belong to another make target.
+            self.passed += number_before(result, " passed");
         } else if let Some(test) = line.strip_suffix(" ... FAILED") {
             self.failures.insert(test.trim_start_matches("test ").to_owned());
         } else if line.starts_with("PASSED: ") {
@@ -235,6 +240,22 @@ mod tests {
         assert_eq!(
             summary,
             "FAILED: a::b\nFAILED: simulator\ntotal: 2 passed, 2 failed, 0 skipped\n"
+        );
+    }
+
+    #[test]
+    fn a_run_of_nextest_is_counted_once() {
+        let (passed, summary) = summarize(
+            "        FAIL [   0.012s] (3/3) coffer-types a::b\n\
+             test a::b ... FAILED\n\
+             test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured; 70 filtered out\n\
+             \x20    Summary [   1.204s] 3 tests run: 2 passed (1 slow), 1 failed, 19 skipped\n\
+             BROKEN: nextest\n",
+        );
+        assert!(!passed);
+        assert_eq!(
+            summary,
+            "FAILED: a::b\nFAILED: nextest\ntotal: 2 passed, 1 failed, 0 skipped\n"
         );
     }
 
