@@ -2,11 +2,11 @@
 //! in [`crate::format`], above it.
 
 use coffer_access::{Principal, Repository};
-use coffer_package_types::Setup;
-use coffer_types::PackageFormat;
+use coffer_package_types::{Capabilities, Setup};
 
 use crate::facts::{Detail, Download, PackageFacts, VersionFacts};
 use crate::failure::Failure;
+use crate::profile::Profile;
 use crate::record::{Record, Summary, Version};
 
 /// How set-up lines name both halves of the access key, as `coffer env` sets them.
@@ -27,8 +27,21 @@ pub(crate) fn add_session_token(lines: &mut String, caller: &Principal) {
 
 /// What a format decides, apart from its routes and errors.
 pub(crate) trait Conventions: Sync {
+    /// Its constants.
+    fn profile(&self) -> &'static Profile;
+
     /// The one spelling of a package's name: policies and the key of its record have it.
     fn package(&self, name: &str) -> Result<String, Failure>;
+
+    /// The canonical spelling of a namespace, for formats that have them.
+    fn namespace(&self, name: &str) -> Result<String, Failure> {
+        self.package(name)
+    }
+
+    /// A version as records spell it.
+    fn stored_version<'v>(&self, version: &'v str) -> &'v str {
+        version
+    }
 
     /// What clients read about a package. The paths do not depend on its versions.
     fn render(&self, _record: &Record) -> Vec<Rendering> {
@@ -76,6 +89,11 @@ pub(crate) trait Conventions: Sync {
         VersionFacts { downloads, ..VersionFacts::default() }
     }
 
+    /// The fingerprint of the key that signed a version.
+    fn signer(&self, _version: &Version) -> Option<String> {
+        None
+    }
+
     /// What to paste into a manifest to depend on a version. The label is the manifest's file name.
     fn snippet(&self, _place: &Place<'_>, _record: &Record, _version: &Version) -> Option<Detail> {
         None
@@ -86,6 +104,12 @@ pub(crate) trait Conventions: Sync {
 
     /// How its clients are set up.
     fn setup(&self, place: &Place<'_>) -> Vec<Setup>;
+
+    /// How they are set up to read from `url` without an access key. Empty if the install command is
+    /// enough.
+    fn anonymous_setup(&self, _place: &Place<'_>, _url: &str) -> Vec<Setup> {
+        Vec::new()
+    }
 }
 
 /// An object that follows from a record.
@@ -111,7 +135,7 @@ impl Place<'_> {
 
     /// Without a slash at the end.
     pub(crate) fn url(&self) -> String {
-        let mount = if self.repository.format == PackageFormat::Oci { "v2" } else { "r" };
+        let mount = if Capabilities::of(self.repository.format).has_images { "v2" } else { "r" };
         format!("{}/{mount}/{}", self.origin, self.name())
     }
 

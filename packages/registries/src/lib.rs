@@ -7,6 +7,7 @@
 //! registries, manage     entry points for the S3 port and the management API
 //! site                   web pages
 //! files, cargo, npm, pypi, oci, zig, declarative
+//! format                 the traits that those formats implement
 //! community, accounts    aliases, comments, trusted keys; self-registration
 //! search                 the index, and discovery
 //! package                changes to a package's record
@@ -41,6 +42,7 @@ mod names;
 mod npm;
 mod oci;
 mod package;
+mod profile;
 mod pypi;
 mod readme;
 mod record;
@@ -58,19 +60,19 @@ mod zig;
 pub use declarative::manage::{
     AreaUsage, ArtifactInfo, ArtifactRef, BlobDownload, CacheUsage, ConnectionSettings,
     DeclarativeRepository, KeyInfo, KeyPage, KeyQuery, NewArtifact, PackageContents, Published,
-    RepositoryState, SampleOutcome, SchemaRevision, SecretStatus, StreamedRequest, TagInfo,
-    UpstreamState, UsagePage,
+    RepositoryState, SampleOutcome, SchemaRevision, SecretStatus, TagInfo, UpstreamState,
+    UsagePage,
 };
 pub use declarative::replication::{Applied, FollowerStatus, ReplicationStatus};
 pub use declarative::retention::{SweepReport, SweepStatus, SweptVersion};
 pub use declarative::stats::DeclarativeStats;
 pub use errors::refusal;
 pub use failure::{Failure, Kind};
+pub use format::{PackageQuery, StoredRelease};
 pub use manage::{
-    Caller, Check, Community, NewRepository, NewTerms, PackageQuery, PackageSearch,
-    RegistryMetrics, StoredRelease, VersionRef,
+    Caller, Check, Community, NewRepository, NewTerms, PackageSearch, RegistryMetrics, VersionRef,
 };
 pub use registries::{Outcome, Registries};
 pub use search::CategoryChange;
-pub use service::{Answer, Mount, is_registry_path, redacted_path};
+pub use service::{Answer, Mount, StreamedRequest, is_registry_path, redacted_path};
 pub use shared::{RegistriesConfig, StoreHealth};

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use coffer_access::{
     Access, Actor, ApiHeaders, Client, People, RateLimits, Repository, Sent, Store,
 };
+use coffer_package_types::Capabilities;
 use coffer_types::{PackageFormat, RequestId};
 use http_body_util::BodyExt;
 use hyper::Request;
@@ -66,7 +67,7 @@ impl Registries {
 
     /// Where a request goes; `None` if it is not for a registry.
     pub fn mount<B>(&self, request: &Request<B>) -> Option<Mount> {
-        Mount::of(&self.shared.access, request)
+        Mount::of(&self.shared, request)
     }
 
     /// Answers a request for which [`Self::mount`] has said where it goes. Its extensions may have a
@@ -91,7 +92,7 @@ impl Registries {
         let (mut answer, code) = match answered {
             Ok(answer) => (callers::pace(answer, body.pacer()), None),
             Err(failure) => {
-                let format = mount.format().map(format_of);
+                let format = client_format(&mount);
                 let request =
                     FailedRequest { format, mount: &mount, origin: &origin, id, operation };
                 let page_message = site::is_page(&mount, &head).then(|| failure.message.clone());
@@ -160,7 +161,7 @@ impl Registries {
             operation,
         };
         if is_page {
-            return Box::pin(site::serve(&call)).await;
+            return Box::pin(site::serve(format_of(format), &call)).await;
         }
         serve_within_limits(format_of(format), &call, body).await
     }
@@ -171,7 +172,7 @@ impl Registries {
             Some(own) if mount.has_own_host => vec![Arc::clone(own)],
             _ => self.shared.access.repositories(),
         };
-        all.retain(|it| it.format == PackageFormat::Oci);
+        all.retain(|it| Capabilities::of(it.format).has_images);
         all
     }
 }
@@ -209,7 +210,7 @@ fn policy_headers(head: &Parts) -> ApiHeaders {
 fn repository(mount: &Mount, head: &Parts) -> Result<Arc<Repository>, Failure> {
     let name = || quoted(head.uri.path().split('/').nth(2).unwrap_or_default());
     let message = match &mount.repository {
-        Some(found) if (found.format == PackageFormat::Oci) == mount.is_for_images() => {
+        Some(found) if Capabilities::of(found.format).has_images == mount.is_for_images() => {
             return Ok(Arc::clone(found));
         }
         Some(found) => {
@@ -223,6 +224,14 @@ fn repository(mount: &Mount, head: &Parts) -> Result<Arc<Repository>, Failure> {
         None => format!("there is no repository {}: see `coffer registry list`", name()),
     };
     Err(Failure::not_found(message).coded("NAME_UNKNOWN"))
+}
+
+/// The format whose clients send requests to this mount, if that is known.
+fn client_format(mount: &Mount) -> Option<&'static dyn Format> {
+    if mount.is_for_images() {
+        return Some(&oci::Oci);
+    }
+    mount.repository.as_ref().map(|repository| format_of(repository.format))
 }
 
 pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {

@@ -121,6 +121,13 @@ impl Shared {
         self.formats.states.get::<Arc<T>>().expect("each format adds its state at startup")
     }
 
+    /// The repository with its present settings; `None` once it is deleted.
+    pub(crate) fn current(&self, repository: &Repository) -> Option<Arc<Repository>> {
+        self.access
+            .repository(repository.name.as_str())
+            .filter(|it| it.created == repository.created)
+    }
+
     pub(crate) fn now(&self) -> Timestamp {
         self.config.world.clock.wall()
     }

@@ -1,6 +1,11 @@
-//! Bytes, times and long texts, as answers and records have them.
+//! Bytes, times, paths and long texts, as answers and records have them.
 
 use coffer_types::Timestamp;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+/// What is escaped in a path. The remaining characters are also safe in a shell word.
+const ESCAPED: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'@');
 
 /// Bytes as lower-case hexadecimal digits.
 pub(crate) fn hex(bytes: &[u8]) -> String {
@@ -18,4 +23,8 @@ pub(crate) fn iso(time: Timestamp, precise: bool) -> String {
 /// The beginning of a text, of at most so many bytes.
 pub(crate) fn cut(text: &str, most: usize) -> &str {
     &text[..text.floor_char_boundary(most)]
+}
+
+pub(crate) fn escape_path(path: &str) -> String {
+    utf8_percent_encode(path, ESCAPED).to_string()
 }

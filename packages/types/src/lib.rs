@@ -2,12 +2,14 @@
 //!
 //! These types are not in `coffer-types`, so that changing them does not recompile the engine.
 
+mod capabilities;
 mod community;
 mod package;
 mod search;
 mod settings;
 mod usage;
 
+pub use capabilities::Capabilities;
 pub use community::{
     Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
     Namespace, PackageOwners, PackageRole, Stars, TrustedKey, TrustedKeys, Vote,

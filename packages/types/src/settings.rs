@@ -5,6 +5,8 @@ use std::str::FromStr;
 use coffer_types::PackageFormat;
 use serde::{Deserialize, Serialize};
 
+use crate::Capabilities;
+
 /// The presentation, publishing rules and limits of a repository.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -44,12 +46,14 @@ pub struct RepositorySettings {
 impl RepositorySettings {
     /// Whether a format obeys the setting with this JSON name.
     pub fn applies_to(format: PackageFormat, setting: &str) -> bool {
-        use PackageFormat::{Cargo, Declarative, Npm, Zig};
+        let capabilities = Capabilities::of(format);
         match setting {
-            "signatures" | "anonymousPublish" | "registration" | "packageLimit" => format == Zig,
-            "searchesPerMinute" => matches!(format, Zig | Cargo | Npm),
+            "signatures" => capabilities.has_signatures,
+            "anonymousPublish" | "registration" => capabilities.has_registration,
+            "packageLimit" => capabilities.has_namespaces,
+            "searchesPerMinute" => capabilities.has_search,
             // A schema does not say which of its routes are downloads or uploads.
-            "anonymousPerHour" | "userPerHour" | "uploadsPerDay" => format != Declarative,
+            "anonymousPerHour" | "userPerHour" | "uploadsPerDay" => !capabilities.has_schema,
             _ => true,
         }
     }

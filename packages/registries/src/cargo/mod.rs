@@ -9,7 +9,7 @@ mod publish;
 
 use coffer_access::action;
 use coffer_package_types::{SearchResults, Setup};
-use futures::future::BoxFuture;
+use futures::future::{self, BoxFuture};
 use hyper::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
@@ -17,8 +17,9 @@ use serde_json::json;
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::facts::{Detail, PackageFacts, VersionFacts};
 use crate::failure::{Failure, quoted};
-use crate::format::{ErrorReport, Format};
+use crate::format::{ErrorReport, Format, Management, ReadRequest};
 use crate::json;
+use crate::profile::Profile;
 use crate::record::{Record, Version, no_package};
 use crate::search::SearchRequest;
 use crate::service::{self, Answer, Call, Inbound};
@@ -35,6 +36,10 @@ impl Format for Cargo {
             ("PUT", ["api", "v1", "crates", "new"]) => RequestClass::Upload,
             _ => RequestClass::Api,
         }
+    }
+
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(future::ok(matches!(read.segments()[..], ["index" | "crates", ..])))
     }
 
     fn serve<'a>(
@@ -54,7 +59,18 @@ impl Format for Cargo {
     }
 }
 
+impl Management for Cargo {}
+
 impl Conventions for Cargo {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "Rust crates",
+            language: Some("rust"),
+            prompts_browsers: false,
+            ..Profile::DEFAULT
+        }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
         let begins = name.starts_with(|c: char| c.is_ascii_alphabetic());
@@ -87,6 +103,11 @@ impl Conventions for Cargo {
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
         format!("cargo add {name}@{latest} --registry {}", place.name())
+    }
+
+    fn anonymous_setup(&self, place: &Place<'_>, url: &str) -> Vec<Setup> {
+        let variable = format!("CARGO_REGISTRIES_{}_INDEX", place.variable());
+        vec![conventions::setup("cargo", &[format!("export {variable}=sparse+{url}/index/")])]
     }
 
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {

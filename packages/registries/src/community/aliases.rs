@@ -7,13 +7,14 @@ use coffer_access::action;
 use coffer_package_types::{Alias, AliasHistory, Aliases};
 
 use super::alias_record::{self, ALIASES, AliasRecord};
-use super::checks::{Visible, require_zig};
+use super::checks::{Feature, Visible};
 use crate::failure::{Failure, Kind, quoted};
 use crate::package::{is_administrator, is_among};
 use crate::record::RECORDS;
 use crate::store::{Asker, Commit, Expect, Reader, Writer};
 
-pub(super) const FEATURE: &str = "aliases";
+pub(super) const FEATURE: Feature =
+    Feature { name: "aliases", is_supported: |format| format.has_aliases };
 const PAGE_SIZE: usize = 200;
 const SUGGESTIONS_MAX: usize = 3;
 
@@ -45,12 +46,12 @@ fn readable(caller: &Asker, record: &AliasRecord) -> Option<Alias> {
 }
 
 pub(crate) async fn resolve(caller: &Asker, name: &str) -> Result<Alias, Failure> {
-    let record = AliasRecord::load(&require_zig(caller, FEATURE)?, name).await?;
+    let record = AliasRecord::load(&FEATURE.require(caller)?, name).await?;
     readable(caller, &record).ok_or_else(|| no_alias(name))
 }
 
 pub(crate) async fn of_package(caller: &Asker, name: &str) -> Result<Vec<Alias>, Failure> {
-    require_zig(caller, FEATURE)?;
+    FEATURE.require(caller)?;
     let package = caller.format().package(name)?;
     let reader = caller.read(Some(&package))?;
     let mut aliases = Vec::new();
@@ -67,7 +68,7 @@ pub(crate) async fn list(
     package: Option<&str>,
     after: Option<&str>,
 ) -> Result<Aliases, Failure> {
-    let reader = require_zig(caller, FEATURE)?;
+    let reader = FEATURE.require(caller)?;
     let mut after = after.map(alias_record::key);
     if let Some(package) = package {
         let mut aliases = of_package(caller, package).await?;
@@ -92,7 +93,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn history(caller: &Asker, name: &str) -> Result<AliasHistory, Failure> {
-    let mut history = AliasRecord::load(&require_zig(caller, FEATURE)?, name).await?.into_history();
+    let mut history = AliasRecord::load(&FEATURE.require(caller)?, name).await?.into_history();
     history.changes.retain(|change| caller.may(action::ReadPackage, Some(&change.package)));
     if history.changes.is_empty() { Err(no_alias(name)) } else { Ok(history) }
 }
@@ -104,7 +105,7 @@ pub(crate) async fn set(
     package: &str,
     replace: bool,
 ) -> Result<Alias, SetAliasError> {
-    require_zig(caller, FEATURE)?;
+    FEATURE.require(caller)?;
     let package = caller.format().package(package)?;
     let writer = open_writer(caller, &package)?;
     // Administrators set up aliases before the packages arrive.
@@ -131,7 +132,7 @@ pub(crate) async fn set(
 
 pub(crate) async fn delete(caller: &Asker, name: &str) -> Result<(), Failure> {
     caller.require_owner_account()?;
-    let reader = require_zig(caller, FEATURE)?;
+    let reader = FEATURE.require(caller)?;
     let _turn = alias_record::turn(caller).await;
     let record = AliasRecord::load(&reader, name).await?;
     let alias = if is_administrator(caller) { record.current() } else { readable(caller, &record) };

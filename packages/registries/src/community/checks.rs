@@ -1,20 +1,29 @@
 //! The checks of callers, packages and texts that all community features share.
 
 use coffer_access::{Denied, action};
-use coffer_types::PackageFormat;
+use coffer_package_types::Capabilities;
 
 use crate::failure::Failure;
 use crate::package::member_id;
 use crate::record::no_package;
 use crate::store::{Asker, Commit, Expect, Reader, SUMMARIES, Writer};
 
-/// Opens the repository for a feature that only Zig has. `feature` is a plural.
-pub(crate) fn require_zig(caller: &Asker, feature: &str) -> Result<Reader, Failure> {
-    let reader = caller.read(None)?;
-    if caller.repository.format == PackageFormat::Zig {
-        return Ok(reader);
+/// A feature that not every format has.
+pub(crate) struct Feature {
+    /// A plural, for errors.
+    pub(crate) name: &'static str,
+    pub(crate) is_supported: fn(Capabilities) -> bool,
+}
+
+impl Feature {
+    /// Opens the repository if its format has this feature.
+    pub(crate) fn require(&self, caller: &Asker) -> Result<Reader, Failure> {
+        let reader = caller.read(None)?;
+        if (self.is_supported)(caller.capabilities()) {
+            return Ok(reader);
+        }
+        Err(Failure::invalid(format!("only Zig repositories have {}", self.name)))
     }
-    Err(Failure::invalid(format!("only Zig repositories have {feature}")))
 }
 
 /// A package that has a published version, and that the caller may read.

@@ -8,13 +8,14 @@ use coffer_package_types::{TrustedKey, TrustedKeys};
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::checks::{plain_text, require_zig};
+use super::checks::{Feature, plain_text};
 use crate::failure::{Failure, Kind, quoted};
 use crate::package::Document;
 use crate::store::{Asker, Commit, Reader};
 
 const PATH: &str = ".coffer/community/trusted-keys";
-const FEATURE: &str = "trusted keys";
+const FEATURE: Feature =
+    Feature { name: "trusted keys", is_supported: |format| format.has_signatures };
 const KEYS_MAX: usize = 1_000;
 const LABEL_MAX: usize = 100;
 
@@ -67,7 +68,7 @@ fn parse_fingerprint(text: &str) -> Result<String, Failure> {
 }
 
 pub(crate) async fn list(caller: &Asker) -> Result<TrustedKeys, Failure> {
-    let Keyring(keys) = Keyring::load(&require_zig(caller, FEATURE)?).await?;
+    let Keyring(keys) = Keyring::load(&FEATURE.require(caller)?).await?;
     let keys = keys.data.iter().map(|(fingerprint, key)| key.view(fingerprint)).collect();
     Ok(TrustedKeys { keys })
 }
@@ -78,7 +79,7 @@ pub(crate) async fn trust(
     label: &str,
 ) -> Result<TrustedKey, Failure> {
     let writer = caller.write(action::AdministerRepository, None)?;
-    require_zig(caller, FEATURE)?;
+    FEATURE.require(caller)?;
     let fingerprint = parse_fingerprint(fingerprint)?;
     let label = plain_text(label, LABEL_MAX, "a label")?;
     let _turn = caller.shared.turn(&caller.repository, PATH).await;
@@ -100,7 +101,7 @@ pub(crate) async fn trust(
 pub(crate) async fn distrust(caller: &Asker, fingerprint: &str) -> Result<(), Failure> {
     // A full drive must not prevent revoking a leaked key.
     let writer = caller.write_urgently(action::AdministerRepository, None)?;
-    require_zig(caller, FEATURE)?;
+    FEATURE.require(caller)?;
     let fingerprint = parse_fingerprint(fingerprint)?;
     let _turn = caller.shared.turn(&caller.repository, PATH).await;
     let Keyring(mut keys) = Keyring::load(&writer).await?;

@@ -12,5 +12,5 @@ pub(crate) mod keys;
 pub(crate) mod proposals;
 pub(crate) mod stars;
 
-pub(crate) use self::checks::require_zig;
+pub(crate) use self::checks::Feature;
 pub(crate) use self::keys::Keyring;

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alias_record::{self, AliasRecord};
 use super::aliases::FEATURE;
-use super::checks::{Participant, Visible, plain_text, require_zig};
+use super::checks::{Participant, Visible, plain_text};
 use crate::failure::{Failure, Kind};
 use crate::package::{Document, is_administrator, member_id};
 use crate::store::{Asker, Reader};
@@ -96,7 +96,7 @@ impl Proposals {
 }
 
 pub(crate) async fn list(caller: &Asker) -> Result<AliasProposals, Failure> {
-    let open = Proposals::load(&require_zig(caller, FEATURE)?).await?.data.open;
+    let open = Proposals::load(&FEATURE.require(caller)?).await?.data.open;
     let visible = open.iter().filter(|proposal| proposal.is_visible(caller));
     Ok(AliasProposals { proposals: visible.map(|proposal| proposal.view(caller)).collect() })
 }
@@ -107,7 +107,7 @@ pub(crate) async fn propose(
     package: &str,
     reason: &str,
 ) -> Result<AliasProposal, Failure> {
-    let reader = require_zig(caller, FEATURE)?;
+    let reader = FEATURE.require(caller)?;
     let package = Visible::open(caller, package).await?;
     let author = Participant::admit(caller, &package.name)?;
     let reason = plain_text(reason, REASON_MAX, "a reason")?;
@@ -143,7 +143,7 @@ pub(crate) async fn vote(
     vote: Option<Vote>,
 ) -> Result<AliasProposal, Failure> {
     caller.require_owner_account()?;
-    let reader = require_zig(caller, FEATURE)?;
+    let reader = FEATURE.require(caller)?;
     let _turn = alias_record::turn(caller).await;
     let mut proposals = Proposals::load(&reader).await?;
     let position = proposals.data.position(caller, id)?;
@@ -167,7 +167,7 @@ pub(crate) async fn vote(
 /// Accepts or rejects a proposal. Its author may reject it too.
 pub(crate) async fn close(caller: &Asker, id: u64, accept: bool) -> Result<(), Failure> {
     caller.require_owner_account()?;
-    let reader = require_zig(caller, FEATURE)?;
+    let reader = FEATURE.require(caller)?;
     let _turn = alias_record::turn(caller).await;
     let mut proposals = Proposals::load(&reader).await?;
     let position = proposals.data.position(caller, id)?;

@@ -8,6 +8,7 @@
 //!
 //! `coffer_repo_schema` compiles schemas. Decision 36 describes the objects and transactions.
 
+mod background;
 pub(crate) mod cache;
 pub(crate) mod data;
 pub(crate) mod loaded;
@@ -27,12 +28,21 @@ use serde_json::json;
 
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::failure::{Failure, Kind};
-use crate::format::{ErrorReport, Format};
+use crate::format::{ErrorReport, Format, ReadRequest};
+use crate::profile::Profile;
 use crate::service::{self, Answer, Call, Inbound};
 
 pub(crate) struct Declarative;
 
 impl Format for Declarative {
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(async move {
+            let loaded = loaded::current(read.shared, &*read.open()?).await?;
+            let found = loaded.schema.router.find(read.method.as_str(), read.path);
+            Ok(found.is_ok_and(|found| run::is_local(&loaded.schema.routes[found.route])))
+        })
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -68,6 +78,16 @@ impl Format for Declarative {
 }
 
 impl Conventions for Declarative {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "Versioned artifacts",
+            has_dependencies: false,
+            has_capitals: true,
+            installs_by_download: true,
+            ..Profile::DEFAULT
+        }
+    }
+
     /// Only the schema knows how names are spelled, so callers that have it normalize them.
     fn package(&self, name: &str) -> Result<String, Failure> {
         Ok(name.to_owned())

@@ -13,13 +13,14 @@ mod put;
 use coffer_access::action;
 use coffer_package_types::Setup;
 use coffer_types::ChecksumAlgorithm;
-use futures::future::BoxFuture;
+use futures::future::{self, BoxFuture};
 use hyper::StatusCode;
 use serde_json::{Value, json};
 
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::failure::{Failure, quoted};
-use crate::format::Format;
+use crate::format::{Format, Management, ReadRequest};
+use crate::profile::Profile;
 use crate::record::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
@@ -39,6 +40,13 @@ impl Format for Files {
         }
     }
 
+    fn is_local_read<'a>(
+        &self,
+        _read: &'a ReadRequest<'a>,
+    ) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(future::ok(true))
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -48,7 +56,19 @@ impl Format for Files {
     }
 }
 
+impl Management for Files {}
+
 impl Conventions for Files {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "Versioned files",
+            has_dependencies: false,
+            has_capitals: true,
+            installs_by_download: true,
+            ..Profile::DEFAULT
+        }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         check("package", name).map(str::to_owned)
     }

@@ -1,23 +1,40 @@
-//! The trait that each package format implements. A format is one folder, and one line in
-//! [`crate::registries::format_of`].
+//! The traits that each package format implements. A format is one directory, one line in
+//! [`crate::registries::format_of`], and one in [`coffer_package_types::Capabilities::of`]. No other
+//! code compares formats, which `cargo xtask tidy` enforces.
 
+pub(crate) mod check;
+pub(crate) mod description;
+mod management;
+pub(crate) mod page;
+mod release_details;
+
+use std::sync::Arc;
+
+use coffer_access::Repository;
 use futures::future::BoxFuture;
-use hyper::StatusCode;
 use hyper::http::Extensions;
+use hyper::{Method, StatusCode};
 
-use crate::conventions::Conventions;
+pub use self::description::PackageQuery;
+pub use self::management::StoredRelease;
+pub(crate) use self::management::{Initializer, Management};
 use crate::failure::{Failure, Kind};
 use crate::service::{self, Answer, Call, Inbound};
+use crate::shared::Shared;
+use crate::store::Writer;
 use crate::throttle::RequestClass;
 
 /// The routes and error responses of a format.
-pub(crate) trait Format: Conventions {
+pub(crate) trait Format: Management {
     /// Serves a request to one of its repositories.
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
         body: &'a mut Inbound,
     ) -> BoxFuture<'a, Result<Answer, Failure>>;
+
+    /// Whether any node of a cluster can serve a read: it needs only objects, and no lock.
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>>;
 
     /// Which of the repository's rate limits a request counts against.
     fn request_class(&self, _call: &Call<'_>) -> RequestClass {
@@ -44,6 +61,26 @@ pub(crate) trait Format: Conventions {
 }
 
 pub(crate) const BASIC_CHALLENGE: &str = r#"Basic realm="coffer""#;
+
+/// A GET or HEAD whose caller is not known yet.
+pub(crate) struct ReadRequest<'a> {
+    pub(crate) shared: &'a Arc<Shared>,
+    pub(crate) repository: &'a Arc<Repository>,
+    pub(crate) method: &'a Method,
+    /// The decoded segments below the repository.
+    pub(crate) path: &'a [String],
+}
+
+impl ReadRequest<'_> {
+    pub(crate) fn segments(&self) -> Vec<&str> {
+        self.path.iter().map(String::as_str).collect()
+    }
+
+    /// Opens the repository without authorization. The caller learns nothing from what is read.
+    pub(crate) fn open(&self) -> Result<Writer, Failure> {
+        Ok(Writer::new(self.shared, self.shared.store.maintain_repository(self.repository)?, None))
+    }
+}
 
 /// What a client is told about a failure.
 pub(crate) struct ErrorReport<'a> {

@@ -7,13 +7,14 @@ use coffer_package_types::{
 use coffer_types::RepositoryName;
 
 use super::Caller;
-use super::packages::stored_version;
-use crate::community::{aliases, comments, dependents, keys, proposals, require_zig, stars};
+use crate::community::{Feature, aliases, comments, dependents, keys, proposals, stars};
 use crate::failure::Failure;
 use crate::package::{self, namespace};
 use crate::registries::Registries;
 use crate::store::Asker;
-use crate::zig::name::parse_part;
+
+const NAMESPACES: Feature =
+    Feature { name: "namespaces", is_supported: |format| format.has_namespaces };
 
 /// The community features of one repository, for one caller. Each method authorizes that caller.
 pub struct Community {
@@ -165,12 +166,12 @@ impl Community {
     ) -> Result<SearchResults, Failure> {
         let package = self.caller.format().package(name)?;
         self.caller.read(Some(&package))?;
-        let version = version.map(|version| stored_version(self.caller.repository.format, version));
+        let version = version.map(|version| self.caller.format().stored_version(version));
         dependents::list(&self.caller, &package, version).await
     }
 
     fn parse_namespace(&self, name: &str) -> Result<String, Failure> {
-        require_zig(&self.caller, "namespaces")?;
-        parse_part(name)
+        NAMESPACES.require(&self.caller)?;
+        self.caller.format().namespace(name)
     }
 }

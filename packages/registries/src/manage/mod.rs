@@ -7,7 +7,6 @@ mod community;
 mod declarative;
 mod packages;
 mod release;
-mod release_details;
 mod repositories;
 mod search;
 mod settings;
@@ -15,12 +14,11 @@ mod upkeep;
 mod usage;
 
 use coffer_access::{ApiHeaders, Principal, Sent};
-use coffer_types::{PackageFormat, RepositoryName};
+use coffer_types::RepositoryName;
 
 pub use self::check::Check;
 pub use self::community::Community;
-pub use self::packages::{PackageQuery, VersionRef};
-pub use self::release::StoredRelease;
+pub use self::packages::VersionRef;
 pub use self::repositories::{DEFAULT_BUCKET, NewRepository, NewTerms, check_prefix};
 pub use self::search::PackageSearch;
 pub use self::usage::RegistryMetrics;
@@ -50,7 +48,7 @@ impl Registries {
         let caller = self.caller_of_any_account(caller, name)?;
         let repository = &caller.repository;
         // Its schema decides what a declarative repository shows to the public, and may list nothing.
-        if repository.format == PackageFormat::Declarative && repository.terms.is_public {
+        if caller.capabilities().has_schema && repository.terms.is_public {
             caller.require_owner_account()?;
         }
         Ok(caller)

@@ -7,7 +7,7 @@ use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{
     Denied, NewBucket, Repository, RepositorySettings, RepositoryTerms, RulesError,
 };
-use coffer_package_types::{SettingsChange, Setup};
+use coffer_package_types::{Capabilities, SettingsChange, Setup};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
@@ -16,9 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Caller;
 use crate::conventions::{Place, add_session_token};
-use crate::declarative::manage::{self as declarative, Creation};
 use crate::declarative::upstream::settings;
 use crate::failure::{Failure, Kind, quoted};
+use crate::format::Initializer;
+use crate::package::policy;
 use crate::registries::{Registries, format_of};
 use crate::store::{Asker, MARKER, Stored, Writer};
 use crate::{json, usage};
@@ -94,15 +95,15 @@ impl NewTerms {
     }
 }
 
-/// Writes the marker, and in the same commit the schema of a new declarative repository.
+/// Writes the marker, and in the same commit what the format stores in a new repository.
 pub(super) async fn put_marker(
     writer: &Writer,
-    creation: Option<&Creation>,
+    creation: Option<&dyn Initializer>,
 ) -> Result<(), Failure> {
     let (mut commit, marker) = (writer.begin_anew(), Marker::of(writer.repository().format));
     commit.put_bytes(Stored::json(MARKER), json::bytes(&marker)).await?;
     if let Some(creation) = creation {
-        creation.put_schema(&mut commit).await?;
+        creation.put_initial(&mut commit).await?;
     }
     commit.finish(&[]).await
 }
@@ -133,12 +134,12 @@ impl Registries {
 
     /// The policy that narrows an access key to reading all packages of a repository.
     pub fn read_policy(repository: &Repository) -> String {
-        policy(&["coffer:ReadPackage"], &repository.name, "*")
+        policy::read_all(&repository.name)
     }
 
     /// The policy that narrows an access key to reading and publishing one package.
     pub fn publish_policy(repository: &RepositoryName, package: &str) -> String {
-        policy(&["coffer:ReadPackage", "coffer:PublishPackage"], repository, &literal(package))
+        policy::publish(repository, package)
     }
 
     /// Creates a repository, and its bucket if that is missing.
@@ -148,24 +149,20 @@ impl Registries {
         new: NewRepository,
     ) -> Result<Arc<Repository>, Failure> {
         let NewRepository { name, format, bucket, prefix, take_over, terms, schema } = new;
-        let lacks_signatures = format == PackageFormat::Zig && terms.settings.signatures.is_none();
+        let lacks_signatures =
+            Capabilities::of(format).has_signatures && terms.settings.signatures.is_none();
         let allows_private = terms.allow_private_upstream;
-        require_declarative(format, schema.is_some(), "a schema")?;
-        require_declarative(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
+        require_schema(format, schema.is_some(), "a schema")?;
+        require_schema(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
         let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
         let bucket =
             bucket.unwrap_or_else(|| BucketName::parse(DEFAULT_BUCKET).expect("a valid name"));
         let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
-        let is_images = format == PackageFormat::Oci;
-        let largest_file = match format {
-            PackageFormat::Oci => 100 << 30,
-            PackageFormat::Zig => 50 << 20,
-            _ => 5 << 30,
-        };
+        let profile = format_of(format).profile();
         let usual = RepositoryTerms {
             is_public: false,
-            may_replace: is_images,
-            largest_file,
+            may_replace: profile.may_replace,
+            largest_file: profile.largest_file,
             hosts: Vec::new(),
             settings: RepositorySettings::initial(format),
         };
@@ -175,14 +172,12 @@ impl Registries {
         let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
         let create = asker.authorize(AdministerRepository, None)?;
         super::settings::check(&asker, &usual.settings, &repository.terms)?;
-        let mut creation = None;
-        if format == PackageFormat::Declarative {
-            creation = Some(Creation::begin(&asker, schema, allows_private == Some(true)).await?);
-        }
+        let mut creation =
+            format_of(format).begin_creation(&asker, schema, allows_private == Some(true)).await?;
         self.shared.people.check_new_repository(&create)?;
         let bucket = asker.claim_keys().await?;
         let writer = asker.write(AdministerRepository, None)?;
-        if mark(&writer, creation.as_ref()).await? {
+        if mark(&writer, creation.as_deref()).await? {
             if !is_empty(&writer).await? {
                 asker.admit_takeover(&bucket, take_over)?;
                 // The default could silently be weaker than what the old repository enforced.
@@ -216,12 +211,12 @@ impl Registries {
         let (format, private) = (asker.repository.format, new.allow_private_upstream);
         // An administrator of the store decides this alone, also for another account's repository.
         if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
-            require_declarative(format, true, PRIVATE_UPSTREAMS)?;
+            require_schema(format, true, PRIVATE_UPSTREAMS)?;
             settings::set_private(&asker, is_allowed).await?;
             return Ok(asker.repository);
         }
         let change = asker.authorize(AdministerRepository, None)?;
-        require_declarative(format, private.is_some(), PRIVATE_UPSTREAMS)?;
+        require_schema(format, private.is_some(), PRIVATE_UPSTREAMS)?;
         let terms = self.terms(caller, &asker.repository.terms, new)?;
         super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
         if let Some(is_allowed) = private {
@@ -253,9 +248,7 @@ impl Registries {
         // In this order, a crash leaves objects without a repository, which a new one can take over.
         self.shared.people.delete_repository(delete).await?;
         self.shared.names.forget(&asker.repository);
-        if asker.repository.format == PackageFormat::Declarative {
-            declarative::forget(&asker);
-        }
+        format_of(asker.repository.format).forget(&asker);
         if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
             writer.objects.drop_all().await?;
         }
@@ -315,23 +308,9 @@ impl Registries {
     }
 }
 
-fn policy(actions: &[&str], repository: &RepositoryName, package: &str) -> String {
-    let statement = serde_json::json!({
-        "Effect": "Allow",
-        "Action": actions,
-        "Resource": format!("arn:aws:coffer:::{repository}/{package}"),
-    });
-    format!("{:#}", serde_json::json!({"Version": "2012-10-17", "Statement": [statement]}))
-}
-
-/// A name as a policy resource that matches only itself. A schema may allow any character in a name.
-fn literal(name: &str) -> String {
-    name.replace('$', "${$}").replace('*', "${*}").replace('?', "${?}")
-}
-
 /// Rejects a setting that the format would ignore.
-fn require_declarative(format: PackageFormat, is_given: bool, what: &str) -> Result<(), Failure> {
-    if is_given && format != PackageFormat::Declarative {
+fn require_schema(format: PackageFormat, is_given: bool, what: &str) -> Result<(), Failure> {
+    if is_given && !Capabilities::of(format).has_schema {
         let message =
             format!("only a declarative repository has {what}, not one of the format {format}");
         return Err(Failure::invalid(message));
@@ -344,8 +323,7 @@ async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
     if has_only_bookkeeping(writer).await? {
         return Ok(true);
     }
-    Ok(writer.repository().format == PackageFormat::Declarative
-        && declarative::is_empty(writer).await?)
+    format_of(writer.repository().format).is_unused(writer).await
 }
 
 /// Whether there is nothing but the marker and statistics, which a mere search leaves behind.
@@ -435,7 +413,7 @@ impl Asker {
 
 /// Marks the keys of a new repository, unless one of the same format has left them. Returns whether
 /// one has.
-async fn mark(writer: &Writer, creation: Option<&Creation>) -> Result<bool, Failure> {
+async fn mark(writer: &Writer, creation: Option<&dyn Initializer>) -> Result<bool, Failure> {
     let Repository { format, bucket, prefix, .. } = writer.repository();
     let what = match writer.json::<Marker>(MARKER).await? {
         Some((found, _)) if found == Marker::of(*format) => return Ok(true),

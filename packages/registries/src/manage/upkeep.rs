@@ -1,7 +1,7 @@
 //! Removing what has expired. Each commit that leaves something for later leaves a note under that
-//! time, so a round reads only the notes that are due. Declarative repositories have work of their own.
+//! time, so a round reads only the notes that are due. A format may have work of its own.
 
-mod declarative;
+mod tasks;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,8 +10,7 @@ use coffer_access::Repository;
 use futures::FutureExt;
 
 use crate::failure::Failure;
-use crate::oci::Image;
-use crate::registries::Registries;
+use crate::registries::{Registries, format_of};
 use crate::store::{Due, Writer};
 use crate::{search, usage};
 
@@ -24,7 +23,7 @@ impl Registries {
         let store = &self.shared.store;
         futures::future::join_all([
             store.while_leading(|| self.expire()).boxed(),
-            store.while_leading(|| declarative::supervise(&self.shared)).boxed(),
+            store.while_leading(|| tasks::supervise(&self.shared)).boxed(),
             search::keep_up(&self.shared).boxed(),
             usage::flush_periodically(&self.shared).boxed(),
         ])
@@ -80,12 +79,6 @@ pub(super) async fn carry_out(writer: &Writer, name: &str, is_purge: bool) -> Re
             writer.expire_version((package, id), note).await?;
             usage::remove_if_purged(writer, package).await
         }
-        Due::Manifest { image, digest } => {
-            Image(image).expire_manifest(writer, digest, (note, is_purge)).await
-        }
-        Due::Tag { image, tag } => Image(image).expire_tag(writer, tag, (note, is_purge)).await,
-        Due::Blob { .. } | Due::Upload { .. } if is_purge => Ok(()),
-        Due::Blob { image, digest } => Image(image).collect(writer, digest, note).await,
-        Due::Upload { image, id } => Image(image).expire_upload(writer, id, note).await,
+        _ => format_of(writer.repository().format).expire(writer, &due, note, is_purge).await,
     }
 }

@@ -3,11 +3,11 @@
 use std::sync::atomic::Ordering;
 
 use coffer_package_types::{PackageDownloads, RepositoryUsage};
-use coffer_types::{PackageFormat, RepositoryName};
+use coffer_types::RepositoryName;
 
 use super::Caller;
-use super::packages::visible_versions;
 use crate::failure::Failure;
+use crate::format::description::visible_versions;
 use crate::record::{RECORDS, no_package};
 use crate::registries::Registries;
 use crate::{search, usage};
@@ -61,12 +61,10 @@ impl Registries {
         let downloads = usage::package_downloads(&caller, &package, days).await?;
         let reader = caller.read(Some(&package))?;
         // Images have no record, and no summary without a tag, so only other formats can tell.
-        let has_records =
-            !matches!(caller.repository.format, PackageFormat::Oci | PackageFormat::Declarative);
-        if has_records && !reader.has(&[RECORDS, &package].concat()).await? {
+        if caller.capabilities().has_records && !reader.has(&[RECORDS, &package].concat()).await? {
             return Err(no_package(&package));
         }
-        if caller.repository.format == PackageFormat::Zig
+        if caller.format().profile().has_drafts
             && let Some((record, _)) = reader.record(&package).await?
             && visible_versions(&caller, &package, &record).is_empty()
         {

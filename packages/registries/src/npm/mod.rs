@@ -5,6 +5,7 @@ mod attachment;
 mod change;
 mod facts;
 mod hosted;
+mod management;
 mod normalize;
 mod packed;
 mod packument;
@@ -23,13 +24,13 @@ use serde_json::json;
 use self::account::Logins;
 pub(crate) use self::attachment::Splitter;
 use self::upgrade::Upgrades;
-pub(crate) use self::upgrade::upgrade;
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format};
+use crate::format::{ErrorReport, Format, ReadRequest};
 use crate::json;
 use crate::package::{DESCRIPTION_MAX, is_current};
+use crate::profile::Profile;
 use crate::record::{Record, Summary, Version, no_package, no_version};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Reader;
@@ -58,6 +59,10 @@ impl Format for Npm {
         }
     }
 
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(async move { is_local_read(&*read.open()?, &read.segments()).await })
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -81,6 +86,18 @@ impl Format for Npm {
 }
 
 impl Conventions for Npm {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "npm packages",
+            language: Some("javascript"),
+            has_capitals: true,
+            // npm writes `@scope%2fname`.
+            has_encoded_slashes: true,
+            prompts_browsers: false,
+            ..Profile::DEFAULT
+        }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         // All that is safe in a URL, as npm's `validate-npm-package-name` has it for existing
         // packages; but no `*`, which would be a wildcard in a policy.
@@ -152,6 +169,11 @@ impl Conventions for Npm {
         }
     }
 
+    fn anonymous_setup(&self, place: &Place<'_>, url: &str) -> Vec<Setup> {
+        let line = format!("npm config set @{}:registry {url}/", place.name());
+        vec![conventions::setup("npm", &[line])]
+    }
+
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
         let (name, (_, host)) = (place.name(), place.split());
         let lines = [
@@ -182,7 +204,7 @@ fn split<'p>(segments: &'p [&'p str]) -> Result<(String, &'p [&'p str]), Failure
 }
 
 /// Whether a GET below a package needs no lock. Reading an outdated packument upgrades it.
-pub(crate) async fn is_local_read(reader: &Reader, route: &[&str]) -> Result<bool, Failure> {
+async fn is_local_read(reader: &Reader, route: &[&str]) -> Result<bool, Failure> {
     let (package, rest) = split(route)?;
     if matches!(rest, ["-", _, ..]) {
         return Ok(true);

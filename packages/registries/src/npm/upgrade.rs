@@ -75,7 +75,7 @@ pub(super) fn is_examined(version: &Version) -> bool {
 
 /// Upgrades the record, examining about `budget` bytes of tarballs. A tarball that cannot be read is
 /// skipped and its error returned at the end; the record is worth committing in any case.
-pub(crate) async fn upgrade(edit: &mut Edit<'_>, mut budget: u64) -> Result<(), Failure> {
+pub(super) async fn upgrade(edit: &mut Edit<'_>, mut budget: u64) -> Result<(), Failure> {
     if Npm.is_complete(&edit.record) {
         return Ok(());
     }

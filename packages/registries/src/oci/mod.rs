@@ -13,14 +13,15 @@ mod check;
 mod image;
 mod layout;
 mod lists;
+mod management;
 mod manifest;
 mod tag;
 mod upload;
 
 use coffer_access::{Denied, Principal, Sent, action};
 use coffer_package_types::Setup;
-use futures::future::BoxFuture;
-use hyper::{StatusCode, header};
+use futures::future::{self, BoxFuture};
+use hyper::{Method, StatusCode, header};
 use serde_json::json;
 
 pub(crate) use self::layout::Image;
@@ -30,7 +31,8 @@ pub(crate) use self::manifest::Manifest;
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format};
+use crate::format::{ErrorReport, Format, ReadRequest};
+use crate::profile::Profile;
 use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
 use crate::store::{content_type, noted};
 use crate::text::iso;
@@ -39,6 +41,7 @@ use crate::usage;
 
 /// The most tags that one push sets.
 const TAGS_MAX: usize = 20;
+const TAG_PLACEHOLDER: &str = "TAG";
 
 pub(crate) struct Oci;
 
@@ -51,6 +54,12 @@ impl Format for Oci {
             | (_, [.., "blobs", "uploads"] | [.., "blobs", "uploads", _]) => RequestClass::Exempt,
             _ => RequestClass::Api,
         }
+    }
+
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        // A pusher's HEAD keeps the layer from being collected.
+        let is_blob = matches!(read.segments()[..], [.., "blobs", _]);
+        Box::pin(future::ok(!is_blob || read.method == Method::GET))
     }
 
     fn serve<'a>(
@@ -76,12 +85,23 @@ impl Format for Oci {
 }
 
 impl Conventions for Oci {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "Container images",
+            largest_file: 100 << 30,
+            may_replace: true,
+            version_placeholder: TAG_PLACEHOLDER,
+            has_dependencies: false,
+            ..Profile::DEFAULT
+        }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         Image::parse(name).map(|_| name.to_owned())
     }
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
-        let tag = if latest.is_empty() { "TAG" } else { latest };
+        let tag = if latest.is_empty() { TAG_PLACEHOLDER } else { latest };
         format!("docker pull {}/{}/{name}:{tag}", place.split().1, place.name())
     }
 

@@ -1,10 +1,9 @@
-//! What happens when a Zig package gets its first version or loses its last: its first owners, and
-//! the package limit.
+//! What happens when a package in a namespace gets its first version or loses its last: its first
+//! owners, and the package limit.
 //!
 //! Each user's counter changes in the same commit as the record, so the limit is exact. It is kept
 //! without a limit too, because one can be set later.
 
-use coffer_types::PackageFormat;
 use tokio::sync::MutexGuard;
 
 use super::roles::{ACCOUNT, ANONYMOUS, member_id, not_an_owner};
@@ -41,7 +40,7 @@ impl<'w> Edit<'w> {
     pub(super) async fn track_creation(&mut self) -> Result<Option<MutexGuard<'w, ()>>, Failure> {
         let writer = self.writer();
         let has_versions = !self.record.versions.is_empty();
-        if writer.repository().format != PackageFormat::Zig || has_versions == self.had_versions {
+        if !writer.capabilities().has_namespaces || has_versions == self.had_versions {
             return Ok(None);
         }
         let namespace = namespace_of(&self.package);

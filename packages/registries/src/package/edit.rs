@@ -100,7 +100,7 @@ impl<'w> Edit<'w> {
     }
 
     pub(crate) fn format(&self) -> &'static dyn Conventions {
-        self.writer().shared.conventions(self.writer().repository().format)
+        self.writer().format()
     }
 
     /// Whether the package had no record.

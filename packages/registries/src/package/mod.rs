@@ -7,6 +7,7 @@ mod creation;
 mod document;
 mod edit;
 pub(crate) mod namespace;
+pub(crate) mod policy;
 mod publish;
 mod roles;
 mod trash;

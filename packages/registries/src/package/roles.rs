@@ -2,7 +2,7 @@
 
 use coffer_access::action;
 use coffer_package_types::{PackageOwners, PackageRole};
-use coffer_types::{PackageFormat, UserId};
+use coffer_types::UserId;
 
 use super::Edit;
 use crate::failure::{Failure, Kind, quoted};
@@ -126,7 +126,7 @@ pub(crate) async fn set_role(
     let package = caller.format().package(name)?;
     let writer = caller.write(action::PublishPackage, Some(&package))?.urgent_if(role.is_none());
     let format = caller.repository.format;
-    if matches!(format, PackageFormat::Oci | PackageFormat::Declarative) {
+    if !caller.capabilities().has_records {
         return Err(Failure::invalid(format!("{format} packages have no owners: use policies")));
     }
     let mut edit = writer.edit_existing(&package).await?;
@@ -148,7 +148,7 @@ pub(crate) async fn set_role(
             return Err(Failure::not_found(format!("{} has no role in {package}", quoted(user))));
         }
     }
-    if owners.is_empty() && (format == PackageFormat::Zig || !collaborators.is_empty()) {
+    if owners.is_empty() && (caller.capabilities().has_namespaces || !collaborators.is_empty()) {
         let message = format!("{package} would have no owner: add another one first");
         return Err(Failure::new(Kind::Conflict, message));
     }

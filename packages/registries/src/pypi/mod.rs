@@ -10,13 +10,14 @@ use std::str::FromStr;
 
 use coffer_access::action;
 use coffer_package_types::Setup;
-use futures::future::BoxFuture;
+use futures::future::{self, BoxFuture};
 use hyper::{StatusCode, header};
 
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET, SECRET_IN_URL};
 use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format, plain_text};
+use crate::format::{ErrorReport, Format, Management, ReadRequest, plain_text};
+use crate::profile::Profile;
 use crate::record::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Reader;
@@ -34,6 +35,13 @@ impl Format for Pypi {
         }
     }
 
+    fn is_local_read<'a>(
+        &self,
+        _read: &'a ReadRequest<'a>,
+    ) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(future::ok(true))
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -49,7 +57,13 @@ impl Format for Pypi {
     }
 }
 
+impl Management for Pypi {}
+
 impl Conventions for Pypi {
+    fn profile(&self) -> &'static Profile {
+        &Profile { contents: "Python packages", language: Some("python"), ..Profile::DEFAULT }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         let (is_plain, marks) = (|c: char| c.is_ascii_alphanumeric(), ['-', '_', '.']);
         let is_valid = name.starts_with(is_plain) && name.ends_with(is_plain) && name.len() <= 200;
@@ -86,6 +100,13 @@ impl Conventions for Pypi {
 
     fn install(&self, _: &Place<'_>, name: &str, latest: &str) -> String {
         format!("pip install {name}=={latest}")
+    }
+
+    fn anonymous_setup(&self, place: &Place<'_>, url: &str) -> Vec<Setup> {
+        let warning = "# pip prefers a public project with the same name and a higher version.";
+        let uv = [format!("export UV_INDEX={}={url}/simple/", place.name())];
+        let pip = [format!("export PIP_EXTRA_INDEX_URL={url}/simple/"), warning.to_owned()];
+        vec![conventions::setup("uv", &uv), conventions::setup("pip", &pip)]
     }
 
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {

@@ -3,6 +3,7 @@
 use std::hash::{DefaultHasher, Hasher};
 
 use coffer_package_search::{Document, Field, Label, Listing, Metrics, slug};
+use coffer_package_types::Capabilities;
 use coffer_storage_engine::object::ETag;
 use coffer_types::PackageFormat;
 
@@ -14,8 +15,6 @@ use crate::store::{Reader, SUMMARIES};
 
 /// The most dependencies of a version that are looked at.
 pub(super) const DEPENDENCIES_MAX: usize = 500;
-/// How many of the newest versions of a Zig package count as dependents of a version.
-const PINNING_VERSIONS_MAX: usize = 50;
 
 /// A hash of an entity tag, which tells whether an object has changed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,10 +39,7 @@ pub(super) struct Loaded {
 
 /// Where the object of each package is. Images and declarative packages have only a summary.
 pub(super) fn prefix(reader: &Reader) -> &'static str {
-    match reader.0.repository().format {
-        PackageFormat::Oci | PackageFormat::Declarative => SUMMARIES,
-        _ => RECORDS,
-    }
+    if Capabilities::of(reader.0.repository().format).has_records { RECORDS } else { SUMMARIES }
 }
 
 /// The label of a dependency on one version, or on a range.
@@ -100,19 +96,13 @@ impl Source<'_> {
     }
 
     fn summary_document(&self, Summary { name, latest, description, .. }: Summary) -> Document {
-        let language = match self.format {
-            PackageFormat::Cargo => Some("rust"),
-            PackageFormat::Npm => Some("javascript"),
-            PackageFormat::Pypi => Some("python"),
-            _ => None,
-        };
         let namespace =
             self.package.split_once('/').map(|(first, _)| first.trim_start_matches('@'));
         let package = self.package.to_owned();
         let listing = Listing { package, name, latest, description, ..Listing::default() };
         let mut document = Document { listing, ..Document::default() };
         label(&mut document, Field::Language, [self.format.to_string()]);
-        label(&mut document, Field::Language, language);
+        label(&mut document, Field::Language, self.conventions.profile().language);
         label(&mut document, Field::Owner, namespace);
         label(&mut document, Field::Author, namespace);
         document
@@ -122,10 +112,10 @@ impl Source<'_> {
         let mut document = self.summary_document(self.conventions.summary(&record)?);
         let latest = self.conventions.latest(&record)?;
         let facts = self.conventions.facts(&record).bounded();
-        // Only Zig has drafts and pins. Other formats are spared parsing every version.
-        let is_zig = self.format == PackageFormat::Zig;
-        let is_visible =
-            |version: &&Version| !is_zig || !self.conventions.version_facts(version).is_hidden;
+        let profile = self.conventions.profile();
+        let is_visible = |version: &&Version| {
+            !profile.has_drafts || !self.conventions.version_facts(version).is_hidden
+        };
         let versions: Vec<_> = record.versions.iter().filter(is_visible).collect();
         let times = || versions.iter().map(|version| version.published.as_millis());
         document.metrics = Metrics {
@@ -165,7 +155,7 @@ impl Source<'_> {
             );
             label(&mut document, Field::LocalDependency, dependency.package);
         }
-        let older = versions.iter().rev().take(if is_zig { PINNING_VERSIONS_MAX } else { 0 });
+        let older = versions.iter().rev().take(profile.pinning_versions);
         for dependency in older.chain([&latest]).flat_map(|version| self.dependencies(version)) {
             let pinned =
                 dependency.package.map(|package| pin(&package, dependency.version.as_deref()));

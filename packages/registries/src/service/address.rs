@@ -11,15 +11,16 @@ use std::borrow::Cow;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use coffer_access::{Access, Client, Repository};
-use coffer_types::PackageFormat;
+use coffer_access::{Client, Repository};
+use coffer_package_types::Capabilities;
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
 use hyper::{HeaderMap, Request, Uri, header};
 use percent_encoding::percent_decode_str;
 
 use crate::failure::Failure;
-use crate::shared::RegistriesConfig;
+use crate::profile::Profile;
+use crate::shared::{RegistriesConfig, Shared};
 
 /// The most bytes of a path.
 const PATH_MAX: usize = 2 << 10;
@@ -30,6 +31,8 @@ pub struct Mount {
     /// `None` if the path names none, or one that does not exist.
     pub(crate) repository: Option<Arc<Repository>>,
     pub(crate) has_own_host: bool,
+    /// That of the repository's format. Below `/v2/`, or without a repository, the default.
+    pub(crate) profile: &'static Profile,
     is_v2: bool,
 }
 
@@ -63,20 +66,32 @@ pub(super) fn url(origin: &str, repository: &Repository, has_own_host: bool) -> 
 
 impl Mount {
     /// Where a request goes; `None` if it is not for a registry.
-    pub(crate) fn of<B>(access: &Access, request: &Request<B>) -> Option<Self> {
+    pub(crate) fn of<B>(shared: &Shared, request: &Request<B>) -> Option<Self> {
         let path = request.uri().path();
         let named = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
         let host = request.uri().host().or(named).unwrap_or_default();
         let host = host.split(':').next().unwrap_or_default().trim_end_matches('.');
-        if let Some(repository) = access.repository_at(host) {
-            let is_v2 = repository.format == PackageFormat::Oci && is_v2(path);
-            return Some(Self { repository: Some(repository), has_own_host: true, is_v2 });
+        if let Some(repository) = shared.access.repository_at(host) {
+            let is_v2 = Capabilities::of(repository.format).has_images && is_v2(path);
+            return Some(Self::new(shared, Some(repository), true, is_v2));
         }
-        is_registry_path(path).then(|| Self {
-            repository: path.split('/').nth(2).and_then(|name| access.repository(name)),
-            has_own_host: false,
-            is_v2: is_v2(path),
+        is_registry_path(path).then(|| {
+            let repository = path.split('/').nth(2).and_then(|name| shared.access.repository(name));
+            Self::new(shared, repository, false, is_v2(path))
         })
+    }
+
+    fn new(
+        shared: &Shared,
+        repository: Option<Arc<Repository>>,
+        has_own_host: bool,
+        is_v2: bool,
+    ) -> Self {
+        let profile = match &repository {
+            Some(repository) if !is_v2 => shared.conventions(repository.format).profile(),
+            _ => &Profile::DEFAULT,
+        };
+        Self { repository, has_own_host, profile, is_v2 }
     }
 
     /// Scheme, host and port for URLs in the answer. They follow the address by which the client
@@ -110,12 +125,6 @@ impl Mount {
         self.repository.as_ref().map(|it| url(origin, it, self.has_own_host))
     }
 
-    /// The format whose clients come here, if that is known.
-    pub(crate) fn format(&self) -> Option<PackageFormat> {
-        let of_repository = || self.repository.as_ref().map(|it| it.format);
-        self.is_v2.then_some(PackageFormat::Oci).or_else(of_repository)
-    }
-
     /// The decoded segments of a path below the repository. Nothing is collapsed: what could mean
     /// two things is refused.
     pub(crate) fn segments(&self, path: &str) -> Result<Vec<String>, Failure> {
@@ -126,8 +135,7 @@ impl Mount {
         let mut segments = Vec::new();
         for raw in path.split('/').skip(skipped) {
             let decoded = percent_decode_str(raw).decode_utf8().ok();
-            // npm writes `@scope%2fname`.
-            let may_split = self.format() == Some(PackageFormat::Npm);
+            let may_split = self.profile.has_encoded_slashes;
             let decoded = decoded.filter(|text| may_split || !text.contains('/'));
             segments.extend(decoded.ok_or_else(odd)?.split('/').map(str::to_owned));
         }
@@ -153,7 +161,12 @@ mod tests {
 
     #[test]
     fn paths_are_decoded_and_never_collapsed() {
-        let mount = Mount { repository: None, has_own_host: false, is_v2: false };
+        let mount = Mount {
+            repository: None,
+            has_own_host: false,
+            profile: &Profile::DEFAULT,
+            is_v2: false,
+        };
         assert_eq!(mount.segments("/r/x/a%2Bb/c/").expect("plain"), ["a+b", "c", ""]);
         assert_eq!(mount.segments("/r/x").expect("plain"), [""; 0]);
         for odd in ["a/../b", "%2e%2E", "./a", "a//b", "a%2fb", "a%00", "a%5Cb", "%ff"] {

@@ -8,6 +8,7 @@ mod link;
 mod metadata;
 mod negotiate;
 mod signature;
+mod streamed;
 mod upload;
 mod who;
 
@@ -28,6 +29,7 @@ pub(crate) use self::answer::{
 pub(crate) use self::inbound::Inbound;
 pub(crate) use self::link::{LINK_LIFETIME, LINK_MARKER, link_issuer, signed_query};
 pub(crate) use self::metadata::vary;
+pub use self::streamed::StreamedRequest;
 pub(crate) use self::upload::{claimed_digests, require_whole_file};
 pub(crate) use self::who::{Credentials, identify, pass};
 use crate::failure::Failure;

@@ -1,9 +1,8 @@
 //! The shell commands that pages show, for the address that the visitor used.
 
 use coffer_package_types::Setup;
-use coffer_types::PackageFormat;
 
-use crate::conventions::{self, KEY, Place, SECRET};
+use crate::conventions::{KEY, Place, SECRET};
 use crate::service::Call;
 
 pub(super) fn place<'a>(call: &'a Call<'_>) -> Place<'a> {
@@ -17,7 +16,7 @@ pub(super) fn for_host(call: &Call<'_>, command: &str) -> String {
     }
     let place = place(call);
     let (_, host) = place.split();
-    let mount = if place.repository.format == PackageFormat::Oci { "" } else { "/r" };
+    let mount = if call.asker.capabilities().has_images { "" } else { "/r" };
     command.replace(&format!("{host}{mount}/{}", place.name()), host)
 }
 
@@ -35,26 +34,5 @@ pub(super) fn download(call: &Call<'_>, path: &str) -> String {
 
 /// How to set up clients for reading without an access key. Empty if the install command is enough.
 pub(super) fn anonymous_setup(call: &Call<'_>) -> Vec<Setup> {
-    let place = place(call);
-    let url = call.url();
-    let name = place.name();
-    let one = |client, line| conventions::setup(client, &[line]);
-    match place.repository.format {
-        PackageFormat::Cargo => {
-            let variable = format!("CARGO_REGISTRIES_{}_INDEX", place.variable());
-            vec![one("cargo", format!("export {variable}=sparse+{url}/index/"))]
-        }
-        PackageFormat::Npm => vec![one("npm", format!("npm config set @{name}:registry {url}/"))],
-        PackageFormat::Pypi => {
-            let warning = "# pip prefers a public project with the same name and a higher version.";
-            vec![
-                one("uv", format!("export UV_INDEX={name}={url}/simple/")),
-                one("pip", format!("export PIP_EXTRA_INDEX_URL={url}/simple/\n{warning}")),
-            ]
-        }
-        PackageFormat::Files
-        | PackageFormat::Oci
-        | PackageFormat::Declarative
-        | PackageFormat::Zig => Vec::new(),
-    }
+    call.asker.format().anonymous_setup(&place(call), &call.url())
 }

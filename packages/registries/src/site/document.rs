@@ -10,8 +10,8 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sha2::{Digest, Sha256};
 
 use super::components::Icon;
-use super::urls::escape_path;
 use crate::service::{Answer, PagePolicy, set};
+use crate::text::escape_path;
 
 pub(super) const CONTENT_TYPE: &str = "text/html; charset=utf-8";
 

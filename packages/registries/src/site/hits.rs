@@ -1,6 +1,6 @@
 //! Packages as entries of a list.
 
-use coffer_package_types::SearchHit;
+use coffer_package_types::{Capabilities, SearchHit};
 use coffer_types::PackageFormat;
 use maud::{Markup, html};
 
@@ -83,5 +83,5 @@ pub(super) fn keywords(urls: &Urls, keywords: &[String]) -> Markup {
 
 /// What the users of a format call a version that should no longer be used.
 pub(super) fn deprecation_label(format: PackageFormat) -> &'static str {
-    if matches!(format, PackageFormat::Zig | PackageFormat::Npm) { "Deprecated" } else { "Yanked" }
+    if Capabilities::of(format).has_deprecation { "Deprecated" } else { "Yanked" }
 }

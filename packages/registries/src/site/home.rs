@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use super::components::{date, empty_state};
 use super::display::counted;
 use super::hits;
-use super::layout::{Page, contents_of, search_form};
+use super::layout::{Page, search_form};
 use super::urls::Urls;
 use crate::failure::Failure;
 use crate::search::{self, SearchRequest};
@@ -30,7 +30,7 @@ pub(super) async fn page(call: &Call<'_>, urls: &Urls) -> Result<Page, Failure> 
     let totals = search::totals(caller).await?;
     let rankings = rankings(call, discovery.trending, discovery.recent).await?;
     let description = match repository.terms.settings.description.as_str() {
-        "" => contents_of(repository.format),
+        "" => call.asker.format().profile().contents,
         description => description,
     };
     let content = html! {

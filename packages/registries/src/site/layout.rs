@@ -1,13 +1,12 @@
 //! The header and the footer around the content of a page.
 
-use coffer_access::Repository;
-use coffer_types::PackageFormat;
 use hyper::StatusCode;
 use maud::{Markup, html};
 
 use super::components::Icon;
 use super::document;
 use super::urls::Urls;
+use crate::store::Asker;
 
 /// The content of a page.
 #[derive(Default)]
@@ -23,8 +22,8 @@ pub(super) struct Page {
 }
 
 impl Page {
-    pub(super) fn render(&self, repository: &Repository, urls: &Urls) -> String {
-        let site_title = repository.title();
+    pub(super) fn render(&self, caller: &Asker, urls: &Urls) -> String {
+        let site_title = caller.repository.title();
         let body = html! {
             a.sr href="#content" { "Skip to content" }
             header.band {
@@ -40,7 +39,7 @@ impl Page {
             main id="content" { (self.content) }
             footer {
                 .wrap.line.spread.sub {
-                    span { (site_title) " · " (contents_of(repository.format)) }
+                    span { (site_title) " · " (caller.format().profile().contents) }
                     span { "Served by Coffer" }
                 }
             }
@@ -60,18 +59,5 @@ pub(super) fn search_form(urls: &Urls, query: &str) -> Markup {
             button.btn.main { "Search" }
             ul.suggestions id="suggestions" role="listbox" aria-label="Suggestions" hidden {}
         }
-    }
-}
-
-/// What a repository of this format holds.
-pub(super) fn contents_of(format: PackageFormat) -> &'static str {
-    match format {
-        PackageFormat::Files => "Versioned files",
-        PackageFormat::Cargo => "Rust crates",
-        PackageFormat::Npm => "npm packages",
-        PackageFormat::Pypi => "Python packages",
-        PackageFormat::Oci => "Container images",
-        PackageFormat::Declarative => "Versioned artifacts",
-        PackageFormat::Zig => "Zig packages",
     }
 }

@@ -27,13 +27,13 @@ mod setup;
 mod urls;
 
 use coffer_access::action::ReadPackage;
-use coffer_types::PackageFormat;
 use hyper::Method;
 use hyper::http::request::Parts;
 
 pub(crate) use self::error::error_page;
 use self::urls::Urls;
 use crate::failure::Failure;
+use crate::format::Format;
 use crate::service::{self, Answer, Call, Mount};
 
 /// Whether a request is for the site instead of the repository's protocol.
@@ -43,7 +43,7 @@ pub(crate) fn is_page(mount: &Mount, head: &Parts) -> bool {
     match (segments.next(), segments.next()) {
         (Some("-"), Some("web")) => !mount.is_for_images(),
         (Some("packages"), Some(_)) => {
-            mount.format() == Some(PackageFormat::Zig)
+            mount.profile.has_short_page_paths
                 && matches!(head.method, Method::GET | Method::HEAD)
                 && segments.filter(|segment| !segment.is_empty()).count() == 1
         }
@@ -52,7 +52,7 @@ pub(crate) fn is_page(mount: &Mount, head: &Parts) -> bool {
 }
 
 /// Serves a request for which [`is_page`] is true.
-pub(crate) async fn serve(call: &Call<'_>) -> Result<Answer, Failure> {
+pub(crate) async fn serve(format: &dyn Format, call: &Call<'_>) -> Result<Answer, Failure> {
     let repository = &call.is("SitePage").asker.repository;
     if !repository.terms.settings.website {
         return Err(Failure::not_found("the pages of this repository are turned off"));
@@ -69,10 +69,12 @@ pub(crate) async fn serve(call: &Call<'_>) -> Result<Answer, Failure> {
         ["search" | "packages"] => results::page(call, &urls).await?,
         ["suggest"] => return results::suggestions(call, &urls).await,
         ["setup"] => setup::page(call),
-        ["packages", name @ ..] => Box::pin(package::page(call, &urls, &name.join("/"))).await?,
+        ["packages", name @ ..] => {
+            Box::pin(package::page(format, call, &urls, &name.join("/"))).await?
+        }
         _ => return Err(Failure::not_found("there is no page at this address")),
     };
-    let html = page.render(repository, &urls);
+    let html = page.render(&call.asker, &urls);
     let mut response = if page.status.is_success() {
         call.listing(document::CONTENT_TYPE, html.into_bytes()).await?
     } else {

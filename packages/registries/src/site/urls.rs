@@ -3,11 +3,8 @@
 //! Package names may contain slashes, so the version and the tab are query parameters.
 
 use coffer_access::Repository;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-/// What is escaped in a path. The remaining characters are also safe in a shell word.
-const ESCAPED: &AsciiSet =
-    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'@');
+use crate::text::escape_path;
 
 pub(super) struct Urls {
     /// The path of the repository, without a trailing slash.
@@ -36,10 +33,6 @@ impl Urls {
     pub(super) fn download(&self, path: &str) -> String {
         format!("{}/{path}", self.root)
     }
-}
-
-pub(super) fn escape_path(path: &str) -> String {
-    utf8_percent_encode(path, ESCAPED).to_string()
 }
 
 /// Parameters with an empty value are left out.

@@ -8,6 +8,7 @@ use coffer_access::{
     ApiHeaders, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter,
     Sent, Subject,
 };
+use coffer_package_types::Capabilities;
 use coffer_types::UserId;
 
 use super::Reader;
@@ -51,6 +52,10 @@ impl Asker {
 
     pub(crate) fn format(&self) -> &'static dyn Conventions {
         self.shared.conventions(self.repository.format)
+    }
+
+    pub(crate) fn capabilities(&self) -> Capabilities {
+        Capabilities::of(self.repository.format)
     }
 
     /// The name of the user, `role:NAME` for an IAM role, or else the name of the account.
@@ -224,6 +229,14 @@ impl Writer {
 
     pub(crate) fn repository(&self) -> &Repository {
         self.objects.repository()
+    }
+
+    pub(crate) fn format(&self) -> &'static dyn Conventions {
+        self.shared.conventions(self.repository().format)
+    }
+
+    pub(crate) fn capabilities(&self) -> Capabilities {
+        Capabilities::of(self.repository().format)
     }
 
     /// Whether versions may be replaced. That may have been forbidden while a body arrived.

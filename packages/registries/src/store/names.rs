@@ -5,7 +5,6 @@
 //! after its commit, and a hit counts only if its summary can be read.
 
 use coffer_access::{Headers, action};
-use coffer_types::PackageFormat;
 
 use super::{Asker, Commit, Page, Reader, Stored};
 use crate::failure::Failure;
@@ -133,11 +132,7 @@ impl Asker {
         text: &str,
         (from, most): (usize, usize),
     ) -> (Vec<Box<str>>, usize) {
-        // Only these have capitals in their names.
-        let folds = matches!(
-            self.repository.format,
-            PackageFormat::Files | PackageFormat::Npm | PackageFormat::Declarative
-        );
+        let folds = self.format().profile().has_capitals;
         let finder = memchr::memmem::Finder::new(text);
         let at = |name: &str| {
             if folds && name.bytes().any(|byte| byte.is_ascii_uppercase()) {

@@ -2,19 +2,40 @@
 
 use coffer_package_types::Setup;
 
-use super::name::PackageName;
+use super::name::{PackageName, parse_part};
 use super::release::{self, Release, tarball_path};
 use super::{setup, versions};
 use crate::conventions::{Conventions, Place};
 use crate::facts::{Dependency, Detail, Download, PackageFacts, VersionFacts};
 use crate::failure::Failure;
+use crate::profile::Profile;
 use crate::record::{File, Record, Version};
 
 pub(crate) struct Zig;
 
 impl Conventions for Zig {
+    fn profile(&self) -> &'static Profile {
+        &Profile {
+            contents: "Zig packages",
+            largest_file: 50 << 20,
+            pinning_versions: 50,
+            has_drafts: true,
+            has_short_page_paths: true,
+            ..Profile::DEFAULT
+        }
+    }
+
     fn package(&self, name: &str) -> Result<String, Failure> {
         PackageName::parse(name).map(|name| name.to_string())
+    }
+
+    fn namespace(&self, name: &str) -> Result<String, Failure> {
+        parse_part(name)
+    }
+
+    /// The tags of releases may start with `v`.
+    fn stored_version<'v>(&self, version: &'v str) -> &'v str {
+        version.strip_prefix(['v', 'V']).unwrap_or(version)
     }
 
     fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
@@ -55,6 +76,10 @@ impl Conventions for Zig {
             details: details.into_iter().filter(|detail| !detail.value.is_empty()).collect(),
             downloads: version.files.iter().map(download).collect(),
         }
+    }
+
+    fn signer(&self, version: &Version) -> Option<String> {
+        Release::of(version).signer.map(|signer| signer.fingerprint)
     }
 
     /// A private repository has none, because Zig could not fetch a URL without a token.

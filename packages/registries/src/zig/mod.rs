@@ -8,26 +8,31 @@ mod client;
 mod community;
 mod conventions;
 mod cors;
-pub(crate) mod name;
+mod management;
+mod name;
 mod read;
-pub(crate) mod release;
+mod release;
 mod route;
 mod setup;
-pub(crate) mod upload;
+mod upload;
 mod versions;
 mod view;
 
-use futures::future::BoxFuture;
+use futures::future::{self, BoxFuture};
 use hyper::http::Extensions;
 use serde_json::json;
 
 pub(crate) use self::conventions::Zig;
 use crate::failure::Failure;
-use crate::format::{ErrorReport, Format};
+use crate::format::{ErrorReport, Format, ReadRequest};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::throttle::RequestClass;
 
 impl Format for Zig {
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(future::ok(is_download(read.segments())))
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -69,7 +74,7 @@ impl Format for Zig {
 }
 
 /// Whether a GET of this path downloads an archive or its signature.
-pub(crate) fn is_download(segments: Vec<&str>) -> bool {
+fn is_download(segments: Vec<&str>) -> bool {
     route::normalize(segments).is_ok_and(|route| read::is_download(&route))
 }
 

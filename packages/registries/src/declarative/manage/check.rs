@@ -3,17 +3,48 @@
 //! Index rows are written by pipelines and do not follow from the documents, so they cannot be
 //! rebuilt. The package summaries, the head and the locators can.
 
+use std::sync::Arc;
+
 use coffer_package_types::Checked;
 use coffer_repo_schema::{Document, Schema, Value};
+use futures::future::BoxFuture;
 
 use crate::declarative::data::{self, View, packages, repair};
 use crate::declarative::loaded::Loaded;
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind};
+use crate::format::check::Checker;
 use crate::store::{SUMMARIES, Writer};
 
+pub(super) struct SchemaChecker(pub(super) Arc<Loaded>);
+
+impl Checker for SchemaChecker {
+    /// A declarative repository has one turn for all its packages.
+    fn turn<'p>(&self, _path: &'p str) -> &'p str {
+        ""
+    }
+
+    fn verify<'a>(
+        &'a self,
+        writer: &'a Writer,
+        path: &'a str,
+        done: &'a mut Checked,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(verify_object(writer, &self.0, path, done))
+    }
+
+    fn reindex<'a>(
+        &'a self,
+        writer: &'a Writer,
+        path: &'a str,
+        done: &'a mut Checked,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(reindex_object(writer, &self.0, path, done))
+    }
+}
+
 /// Hashes the blob if `path` is a locator. If it is a document, looks for its blobs and its summary.
-pub(crate) async fn verify_object(
+async fn verify_object(
     writer: &Writer,
     loaded: &Loaded,
     path: &str,
@@ -47,7 +78,7 @@ pub(crate) async fn verify_object(
 
 /// Rewrites the summary that is at `path`, the missing one of the version that is there, or a lost
 /// head or locator.
-pub(crate) async fn reindex_object(
+async fn reindex_object(
     writer: &Writer,
     loaded: &Loaded,
     path: &str,

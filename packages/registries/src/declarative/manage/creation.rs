@@ -5,17 +5,19 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use coffer_repo_schema::builtin::DEFAULT_SCHEMA;
+use futures::future::BoxFuture;
 use tokio::sync::OwnedMutexGuard;
 
 use super::schema::{Compiled, SchemaChanges};
 use crate::declarative::upstream::settings;
 use crate::declarative::{cache, data, loaded};
 use crate::failure::{Failure, Kind};
+use crate::format::Initializer;
 use crate::store::{Asker, Commit, Writer};
 
 /// A declarative repository that is being created. No other one is created meanwhile, so the loser
 /// of a race for a name or a prefix cannot replace the winner's schema.
-pub(crate) struct Creation {
+pub(super) struct Creation {
     compiled: Compiled,
     is_given: bool,
     allows_private: bool,
@@ -24,7 +26,7 @@ pub(crate) struct Creation {
 
 impl Creation {
     /// Checks the schema and the caller's permissions. Nothing is stored yet.
-    pub(crate) async fn begin(
+    pub(super) async fn begin(
         asker: &Asker,
         schema: Option<String>,
         allows_private: bool,
@@ -39,48 +41,55 @@ impl Creation {
         settings::admit_schema(asker, &compiled.schema)?;
         Ok(Self { compiled, is_given, allows_private, _order: order })
     }
+}
 
+impl Initializer for Creation {
     /// Adds the schema to the repository's first commit.
-    pub(crate) async fn put_schema(&self, commit: &mut Commit<'_>) -> Result<(), Failure> {
-        data::put_schema(commit, self.compiled.bytes.clone()).await
+    fn put_initial<'a>(&'a self, commit: &'a mut Commit<'_>) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(data::put_schema(commit, self.compiled.bytes.clone()))
     }
 
     /// Continues on the objects that a deleted repository has left. A take-over keeps their schema,
     /// unless the caller has given one.
-    pub(crate) async fn adopt(
-        &mut self,
-        asker: &Asker,
-        writer: &Writer,
+    fn adopt<'a>(
+        &'a mut self,
+        asker: &'a Asker,
+        writer: &'a Writer,
         is_take_over: bool,
-    ) -> Result<(), Failure> {
-        if is_take_over && !self.is_given {
-            let stored = match loaded::current(&asker.shared, writer).await {
-                Err(failure) if failure.code == Some(loaded::UNUSABLE) => {
-                    let message = "the objects have no usable schema to take over: pass --schema";
-                    return Err(Failure::new(Kind::Conflict, message));
-                }
-                other => other?,
-            };
-            self.compiled = Compiled::new(&asker.shared, stored.bytes.clone()).await?;
-            return settings::admit_schema(asker, &self.compiled.schema);
-        }
-        let Compiled { schema, bytes } = &self.compiled;
-        data::replace_schema(writer, bytes.clone(), schema, None).await.map(drop)
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            if is_take_over && !self.is_given {
+                let stored = match loaded::current(&asker.shared, writer).await {
+                    Err(failure) if failure.code == Some(loaded::UNUSABLE) => {
+                        let message =
+                            "the objects have no usable schema to take over: pass --schema";
+                        return Err(Failure::new(Kind::Conflict, message));
+                    }
+                    other => other?,
+                };
+                self.compiled = Compiled::new(&asker.shared, stored.bytes.clone()).await?;
+                return settings::admit_schema(asker, &self.compiled.schema);
+            }
+            let Compiled { schema, bytes } = &self.compiled;
+            data::replace_schema(writer, bytes.clone(), schema, None).await.map(drop)
+        })
     }
 
     /// Stores the approvals, once the repository exists.
-    pub(crate) async fn finish(self, asker: &Asker) -> Result<(), Failure> {
-        settings::record_variables(asker, &self.compiled.schema).await?;
-        if self.allows_private {
-            settings::set_private(asker, true).await?;
-        }
-        Ok(())
+    fn finish(self: Box<Self>, asker: &Asker) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(async move {
+            settings::record_variables(asker, &self.compiled.schema).await?;
+            if self.allows_private {
+                settings::set_private(asker, true).await?;
+            }
+            Ok(())
+        })
     }
 }
 
 /// Whether the repository holds no documents, blobs, index rows or events. Without a usable schema
 /// that is unknown, so it counts as not empty.
-pub(crate) async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
+pub(super) async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
     let loaded = match loaded::current(&writer.shared, writer).await {
         Err(failure) if failure.code == Some(loaded::UNUSABLE) => return Ok(false),
         other => other?,
@@ -96,7 +105,7 @@ pub(crate) async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
 }
 
 /// Frees what the process keeps in memory for a deleted repository.
-pub(crate) fn forget(asker: &Asker) {
+pub(super) fn forget(asker: &Asker) {
     loaded::forget(&asker.shared, &asker.repository);
     cache::invalidate(&asker.shared, &asker.repository, None);
 }

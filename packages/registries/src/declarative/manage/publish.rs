@@ -8,8 +8,6 @@ use bytes::Bytes;
 use coffer_repo_schema::value::Fields;
 use coffer_repo_schema::{OpKind, Value};
 use futures::{Stream, StreamExt, TryStreamExt};
-use http_body_util::combinators::UnsyncBoxBody;
-use hyper::http::request::Parts;
 use serde_json::json;
 
 use super::artifacts::ArtifactRef;
@@ -20,17 +18,7 @@ use crate::declarative::run::{RequestBody, RouteRequest, call_route};
 use crate::digest::{Algorithm, Digest, Hasher};
 use crate::failure::{Failure, quoted};
 use crate::json;
-use crate::service::{BoxError, Inbound};
-
-/// A management request whose body has not been read.
-pub struct StreamedRequest {
-    /// Its head.
-    pub head: Parts,
-    /// Its body.
-    pub body: UnsyncBoxBody<Bytes, BoxError>,
-    /// The SHA-256 that its signature covers, in hexadecimal digits.
-    pub signed_sha256: Option<String>,
-}
+use crate::service::{Inbound, StreamedRequest};
 
 /// What to publish a file as.
 pub struct NewArtifact {

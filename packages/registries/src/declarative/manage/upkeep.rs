@@ -8,12 +8,11 @@ use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
 
 use super::handle::{DeclarativeRepository, Opened};
-use super::publish::StreamedRequest;
 use crate::declarative::data::{self, Upload, View};
 use crate::declarative::replication::{self, Applied, Batch, BatchRequest, ReplicationStatus};
 use crate::declarative::retention::{self, SweepReport};
 use crate::failure::{Failure, quoted};
-use crate::service::Inbound;
+use crate::service::{Inbound, StreamedRequest};
 
 /// A blob that is being read.
 pub struct BlobDownload {

@@ -3,9 +3,9 @@
 use coffer_package_types::{Comment, SearchResults};
 use maud::{Markup, html};
 
-use super::model::Release;
 use super::view::View;
 use crate::failure::Failure;
+use crate::format::page::Release;
 use crate::site::components::{date, empty_state, markdown, user};
 use crate::site::hits;
 use crate::text::cut;

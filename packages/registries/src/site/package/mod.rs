@@ -2,14 +2,12 @@
 
 mod dependencies;
 mod lists;
-mod model;
 mod overview;
 mod sidebar;
 mod view;
 
 use maud::{Markup, html};
 
-use self::model::{Package, Release, Selection};
 use self::view::{Tab, View};
 use super::display::number;
 use super::hits;
@@ -17,18 +15,26 @@ use super::layout::Page;
 use super::paging::{PAGE_SIZE, Paging};
 use super::urls::Urls;
 use crate::failure::{Failure, if_readable, quoted};
+use crate::format::Format;
+use crate::format::page::{Release, Selection};
 use crate::service::Call;
 use crate::{community, search, usage};
 
 const CHART_DAYS: u32 = 30;
 
-pub(super) async fn page(call: &Call<'_>, urls: &Urls, name: &str) -> Result<Page, Failure> {
+pub(super) async fn page(
+    format: &dyn Format,
+    call: &Call<'_>,
+    urls: &Urls,
+    name: &str,
+) -> Result<Page, Failure> {
     let caller = &call.asker;
     let tab = selected_tab(call)?;
     let paging = Paging::of(call)?;
     let version = call.parameter("version");
     let selection = Selection { version: version.as_deref(), lists_all: tab == Tab::Versions };
-    let package = Package::load(caller, name, selection).await?;
+    let key = format.package(name).map_err(Failure::into_not_found)?;
+    let package = format.load_page(caller, key, selection).await?;
     let untagged = Release::default();
     let release = package.release(selection.version)?.unwrap_or(&untagged);
     let downloads = if caller.repository.terms.settings.statistics {
@@ -77,7 +83,7 @@ pub(super) async fn page(call: &Call<'_>, urls: &Urls, name: &str) -> Result<Pag
 
 fn selected_tab(call: &Call<'_>) -> Result<Tab, Failure> {
     let name = call.parameter("tab").unwrap_or_default();
-    let tab = Tab::all(call.asker.repository.format).iter().find(|tab| tab.parameter() == name);
+    let tab = Tab::all(call.asker.format().profile()).iter().find(|tab| tab.parameter() == name);
     tab.copied().ok_or_else(|| Failure::not_found(format!("there is no tab {}", quoted(&name))))
 }
 
@@ -99,7 +105,7 @@ fn heading(view: &View<'_>, count_of: impl Fn(Tab) -> usize) -> Markup {
                 @if !package.description.is_empty() { p.lead { (package.description) } }
                 (hits::keywords(urls, &package.facts.keywords))
                 nav.tabs aria-label="Package" {
-                    @for &tab in Tab::all(view.format()) {
+                    @for &tab in Tab::all(view.call.asker.format().profile()) {
                         @let count = count_of(tab) as u64;
                         @let current = (tab == view.tab).then_some("page");
                         a href=(view.tab_url(tab, "")) aria-current=[current] {

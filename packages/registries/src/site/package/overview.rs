@@ -1,6 +1,5 @@
 //! The first tab of a package: how to install it, its README, release notes and files.
 
-use coffer_types::PackageFormat;
 use maud::{Markup, html};
 
 use super::view::View;
@@ -29,14 +28,12 @@ pub(super) fn render(view: &View<'_>) -> Markup {
 
 fn installation(view: &View<'_>) -> Markup {
     let View { call, package, release, .. } = view;
-    let command = match view.format() {
-        // The commands of these formats have a placeholder, where a page can name a real file.
-        PackageFormat::Files | PackageFormat::Declarative => {
-            let path = release.files.iter().find_map(|file| file.path.as_deref());
-            let Some(path) = path else { return Markup::default() };
-            commands::download(call, path)
-        }
-        _ => commands::install(call, &package.name, &release.version),
+    let command = if call.asker.format().profile().installs_by_download {
+        let path = release.files.iter().find_map(|file| file.path.as_deref());
+        let Some(path) = path else { return Markup::default() };
+        commands::download(call, path)
+    } else {
+        commands::install(call, &package.name, &release.version)
     };
     let manifest_entry = package.record.version(&release.version).and_then(|version| {
         call.asker.format().snippet(&commands::place(call), &package.record, version)
@@ -61,9 +58,9 @@ fn installation(view: &View<'_>) -> Markup {
 }
 
 fn files(view: &View<'_>) -> Markup {
-    // These formats ask for a key in a way that browsers do not understand.
-    let needs_tool = !view.call.asker.repository.terms.is_public
-        && matches!(view.format(), PackageFormat::Cargo | PackageFormat::Npm);
+    let caller = &view.call.asker;
+    let needs_tool =
+        !caller.repository.terms.is_public && !caller.format().profile().prompts_browsers;
     html! {
         section.tight aria-label="Files" {
             h2 { "Files" }

@@ -1,7 +1,6 @@
 //! The sidebar of a package: downloads, metadata, owners and related packages.
 
 use coffer_package_types::Alias;
-use coffer_types::PackageFormat;
 use maud::{Markup, html};
 
 use super::view::View;
@@ -9,7 +8,7 @@ use crate::failure::{Failure, if_readable};
 use crate::site::components::{date, external_link, user};
 use crate::site::display::number;
 use crate::site::{chart, hits};
-use crate::{community, search, zig};
+use crate::{community, search};
 
 const RELATED_MAX: usize = 5;
 
@@ -20,11 +19,10 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
     let related = search::related(caller, key, RELATED_MAX).await?;
     let stars = if_readable(community::stars::get(caller, key).await)?;
     let stars = stars.map_or(record.stars, |stars| stars.count);
-    let aliases = match view.format() {
-        PackageFormat::Zig => {
-            if_readable(community::aliases::of_package(caller, key).await)?.unwrap_or_default()
-        }
-        _ => Vec::new(),
+    let aliases = if caller.capabilities().has_aliases {
+        if_readable(community::aliases::of_package(caller, key).await)?.unwrap_or_default()
+    } else {
+        Vec::new()
     };
     let trust = signer_trust(view).await?;
     Ok(html! {
@@ -60,12 +58,11 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
 /// Anybody can sign, so a signature means little without the repository's verdict on its key.
 async fn signer_trust(view: &View<'_>) -> Result<Markup, Failure> {
     let version = view.package.record.version(&view.release.version);
-    let zig_version = version.filter(|_| view.format() == PackageFormat::Zig);
-    let signer = zig_version.and_then(|version| zig::release::Release::of(version).signer);
+    let signer = version.and_then(|version| view.call.asker.format().signer(version));
     let Some(signer) = signer else { return Ok(Markup::default()) };
     let reader = view.call.asker.read(Some(&view.package.key))?;
     let keyring = if_readable(community::Keyring::load(&reader).await)?;
-    let key = keyring.and_then(|keys| keys.get(&signer.fingerprint));
+    let key = keyring.and_then(|keys| keys.get(&signer));
     Ok(html! {
         .line {
             @match key {

@@ -1,10 +1,11 @@
 //! What all parts of a package's page share.
 
-use coffer_package_types::PackageDownloads;
+use coffer_package_types::{Capabilities, PackageDownloads};
 use coffer_types::PackageFormat;
 use maud::{Markup, html};
 
-use super::model::{Package, Release};
+use crate::format::page::{Package, Release};
+use crate::profile::Profile;
 use crate::service::Call;
 use crate::site::hits::deprecation_label;
 use crate::site::paging::Paging;
@@ -21,18 +22,11 @@ pub(super) enum Tab {
 
 impl Tab {
     /// The tabs that mean something in a format.
-    pub(super) fn all(format: PackageFormat) -> &'static [Self] {
-        match format {
-            PackageFormat::Files | PackageFormat::Oci | PackageFormat::Declarative => {
-                &[Self::Overview, Self::Versions, Self::Comments]
-            }
-            _ => &[
-                Self::Overview,
-                Self::Versions,
-                Self::Dependencies,
-                Self::Dependents,
-                Self::Comments,
-            ],
+    pub(super) fn all(profile: &Profile) -> &'static [Self] {
+        if profile.has_dependencies {
+            &[Self::Overview, Self::Versions, Self::Dependencies, Self::Dependents, Self::Comments]
+        } else {
+            &[Self::Overview, Self::Versions, Self::Comments]
         }
     }
 
@@ -50,7 +44,7 @@ impl Tab {
     pub(super) fn label(self, format: PackageFormat) -> &'static str {
         match self {
             Self::Overview => "Overview",
-            Self::Versions if format == PackageFormat::Oci => "Tags",
+            Self::Versions if Capabilities::of(format).has_images => "Tags",
             Self::Versions => "Versions",
             Self::Dependencies => "Dependencies",
             Self::Dependents => "Dependents",

@@ -1,7 +1,6 @@
 //! Adds what a format knows about its releases to a package of the management API.
 
 use coffer_package_types::{Package, PackageDetail};
-use coffer_types::PackageFormat;
 
 use crate::community::Keyring;
 use crate::conventions::{Conventions, Place};
@@ -10,7 +9,6 @@ use crate::failure::{Failure, if_readable};
 use crate::readme;
 use crate::record::Record;
 use crate::store::Reader;
-use crate::zig::release::Release;
 
 /// Notes can be long, so only this many versions get them.
 const NOTES_MAX: usize = 20;
@@ -30,11 +28,9 @@ pub(super) async fn add(
     }
     let Some(latest) = format.latest(record) else { return Ok(()) };
     let mut details = format.version_facts(latest).details;
-    if place.repository.format == PackageFormat::Zig
-        && let Some(signer) = Release::of(latest).signer
-    {
+    if let Some(signer) = format.signer(latest) {
         let keyring = if_readable(Keyring::load(reader).await)?;
-        let value = match keyring.and_then(|keys| keys.get(&signer.fingerprint)) {
+        let value = match keyring.and_then(|keys| keys.get(&signer)) {
             None => "Unknown key".to_owned(),
             Some(key) if key.label.is_empty() => "Trusted key".to_owned(),
             Some(key) => format!("Trusted key: {}", key.label),

@@ -1,0 +1,134 @@
+//! Describes a package for the management API.
+
+use coffer_package_types::{Package, PackageFile, PackageOwners, PackageVersion};
+use coffer_types::{RepositoryName, Timestamp};
+
+use super::release_details;
+use crate::conventions::Place;
+use crate::failure::Failure;
+use crate::package::{may_publish, policy};
+use crate::readme;
+use crate::record::{Record, Summary, Version, no_package};
+use crate::store::{Asker, Reader};
+
+/// The most versions that are shown, and the most of their files.
+const SHOWN_MAX: (usize, usize) = (500, 5_000);
+
+/// Which package to describe.
+#[derive(Clone, Copy, Debug)]
+pub struct PackageQuery<'a> {
+    /// The repository that holds it.
+    pub repository: &'a RepositoryName,
+    /// Its name, in any spelling that its format accepts.
+    pub name: &'a str,
+    /// The URL of the S3 port, for the install command.
+    pub origin: &'a str,
+    /// Whether a package that does not exist yet is described too, instead of being an error.
+    pub may_be_new: bool,
+}
+
+/// What has been read about a package. A format adds the versions to complete it.
+pub(crate) struct Description<'a> {
+    caller: &'a Asker,
+    query: PackageQuery<'a>,
+    /// The canonical name.
+    pub(crate) package: String,
+    pub(crate) reader: Reader,
+    pub(crate) record: Record,
+    summary: Summary,
+}
+
+impl<'a> Description<'a> {
+    pub(crate) async fn load(caller: &'a Asker, query: PackageQuery<'a>) -> Result<Self, Failure> {
+        let package = caller.format().package(query.name)?;
+        let reader = caller.read(Some(&package))?;
+        let record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
+        let summary = caller.current_summary(&reader, &package).await?.unwrap_or_default();
+        Ok(Self { caller, query, package, reader, record, summary })
+    }
+
+    /// `omitted` is the number of versions that were not loaded.
+    pub(crate) async fn finish(
+        self,
+        mut versions: Vec<PackageVersion>,
+        omitted: usize,
+    ) -> Result<Package, Failure> {
+        let Self { caller, query, package, reader, mut record, summary } = self;
+        if versions.is_empty() && summary.name.is_empty() {
+            if !query.may_be_new {
+                return Err(no_package(query.name));
+            }
+            // It may have drafts, which this caller must not learn about.
+            record = Record::default();
+        }
+        let more = omitted + keep_newest(&mut versions);
+        let PackageOwners { owners, collaborators } = record.roles();
+        let name = if record.name.is_empty() { package.clone() } else { record.name.clone() };
+        let place = Place { repository: &caller.repository, origin: query.origin };
+        let format = caller.format();
+        let placeholder = format.profile().version_placeholder;
+        let latest = if summary.latest.is_empty() { placeholder } else { &summary.latest };
+        let mut shown = Package {
+            install: format.install(&place, &name, latest),
+            name,
+            description: summary.description,
+            readme: readme::html(&record.readme),
+            owners,
+            collaborators,
+            versions,
+            more,
+            policy: policy::publish(query.repository, &package),
+            details: Vec::new(),
+            snippet: None,
+        };
+        release_details::add(&mut shown, &record, format, &place, &reader).await?;
+        Ok(shown)
+    }
+}
+
+/// The live and the deleted versions. Only the package's publishers see drafts.
+pub(crate) fn visible_versions(
+    caller: &Asker,
+    package: &str,
+    record: &Record,
+) -> Vec<PackageVersion> {
+    let format = caller.format();
+    let is_draft =
+        |version: &Version| format.profile().has_drafts && format.version_facts(version).is_hidden;
+    let deleted =
+        record.deleted.iter().map(|it| shown(&it.version, Some(it.until), is_draft(&it.version)));
+    let live = record.versions.iter().map(|it| shown(it, None, is_draft(it)));
+    let sees_drafts = may_publish(caller, package, record);
+    deleted.chain(live).rev().filter(|version| sees_drafts || !version.draft).collect()
+}
+
+fn shown(version: &Version, kept_until: Option<Timestamp>, draft: bool) -> PackageVersion {
+    let files = version.files.iter().map(|file| PackageFile {
+        path: file.path.clone(),
+        size: file.size,
+        digest: file.digest().to_string(),
+        published: file.published,
+    });
+    PackageVersion {
+        version: version.version.clone(),
+        published: version.published,
+        by: version.by.clone(),
+        yanked: version.yanked.clone(),
+        kept_until,
+        notes: String::new(),
+        draft,
+        files: files.collect(),
+    }
+}
+
+/// Puts the newest first, and returns how many do not fit into an answer.
+fn keep_newest(versions: &mut Vec<PackageVersion>) -> usize {
+    versions.sort_by_key(|version| std::cmp::Reverse(version.published));
+    let mut files = 0;
+    let fits = versions.iter().take(SHOWN_MAX.0).take_while(|version| {
+        files += version.files.len();
+        files <= SHOWN_MAX.1
+    });
+    let kept = fits.count();
+    versions.drain(kept..).count()
+}

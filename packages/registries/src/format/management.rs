@@ -1,0 +1,169 @@
+//! What the management API, the site and background work ask of a format. The defaults are those of
+//! packages with records.
+
+use std::sync::Arc;
+
+use coffer_access::Repository;
+use coffer_access::action::DeletePackage;
+use coffer_package_types::{Checked, Package};
+use futures::future::{BoxFuture, err, ok};
+use hyper::HeaderMap;
+
+use super::check::{Checker, RecordChecker};
+use super::description::{Description, PackageQuery, visible_versions};
+use super::page::{self, Selection};
+use crate::conventions::Conventions;
+use crate::failure::Failure;
+use crate::service::Inbound;
+use crate::shared::Shared;
+use crate::store::{Asker, Commit, Due, Writer, foreign};
+
+/// A release that was stored.
+#[derive(Debug)]
+pub struct StoredRelease {
+    /// The package, as `owner/repo`.
+    pub name: String,
+    /// The version.
+    pub version: String,
+    /// Zig's package hash.
+    pub zig_hash: String,
+}
+
+/// The operations on a format's packages and repositories. Those that take a caller authorize it.
+pub(crate) trait Management: Conventions {
+    /// A package with its newest versions.
+    fn describe<'a>(
+        &self,
+        caller: &'a Asker,
+        query: PackageQuery<'a>,
+    ) -> BoxFuture<'a, Result<Package, Failure>> {
+        Box::pin(async move {
+            let description = Description::load(caller, query).await?;
+            let versions = visible_versions(caller, &description.package, &description.record);
+            description.finish(versions, 0).await
+        })
+    }
+
+    /// A package for its web page. `key` is its canonical name.
+    fn load_page<'a>(
+        &self,
+        caller: &'a Asker,
+        key: String,
+        _selection: Selection<'a>,
+    ) -> BoxFuture<'a, Result<page::Package, Failure>> {
+        Box::pin(page::load(caller, key))
+    }
+
+    /// Yanks a version for a reason, or undoes that.
+    fn yank<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+        version: &'a str,
+        reason: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(writer.yank((package, self.stored_version(version)), reason))
+    }
+
+    /// Deletes a version. The name may have any spelling that the format accepts.
+    fn remove<'a>(
+        &self,
+        caller: &'a Asker,
+        name: &'a str,
+        version: &'a str,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        let version = self.stored_version(version);
+        Box::pin(async move {
+            let package = caller.format().package(name)?;
+            let writer = caller.write(DeletePackage, Some(&package))?;
+            writer.delete_version(&package, version).await
+        })
+    }
+
+    /// Restores a deleted version.
+    fn restore<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+        version: &'a str,
+        digest: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(writer.restore_version(package, self.stored_version(version), digest))
+    }
+
+    /// Publishes a release from a multipart form.
+    fn publish_form<'a>(
+        &self,
+        caller: &'a Asker,
+        _headers: &'a HeaderMap,
+        _body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<StoredRelease, Failure>> {
+        let message = format!("{} is not a Zig repository", caller.repository.name);
+        Box::pin(err(Failure::invalid(message)))
+    }
+
+    /// Prepares one step of verifying or reindexing a repository.
+    fn checker<'a>(&self, _writer: &'a Writer) -> BoxFuture<'a, Result<Box<dyn Checker>, Failure>> {
+        Box::pin(ok(Box::new(RecordChecker) as _))
+    }
+
+    /// Purges a repository at once; `None` if the format records its deletions as [`Due`] notes.
+    fn sweep<'a>(&self, _writer: &'a Writer) -> Option<BoxFuture<'a, Result<Checked, Failure>>> {
+        None
+    }
+
+    /// Handles a note that is not about a version, and deletes it from the path `note`.
+    fn expire<'a>(
+        &self,
+        _writer: &'a Writer,
+        _due: &'a Due,
+        note: &'a str,
+        _is_purge: bool,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(err(foreign(note)))
+    }
+
+    /// What runs on the leader for as long as a repository exists.
+    fn background_work(
+        &self,
+        _shared: &Arc<Shared>,
+        _repository: &Arc<Repository>,
+    ) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
+
+    /// Validates the input for a new repository, if the format stores anything in one.
+    fn begin_creation<'a>(
+        &self,
+        _caller: &'a Asker,
+        _schema: Option<String>,
+        _allows_private: bool,
+    ) -> BoxFuture<'a, Result<Option<Box<dyn Initializer>>, Failure>> {
+        Box::pin(ok(None))
+    }
+
+    /// Whether nothing was published to a repository that has more than a marker and statistics.
+    fn is_unused<'a>(&self, _writer: &'a Writer) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(ok(false))
+    }
+
+    /// Frees the memory that is kept for a deleted repository.
+    fn forget(&self, _caller: &Asker) {}
+}
+
+/// A format's part in creating a repository.
+pub(crate) trait Initializer: Send + Sync {
+    /// Adds objects to the repository's first commit.
+    fn put_initial<'a>(&'a self, commit: &'a mut Commit<'_>) -> BoxFuture<'a, Result<(), Failure>>;
+
+    /// Continues on the objects that a deleted repository has left.
+    fn adopt<'a>(
+        &'a mut self,
+        asker: &'a Asker,
+        writer: &'a Writer,
+        is_take_over: bool,
+    ) -> BoxFuture<'a, Result<(), Failure>>;
+
+    /// Runs once the repository exists.
+    fn finish(self: Box<Self>, asker: &Asker) -> BoxFuture<'_, Result<(), Failure>>;
+}

@@ -1,0 +1,59 @@
+//! Runs the background work that formats have for their repositories.
+//!
+//! Each repository has its own task, so a slow source or a long sweep delays no other.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_access::Repository;
+use coffer_storage_engine::replica::LeaderTerm;
+use coffer_types::RepositoryName;
+use futures::FutureExt;
+use futures::future::{AbortHandle, abortable};
+
+use crate::registries::format_of;
+use crate::shared::Shared;
+
+/// How often the list of repositories is checked.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// Dropping it ends the task.
+struct Task {
+    repository: Arc<Repository>,
+    handle: AbortHandle,
+}
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.handle.abort();
+    }
+}
+
+/// Keeps a task running for each repository with work. Dropping the future ends them all.
+pub(super) async fn supervise(shared: &Arc<Shared>) {
+    let mut tasks: BTreeMap<RepositoryName, Task> = BTreeMap::new();
+    let mut revision = None;
+    loop {
+        let latest = shared.access.revision();
+        if revision.replace(latest) != Some(latest) {
+            tasks.retain(|_, task| shared.current(&task.repository).is_some());
+            for repository in shared.access.repositories() {
+                if let Entry::Vacant(entry) = tasks.entry(repository.name.clone())
+                    && let Some(task) = start(shared, repository)
+                {
+                    entry.insert(task);
+                }
+            }
+        }
+        shared.config.world.runtime.sleep(INTERVAL).await;
+    }
+}
+
+fn start(shared: &Arc<Shared>, repository: Arc<Repository>) -> Option<Task> {
+    let work = format_of(repository.format).background_work(shared, &repository)?;
+    let (work, handle) = abortable(LeaderTerm::inherit(work));
+    shared.config.world.runtime.spawn("repository upkeep", Box::pin(work.map(drop)));
+    Some(Task { repository, handle })
+}

@@ -1,0 +1,51 @@
+//! The constants in which formats differ, and that only the registries need. Those that the console
+//! and the command line need too are in [`coffer_package_types::Capabilities`].
+
+/// The constants of a format. Each one names those that differ from [`Profile::DEFAULT`].
+#[derive(Debug)]
+#[allow(clippy::struct_excessive_bools)] // independent features
+pub(crate) struct Profile {
+    /// What a repository holds, for its pages.
+    pub(crate) contents: &'static str,
+    /// What the search filter for languages matches, besides the name of the format.
+    pub(crate) language: Option<&'static str>,
+    /// The size limit of a file in a new repository.
+    pub(crate) largest_file: u64,
+    /// Whether a new repository allows replacing a version.
+    pub(crate) may_replace: bool,
+    /// Stands for the version in the install command of a package that has none.
+    pub(crate) version_placeholder: &'static str,
+    /// How many of a package's newest versions, besides the latest, count as dependents.
+    pub(crate) pinning_versions: usize,
+    /// Whether versions can be hidden. If not, lists are spared parsing the details of each.
+    pub(crate) has_drafts: bool,
+    pub(crate) has_dependencies: bool,
+    /// Whether canonical package names can contain upper-case letters.
+    pub(crate) has_capitals: bool,
+    /// Whether clients percent-encode a slash that separates two segments of a path.
+    pub(crate) has_encoded_slashes: bool,
+    /// Whether the page of a package is also served at `/packages/OWNER/NAME`.
+    pub(crate) has_short_page_paths: bool,
+    /// Whether the install command has a placeholder, where a page can name a real file.
+    pub(crate) installs_by_download: bool,
+    /// Whether the format asks for a key in a way that browsers understand.
+    pub(crate) prompts_browsers: bool,
+}
+
+impl Profile {
+    pub(crate) const DEFAULT: Self = Self {
+        contents: "Packages",
+        language: None,
+        largest_file: 5 << 30,
+        may_replace: false,
+        version_placeholder: "VERSION",
+        pinning_versions: 0,
+        has_drafts: false,
+        has_dependencies: true,
+        has_capitals: false,
+        has_encoded_slashes: false,
+        has_short_page_paths: false,
+        installs_by_download: false,
+        prompts_browsers: true,
+    };
+}

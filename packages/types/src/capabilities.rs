@@ -1,0 +1,64 @@
+//! What each format supports. The registries, the console and the command line read this table
+//! instead of comparing formats.
+
+use coffer_types::PackageFormat;
+
+/// The features of a format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools)] // independent features
+pub struct Capabilities {
+    /// Each package has a record, and so owners and versions that can be yanked.
+    pub has_records: bool,
+    /// A schema defines the routes, and may name upstreams.
+    pub has_schema: bool,
+    /// Packages are images with tags, served below `/v2/`.
+    pub has_images: bool,
+    /// Packages belong to namespaces, keep at least one owner, and count against a limit per user.
+    pub has_namespaces: bool,
+    /// Packages can have short aliases.
+    pub has_aliases: bool,
+    /// Uploads can be signed, and a repository has trusted keys.
+    pub has_signatures: bool,
+    /// Visitors can be allowed to register, or to publish anonymously.
+    pub has_registration: bool,
+    /// The protocol has a search route.
+    pub has_search: bool,
+    /// Its users call a yanked version deprecated.
+    pub has_deprecation: bool,
+}
+
+impl Capabilities {
+    const BASIC: Self = Self {
+        has_records: true,
+        has_schema: false,
+        has_images: false,
+        has_namespaces: false,
+        has_aliases: false,
+        has_signatures: false,
+        has_registration: false,
+        has_search: false,
+        has_deprecation: false,
+    };
+
+    /// The features of this format.
+    pub const fn of(format: PackageFormat) -> Self {
+        match format {
+            PackageFormat::Files | PackageFormat::Pypi => Self::BASIC,
+            PackageFormat::Cargo => Self { has_search: true, ..Self::BASIC },
+            PackageFormat::Npm => Self { has_search: true, has_deprecation: true, ..Self::BASIC },
+            PackageFormat::Oci => Self { has_records: false, has_images: true, ..Self::BASIC },
+            PackageFormat::Declarative => {
+                Self { has_records: false, has_schema: true, ..Self::BASIC }
+            }
+            PackageFormat::Zig => Self {
+                has_namespaces: true,
+                has_aliases: true,
+                has_signatures: true,
+                has_registration: true,
+                has_search: true,
+                has_deprecation: true,
+                ..Self::BASIC
+            },
+        }
+    }
+}
