@@ -10,6 +10,7 @@
 //! | `door` | a front that names the engine itself, and not `access::Store` |
 //! | `layer` | an import inside the engine or the server that goes upward, or closes a cycle |
 //! | `drive-port` | a local drive or its parts in `extents/` or the mover, which use `ports::Drive` |
+//! | `format` | a package format's variant outside its directory and `format_of` |
 //! | `module-doc` | a `.rs` file that does not open with `//!` |
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
 //! | `word`, `protocol-crate` | the front's protocols in the engine, as a word or as a dependency |
@@ -24,6 +25,7 @@ mod callers;
 mod calls;
 mod door;
 mod drive_port;
+mod formats;
 pub(crate) mod interface;
 mod layers;
 mod order;
@@ -78,6 +80,7 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     findings.extend(door::check(&repository));
     findings.extend(layers::check(&repository));
     findings.extend(drive_port::check(&repository));
+    findings.extend(formats::check(&repository));
     findings.extend(shape::check(&repository));
     findings.extend(words::check(&repository));
     findings.extend(calls::check(&repository));
