@@ -1,7 +1,7 @@
 //! One package: how it is installed, its versions, README, owners and comments.
 
 use coffer_mgmt_api::{CreateAccessKey, GetPackage, PUBLISH_RELEASE};
-use coffer_package_types::Package;
+use coffer_package_types::{Capabilities, Package};
 use coffer_types::PackageFormat;
 use leptos::prelude::*;
 
@@ -22,11 +22,11 @@ pub(crate) fn page() -> AnyView {
             let format = repository.as_ref().map(|repository| repository.format);
             let website = repository.and_then(|repository| repository.website_url);
             let (at, name) = (at.clone(), name.clone());
-            if format == Some(PackageFormat::Declarative) {
+            if format.is_some_and(|format| Capabilities::of(format).has_schema) {
                 return declarative::package::page(at, name);
             }
             // For an unknown repository, the server's error says what is wrong.
-            let is_image = format == Some(PackageFormat::Oci);
+            let is_image = format.is_some_and(|format| Capabilities::of(format).has_images);
             let is_zig = format == Some(PackageFormat::Zig);
             follow(Subject { repository: at, name, is_image, is_zig }, website)
         })

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateAccessKey, CreateRepository, ListRepositories, Reach, Repositories,
     Repository,
 };
-use coffer_package_types::Setup;
+use coffer_package_types::{Capabilities, Setup};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
@@ -115,7 +115,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         text::declarative(),
         text::zig(),
     ];
-    let is_declarative = move || PackageFormat::ALL[format.get()] == PackageFormat::Declarative;
+    let is_declarative = move || Capabilities::of(PackageFormat::ALL[format.get()]).has_schema;
     let schema = StoredValue::new_local(None);
     let schema_field = move || {
         schema.set_value(None);
@@ -156,7 +156,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         };
         sending.send(answer, vec![("name", name)], move |made| {
             opened.set(false);
-            if made.format == PackageFormat::Declarative {
+            if Capabilities::of(made.format).has_schema {
                 return go(&paths::of_repository(&made.name, ""), false);
             }
             page.form.set(Some(Form::SetUp((made.name.to_string(), made.setup))));

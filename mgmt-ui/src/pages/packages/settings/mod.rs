@@ -5,8 +5,8 @@ mod form;
 use std::rc::Rc;
 
 use coffer_mgmt_api::Repository;
-use coffer_package_types::{RepositorySettings, SignaturePolicy};
-use coffer_types::{PackageFormat, RepositoryName};
+use coffer_package_types::{Capabilities, RepositorySettings, SignaturePolicy};
+use coffer_types::RepositoryName;
 use leptos::ev;
 use leptos::prelude::*;
 
@@ -84,8 +84,11 @@ fn publishing(form: &mut Form, repository: &Repository) -> AnyView {
     form.size(input, repository.largest_file, |change| &mut change.largest_file);
     let input = Input::optional("notify", text::notify()).help(text::notify_help());
     form.list(input, &settings.notify, |change| &mut change.settings.notify);
-    if repository.format == PackageFormat::Zig {
+    let capabilities = Capabilities::of(repository.format);
+    if capabilities.has_signatures {
         signatures(form, settings.signatures);
+    }
+    if capabilities.has_registration {
         form.switch(text::allow_registration(), settings.registration, |change| {
             &mut change.settings.registration
         });
