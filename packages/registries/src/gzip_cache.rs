@@ -3,7 +3,6 @@
 //! They cannot be stored with the renderings, because they contain the URL by which the client came.
 //! A key names the exact bytes, so an entry is never stale; unused ones are evicted.
 
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -11,31 +10,19 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
+use crate::sized_lru::SizedLru;
+
 /// The bytes that the cache of a server holds.
-pub(crate) const CAPACITY: usize = 32 << 20;
+pub(crate) const CAPACITY: u64 = 32 << 20;
 /// What an entry is assumed to cost beside its body.
-const ENTRY_OVERHEAD: usize = 256;
+const ENTRY_OVERHEAD: u64 = 256;
 
 /// A SHA-256 of the document, or of what identifies it.
 pub(crate) type Key = [u8; 32];
 
 pub(crate) struct GzipCache {
-    capacity: usize,
-    state: Mutex<State>,
-}
-
-#[derive(Default)]
-struct State {
-    entries: BTreeMap<Key, Entry>,
-    /// The keys by `last_use`.
-    by_use: BTreeMap<u64, Key>,
-    uses: u64,
-    bytes: usize,
-}
-
-struct Entry {
-    body: Bytes,
-    last_use: u64,
+    capacity: u64,
+    state: Mutex<SizedLru<Key, Bytes>>,
 }
 
 pub(crate) fn compress(plain: &[u8]) -> Bytes {
@@ -45,47 +32,27 @@ pub(crate) fn compress(plain: &[u8]) -> Bytes {
 }
 
 impl GzipCache {
-    pub(crate) fn new(capacity: usize) -> Self {
+    pub(crate) fn new(capacity: u64) -> Self {
         Self { capacity, state: Mutex::default() }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, SizedLru<Key, Bytes>> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn get(&self, key: &Key) -> Option<Bytes> {
-        let mut state = self.state();
-        let body = state.remove(key)?;
-        state.insert(*key, body.clone());
-        Some(body)
+        self.state().get(key).cloned()
     }
 
     /// Adds a body, and evicts the least recently used others until it fits.
     pub(crate) fn insert(&self, key: Key, body: Bytes) {
         let mut state = self.state();
         state.remove(&key);
-        while state.bytes + body.len() + ENTRY_OVERHEAD > self.capacity
-            && let Some((_, oldest)) = state.by_use.pop_first()
-        {
+        let size = body.len() as u64 + ENTRY_OVERHEAD;
+        while let Some(oldest) = state.next_to_evict(self.capacity.saturating_sub(size)) {
             state.remove(&oldest);
         }
-        state.insert(key, body);
-    }
-}
-
-impl State {
-    fn insert(&mut self, key: Key, body: Bytes) {
-        self.uses += 1;
-        self.bytes += body.len() + ENTRY_OVERHEAD;
-        self.by_use.insert(self.uses, key);
-        self.entries.insert(key, Entry { body, last_use: self.uses });
-    }
-
-    fn remove(&mut self, key: &Key) -> Option<Bytes> {
-        let Entry { body, last_use } = self.entries.remove(key)?;
-        self.by_use.remove(&last_use);
-        self.bytes -= body.len() + ENTRY_OVERHEAD;
-        Some(body)
+        state.insert(key, body, size);
     }
 }
 
@@ -102,6 +69,6 @@ mod tests {
         add(4);
         let cached: Vec<_> = (1..=4).filter(|n| cache.get(&[*n; 32]).is_some()).collect();
         assert_eq!(cached, [1, 3, 4]);
-        assert_eq!(cache.state().bytes, cache.capacity);
+        assert_eq!(cache.state().size(), cache.capacity);
     }
 }

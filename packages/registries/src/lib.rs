@@ -51,6 +51,7 @@ mod search;
 mod service;
 mod shared;
 mod site;
+mod sized_lru;
 mod store;
 mod text;
 mod throttle;

@@ -109,7 +109,7 @@ impl RequestCache<'_> {
             return Ok(());
         }
         if size > entry_size || ttl.is_zero() {
-            contents.store.discard(key);
+            contents.store.remove(key);
         } else {
             let entry = Entry { value, kind, size, memory, ttl, is_renewed };
             let capacity = Capacity { pool_size, memory: config.cache_bytes };

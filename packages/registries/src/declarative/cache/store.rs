@@ -9,11 +9,13 @@ use std::time::Duration;
 
 use coffer_repo_schema::CacheKind;
 
+use crate::sized_lru::SizedLru;
+
 /// A hash that stands for a name.
 pub(super) type Id = u128;
 
 /// The field order makes the entries of a repository, and those of a package, a range.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Key {
     pub(super) repository: Id,
     pub(super) package: Id,
@@ -48,9 +50,6 @@ pub(crate) struct Usage {
 
 struct Stored<V> {
     entry: Entry<V>,
-    last_use: u64,
-    /// Its key in both `by_use` maps. A hit does not move it there; eviction catches up.
-    linked_use: u64,
     expires: Duration,
 }
 
@@ -58,12 +57,6 @@ struct Stored<V> {
 struct PoolId {
     repository: Id,
     kind: CacheKind,
-}
-
-#[derive(Default)]
-struct Pool {
-    by_use: BTreeMap<u64, Key>,
-    size: u64,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -74,17 +67,17 @@ struct Expiry {
 
 pub(super) struct Store<V> {
     entries: BTreeMap<Key, Stored<V>>,
-    pools: BTreeMap<PoolId, Pool>,
-    by_use: BTreeMap<u64, Key>,
+    /// The keys of each pool, with their `size`.
+    pools: BTreeMap<PoolId, SizedLru<Key, ()>>,
+    /// All keys, with their `memory`.
+    by_use: SizedLru<Key, ()>,
     by_expiry: BTreeSet<Expiry>,
-    uses: u64,
-    memory: u64,
 }
 
 impl<V> Default for Store<V> {
     fn default() -> Self {
         let (entries, pools, by_use, by_expiry) = Default::default();
-        Self { entries, pools, by_use, by_expiry, uses: 0, memory: 0 }
+        Self { entries, pools, by_use, by_expiry }
     }
 }
 
@@ -95,8 +88,9 @@ impl<V: Clone> Store<V> {
             self.remove(key);
             return None;
         }
-        self.uses += 1;
-        stored.last_use = self.uses;
+        self.by_use.get(&key);
+        let pool = PoolId { repository: key.repository, kind: stored.entry.kind };
+        self.pools.get_mut(&pool).expect("every entry is in its pool").get(&key);
         if stored.entry.is_renewed {
             self.by_expiry.remove(&Expiry { time: stored.expires, key });
             stored.expires = now.saturating_add(stored.entry.ttl);
@@ -115,19 +109,17 @@ impl<V: Clone> Store<V> {
             return;
         };
         let pool = PoolId { repository: key.repository, kind: entry.kind };
-        while let Some(full) = self.pools.get(&pool).filter(|pool| pool.size > pool_size)
-            && let Some((_, &oldest)) = full.by_use.first_key_value()
-        {
-            self.evict_or_requeue(oldest);
+        while let Some(oldest) = self.pools.get(&pool).and_then(|it| it.next_to_evict(pool_size)) {
+            self.remove(oldest);
         }
-        while self.memory > memory
-            && let Some((_, &oldest)) = self.by_use.first_key_value()
-        {
-            self.evict_or_requeue(oldest);
+        while let Some(oldest) = self.by_use.next_to_evict(memory) {
+            self.remove(oldest);
         }
         let expires = now.saturating_add(entry.ttl);
-        self.uses += 1;
-        self.link(key, Stored { entry, last_use: self.uses, linked_use: self.uses, expires });
+        self.pools.entry(pool).or_default().insert(key, (), entry.size);
+        self.by_use.insert(key, (), entry.memory);
+        self.by_expiry.insert(Expiry { time: expires, key });
+        self.entries.insert(key, Stored { entry, expires });
     }
 
     /// Removes the entries of a repository whose package is in this range.
@@ -146,49 +138,25 @@ impl<V: Clone> Store<V> {
     }
 
     pub(super) fn usage(&self, repository: Id, kind: CacheKind) -> Usage {
-        let usage = |pool: &Pool| Usage { entries: pool.by_use.len() as u64, bytes: pool.size };
+        let usage =
+            |pool: &SizedLru<Key, ()>| Usage { entries: pool.len() as u64, bytes: pool.size() };
         self.pools.get(&PoolId { repository, kind }).map(usage).unwrap_or_default()
     }
 
     pub(super) fn memory(&self) -> u64 {
-        self.memory
+        self.by_use.size()
     }
 
-    /// Evicts the first entry of a `by_use` map, unless a hit has earned it a later place.
-    fn evict_or_requeue(&mut self, key: Key) {
-        if let Some(stored) = self.remove(key).filter(|it| it.last_use > it.linked_use) {
-            self.link(key, Stored { linked_use: stored.last_use, ..stored });
-        }
-    }
-
-    fn link(&mut self, key: Key, stored: Stored<V>) {
-        let id = PoolId { repository: key.repository, kind: stored.entry.kind };
-        let pool = self.pools.entry(id).or_default();
-        pool.by_use.insert(stored.linked_use, key);
-        pool.size += stored.entry.size;
-        self.by_use.insert(stored.linked_use, key);
-        self.by_expiry.insert(Expiry { time: stored.expires, key });
-        self.memory += stored.entry.memory;
-        self.entries.insert(key, stored);
-    }
-
-    pub(super) fn discard(&mut self, key: Key) {
-        self.remove(key);
-    }
-
-    fn remove(&mut self, key: Key) -> Option<Stored<V>> {
-        let stored = self.entries.remove(&key)?;
+    pub(super) fn remove(&mut self, key: Key) {
+        let Some(stored) = self.entries.remove(&key) else { return };
         let id = PoolId { repository: key.repository, kind: stored.entry.kind };
         let pool = self.pools.get_mut(&id).expect("every entry is in its pool");
-        pool.by_use.remove(&stored.linked_use);
-        pool.size -= stored.entry.size;
-        if pool.by_use.is_empty() {
+        pool.remove(&key);
+        if pool.is_empty() {
             self.pools.remove(&id);
         }
-        self.by_use.remove(&stored.linked_use);
+        self.by_use.remove(&key);
         self.by_expiry.remove(&Expiry { time: stored.expires, key });
-        self.memory -= stored.entry.memory;
-        Some(stored)
     }
 }
 
