@@ -1,7 +1,6 @@
 //! The pages of the index, in JSON and in HTML. Their links are relative, so they need no marks.
 
-use std::fmt::Write;
-
+use maud::{DOCTYPE, Markup, html};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -95,62 +94,83 @@ pub(super) fn json(package: &str, record: &Record) -> Rendering {
     Rendering { path: path(package, JSON), content_type: JSON, bytes, is_marked: false }
 }
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
-fn begin(title: &str) -> String {
-    format!(
-        "<!DOCTYPE html>\n<html><head><meta name=\"pypi:repository-version\" content=\"{API}\">\
-         <title>{title}</title></head><body>\n"
-    )
+/// `coffer registry verify` compares stored pages with new ones, so a change to these bytes, line
+/// breaks included, needs a new [revision](crate::conventions::Conventions::revision).
+fn document(title: &str, links: &Markup) -> Vec<u8> {
+    let page = html! {
+        (DOCTYPE) "\n"
+        html {
+            head { meta name="pypi:repository-version" content=(API); title { (title) } }
+            body { "\n" (links) }
+        }
+        "\n"
+    };
+    page.into_string().into_bytes()
 }
 
 pub(super) fn html(package: &str, record: &Record) -> Rendering {
-    let mut page = begin(package);
-    for (version, file, details) in distributions(record) {
-        let attributes = [
-            ("href", Some(format!("../../{}#sha256={}", file.path, file.sha256))),
-            ("data-requires-python", details.requires_python),
-            ("data-core-metadata", details.metadata.map(|sha256| format!("sha256={sha256}"))),
-            ("data-upload-time", Some(iso(file.published, true))),
-            ("data-yanked", version.yanked.clone()),
-        ];
-        page.push_str("<a");
-        for (name, value) in attributes.into_iter().filter_map(|(name, it)| Some((name, it?))) {
-            write!(page, " {name}=\"{}\"", escape(&value)).expect("a String takes any text");
+    let links = html! {
+        @for (version, file, details) in distributions(record) {
+            a href={ "../../" (file.path) "#sha256=" (file.sha256) }
+                data-requires-python=[details.requires_python]
+                data-core-metadata=[details.metadata.map(|sha256| format!("sha256={sha256}"))]
+                data-upload-time=(iso(file.published, true))
+                data-yanked=[version.yanked.as_deref()] { (file.name()) }
+            br; "\n"
         }
-        writeln!(page, ">{}</a><br>", file.name()).expect("a String takes any text");
-    }
-    let bytes = (page + "</body></html>\n").into_bytes();
+    };
+    let bytes = document(package, &links);
     Rendering { path: path(package, HTML), content_type: HTML, bytes, is_marked: false }
 }
 
 /// The page of all projects that the sender may read.
 pub(super) async fn all(call: &Call<'_>) -> Result<Answer, Failure> {
-    let media_type = media_type(call);
-    let as_json = media_type == JSON;
-    let mut out = if as_json {
-        format!(r#"{{"meta":{{"api-version":"{API}"}},"projects":["#)
-    } else {
-        begin("Projects")
-    };
+    let mut names = Vec::new();
     let mut after = None;
     loop {
         let page = call.asker.packages(after.as_deref()).await?;
-        for name in page.paths {
-            let comma = if out.ends_with('[') { "" } else { "," };
-            let written = if as_json {
-                write!(out, r#"{comma}{{"name":"{name}"}}"#)
-            } else {
-                writeln!(out, "<a href=\"{name}/\">{name}</a><br>")
-            };
-            written.expect("a String takes any text");
-        }
+        names.extend(page.paths);
         after = page.next;
         if after.is_none() {
-            out.push_str(if as_json { "]}" } else { "</body></html>\n" });
-            return call.listing(media_type, out.into_bytes()).await;
+            break;
         }
+    }
+    let media_type = media_type(call);
+    let bytes = if media_type == JSON { projects_json(&names) } else { projects_html(&names) };
+    call.listing(media_type, bytes).await
+}
+
+fn projects_json(names: &[String]) -> Vec<u8> {
+    #[derive(Serialize)]
+    struct Project<'n> {
+        name: &'n str,
+    }
+    #[derive(Serialize)]
+    struct Page<'n> {
+        meta: serde_json::Value,
+        projects: Vec<Project<'n>>,
+    }
+    let projects = names.iter().map(|name| Project { name }).collect();
+    crate::json::bytes(&Page { meta: json!({"api-version": API}), projects })
+}
+
+fn projects_html(names: &[String]) -> Vec<u8> {
+    let links = html! { @for name in names { a href={ (name) "/" } { (name) } br; "\n" } };
+    document("Projects", &links)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_list_of_projects_has_exact_bytes() {
+        let names = ["a".to_owned(), "b-c".to_owned()];
+        let html = "<!DOCTYPE html>\n<html><head><meta name=\"pypi:repository-version\" \
+                    content=\"1.4\"><title>Projects</title></head><body>\n\
+                    <a href=\"a/\">a</a><br>\n<a href=\"b-c/\">b-c</a><br>\n</body></html>\n";
+        assert_eq!(projects_html(&names), html.as_bytes());
+        let json = r#"{"meta":{"api-version":"1.4"},"projects":[{"name":"a"},{"name":"b-c"}]}"#;
+        assert_eq!(projects_json(&names), json.as_bytes());
     }
 }
