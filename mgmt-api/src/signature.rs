@@ -4,7 +4,7 @@
 //!
 //! The signature covers the method, the path as it is sent, the query, the headers that it names,
 //! and the SHA-256 of the body. [`Signer`] signs with the library of AWS, also for S3; [`Claim`]
-//! verifies with the library that verifies S3 requests.
+//! verifies with `coffer_sigv4`.
 //!
 //! Invariants, for the verifier: `host`, `x-amz-date` and `x-amz-content-sha256` are covered and
 //! occur once; the hash of the body is always required, not replaced by `UNSIGNED-PAYLOAD`; the
@@ -14,10 +14,9 @@
 mod presign;
 mod signer;
 
-use std::time::Duration;
-
+pub use coffer_sigv4::{ALGORITHM, SKEW_MAX};
+use coffer_sigv4::{Authorization, Headers, Request, SigningTime};
 use coffer_types::Timestamp;
-use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
@@ -28,10 +27,6 @@ pub use self::signer::{SignedHeaders, Signer, Unsigned};
 pub const SERVICE: &str = "coffer";
 /// The region that our own client names.
 pub const REGION: &str = "us-east-1";
-/// The algorithm, as headers name it.
-pub const ALGORITHM: &str = "AWS4-HMAC-SHA256";
-/// How far the clocks of both sides may be apart.
-pub const SKEW_MAX: Duration = Duration::from_mins(15);
 /// When the request was signed: `YYYYMMDDThhmmssZ`.
 pub const DATE_HEADER: &str = "x-amz-date";
 /// SHA-256 of the body, 64 lower-case hexadecimal digits.
@@ -103,8 +98,8 @@ impl<'a> Head<'a> {
 #[derive(Debug)]
 pub struct Claim<'a> {
     head: &'a Head<'a>,
-    authorization: AuthorizationV4<'a>,
-    date: AmzDate,
+    authorization: Authorization<'a>,
+    date: SigningTime,
     body: &'a str,
 }
 
@@ -115,29 +110,28 @@ impl<'a> Claim<'a> {
             return Err(Refused::Anonymous);
         }
         let authorization = head.once(AUTHORIZATION_HEADER).ok_or(Refused::Malformed)?;
-        let authorization =
-            AuthorizationV4::parse(authorization).map_err(|_| Refused::Malformed)?;
-        let ascending = authorization.signed_headers.is_sorted_by(|left, right| left < right);
-        if authorization.algorithm != ALGORITHM || !ascending {
+        let authorization = Authorization::parse(authorization).ok_or(Refused::Malformed)?;
+        if authorization.algorithm() != ALGORITHM || !authorization.has_sorted_headers() {
             return Err(Refused::Malformed);
         }
-        if authorization.credential.aws_service != SERVICE {
+        if authorization.service() != SERVICE {
             return Err(Refused::Service);
         }
         for name in COVERED {
-            if head.once(name).is_none() || !authorization.signed_headers.contains(&name) {
+            if head.once(name).is_none() || !authorization.covers(name) {
                 return Err(Refused::Header(name));
             }
         }
         let date = head.once(DATE_HEADER).ok_or(Refused::Date)?;
-        let date = AmzDate::parse(date).map_err(|_| Refused::Date)?;
-        if date.fmt_date().as_str() != authorization.credential.date {
+        let date = SigningTime::parse(date).ok_or(Refused::Date)?;
+        if !authorization.is_scoped_to(&date) {
             return Err(Refused::Date);
         }
         let body = head.once(BODY_HEADER).filter(|text| is_hash(text)).ok_or(Refused::Body)?;
-        let seconds = date.to_time().ok_or(Refused::Date)?.as_second();
-        let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-        if seconds.abs_diff(now) > SKEW_MAX.as_secs() {
+        if !date.is_valid() {
+            return Err(Refused::Date);
+        }
+        if !date.is_near(now) {
             return Err(Refused::Skewed);
         }
         Ok(Self { head, authorization, date, body })
@@ -145,27 +139,21 @@ impl<'a> Claim<'a> {
 
     /// The id of the access key that it names.
     pub fn access_key(&self) -> &'a str {
-        self.authorization.credential.access_key_id
+        self.authorization.access_key()
     }
 
     /// Whether the holder of this secret signed it.
     pub fn is_signed_with(&self, secret: &str) -> bool {
-        let names = self.authorization.signed_headers.iter();
-        let headers: Vec<(&str, &str)> = names
-            .flat_map(|name| self.head.headers.iter().filter(move |(have, _)| have == name))
-            .copied()
-            .collect();
         let Head { method, path, query, .. } = *self.head;
-        let covered = Covered { method, path, query, headers: &headers, body: self.body };
-        let region = self.authorization.credential.aws_region;
-        let expected = covered.signature(&self.date, region, secret);
-        expected.as_bytes().ct_eq(self.authorization.signature.as_bytes()).into()
+        let headers = Headers::List(&self.head.headers);
+        let request = Request { method, path, query, headers, body_sha256: Some(self.body) };
+        self.authorization.verify(&request, &self.date, secret)
     }
 
     /// Identifies the signed request without revealing its signature. A valid signature has only
     /// one spelling, so a replay cannot get another fingerprint.
     pub fn fingerprint(&self) -> [u8; 32] {
-        Sha256::digest(self.authorization.signature.as_bytes()).into()
+        Sha256::digest(self.authorization.signature().as_bytes()).into()
     }
 
     /// The SHA-256 that the body must have, for checking a body that is streamed.
@@ -176,28 +164,6 @@ impl<'a> Claim<'a> {
     /// Whether this is the body that was signed.
     pub fn covers_body(&self, body: &[u8]) -> bool {
         hash(body).as_bytes().ct_eq(self.body.as_bytes()).into()
-    }
-}
-
-/// Everything that a signature covers. Client and server both compute the signature from this.
-struct Covered<'a> {
-    method: &'a str,
-    path: &'a str,
-    query: &'a str,
-    headers: &'a [(&'a str, &'a str)],
-    body: &'a str,
-}
-
-impl Covered<'_> {
-    fn signature(&self, date: &AmzDate, region: &str, secret: &str) -> String {
-        let Self { method, path, query, headers, body } = *self;
-        let query: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
-        let payload = Payload::SingleChunk(body);
-        let canonical = s3s_sigv4::create_canonical_request_with_raw_uri_path(
-            method, path, &query, headers, payload,
-        );
-        let text = s3s_sigv4::create_string_to_sign(&canonical, date, region, SERVICE);
-        s3s_sigv4::calculate_signature(&text, secret, date, region, SERVICE)
     }
 }
 

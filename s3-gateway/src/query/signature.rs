@@ -2,18 +2,14 @@
 
 use aws_lc_rs::digest::{SHA256, digest};
 use coffer_access::{Access, ApiHeaders, AuthType, Principal, Signature, TokenError};
+use coffer_sigv4::{Authorization, Request, SigningTime};
 use coffer_types::Timestamp;
 use hex_simd::AsciiCase;
 use hyper::StatusCode;
 use hyper::header::{HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
-use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
-use subtle::ConstantTimeEq;
 
 use super::error::QueryError;
-
-/// How many seconds the clocks of both sides may be apart.
-const SKEW_MAX: u64 = 15 * 60;
 
 #[derive(Clone, Copy)]
 pub(super) enum Service {
@@ -33,8 +29,8 @@ impl Service {
 /// A signature that is well-formed, but not verified.
 pub(super) struct Claim<'a> {
     pub(super) service: Service,
-    authorization: AuthorizationV4<'a>,
-    date: AmzDate,
+    authorization: Authorization<'a>,
+    date: SigningTime,
 }
 
 fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -61,15 +57,12 @@ impl<'a> Claim<'a> {
         let incomplete =
             |why: &str| QueryError::new(StatusCode::BAD_REQUEST, "IncompleteSignature", why);
         let text = header(headers, "authorization").ok_or_else(unsigned)?;
-        let authorization = AuthorizationV4::parse(text)
-            .ok()
-            .filter(|it| {
-                text.starts_with("AWS4-HMAC-SHA256 ") && it.signed_headers.contains(&"host")
-            })
+        let authorization = Authorization::parse(text)
+            .filter(|it| text.starts_with("AWS4-HMAC-SHA256 ") && it.covers("host"))
             .ok_or_else(|| incomplete("the signature must be of version 4, and cover the host"))?;
-        let date = header(headers, "x-amz-date").and_then(|date| AmzDate::parse(date).ok());
+        let date = header(headers, "x-amz-date").and_then(SigningTime::parse);
         let date = date.ok_or_else(|| incomplete("x-amz-date is missing or malformed"))?;
-        let service = match authorization.credential.aws_service {
+        let service = match authorization.service() {
             "iam" => Service::Iam,
             "sts" => Service::Sts,
             _ => return Err(incomplete("a form must be signed for the service iam or sts")),
@@ -78,7 +71,7 @@ impl<'a> Claim<'a> {
     }
 
     pub(super) fn key(&self) -> &str {
-        self.authorization.credential.access_key_id
+        self.authorization.access_key()
     }
 
     /// The signature must cover the body, whatever `x-amz-content-sha256` says: the body is the call.
@@ -91,31 +84,15 @@ impl<'a> Claim<'a> {
     ) -> Result<Principal, QueryError> {
         let secret =
             access.secret_of(self.key()).ok_or_else(|| rejected_key(TokenError::UnknownKey))?;
-        let signed_at = self.date.to_time().map_or(0, jiff::Timestamp::as_second);
-        if signed_at.abs_diff(now.as_secs().cast_signed()) > SKEW_MAX {
+        if !self.date.is_near(now) {
             return Err(forbidden(
                 "SignatureDoesNotMatch",
                 "Signature expired: x-amz-date is over 15 minutes from now",
             ));
         }
-        let mut headers = Vec::new();
-        for name in &self.authorization.signed_headers {
-            let values = head.headers.get_all(*name).iter().filter_map(|value| value.to_str().ok());
-            headers.extend(values.map(|value| (*name, value)));
-        }
-        let query: Vec<_> =
-            form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).collect();
         let hash = hex_simd::encode_to_string(digest(&SHA256, body), AsciiCase::Lower);
-        let payload = Payload::SingleChunk(&hash);
-        let canonical = s3s_sigv4::create_canonical_request_with_raw_uri_path(
-            "POST", "/", &query, headers, payload,
-        );
-        let region = self.authorization.credential.aws_region;
-        let service = self.authorization.credential.aws_service;
-        let text = s3s_sigv4::create_string_to_sign(&canonical, &self.date, region, service);
-        let expected =
-            s3s_sigv4::calculate_signature(&text, secret.expose(), &self.date, region, service);
-        if !bool::from(expected.as_bytes().ct_eq(self.authorization.signature.as_bytes())) {
+        let request = Request { method: "POST", path: "/", ..Request::new(head, Some(&hash)) };
+        if !self.authorization.verify(&request, &self.date, secret.expose()) {
             return Err(forbidden(
                 "SignatureDoesNotMatch",
                 "the signature is wrong: check the secret key",

@@ -62,7 +62,7 @@ pub(crate) fn identify(
                 if second.cause == TokenError::UnknownKey { first } else { second }
             })
         })
-    } else if scheme == signature::ALGORITHM {
+    } else if scheme == coffer_sigv4::ALGORITHM {
         let signed = signature::verify(shared, head, value, sent.time)?;
         body_sha256 = signed.body_sha256;
         let token = head.headers.get("x-amz-security-token").and_then(|value| value.to_str().ok());
