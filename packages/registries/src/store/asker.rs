@@ -122,18 +122,20 @@ impl Asker {
             Principal::Anonymous => access.if_allowed(&self.principal, from, action, of),
             _ => access.authorize(&self.principal, from, action, of),
         };
-        decided.map_err(|denied| {
-            let mut failure = Failure::from(denied);
-            if matches!(denied, Denied::NotAllowed | Denied::ByPolicy) {
-                let package = package.map(|name| format!("/{name}")).unwrap_or_default();
-                let (action, name) = (action.name(), &self.repository.name);
-                failure.message = format!(
-                    "{denied}: the access key needs {action} on arn:aws:coffer:::{name}{package}"
-                )
-                .into();
-            }
-            failure
-        })
+        decided.map_err(|denied| self.denial(denied, action.name(), package))
+    }
+
+    fn denial(&self, denied: Denied, action: &str, package: Option<&str>) -> Failure {
+        let mut failure = Failure::from(denied);
+        if matches!(denied, Denied::NotAllowed | Denied::ByPolicy) {
+            let package = package.map(|name| format!("/{name}")).unwrap_or_default();
+            let name = &self.repository.name;
+            failure.message = format!(
+                "{denied}: the access key needs {action} on arn:aws:coffer:::{name}{package}"
+            )
+            .into();
+        }
+        failure
     }
 
     /// Decides about something that is not a package.

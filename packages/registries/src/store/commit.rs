@@ -8,6 +8,7 @@ use coffer_storage_engine::object::{
     ETag, ObjectError, StoredHeader, TagCondition, WriteCondition,
 };
 use coffer_types::{ObjectKey, Timestamp};
+use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::{MARKER, Twin, Wanted, Writer};
@@ -130,9 +131,15 @@ impl Writer {
         Commit { writer: self, changes: Vec::new() }
     }
 
-    async fn commit(&self, changes: Vec<Change>, told: &[(&str, &str)]) -> Result<(), WriteError> {
-        let headers = self.asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.headers);
-        self.objects.commit(changes, (self.shared.now(), headers), told).await
+    fn commit<'a>(
+        &'a self,
+        changes: Vec<Change>,
+        told: &'a [(&str, &str)],
+    ) -> BoxFuture<'a, Result<(), WriteError>> {
+        Box::pin(async move {
+            let headers = self.asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.headers);
+            self.objects.commit(changes, (self.shared.now(), headers), told).await
+        })
     }
 
     /// See [`Commit::try_finish`]. The first change must be the one that [`Self::begin`] adds.

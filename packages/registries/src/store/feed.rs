@@ -9,6 +9,7 @@ use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use futures::Stream;
+use futures::future::BoxFuture;
 
 use super::Writer;
 use crate::failure::{Failure, Kind};
@@ -37,8 +38,10 @@ impl Wanted {
     }
 }
 
-struct Feed<'a, S> {
-    source: Pin<&'a mut S>,
+type Source<'a> = Pin<&'a mut (dyn Stream<Item = Result<Bytes, Failure>> + Send + 'a)>;
+
+struct Feed<'a> {
+    source: Source<'a>,
     wanted: Wanted,
     /// The budget and its listener; `None` for bytes that are in memory anyway.
     budget: Option<(&'a Budget, Recall)>,
@@ -67,9 +70,10 @@ impl Writer {
         wanted: Wanted,
     ) -> Result<Staged, Failure> {
         let (budget, length) = (&*self.shared.config.budget, wanted.length);
+        let source = pin!(source);
         let budget = Some((budget, budget.recall()));
-        let feed = Feed { source: pin!(source), wanted, budget, received: 0, most, next: None };
-        Ok(self.objects.stage(length, pin!(feed)).await?)
+        let feed = Feed { source, wanted, budget, received: 0, most, next: None };
+        self.stage_feed(length, feed).await
     }
 
     /// Stages bytes that the registry has made.
@@ -81,7 +85,16 @@ impl Writer {
         let length = Some(bytes.len() as u64);
         let source = pin!(futures::stream::iter([Ok(bytes)]));
         let feed = Feed { source, wanted, budget: None, received: 0, most: u64::MAX, next: None };
-        Ok(self.objects.stage(length, pin!(feed)).await?)
+        self.stage_feed(length, feed).await
+    }
+
+    /// Boxed and not generic, so that the engine's write path is compiled once for all sources.
+    fn stage_feed<'a>(
+        &'a self,
+        length: Option<u64>,
+        feed: Feed<'a>,
+    ) -> BoxFuture<'a, Result<Staged, Failure>> {
+        Box::pin(async move { Ok(self.objects.stage(length, pin!(feed)).await?) })
     }
 
     /// Refuses a file that is larger than the repository allows.
@@ -99,7 +112,7 @@ pub(crate) fn too_large(most: u64) -> Failure {
     Failure::new(Kind::TooLarge, message)
 }
 
-impl<S: Stream<Item = Result<Bytes, Failure>> + Send> Body for Feed<'_, S> {
+impl Body for Feed<'_> {
     fn poll_piece(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

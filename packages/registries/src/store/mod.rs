@@ -13,6 +13,7 @@ use coffer_access::RepositoryReader;
 use coffer_storage_engine::object::list::ListEntry;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, VersionInfo};
 use futures::TryStreamExt;
+use futures::future::BoxFuture;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::asker::{Asker, Writer};
@@ -61,8 +62,11 @@ fn found<T>(result: Result<T, ObjectError>) -> Result<Option<T>, Failure> {
 }
 
 impl Reader {
-    pub(crate) async fn head(&self, path: &str) -> Result<Option<VersionInfo>, Failure> {
-        found(self.0.head(path, ReadCondition::default()).await)
+    pub(crate) fn head<'a>(
+        &'a self,
+        path: &'a str,
+    ) -> BoxFuture<'a, Result<Option<VersionInfo>, Failure>> {
+        Box::pin(async move { found(self.0.head(path, ReadCondition::default()).await) })
     }
 
     pub(crate) async fn has(&self, path: &str) -> Result<bool, Failure> {
@@ -70,23 +74,30 @@ impl Reader {
     }
 
     /// An object as a whole.
-    pub(crate) async fn read(&self, path: &str) -> Result<Option<(Bytes, VersionInfo)>, Failure> {
-        let Some(mut read) = found(self.0.get(path, None, ReadCondition::default()).await)? else {
-            return Ok(None);
-        };
-        if read.info.size > WHOLE_MAX {
-            return Err(foreign(path));
-        }
-        let first = read.body.try_next().await?.unwrap_or_default();
-        if first.len() as u64 == read.info.size {
-            return Ok(Some((first, read.info)));
-        }
-        let mut bytes = BytesMut::with_capacity(usize::try_from(read.info.size).expect("bounded"));
-        bytes.extend_from_slice(&first);
-        while let Some(piece) = read.body.try_next().await? {
-            bytes.extend_from_slice(&piece);
-        }
-        Ok(Some((bytes.freeze(), read.info)))
+    pub(crate) fn read<'a>(
+        &'a self,
+        path: &'a str,
+    ) -> BoxFuture<'a, Result<Option<(Bytes, VersionInfo)>, Failure>> {
+        Box::pin(async move {
+            let Some(mut read) = found(self.0.get(path, None, ReadCondition::default()).await)?
+            else {
+                return Ok(None);
+            };
+            if read.info.size > WHOLE_MAX {
+                return Err(foreign(path));
+            }
+            let first = read.body.try_next().await?.unwrap_or_default();
+            if first.len() as u64 == read.info.size {
+                return Ok(Some((first, read.info)));
+            }
+            let mut bytes =
+                BytesMut::with_capacity(usize::try_from(read.info.size).expect("bounded"));
+            bytes.extend_from_slice(&first);
+            while let Some(piece) = read.body.try_next().await? {
+                bytes.extend_from_slice(&piece);
+            }
+            Ok(Some((bytes.freeze(), read.info)))
+        })
     }
 
     /// An object that was written as JSON, and its entity tag.
@@ -113,21 +124,23 @@ impl Reader {
     }
 
     /// Like [`Self::list`], with the entity tag of each object.
-    pub(crate) async fn entries(
-        &self,
-        (prefix, delimiter): (&str, &str),
-        after: Option<&str>,
+    pub(crate) fn entries<'a>(
+        &'a self,
+        (prefix, delimiter): (&'a str, &'a str),
+        after: Option<&'a str>,
         limit: usize,
-    ) -> Result<EntryPage, Failure> {
-        let whole = [&self.0.repository().prefix, prefix].concat();
-        let after = after.map(|after| [&whole, after].concat());
-        let page = self.0.list((prefix, delimiter), after, limit).await?;
-        let path = |key: &str| key.get(whole.len()..).unwrap_or_default().to_owned();
-        let entries = page.entries.into_iter().filter_map(|entry| match entry {
-            ListEntry::Item(it) => Some(Entry { path: path(it.key.as_str()), etag: it.etag }),
-            ListEntry::CommonPrefix(_) => None,
-        });
-        Ok(EntryPage { entries: entries.collect(), next: page.next.as_deref().map(path) })
+    ) -> BoxFuture<'a, Result<EntryPage, Failure>> {
+        Box::pin(async move {
+            let whole = [&self.0.repository().prefix, prefix].concat();
+            let after = after.map(|after| [&whole, after].concat());
+            let page = self.0.list((prefix, delimiter), after, limit).await?;
+            let path = |key: &str| key.get(whole.len()..).unwrap_or_default().to_owned();
+            let entries = page.entries.into_iter().filter_map(|entry| match entry {
+                ListEntry::Item(it) => Some(Entry { path: path(it.key.as_str()), etag: it.etag }),
+                ListEntry::CommonPrefix(_) => None,
+            });
+            Ok(EntryPage { entries: entries.collect(), next: page.next.as_deref().map(path) })
+        })
     }
 
     /// The first paths with a prefix, without that prefix: all of them, if there are at most `most`.
