@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use hyper::{Method, Request};
 
 use crate::format::ReadRequest;
@@ -13,16 +14,20 @@ use crate::service::Mount;
 
 impl Registries {
     /// Whether a request must run on the leader of a cluster.
-    pub fn needs_leader<B>(
+    pub fn needs_leader<B>(&self, mount: &Mount, request: &Request<B>) -> BoxFuture<'static, bool> {
+        self.route_needs_leader(mount, request.method().clone(), request.uri().path())
+    }
+
+    fn route_needs_leader(
         &self,
         mount: &Mount,
-        request: &Request<B>,
-    ) -> impl Future<Output = bool> + Send + use<B> {
+        method: Method,
+        path: &str,
+    ) -> BoxFuture<'static, bool> {
         let shared = Arc::clone(&self.shared);
         let repository = mount.repository.clone();
-        let method = request.method().clone();
-        let path = mount.segments(request.uri().path());
-        async move {
+        let path = mount.segments(path);
+        Box::pin(async move {
             if !matches!(method, Method::GET | Method::HEAD) {
                 return true;
             }
@@ -39,6 +44,6 @@ impl Registries {
                 path: &path,
             };
             !format_of(repository.format).is_local_read(&read).await.unwrap_or(false)
-        }
+        })
     }
 }

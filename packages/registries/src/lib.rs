@@ -15,6 +15,9 @@
 //! service, store         shared HTTP code; the only path to objects
 //! ```
 //!
+//! Public functions return `BoxFuture`, because an `async fn` is compiled again in each crate that
+//! awaits it.
+//!
 //! `docs/packages/packages.md` describes the layout of the objects.
 
 mod accounts;

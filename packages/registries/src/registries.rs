@@ -9,7 +9,9 @@ use coffer_access::{
 };
 use coffer_package_types::Capabilities;
 use coffer_types::{PackageFormat, RequestId};
+use futures::future::BoxFuture;
 use http_body_util::BodyExt;
+use http_body_util::combinators::UnsyncBoxBody;
 use hyper::Request;
 use hyper::header::{self, HeaderValue};
 use hyper::http::Extensions;
@@ -73,44 +75,58 @@ impl Registries {
     /// Answers a request for which [`Self::mount`] has said where it goes. Its extensions may have a
     /// [`RequestId`] and a [`Client`]. The body of the answer may end in an error, which must abort
     /// the connection.
-    pub async fn call<B>(&self, mount: Mount, request: Request<B>) -> Answer
+    pub fn call<B>(&self, mount: Mount, request: Request<B>) -> BoxFuture<'_, Answer>
     where
         B: hyper::body::Body<Data = Bytes> + Send + 'static,
         B::Error: Into<BoxError>,
     {
         let (head, body) = request.into_parts();
-        let id = head.extensions.get().copied().unwrap_or(RequestId(0));
-        let client = head.extensions.get().copied().unwrap_or(Client::UNKNOWN);
-        let sent = Sent { id, client, time: self.shared.now(), session: None };
-        let mut body = Inbound::new(body.map_err(Into::into).boxed_unsync(), &head, &self.shared);
-        let (origin, operation) =
-            (mount.origin(&self.shared.config, &head, client), OnceLock::new());
-        let mut actor = Actor::default();
-        let answered =
-            self.route(&mount, (&head, &mut body), sent, (&origin, &operation), &mut actor).await;
-        let operation = operation.get().copied().unwrap_or("Registry");
-        let (mut answer, code) = match answered {
-            Ok(answer) => (callers::pace(answer, body.pacer()), None),
-            Err(failure) => {
-                let format = client_format(&mount);
-                let request =
-                    FailedRequest { format, mount: &mount, origin: &origin, id, operation };
-                let page_message = site::is_page(&mount, &head).then(|| failure.message.clone());
-                let (mut answer, code) = request.respond(failure);
-                if let Some(message) = page_message {
-                    answer = site::error_page(&mount, &message, &answer);
+        self.respond(mount, head, body.map_err(Into::into).boxed_unsync())
+    }
+
+    /// Not generic, so that it is compiled here and not in the caller's crate.
+    fn respond(
+        &self,
+        mount: Mount,
+        head: Parts,
+        body: UnsyncBoxBody<Bytes, BoxError>,
+    ) -> BoxFuture<'_, Answer> {
+        Box::pin(async move {
+            let id = head.extensions.get().copied().unwrap_or(RequestId(0));
+            let client = head.extensions.get().copied().unwrap_or(Client::UNKNOWN);
+            let sent = Sent { id, client, time: self.shared.now(), session: None };
+            let mut body = Inbound::new(body, &head, &self.shared);
+            let (origin, operation) =
+                (mount.origin(&self.shared.config, &head, client), OnceLock::new());
+            let mut actor = Actor::default();
+            let answered = self
+                .route(&mount, (&head, &mut body), sent, (&origin, &operation), &mut actor)
+                .await;
+            let operation = operation.get().copied().unwrap_or("Registry");
+            let (mut answer, code) = match answered {
+                Ok(answer) => (callers::pace(answer, body.pacer()), None),
+                Err(failure) => {
+                    let format = client_format(&mount);
+                    let request =
+                        FailedRequest { format, mount: &mount, origin: &origin, id, operation };
+                    let page_message =
+                        site::is_page(&mount, &head).then(|| failure.message.clone());
+                    let (mut answer, code) = request.respond(failure);
+                    if let Some(message) = page_message {
+                        answer = site::error_page(&mount, &message, &answer);
+                    }
+                    (answer, Some(code))
                 }
-                (answer, Some(code))
+            };
+            if !body.drain().await {
+                answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
-        };
-        if !body.drain().await {
-            answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-        }
-        service::guard(&mut answer, &mount);
-        answer.extensions_mut().insert(Outcome { operation, code });
-        // A download with a token has already named the key that signed it.
-        answer.extensions_mut().get_or_insert(actor);
-        answer
+            service::guard(&mut answer, &mount);
+            answer.extensions_mut().insert(Outcome { operation, code });
+            // A download with a token has already named the key that signed it.
+            answer.extensions_mut().get_or_insert(actor);
+            answer
+        })
     }
 
     async fn route(

@@ -3,6 +3,7 @@
 use coffer_access::action::AdministerRepository;
 use coffer_package_types::Checked;
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 
 use super::repositories::put_marker;
 use super::upkeep::carry_out;
@@ -27,85 +28,92 @@ pub enum Check {
 
 impl Registries {
     /// Removes the next of what was deleted for good.
-    pub async fn purge(
-        &self,
-        caller: &Caller,
-        name: &RepositoryName,
-        after: Option<&str>,
-    ) -> Result<Checked, Failure> {
-        let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
-        if !writer.objects.is_settled() {
-            let message = "the store is still checking its index: try again in a moment";
-            return Err(Failure::new(Kind::Unavailable, message));
-        }
-        if let Some(sweep) = format_of(writer.repository().format).sweep(&writer) {
-            return sweep.await;
-        }
-        if after.is_none() {
-            writer.begin().finish(&[("purged", "all that was deleted")]).await?;
-        }
-        let page = writer.list((Due::PREFIX, ""), after, STEP_MAX.0).await?;
-        let mut done = Checked { next: page.next, ..Checked::default() };
-        for note in page.paths {
-            if let Err(failure) = carry_out(&writer, &note, true).await {
-                done.problems.push(failure.message.into_owned());
+    pub fn purge<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
+        after: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<Checked, Failure>> {
+        Box::pin(async move {
+            let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
+            if !writer.objects.is_settled() {
+                let message = "the store is still checking its index: try again in a moment";
+                return Err(Failure::new(Kind::Unavailable, message));
             }
-        }
-        Ok(done)
+            if let Some(sweep) = format_of(writer.repository().format).sweep(&writer) {
+                return sweep.await;
+            }
+            if after.is_none() {
+                writer.begin().finish(&[("purged", "all that was deleted")]).await?;
+            }
+            let page = writer.list((Due::PREFIX, ""), after, STEP_MAX.0).await?;
+            let mut done = Checked { next: page.next, ..Checked::default() };
+            for note in page.paths {
+                if let Err(failure) = carry_out(&writer, &note, true).await {
+                    done.problems.push(failure.message.into_owned());
+                }
+            }
+            Ok(done)
+        })
     }
 
     /// Takes the step after `after`.
-    pub async fn check(
-        &self,
-        caller: &Caller,
-        name: &RepositoryName,
+    pub fn check<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
         check: Check,
-        after: Option<&str>,
-    ) -> Result<Checked, Failure> {
-        let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
-        if let Some(after) = after.and_then(|it| it.strip_prefix(check_documents::CURSOR)) {
-            return check_documents::verify(&writer, Some(after), Checked::default()).await;
-        }
-        let has_records = writer.capabilities().has_records;
-        let prefix = if has_records { RECORDS } else { "" };
-        let page = writer.list((prefix, ""), after, STEP_MAX.0).await?;
-        let mut done = Checked { next: page.next, ..Checked::default() };
-        if after.is_none() && !writer.has(MARKER).await? {
-            match check {
+        after: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<Checked, Failure>> {
+        Box::pin(async move {
+            let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
+            if let Some(after) = after.and_then(|it| it.strip_prefix(check_documents::CURSOR)) {
+                return check_documents::verify(&writer, Some(after), Checked::default()).await;
+            }
+            let has_records = writer.capabilities().has_records;
+            let prefix = if has_records { RECORDS } else { "" };
+            let page = writer.list((prefix, ""), after, STEP_MAX.0).await?;
+            let mut done = Checked { next: page.next, ..Checked::default() };
+            if after.is_none() && !writer.has(MARKER).await? {
+                match check {
                 Check::Reindex => put_marker(&writer, None).await?,
                 Check::Verify => done.problems.push(format!(
                     "{MARKER} is missing, and perhaps more: `coffer registry reindex {name}` goes \
                      on with what is left"
                 )),
             }
-        }
-        let checker = format_of(writer.repository().format).checker(&writer).await?;
-        for path in page.paths {
-            done.packages += u64::from(has_records || path.starts_with(SUMMARIES));
-            let result = match check {
-                Check::Verify => verify(&writer, &*checker, &path, &mut done).await,
-                Check::Reindex => checker.reindex(&writer, &path, &mut done).await,
-            };
-            match result {
-                Err(failure)
-                    if matches!(failure.kind, Kind::Conflict | Kind::Invalid | Kind::Internal) =>
-                {
-                    let about = if failure.message.contains(&path) { "" } else { &path };
-                    let told = [about, &failure.message].join(": ");
-                    done.problems.push(told.trim_start_matches(": ").to_owned());
+            }
+            let checker = format_of(writer.repository().format).checker(&writer).await?;
+            for path in page.paths {
+                done.packages += u64::from(has_records || path.starts_with(SUMMARIES));
+                let result = match check {
+                    Check::Verify => verify(&writer, &*checker, &path, &mut done).await,
+                    Check::Reindex => checker.reindex(&writer, &path, &mut done).await,
+                };
+                match result {
+                    Err(failure)
+                        if matches!(
+                            failure.kind,
+                            Kind::Conflict | Kind::Invalid | Kind::Internal
+                        ) =>
+                    {
+                        let about = if failure.message.contains(&path) { "" } else { &path };
+                        let told = [about, &failure.message].join(": ");
+                        done.problems.push(told.trim_start_matches(": ").to_owned());
+                    }
+                    other => other?,
                 }
-                other => other?,
+                if done.bytes > STEP_MAX.1 || done.problems.len() > STEP_MAX.2 {
+                    done.next = Some(path);
+                    break;
+                }
             }
-            if done.bytes > STEP_MAX.1 || done.problems.len() > STEP_MAX.2 {
-                done.next = Some(path);
-                break;
+            self.shared.names.forget(writer.repository());
+            if check == Check::Verify && done.next.is_none() {
+                return check_documents::verify(&writer, None, done).await;
             }
-        }
-        self.shared.names.forget(writer.repository());
-        if check == Check::Verify && done.next.is_none() {
-            return check_documents::verify(&writer, None, done).await;
-        }
-        Ok(done)
+            Ok(done)
+        })
     }
 }
 

@@ -5,6 +5,7 @@ use coffer_package_types::{
     PackageOwners, PackageRole, SearchResults, Stars, TrustedKey, TrustedKeys, Vote,
 };
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 
 use super::Caller;
 use crate::community::{Feature, aliases, comments, dependents, keys, proposals, stars};
@@ -30,144 +31,178 @@ impl Registries {
 
 impl Community {
     /// Gives a user a role in a package, or removes them.
-    pub async fn set_role(
-        &self,
-        name: &str,
-        user: &str,
+    pub fn set_role<'a>(
+        &'a self,
+        name: &'a str,
+        user: &'a str,
         role: Option<PackageRole>,
-    ) -> Result<PackageOwners, Failure> {
-        package::set_role(&self.caller, name, user, role).await
+    ) -> BoxFuture<'a, Result<PackageOwners, Failure>> {
+        Box::pin(package::set_role(&self.caller, name, user, role))
     }
 
     /// The members of a namespace.
-    pub async fn namespace(&self, namespace: &str) -> Result<Namespace, Failure> {
-        namespace::get(&self.caller, &self.parse_namespace(namespace)?).await
+    pub fn namespace<'a>(
+        &'a self,
+        namespace: &'a str,
+    ) -> BoxFuture<'a, Result<Namespace, Failure>> {
+        Box::pin(
+            async move { namespace::get(&self.caller, &self.parse_namespace(namespace)?).await },
+        )
     }
 
     /// Adds or removes a member of a namespace.
-    pub async fn set_member(
-        &self,
-        namespace: &str,
-        user: &str,
+    pub fn set_member<'a>(
+        &'a self,
+        namespace: &'a str,
+        user: &'a str,
         member: bool,
-    ) -> Result<Namespace, Failure> {
-        namespace::set_member(&self.caller, &self.parse_namespace(namespace)?, user, member).await
+    ) -> BoxFuture<'a, Result<Namespace, Failure>> {
+        Box::pin(async move {
+            namespace::set_member(&self.caller, &self.parse_namespace(namespace)?, user, member)
+                .await
+        })
     }
 
     /// A page of all aliases, or of those of one package.
-    pub async fn aliases(
-        &self,
-        package: Option<&str>,
-        after: Option<&str>,
-    ) -> Result<Aliases, Failure> {
-        aliases::list(&self.caller, package, after).await
+    pub fn aliases<'a>(
+        &'a self,
+        package: Option<&'a str>,
+        after: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<Aliases, Failure>> {
+        Box::pin(aliases::list(&self.caller, package, after))
     }
 
     /// Points an alias to a package. Only with `replace` is it moved from another one.
-    pub async fn set_alias(
-        &self,
-        alias: &str,
-        package: &str,
+    pub fn set_alias<'a>(
+        &'a self,
+        alias: &'a str,
+        package: &'a str,
         replace: bool,
-    ) -> Result<Alias, Failure> {
-        Ok(aliases::set(&self.caller, alias, package, replace).await?)
+    ) -> BoxFuture<'a, Result<Alias, Failure>> {
+        Box::pin(async move { Ok(aliases::set(&self.caller, alias, package, replace).await?) })
     }
 
     /// Deletes an alias.
-    pub async fn delete_alias(&self, alias: &str) -> Result<(), Failure> {
-        aliases::delete(&self.caller, alias).await
+    pub fn delete_alias<'a>(&'a self, alias: &'a str) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(aliases::delete(&self.caller, alias))
     }
 
     /// The recent changes of an alias.
-    pub async fn alias_history(&self, alias: &str) -> Result<AliasHistory, Failure> {
-        aliases::history(&self.caller, alias).await
+    pub fn alias_history<'a>(
+        &'a self,
+        alias: &'a str,
+    ) -> BoxFuture<'a, Result<AliasHistory, Failure>> {
+        Box::pin(aliases::history(&self.caller, alias))
     }
 
     /// The open alias proposals.
-    pub async fn proposals(&self) -> Result<AliasProposals, Failure> {
-        proposals::list(&self.caller).await
+    pub fn proposals(&self) -> BoxFuture<'_, Result<AliasProposals, Failure>> {
+        Box::pin(proposals::list(&self.caller))
     }
 
     /// Proposes to point an alias to a package.
-    pub async fn propose(
-        &self,
-        alias: &str,
-        package: &str,
-        reason: &str,
-    ) -> Result<AliasProposal, Failure> {
-        proposals::propose(&self.caller, alias, package, reason).await
+    pub fn propose<'a>(
+        &'a self,
+        alias: &'a str,
+        package: &'a str,
+        reason: &'a str,
+    ) -> BoxFuture<'a, Result<AliasProposal, Failure>> {
+        Box::pin(proposals::propose(&self.caller, alias, package, reason))
     }
 
     /// Casts, changes or withdraws the caller's vote.
-    pub async fn vote(&self, id: u64, vote: Option<Vote>) -> Result<AliasProposal, Failure> {
-        proposals::vote(&self.caller, id, vote).await
+    pub fn vote(
+        &self,
+        id: u64,
+        vote: Option<Vote>,
+    ) -> BoxFuture<'_, Result<AliasProposal, Failure>> {
+        Box::pin(proposals::vote(&self.caller, id, vote))
     }
 
     /// Accepts or rejects a proposal.
-    pub async fn close_proposal(&self, id: u64, accept: bool) -> Result<(), Failure> {
-        proposals::close(&self.caller, id, accept).await
+    pub fn close_proposal(&self, id: u64, accept: bool) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(proposals::close(&self.caller, id, accept))
     }
 
     /// The trusted signing keys.
-    pub async fn trusted_keys(&self) -> Result<TrustedKeys, Failure> {
-        keys::list(&self.caller).await
+    pub fn trusted_keys(&self) -> BoxFuture<'_, Result<TrustedKeys, Failure>> {
+        Box::pin(keys::list(&self.caller))
     }
 
     /// Trusts a signing key.
-    pub async fn trust(&self, fingerprint: &str, label: &str) -> Result<TrustedKey, Failure> {
-        keys::trust(&self.caller, fingerprint, label).await
+    pub fn trust<'a>(
+        &'a self,
+        fingerprint: &'a str,
+        label: &'a str,
+    ) -> BoxFuture<'a, Result<TrustedKey, Failure>> {
+        Box::pin(keys::trust(&self.caller, fingerprint, label))
     }
 
     /// Stops trusting a signing key.
-    pub async fn distrust(&self, fingerprint: &str) -> Result<(), Failure> {
-        keys::distrust(&self.caller, fingerprint).await
+    pub fn distrust<'a>(&'a self, fingerprint: &'a str) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(keys::distrust(&self.caller, fingerprint))
     }
 
     /// The comments on a package.
-    pub async fn comments(&self, name: &str) -> Result<Comments, Failure> {
-        comments::list(&self.caller, name).await
+    pub fn comments<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Comments, Failure>> {
+        Box::pin(comments::list(&self.caller, name))
     }
 
     /// Posts a comment or a reply.
-    pub async fn post_comment(
-        &self,
-        name: &str,
-        text: &str,
+    pub fn post_comment<'a>(
+        &'a self,
+        name: &'a str,
+        text: &'a str,
         parent: Option<u64>,
-    ) -> Result<Comment, Failure> {
-        comments::post(&self.caller, name, text, parent).await
+    ) -> BoxFuture<'a, Result<Comment, Failure>> {
+        Box::pin(comments::post(&self.caller, name, text, parent))
     }
 
     /// Edits one of the caller's comments.
-    pub async fn edit_comment(&self, name: &str, id: u64, text: &str) -> Result<Comment, Failure> {
-        comments::edit(&self.caller, name, id, text).await
+    pub fn edit_comment<'a>(
+        &'a self,
+        name: &'a str,
+        id: u64,
+        text: &'a str,
+    ) -> BoxFuture<'a, Result<Comment, Failure>> {
+        Box::pin(comments::edit(&self.caller, name, id, text))
     }
 
     /// Deletes a comment.
-    pub async fn delete_comment(&self, name: &str, id: u64) -> Result<(), Failure> {
-        comments::delete(&self.caller, name, id).await
+    pub fn delete_comment<'a>(
+        &'a self,
+        name: &'a str,
+        id: u64,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(comments::delete(&self.caller, name, id))
     }
 
     /// The stars of a package.
-    pub async fn stars(&self, name: &str) -> Result<Stars, Failure> {
-        stars::get(&self.caller, name).await
+    pub fn stars<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Stars, Failure>> {
+        Box::pin(stars::get(&self.caller, name))
     }
 
     /// Stars or unstars a package.
-    pub async fn set_star(&self, name: &str, starred: bool) -> Result<Stars, Failure> {
-        stars::set(&self.caller, name, starred).await
+    pub fn set_star<'a>(
+        &'a self,
+        name: &'a str,
+        starred: bool,
+    ) -> BoxFuture<'a, Result<Stars, Failure>> {
+        Box::pin(stars::set(&self.caller, name, starred))
     }
 
     /// The first packages that deleting a package or version would break.
-    pub async fn dependents(
-        &self,
-        name: &str,
-        version: Option<&str>,
-    ) -> Result<SearchResults, Failure> {
-        let package = self.caller.format().package(name)?;
-        self.caller.read(Some(&package))?;
-        let version = version.map(|version| self.caller.format().stored_version(version));
-        dependents::list(&self.caller, &package, version).await
+    pub fn dependents<'a>(
+        &'a self,
+        name: &'a str,
+        version: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<SearchResults, Failure>> {
+        Box::pin(async move {
+            let package = self.caller.format().package(name)?;
+            self.caller.read(Some(&package))?;
+            let version = version.map(|version| self.caller.format().stored_version(version));
+            dependents::list(&self.caller, &package, version).await
+        })
     }
 
     fn parse_namespace(&self, name: &str) -> Result<String, Failure> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use coffer_access::action::PublishPackage;
 use coffer_package_types::{Package, PackageLine};
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 
 use super::Caller;
 use crate::conventions::add_session_token;
@@ -30,78 +31,90 @@ pub struct VersionRef<'a> {
 
 impl Registries {
     /// The first packages whose names contain a text, and whether there are more.
-    pub async fn search(
-        &self,
-        caller: &Caller,
-        text: &str,
-        only: Option<&RepositoryName>,
-    ) -> Result<(Vec<PackageLine>, bool), Failure> {
-        let all = match only {
-            Some(name) => vec![Arc::clone(&self.asker(caller, name)?.repository)],
-            None => self.repositories(caller),
-        };
-        let mut found = Vec::new();
-        for repository in all {
-            let (asker, room) =
-                (Asker::new(&self.shared, repository, caller.sender()), FOUND_MAX - found.len());
-            let (summaries, total) = asker.search(text, (0, room)).await?;
-            found.extend(summaries.into_iter().map(
-                |Summary { name, latest, description, .. }| PackageLine {
-                    repository: asker.repository.name.clone(),
-                    name,
-                    latest,
-                    description,
-                },
-            ));
-            if total > room {
-                return Ok((found, true));
+    pub fn search<'a>(
+        &'a self,
+        caller: &'a Caller,
+        text: &'a str,
+        only: Option<&'a RepositoryName>,
+    ) -> BoxFuture<'a, Result<(Vec<PackageLine>, bool), Failure>> {
+        Box::pin(async move {
+            let all = match only {
+                Some(name) => vec![Arc::clone(&self.asker(caller, name)?.repository)],
+                None => self.repositories(caller),
+            };
+            let mut found = Vec::new();
+            for repository in all {
+                let (asker, room) = (
+                    Asker::new(&self.shared, repository, caller.sender()),
+                    FOUND_MAX - found.len(),
+                );
+                let (summaries, total) = asker.search(text, (0, room)).await?;
+                found.extend(summaries.into_iter().map(
+                    |Summary { name, latest, description, .. }| PackageLine {
+                        repository: asker.repository.name.clone(),
+                        name,
+                        latest,
+                        description,
+                    },
+                ));
+                if total > room {
+                    return Ok((found, true));
+                }
             }
-        }
-        Ok((found, false))
+            Ok((found, false))
+        })
     }
 
     /// A package with its newest versions.
-    pub async fn package(
-        &self,
-        caller: &Caller,
-        query: PackageQuery<'_>,
-    ) -> Result<Package, Failure> {
-        let asker = self.asker(caller, query.repository)?;
-        let mut shown = format_of(asker.repository.format).describe(&asker, query).await?;
-        add_session_token(&mut shown.install, &caller.principal);
-        Ok(shown)
+    pub fn package<'a>(
+        &'a self,
+        caller: &'a Caller,
+        query: PackageQuery<'a>,
+    ) -> BoxFuture<'a, Result<Package, Failure>> {
+        Box::pin(async move {
+            let asker = self.asker(caller, query.repository)?;
+            let mut shown = format_of(asker.repository.format).describe(&asker, query).await?;
+            add_session_token(&mut shown.install, &caller.principal);
+            Ok(shown)
+        })
     }
 
     /// Yanks a version for a reason, or undoes that.
-    pub async fn yank(
-        &self,
-        caller: &Caller,
-        VersionRef { repository, name, version }: VersionRef<'_>,
-        reason: Option<&str>,
-    ) -> Result<(), Failure> {
-        let (writer, package) = self.publisher(caller, repository, name)?;
-        format_of(writer.repository().format).yank(&writer, &package, version, reason).await
+    pub fn yank<'a>(
+        &'a self,
+        caller: &'a Caller,
+        VersionRef { repository, name, version }: VersionRef<'a>,
+        reason: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let (writer, package) = self.publisher(caller, repository, name)?;
+            format_of(writer.repository().format).yank(&writer, &package, version, reason).await
+        })
     }
 
     /// Deletes a version, or a tag or a manifest of an image.
-    pub async fn remove(
-        &self,
-        caller: &Caller,
-        VersionRef { repository, name, version }: VersionRef<'_>,
-    ) -> Result<(), Failure> {
-        let asker = self.asker(caller, repository)?;
-        format_of(asker.repository.format).remove(&asker, name, version).await
+    pub fn remove<'a>(
+        &'a self,
+        caller: &'a Caller,
+        VersionRef { repository, name, version }: VersionRef<'a>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let asker = self.asker(caller, repository)?;
+            format_of(asker.repository.format).remove(&asker, name, version).await
+        })
     }
 
     /// Brings that back, or lets a tag name a manifest again.
-    pub async fn restore(
-        &self,
-        caller: &Caller,
-        VersionRef { repository, name, version }: VersionRef<'_>,
-        digest: Option<&str>,
-    ) -> Result<(), Failure> {
-        let (writer, package) = self.publisher(caller, repository, name)?;
-        format_of(writer.repository().format).restore(&writer, &package, version, digest).await
+    pub fn restore<'a>(
+        &'a self,
+        caller: &'a Caller,
+        VersionRef { repository, name, version }: VersionRef<'a>,
+        digest: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let (writer, package) = self.publisher(caller, repository, name)?;
+            format_of(writer.repository().format).restore(&writer, &package, version, digest).await
+        })
     }
 
     /// For a package, with the one spelling of its name.

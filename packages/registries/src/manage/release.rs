@@ -1,6 +1,7 @@
 //! Publishing a release through the management API, under the rules of the repository's own route.
 
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 use hyper::HeaderMap;
 
 use super::Caller;
@@ -12,19 +13,21 @@ use crate::store::Asker;
 
 impl Registries {
     /// Publishes the multipart form in the body of a request.
-    pub async fn publish_release(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
+    pub fn publish_release<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
         request: StreamedRequest,
-    ) -> Result<StoredRelease, Failure> {
-        let caller = self.asker(caller, repository)?;
-        let mut body = Inbound::new(request.body, &request.head, &self.shared);
-        body.expect_sha256(request.signed_sha256);
-        let result = publish(&caller, &request.head.headers, &mut body).await;
-        // A browser reads an early error response only after it has sent everything.
-        body.drain().await;
-        result
+    ) -> BoxFuture<'a, Result<StoredRelease, Failure>> {
+        Box::pin(async move {
+            let caller = self.asker(caller, repository)?;
+            let mut body = Inbound::new(request.body, &request.head, &self.shared);
+            body.expect_sha256(request.signed_sha256);
+            let result = publish(&caller, &request.head.headers, &mut body).await;
+            // A browser reads an early error response only after it has sent everything.
+            body.drain().await;
+            result
+        })
     }
 }
 

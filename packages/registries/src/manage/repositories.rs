@@ -12,6 +12,7 @@ use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
 use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
+use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::Caller;
@@ -143,7 +144,15 @@ impl Registries {
     }
 
     /// Creates a repository, and its bucket if that is missing.
-    pub async fn create(
+    pub fn create<'a>(
+        &'a self,
+        caller: &'a Caller,
+        new: NewRepository,
+    ) -> BoxFuture<'a, Result<Arc<Repository>, Failure>> {
+        Box::pin(self.create_repository(caller, new))
+    }
+
+    async fn create_repository(
         &self,
         caller: &Caller,
         new: NewRepository,
@@ -201,58 +210,62 @@ impl Registries {
     }
 
     /// Gives a repository other terms.
-    pub async fn change(
-        &self,
-        caller: &Caller,
-        name: &RepositoryName,
+    pub fn change<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
         new: NewTerms,
-    ) -> Result<Arc<Repository>, Failure> {
-        let asker = self.caller_of_any_account(caller, name)?;
-        let (format, private) = (asker.repository.format, new.allow_private_upstream);
-        // An administrator of the store decides this alone, also for another account's repository.
-        if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
-            require_schema(format, true, PRIVATE_UPSTREAMS)?;
-            settings::set_private(&asker, is_allowed).await?;
-            return Ok(asker.repository);
-        }
-        let change = asker.authorize(AdministerRepository, None)?;
-        require_schema(format, private.is_some(), PRIVATE_UPSTREAMS)?;
-        let terms = self.terms(caller, &asker.repository.terms, new)?;
-        super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
-        if let Some(is_allowed) = private {
-            settings::set_private(&asker, is_allowed).await?;
-        }
-        Ok(self.shared.people.change_repository(change, terms).await?)
+    ) -> BoxFuture<'a, Result<Arc<Repository>, Failure>> {
+        Box::pin(async move {
+            let asker = self.caller_of_any_account(caller, name)?;
+            let (format, private) = (asker.repository.format, new.allow_private_upstream);
+            // An administrator of the store decides this alone, also for another account's repository.
+            if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
+                require_schema(format, true, PRIVATE_UPSTREAMS)?;
+                settings::set_private(&asker, is_allowed).await?;
+                return Ok(asker.repository);
+            }
+            let change = asker.authorize(AdministerRepository, None)?;
+            require_schema(format, private.is_some(), PRIVATE_UPSTREAMS)?;
+            let terms = self.terms(caller, &asker.repository.terms, new)?;
+            super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
+            if let Some(is_allowed) = private {
+                settings::set_private(&asker, is_allowed).await?;
+            }
+            Ok(self.shared.people.change_repository(change, terms).await?)
+        })
     }
 
     /// Deletes a repository. Unless it is empty, the caller has to say whether its objects go too.
-    pub async fn delete(
-        &self,
-        caller: &Caller,
-        name: &RepositoryName,
+    pub fn delete<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
         with_objects: Option<bool>,
-    ) -> Result<(), Failure> {
-        let asker = self.asker(caller, name)?;
-        let delete = asker.authorize(AdministerRepository, None)?;
-        let objects = match self.shared.store.write_repository(&delete) {
-            Err(BucketError::NotFound(_)) => None,
-            opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
-        };
-        if let Some(writer) = objects.as_ref().filter(|_| with_objects.is_none())
-            && !is_empty(writer).await?
-        {
-            let message = "the repository is not empty: say what becomes of its objects, with \
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let asker = self.asker(caller, name)?;
+            let delete = asker.authorize(AdministerRepository, None)?;
+            let objects = match self.shared.store.write_repository(&delete) {
+                Err(BucketError::NotFound(_)) => None,
+                opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
+            };
+            if let Some(writer) = objects.as_ref().filter(|_| with_objects.is_none())
+                && !is_empty(writer).await?
+            {
+                let message = "the repository is not empty: say what becomes of its objects, with \
                            --objects keep or --objects delete";
-            return Err(Failure::new(Kind::Conflict, message));
-        }
-        // In this order, a crash leaves objects without a repository, which a new one can take over.
-        self.shared.people.delete_repository(delete).await?;
-        self.shared.names.forget(&asker.repository);
-        format_of(asker.repository.format).forget(&asker);
-        if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
-            writer.objects.drop_all().await?;
-        }
-        Ok(())
+                return Err(Failure::new(Kind::Conflict, message));
+            }
+            // In this order, a crash leaves objects without a repository, which a new one can take over.
+            self.shared.people.delete_repository(delete).await?;
+            self.shared.names.forget(&asker.repository);
+            format_of(asker.repository.format).forget(&asker);
+            if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
+                writer.objects.drop_all().await?;
+            }
+            Ok(())
+        })
     }
 
     fn terms(

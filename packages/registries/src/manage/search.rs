@@ -2,6 +2,7 @@
 
 use coffer_package_types::{Discovery, PackageRelations, SearchResults, SearchSort};
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 
 use super::Caller;
 use crate::failure::Failure;
@@ -32,83 +33,95 @@ pub struct PackageSearch<'a> {
 
 impl Registries {
     /// Searches one repository, or all that the caller can access.
-    pub async fn search_packages(
-        &self,
-        caller: &Caller,
-        PackageSearch { query, repository, mine, sort, offset, limit }: PackageSearch<'_>,
-    ) -> Result<SearchResults, Failure> {
-        let enter = |repository| Asker::new(&self.shared, repository, caller.sender());
-        let mut callers = match repository {
-            Some(name) => vec![self.asker(caller, name)?],
-            None => self.repositories(caller).into_iter().map(enter).collect(),
-        };
-        // In another account, the same user name is somebody else.
-        callers.retain(|caller| !mine || caller.require_owner_account().is_ok());
-        let maintainer = callers.first().filter(|_| mine).map(Asker::name);
-        let request = SearchRequest {
-            query: query.to_owned(),
-            maintainer,
-            sort,
-            offset,
-            limit,
-            ..SearchRequest::default()
-        };
-        search::search_across(&callers, &request).await
+    pub fn search_packages<'a>(
+        &'a self,
+        caller: &'a Caller,
+        PackageSearch { query, repository, mine, sort, offset, limit }: PackageSearch<'a>,
+    ) -> BoxFuture<'a, Result<SearchResults, Failure>> {
+        Box::pin(async move {
+            let enter = |repository| Asker::new(&self.shared, repository, caller.sender());
+            let mut callers = match repository {
+                Some(name) => vec![self.asker(caller, name)?],
+                None => self.repositories(caller).into_iter().map(enter).collect(),
+            };
+            // In another account, the same user name is somebody else.
+            callers.retain(|caller| !mine || caller.require_owner_account().is_ok());
+            let maintainer = callers.first().filter(|_| mine).map(Asker::name);
+            let request = SearchRequest {
+                query: query.to_owned(),
+                maintainer,
+                sort,
+                offset,
+                limit,
+                ..SearchRequest::default()
+            };
+            search::search_across(&callers, &request).await
+        })
     }
 
     /// The featured, trending and recently updated packages, and the categories.
-    pub async fn discovery(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-    ) -> Result<Discovery, Failure> {
-        search::discovery(&self.asker(caller, repository)?, LIST_LENGTH).await
+    pub fn discovery<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+    ) -> BoxFuture<'a, Result<Discovery, Failure>> {
+        Box::pin(
+            async move { search::discovery(&self.asker(caller, repository)?, LIST_LENGTH).await },
+        )
     }
 
     /// The dependency graph of a package, its dependents, and similar packages.
-    pub async fn package_relations(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        name: &str,
-    ) -> Result<PackageRelations, Failure> {
-        let caller = &self.asker(caller, repository)?;
-        let package = &caller.format().package(name)?;
-        Ok(PackageRelations {
-            graph: search::dependency_graph(caller, package).await?,
-            dependents: search::dependents(caller, package, None, 0, DEPENDENTS_MAX).await?,
-            related: search::related(caller, package, LIST_LENGTH).await?,
+    pub fn package_relations<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<PackageRelations, Failure>> {
+        Box::pin(async move {
+            let caller = &self.asker(caller, repository)?;
+            let package = &caller.format().package(name)?;
+            Ok(PackageRelations {
+                graph: search::dependency_graph(caller, package).await?,
+                dependents: search::dependents(caller, package, None, 0, DEPENDENTS_MAX).await?,
+                related: search::related(caller, package, LIST_LENGTH).await?,
+            })
         })
     }
 
     /// Adds a package to the featured ones, or removes it.
-    pub async fn set_featured(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        name: &str,
+    pub fn set_featured<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        name: &'a str,
         is_featured: bool,
-    ) -> Result<(), Failure> {
-        search::set_featured(&self.asker(caller, repository)?, name, is_featured).await
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            search::set_featured(&self.asker(caller, repository)?, name, is_featured).await
+        })
     }
 
     /// Defines or updates a category.
-    pub async fn put_category(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        change: CategoryChange<'_>,
-    ) -> Result<(), Failure> {
-        search::put_category(&self.asker(caller, repository)?, change).await
+    pub fn put_category<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        change: CategoryChange<'a>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(
+            async move { search::put_category(&self.asker(caller, repository)?, change).await },
+        )
     }
 
     /// Deletes the definition of a category.
-    pub async fn delete_category(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        slug: &str,
-    ) -> Result<(), Failure> {
-        search::delete_category(&self.asker(caller, repository)?, slug).await
+    pub fn delete_category<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        slug: &'a str,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(
+            async move { search::delete_category(&self.asker(caller, repository)?, slug).await },
+        )
     }
 }

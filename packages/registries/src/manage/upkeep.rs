@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use coffer_access::Repository;
 use futures::FutureExt;
+use futures::future::BoxFuture;
 
 use crate::failure::Failure;
 use crate::registries::{Registries, format_of};
@@ -19,15 +20,17 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_
 
 impl Registries {
     /// Does the background work of all repositories. It can be dropped at any moment.
-    pub async fn keep_up(self) {
-        let store = &self.shared.store;
-        futures::future::join_all([
-            store.while_leading(|| self.expire()).boxed(),
-            store.while_leading(|| tasks::supervise(&self.shared)).boxed(),
-            search::keep_up(&self.shared).boxed(),
-            usage::flush_periodically(&self.shared).boxed(),
-        ])
-        .await;
+    pub fn keep_up(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let store = &self.shared.store;
+            futures::future::join_all([
+                store.while_leading(|| self.expire()).boxed(),
+                store.while_leading(|| tasks::supervise(&self.shared)).boxed(),
+                search::keep_up(&self.shared).boxed(),
+                usage::flush_periodically(&self.shared).boxed(),
+            ])
+            .await;
+        })
     }
 
     /// Removes what is due, again and again.

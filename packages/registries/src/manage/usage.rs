@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 
 use coffer_package_types::{PackageDownloads, RepositoryUsage};
 use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
 
 use super::Caller;
 use crate::failure::Failure;
@@ -37,45 +38,53 @@ pub struct RegistryMetrics {
 
 impl Registries {
     /// The downloads and searches of a repository.
-    pub async fn statistics(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
+    pub fn statistics<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
         days: Option<u32>,
-    ) -> Result<RepositoryUsage, Failure> {
-        let caller = self.asker(caller, repository)?;
-        usage::repository_statistics(&caller, days.unwrap_or(DEFAULT_DAYS)).await
+    ) -> BoxFuture<'a, Result<RepositoryUsage, Failure>> {
+        Box::pin(async move {
+            let caller = self.asker(caller, repository)?;
+            usage::repository_statistics(&caller, days.unwrap_or(DEFAULT_DAYS)).await
+        })
     }
 
     /// The downloads of a package, also while it has only deleted versions.
-    pub async fn downloads(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        name: &str,
+    pub fn downloads<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        name: &'a str,
         days: Option<u32>,
-    ) -> Result<PackageDownloads, Failure> {
-        let caller = self.asker(caller, repository)?;
-        let package = caller.format().package(name)?;
-        let days = days.unwrap_or(DEFAULT_DAYS);
-        let downloads = usage::package_downloads(&caller, &package, days).await?;
-        let reader = caller.read(Some(&package))?;
-        // Images have no record, and no summary without a tag, so only other formats can tell.
-        if caller.capabilities().has_records && !reader.has(&[RECORDS, &package].concat()).await? {
-            return Err(no_package(&package));
-        }
-        if caller.format().profile().has_drafts
-            && let Some((record, _)) = reader.record(&package).await?
-            && visible_versions(&caller, &package, &record).is_empty()
-        {
-            return Err(no_package(&package));
-        }
-        Ok(downloads)
+    ) -> BoxFuture<'a, Result<PackageDownloads, Failure>> {
+        Box::pin(async move {
+            let caller = self.asker(caller, repository)?;
+            let package = caller.format().package(name)?;
+            let days = days.unwrap_or(DEFAULT_DAYS);
+            let downloads = usage::package_downloads(&caller, &package, days).await?;
+            let reader = caller.read(Some(&package))?;
+            // Images have no record, and no summary without a tag, so only other formats can tell.
+            if caller.capabilities().has_records
+                && !reader.has(&[RECORDS, &package].concat()).await?
+            {
+                return Err(no_package(&package));
+            }
+            if caller.format().profile().has_drafts
+                && let Some((record, _)) = reader.record(&package).await?
+                && visible_versions(&caller, &package, &record).is_empty()
+            {
+                return Err(no_package(&package));
+            }
+            Ok(downloads)
+        })
     }
 
     /// Stores the counts that are still in memory. Call it after the last request.
-    pub async fn flush_statistics(&self) {
-        usage::flush(&self.shared).await;
+    pub fn flush_statistics(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            usage::flush(&self.shared).await;
+        })
     }
 
     /// The current values of the metrics.

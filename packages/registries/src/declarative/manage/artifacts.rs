@@ -7,6 +7,7 @@ use coffer_repo_schema::router::PathPattern;
 use coffer_repo_schema::value::Object;
 use coffer_repo_schema::{Value, VersionDocument};
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 
 use super::handle::{DeclarativeRepository, Opened};
 use super::package::{Package, VERSIONS_PER_PAGE};
@@ -85,65 +86,82 @@ pub struct TagInfo {
 
 impl DeclarativeRepository {
     /// Reads a package. One that does not exist has no artifacts and no tags.
-    pub async fn contents(&self, name: &str) -> Result<PackageContents, Failure> {
-        let Opened { loaded, .. } = self.enter().await?;
-        let package = Package::new(&loaded, name)?;
-        let reader = self.asker.read(Some(&package.name))?;
-        let (view, mut artifacts, mut after) = (View::new(&reader, &loaded), Vec::new(), None);
-        loop {
-            let page = packages::versions(view, &package.name, after.as_deref(), VERSIONS_PER_PAGE);
-            let page = page.await?;
-            artifacts.extend(page.versions.into_iter().map(|it| artifact(&package, it)));
-            after = page.next;
-            if after.is_none() || artifacts.len() >= ARTIFACTS_MAX {
-                break;
-            }
-        }
-        // A schema need not record sizes, nor a valid digest.
-        for it in artifacts.iter_mut().filter(|it| it.size == 0) {
-            for store in &loaded.schema.blob_stores {
-                if let Ok(Some(blob)) = view.find_blob(store, &it.digest).await {
-                    it.size = blob.size;
+    pub fn contents<'a>(
+        &'a self,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<PackageContents, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.enter().await?;
+            let package = Package::new(&loaded, name)?;
+            let reader = self.asker.read(Some(&package.name))?;
+            let (view, mut artifacts, mut after) = (View::new(&reader, &loaded), Vec::new(), None);
+            loop {
+                let page =
+                    packages::versions(view, &package.name, after.as_deref(), VERSIONS_PER_PAGE);
+                let page = page.await?;
+                artifacts.extend(page.versions.into_iter().map(|it| artifact(&package, it)));
+                after = page.next;
+                if after.is_none() || artifacts.len() >= ARTIFACTS_MAX {
                     break;
                 }
             }
-        }
-        let tags = packages::tags(view, &package.name).await?;
-        let more_tags = tags.len() > TAGS_MAX;
-        let tags = tags.into_iter().take(TAGS_MAX).map(|it| tag(&package, it)).collect();
-        let summary = reader.summary(&package.name).await?.unwrap_or_default();
-        Ok(PackageContents {
-            name: package.name,
-            description: summary.description,
-            latest: summary.latest,
-            artifacts,
-            more: after.is_some(),
-            tags,
-            more_tags,
+            // A schema need not record sizes, nor a valid digest.
+            for it in artifacts.iter_mut().filter(|it| it.size == 0) {
+                for store in &loaded.schema.blob_stores {
+                    if let Ok(Some(blob)) = view.find_blob(store, &it.digest).await {
+                        it.size = blob.size;
+                        break;
+                    }
+                }
+            }
+            let tags = packages::tags(view, &package.name).await?;
+            let more_tags = tags.len() > TAGS_MAX;
+            let tags = tags.into_iter().take(TAGS_MAX).map(|it| tag(&package, it)).collect();
+            let summary = reader.summary(&package.name).await?.unwrap_or_default();
+            Ok(PackageContents {
+                name: package.name,
+                description: summary.description,
+                latest: summary.latest,
+                artifacts,
+                more: after.is_some(),
+                tags,
+                more_tags,
+            })
         })
     }
 
     /// Deletes an artifact permanently. Its blob stays until a sweep finds it unreferenced.
-    pub async fn delete_artifact(&self, artifact: ArtifactRef<'_>) -> Result<(), Failure> {
-        let Opened { loaded, .. } = self.enter().await?;
-        let package = Package::new(&loaded, artifact.package)?;
-        let writer = self.asker.write(DeletePackage, Some(&package.name))?;
-        let key = if artifact.variant.is_empty() {
-            package.default_variant(&writer, artifact.version).await?.key
-        } else {
-            let fields = package.version_fields(artifact.version, artifact.variant)?;
-            package.key(package.layout.versions.document, &fields)?
-        };
-        packages::delete_version(&writer, &loaded, &key).await
+    pub fn delete_artifact<'a>(
+        &'a self,
+        artifact: ArtifactRef<'a>,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.enter().await?;
+            let package = Package::new(&loaded, artifact.package)?;
+            let writer = self.asker.write(DeletePackage, Some(&package.name))?;
+            let key = if artifact.variant.is_empty() {
+                package.default_variant(&writer, artifact.version).await?.key
+            } else {
+                let fields = package.version_fields(artifact.version, artifact.variant)?;
+                package.key(package.layout.versions.document, &fields)?
+            };
+            packages::delete_version(&writer, &loaded, &key).await
+        })
     }
 
     /// Deletes a tag permanently.
-    pub async fn delete_tag(&self, name: &str, tag: &str) -> Result<(), Failure> {
-        let Opened { loaded, .. } = self.enter().await?;
-        let package = Package::new(&loaded, name)?;
-        let writer = self.asker.write(DeletePackage, Some(&package.name))?;
-        let key = package.key(package.tag_layout()?.document, &package.tag_fields(tag)?)?;
-        packages::delete_tag(&writer, &loaded, &key).await
+    pub fn delete_tag<'a>(
+        &'a self,
+        name: &'a str,
+        tag: &'a str,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.enter().await?;
+            let package = Package::new(&loaded, name)?;
+            let writer = self.asker.write(DeletePackage, Some(&package.name))?;
+            let key = package.key(package.tag_layout()?.document, &package.tag_fields(tag)?)?;
+            packages::delete_tag(&writer, &loaded, &key).await
+        })
     }
 
     /// Deletes `VERSION/VARIANT`, a version's only variant, or else the tag of that name.

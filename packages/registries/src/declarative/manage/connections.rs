@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use coffer_access::action::AdministerRepository;
 use coffer_access::{Follow, Secret};
 use coffer_repo_schema::SecretSource;
+use futures::future::BoxFuture;
 
 use super::handle::{DeclarativeRepository, Opened};
 use crate::declarative::replication;
@@ -35,52 +36,69 @@ pub struct SecretStatus {
 
 impl DeclarativeRepository {
     /// The current settings.
-    pub async fn connections(&self) -> Result<ConnectionSettings, Failure> {
-        let Opened { loaded, .. } = self.administer().await?;
-        let (shared, repository) = (&self.asker.shared, &*self.asker.repository);
-        let stored = shared.access.connections(repository);
-        let secrets = stored.secrets.iter().map(|(name, secret)| {
-            (name, SecretStatus { name: name.clone(), origin: secret.origin.clone(), is_set: true })
-        });
-        let (mut secrets, mut variables): (BTreeMap<_, _>, _) = (secrets.collect(), Vec::new());
-        for upstream in &loaded.schema.upstreams {
-            let origin = upstream::origin(upstream)?;
-            let is_set = upstream::secret_problem(shared, repository, upstream).is_none();
-            let status = |name: &String| SecretStatus { name: name.clone(), origin, is_set };
-            match upstream.auth.secret() {
-                Some(SecretSource::Sealed(name)) => drop(secrets.insert(name, status(name))),
-                Some(SecretSource::Environment(name)) => variables.push(status(name)),
-                None => {}
+    pub fn connections(&self) -> BoxFuture<'_, Result<ConnectionSettings, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.administer().await?;
+            let (shared, repository) = (&self.asker.shared, &*self.asker.repository);
+            let stored = shared.access.connections(repository);
+            let secrets = stored.secrets.iter().map(|(name, secret)| {
+                (
+                    name,
+                    SecretStatus {
+                        name: name.clone(),
+                        origin: secret.origin.clone(),
+                        is_set: true,
+                    },
+                )
+            });
+            let (mut secrets, mut variables): (BTreeMap<_, _>, _) = (secrets.collect(), Vec::new());
+            for upstream in &loaded.schema.upstreams {
+                let origin = upstream::origin(upstream)?;
+                let is_set = upstream::secret_problem(shared, repository, upstream).is_none();
+                let status = |name: &String| SecretStatus { name: name.clone(), origin, is_set };
+                match upstream.auth.secret() {
+                    Some(SecretSource::Sealed(name)) => drop(secrets.insert(name, status(name))),
+                    Some(SecretSource::Environment(name)) => variables.push(status(name)),
+                    None => {}
+                }
             }
-        }
-        Ok(ConnectionSettings {
-            allows_private: stored.allow_private,
-            secrets: secrets.into_values().collect(),
-            variables,
-            follows: stored.follow.as_ref().map(|follow| follow.url.clone()),
+            Ok(ConnectionSettings {
+                allows_private: stored.allow_private,
+                secrets: secrets.into_values().collect(),
+                variables,
+                follows: stored.follow.as_ref().map(|follow| follow.url.clone()),
+            })
         })
     }
 
     /// Stores a secret that the schema names.
-    pub async fn set_secret(&self, name: &str, value: Secret) -> Result<(), Failure> {
-        let Opened { loaded, .. } = self.administer().await?;
-        settings::set_secret(&self.asker, &loaded.schema, name, value).await
+    pub fn set_secret<'a>(
+        &'a self,
+        name: &'a str,
+        value: Secret,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.administer().await?;
+            settings::set_secret(&self.asker, &loaded.schema, name, value).await
+        })
     }
 
     /// Deletes a stored secret.
-    pub async fn delete_secret(&self, name: &str) -> Result<(), Failure> {
-        settings::remove_secret(&self.asker, name).await
+    pub fn delete_secret<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(settings::remove_secret(&self.asker, name))
     }
 
     /// Follows a repository from the start of its log. Events that were applied before are skipped.
-    pub async fn follow(&self, source: Follow) -> Result<(), Failure> {
-        let writer = self.asker.write(AdministerRepository, None)?;
-        settings::set_follow(&self.asker, Some(source)).await?;
-        replication::restart(&writer).await
+    pub fn follow(&self, source: Follow) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(async move {
+            let writer = self.asker.write(AdministerRepository, None)?;
+            settings::set_follow(&self.asker, Some(source)).await?;
+            replication::restart(&writer).await
+        })
     }
 
     /// Stops following.
-    pub async fn unfollow(&self) -> Result<(), Failure> {
-        settings::set_follow(&self.asker, None).await
+    pub fn unfollow(&self) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(settings::set_follow(&self.asker, None))
     }
 }

@@ -6,6 +6,7 @@ use coffer_access::action::AdministerRepository;
 use coffer_repo_schema::Schema;
 use coffer_storage_engine::object::list::ListEntry;
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 
 use super::handle::{DeclarativeRepository, Opened};
 use crate::declarative::data;
@@ -71,36 +72,40 @@ struct Area {
 
 impl DeclarativeRepository {
     /// Lists a page of keys. It works without a usable schema.
-    pub async fn keys(&self, query: KeyQuery<'_>) -> Result<KeyPage, Failure> {
-        let writer = self.asker.write(AdministerRepository, None)?;
-        if !(1..=KEYS_MAX).contains(&query.limit) {
-            return Err(Failure::invalid(format!("the limit must be from 1 to {KEYS_MAX}")));
-        }
-        list(&writer, query).await
+    pub fn keys<'a>(&'a self, query: KeyQuery<'a>) -> BoxFuture<'a, Result<KeyPage, Failure>> {
+        Box::pin(async move {
+            let writer = self.asker.write(AdministerRepository, None)?;
+            if !(1..=KEYS_MAX).contains(&query.limit) {
+                return Err(Failure::invalid(format!("the limit must be from 1 to {KEYS_MAX}")));
+            }
+            list(&writer, query).await
+        })
     }
 
     /// Counts the batch of objects after the key `after`.
-    pub async fn usage(&self, after: Option<String>) -> Result<UsagePage, Failure> {
-        let Opened { objects, loaded } = self.administer().await?;
-        let areas = areas(&loaded.schema);
-        let mut usage = UsagePage { areas: BTreeMap::new(), next: after };
-        for _ in 0..PAGES_PER_BATCH {
-            let query = KeyQuery { prefix: "", after: usage.next.as_deref(), limit: KEYS_MAX };
-            let page = list(&objects, query).await?;
-            for object in page.keys {
-                let area = areas.iter().find(|area| object.key.starts_with(&area.prefix));
-                let name = area.map_or("other", |area| &area.name);
-                let sum = usage.areas.entry(name.to_owned()).or_default();
-                sum.objects += 1;
-                sum.bytes += object.size;
+    pub fn usage(&self, after: Option<String>) -> BoxFuture<'_, Result<UsagePage, Failure>> {
+        Box::pin(async move {
+            let Opened { objects, loaded } = self.administer().await?;
+            let areas = areas(&loaded.schema);
+            let mut usage = UsagePage { areas: BTreeMap::new(), next: after };
+            for _ in 0..PAGES_PER_BATCH {
+                let query = KeyQuery { prefix: "", after: usage.next.as_deref(), limit: KEYS_MAX };
+                let page = list(&objects, query).await?;
+                for object in page.keys {
+                    let area = areas.iter().find(|area| object.key.starts_with(&area.prefix));
+                    let name = area.map_or("other", |area| &area.name);
+                    let sum = usage.areas.entry(name.to_owned()).or_default();
+                    sum.objects += 1;
+                    sum.bytes += object.size;
+                }
+                usage.next = page.next;
+                if usage.next.is_none() {
+                    break;
+                }
+                coffer_http_common::yield_now().await;
             }
-            usage.next = page.next;
-            if usage.next.is_none() {
-                break;
-            }
-            coffer_http_common::yield_now().await;
-        }
-        Ok(usage)
+            Ok(usage)
+        })
     }
 }
 

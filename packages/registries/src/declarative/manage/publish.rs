@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use coffer_repo_schema::value::Fields;
 use coffer_repo_schema::{OpKind, Value};
+use futures::future::BoxFuture;
 use futures::{Stream, StreamExt, TryStreamExt};
 use serde_json::json;
 
@@ -54,15 +55,17 @@ impl DeclarativeRepository {
     }
 
     /// Streams a request's body into the publish route.
-    pub async fn publish(
+    pub fn publish(
         &self,
         artifact: NewArtifact,
         request: StreamedRequest,
-    ) -> Result<Published, Failure> {
-        let mut body = self.inbound(request);
-        let published = self.publish_body(artifact, &mut body).await;
-        body.drain().await;
-        published
+    ) -> BoxFuture<'_, Result<Published, Failure>> {
+        Box::pin(async move {
+            let mut body = self.inbound(request);
+            let published = self.publish_body(artifact, &mut body).await;
+            body.drain().await;
+            published
+        })
     }
 
     async fn publish_body(
@@ -110,28 +113,34 @@ impl DeclarativeRepository {
     }
 
     /// Calls the tag route. The variant may be empty if the version has only one.
-    pub async fn set_tag(&self, target: ArtifactRef<'_>, tag: &str) -> Result<(), Failure> {
-        let Opened { loaded, .. } = self.enter().await?;
-        let package = Package::new(&loaded, target.package)?;
-        let tags = package.tag_layout()?;
-        let route = route(&loaded.schema, package.layout.tag_route, "tag")?;
-        let variant = if target.variant.is_empty() {
-            let reader = self.asker.read(Some(&package.name))?;
-            package.default_variant(&reader, target.version).await?.variant
-        } else {
-            target.variant.to_owned()
-        };
-        let mut body = json!({ &tags.version_argument: target.version });
-        if !variant.is_empty() {
-            body[&tags.variant_argument] = variant.into();
-        }
-        let request = RouteRequest {
-            route,
-            fields: path_fields(route, &package.tag_fields(tag)?)?,
-            query: Vec::new(),
-            body: RequestBody::bytes(json::bytes(&body).into()),
-        };
-        outcome(call_route(&self.asker, &loaded, request).await?).await.map(drop)
+    pub fn set_tag<'a>(
+        &'a self,
+        target: ArtifactRef<'a>,
+        tag: &'a str,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.enter().await?;
+            let package = Package::new(&loaded, target.package)?;
+            let tags = package.tag_layout()?;
+            let route = route(&loaded.schema, package.layout.tag_route, "tag")?;
+            let variant = if target.variant.is_empty() {
+                let reader = self.asker.read(Some(&package.name))?;
+                package.default_variant(&reader, target.version).await?.variant
+            } else {
+                target.variant.to_owned()
+            };
+            let mut body = json!({ &tags.version_argument: target.version });
+            if !variant.is_empty() {
+                body[&tags.variant_argument] = variant.into();
+            }
+            let request = RouteRequest {
+                route,
+                fields: path_fields(route, &package.tag_fields(tag)?)?,
+                query: Vec::new(),
+                body: RequestBody::bytes(json::bytes(&body).into()),
+            };
+            outcome(call_route(&self.asker, &loaded, request).await?).await.map(drop)
+        })
     }
 }
 

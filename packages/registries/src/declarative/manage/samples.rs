@@ -5,6 +5,7 @@ use std::sync::Arc;
 use coffer_access::action::PublishPackage;
 use coffer_repo_schema::builtin::{SAMPLE_TAGS, SAMPLES, Sample, SampleTag};
 use coffer_repo_schema::{DocumentId, Value};
+use futures::future::BoxFuture;
 
 use super::artifacts::ArtifactRef;
 use super::handle::{DeclarativeRepository, Opened};
@@ -30,19 +31,21 @@ pub struct SampleOutcome {
 
 impl DeclarativeRepository {
     /// Publishes the missing samples, then sets the missing tags.
-    pub async fn load_samples(&self) -> Result<Vec<SampleOutcome>, Failure> {
-        let Opened { loaded, .. } = self.enter().await?;
-        self.admit_samples(&loaded)?;
-        let mut outcomes = Vec::new();
-        for sample in SAMPLES {
-            let loading = Box::pin(self.load_sample(&loaded, sample));
-            outcomes.push(loading.await.map_err(|failure| about(&sample, failure))?);
-        }
-        for tag in SAMPLE_TAGS {
-            let loading = Box::pin(self.load_sample_tag(&loaded, tag));
-            outcomes.push(loading.await.map_err(|failure| about(&tag.target, failure))?);
-        }
-        Ok(outcomes)
+    pub fn load_samples(&self) -> BoxFuture<'_, Result<Vec<SampleOutcome>, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.enter().await?;
+            self.admit_samples(&loaded)?;
+            let mut outcomes = Vec::new();
+            for sample in SAMPLES {
+                let loading = Box::pin(self.load_sample(&loaded, sample));
+                outcomes.push(loading.await.map_err(|failure| about(&sample, failure))?);
+            }
+            for tag in SAMPLE_TAGS {
+                let loading = Box::pin(self.load_sample_tag(&loaded, tag));
+                outcomes.push(loading.await.map_err(|failure| about(&tag.target, failure))?);
+            }
+            Ok(outcomes)
+        })
     }
 
     /// Finds the predictable failures before anything is published.

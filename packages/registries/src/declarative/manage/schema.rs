@@ -6,6 +6,7 @@ use bytes::Bytes;
 use coffer_access::action::AdministerRepository;
 use coffer_repo_schema::{CacheKind, Schema, UpstreamId};
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 use tokio::sync::Mutex;
 
 use super::handle::{DeclarativeRepository, Opened};
@@ -100,58 +101,63 @@ impl From<&Loaded> for SchemaRevision {
 
 impl DeclarativeRepository {
     /// The current schema.
-    pub async fn schema(&self) -> Result<SchemaRevision, Failure> {
-        Ok(SchemaRevision::from(&*self.enter().await?.loaded))
+    pub fn schema(&self) -> BoxFuture<'_, Result<SchemaRevision, Failure>> {
+        Box::pin(async move { Ok(SchemaRevision::from(&*self.enter().await?.loaded)) })
     }
 
     /// Replaces the schema, if the stored one has the ETag `if_match`. Without that condition it
     /// also replaces a stored schema that is missing or damaged.
-    pub async fn load_schema(
-        &self,
+    pub fn load_schema<'a>(
+        &'a self,
         document: String,
-        if_match: Option<&str>,
-    ) -> Result<SchemaRevision, Failure> {
-        let (asker, shared) = (&self.asker, &self.asker.shared);
-        let writer = asker.write(AdministerRepository, None)?;
-        let Compiled { schema, bytes } = Compiled::new(shared, document.into()).await?;
-        let _order = shared.state::<SchemaChanges>().0.lock().await;
-        let expected = match if_match {
-            None => None,
-            Some(wanted) => {
-                let stored = writer.head(loaded::PATH).await?.map(|info| info.etag);
-                let matching = stored.filter(|etag| etag.to_string() == wanted.trim_matches('"'));
-                let message = "the schema has been changed since it was read: read it again";
-                Some(matching.ok_or_else(|| Failure::new(Kind::Precondition, message))?)
-            }
-        };
-        settings::admit_schema(asker, &schema)?;
-        data::replace_schema(&writer, bytes, &schema, expected.as_ref()).await?;
-        settings::record_variables(asker, &schema).await?;
-        Ok(SchemaRevision::from(&*loaded::current(shared, &writer).await?))
+        if_match: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<SchemaRevision, Failure>> {
+        Box::pin(async move {
+            let (asker, shared) = (&self.asker, &self.asker.shared);
+            let writer = asker.write(AdministerRepository, None)?;
+            let Compiled { schema, bytes } = Compiled::new(shared, document.into()).await?;
+            let _order = shared.state::<SchemaChanges>().0.lock().await;
+            let expected = match if_match {
+                None => None,
+                Some(wanted) => {
+                    let stored = writer.head(loaded::PATH).await?.map(|info| info.etag);
+                    let matching =
+                        stored.filter(|etag| etag.to_string() == wanted.trim_matches('"'));
+                    let message = "the schema has been changed since it was read: read it again";
+                    Some(matching.ok_or_else(|| Failure::new(Kind::Precondition, message))?)
+                }
+            };
+            settings::admit_schema(asker, &schema)?;
+            data::replace_schema(&writer, bytes, &schema, expected.as_ref()).await?;
+            settings::record_variables(asker, &schema).await?;
+            Ok(SchemaRevision::from(&*loaded::current(shared, &writer).await?))
+        })
     }
 
     /// The schema with the state of upstreams, caches and sweeps.
-    pub async fn state(&self) -> Result<RepositoryState, Failure> {
-        let Opened { objects, loaded } = self.administer().await?;
-        let (shared, repository) = (&self.asker.shared, &*self.asker.repository);
-        let upstreams = loaded.schema.upstreams.iter().enumerate().map(|(index, upstream)| {
-            let health = upstream::health(shared, repository, &loaded, UpstreamId(index));
-            UpstreamState {
-                checked_at: health.as_ref().map(|health| health.checked_at),
-                health_problem: health.and_then(|health| health.problem),
-                secret_problem: upstream::secret_problem(shared, repository, upstream),
-            }
-        });
-        let upstreams = upstreams.collect();
-        let caches = [CacheKind::Response, CacheKind::Blob].map(|kind| {
-            let usage = cache::usage(shared, repository, kind);
-            CacheUsage { kind, entries: usage.entries, bytes: usage.bytes }
-        });
-        Ok(RepositoryState {
-            revision: SchemaRevision::from(&*loaded),
-            upstreams,
-            caches,
-            sweeps: retention::status(&objects, &loaded).await?,
+    pub fn state(&self) -> BoxFuture<'_, Result<RepositoryState, Failure>> {
+        Box::pin(async move {
+            let Opened { objects, loaded } = self.administer().await?;
+            let (shared, repository) = (&self.asker.shared, &*self.asker.repository);
+            let upstreams = loaded.schema.upstreams.iter().enumerate().map(|(index, upstream)| {
+                let health = upstream::health(shared, repository, &loaded, UpstreamId(index));
+                UpstreamState {
+                    checked_at: health.as_ref().map(|health| health.checked_at),
+                    health_problem: health.and_then(|health| health.problem),
+                    secret_problem: upstream::secret_problem(shared, repository, upstream),
+                }
+            });
+            let upstreams = upstreams.collect();
+            let caches = [CacheKind::Response, CacheKind::Blob].map(|kind| {
+                let usage = cache::usage(shared, repository, kind);
+                CacheUsage { kind, entries: usage.entries, bytes: usage.bytes }
+            });
+            Ok(RepositoryState {
+                revision: SchemaRevision::from(&*loaded),
+                upstreams,
+                caches,
+                sweeps: retention::status(&objects, &loaded).await?,
+            })
         })
     }
 }

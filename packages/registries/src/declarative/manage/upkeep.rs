@@ -4,6 +4,7 @@ use bytes::Bytes;
 use coffer_access::action::AdministerRepository;
 use coffer_repo_schema::{BlobStore, Schema};
 use coffer_storage_engine::object::{ObjectError, ReadCondition};
+use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
 
@@ -24,69 +25,90 @@ pub struct BlobDownload {
 
 impl DeclarativeRepository {
     /// Applies the retention rules and deletes unreferenced blobs.
-    pub async fn sweep(&self, dry_run: bool) -> Result<SweepReport, Failure> {
-        let Opened { loaded, .. } = self.administer().await?;
-        // A sweep is how a full drive gets space.
-        let writer = self.asker.write_urgently(AdministerRepository, None)?;
-        retention::sweep(&writer, &loaded, dry_run).await
+    pub fn sweep(&self, dry_run: bool) -> BoxFuture<'_, Result<SweepReport, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.administer().await?;
+            // A sweep is how a full drive gets space.
+            let writer = self.asker.write_urgently(AdministerRepository, None)?;
+            retention::sweep(&writer, &loaded, dry_run).await
+        })
     }
 
     /// The state of the event log and of the follower.
-    pub async fn replication(&self) -> Result<ReplicationStatus, Failure> {
-        let writer = self.asker.write(AdministerRepository, None)?;
-        replication::status(&self.asker.shared, &writer).await
+    pub fn replication(&self) -> BoxFuture<'_, Result<ReplicationStatus, Failure>> {
+        Box::pin(async move {
+            let writer = self.asker.write(AdministerRepository, None)?;
+            replication::status(&self.asker.shared, &writer).await
+        })
     }
 
     /// The batch of events after the sequence number `after`, as JSON.
-    pub async fn read_events(&self, after: u64, limit: Option<usize>) -> Result<String, Failure> {
-        let Opened { loaded, .. } = self.administer().await?;
-        let request = BatchRequest { after, events: limit, bytes: None };
-        Ok(replication::read_batch(&self.asker, &loaded, request).await?.to_text())
+    pub fn read_events(
+        &self,
+        after: u64,
+        limit: Option<usize>,
+    ) -> BoxFuture<'_, Result<String, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.administer().await?;
+            let request = BatchRequest { after, events: limit, bytes: None };
+            Ok(replication::read_batch(&self.asker, &loaded, request).await?.to_text())
+        })
     }
 
     /// Applies a batch. With `restart`, the position in the source's log is forgotten first.
-    pub async fn apply_events(&self, batch: &str, restart: bool) -> Result<Applied, Failure> {
-        let Opened { objects, loaded } = self.administer().await?;
-        let batch = Batch::parse(batch.as_bytes())?;
-        if restart {
-            replication::restart(&objects).await?;
-        }
-        replication::apply_batch(&objects, &loaded, &batch).await
+    pub fn apply_events<'a>(
+        &'a self,
+        batch: &'a str,
+        restart: bool,
+    ) -> BoxFuture<'a, Result<Applied, Failure>> {
+        Box::pin(async move {
+            let Opened { objects, loaded } = self.administer().await?;
+            let batch = Batch::parse(batch.as_bytes())?;
+            if restart {
+                replication::restart(&objects).await?;
+            }
+            replication::apply_batch(&objects, &loaded, &batch).await
+        })
     }
 
     /// Opens a blob; `None` if it is not stored. It can belong to any package, so the caller must
     /// be allowed to read all of them.
-    pub async fn read_blob(
-        &self,
-        store: &str,
-        digest: &str,
-    ) -> Result<Option<BlobDownload>, Failure> {
-        let Opened { loaded, .. } = self.administer().await?;
-        let (reader, store) = (self.asker.read_everything()?, blob_store(&loaded.schema, store)?);
-        let Some(blob) = View::new(&reader, &loaded).find_blob(store, digest).await? else {
-            return Ok(None);
-        };
-        match reader.0.get(&blob.path, None, ReadCondition::default()).await {
-            Ok(read) => {
-                let chunks = read.body.map_err(Failure::from).boxed();
-                Ok(Some(BlobDownload { size: read.info.size, chunks }))
+    pub fn read_blob<'a>(
+        &'a self,
+        store: &'a str,
+        digest: &'a str,
+    ) -> BoxFuture<'a, Result<Option<BlobDownload>, Failure>> {
+        Box::pin(async move {
+            let Opened { loaded, .. } = self.administer().await?;
+            let (reader, store) =
+                (self.asker.read_everything()?, blob_store(&loaded.schema, store)?);
+            let Some(blob) = View::new(&reader, &loaded).find_blob(store, digest).await? else {
+                return Ok(None);
+            };
+            match reader.0.get(&blob.path, None, ReadCondition::default()).await {
+                Ok(read) => {
+                    let chunks = read.body.map_err(Failure::from).boxed();
+                    Ok(Some(BlobDownload { size: read.info.size, chunks }))
+                }
+                Err(ObjectError::NoSuchKey { .. }) => Ok(None),
+                Err(error) => Err(error.into()),
             }
-            Err(ObjectError::NoSuchKey { .. }) => Ok(None),
-            Err(error) => Err(error.into()),
-        }
+        })
     }
 
     /// Stores a request's body, which must have this digest.
-    pub async fn write_blob(
-        &self,
-        store: &str,
-        digest: &str,
+    pub fn write_blob<'a>(
+        &'a self,
+        store: &'a str,
+        digest: &'a str,
         request: StreamedRequest,
-    ) -> Result<(), Failure> {
-        let mut body = self.inbound(request);
-        let stored = self.put_blob(store, digest, &mut body).await;
-        body.drain().await;
-        stored
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let mut body = self.inbound(request);
+            let stored = self.put_blob(store, digest, &mut body).await;
+            body.drain().await;
+            stored
+        })
     }
 
     async fn put_blob(&self, store: &str, digest: &str, body: &mut Inbound) -> Result<(), Failure> {
