@@ -7,8 +7,7 @@ use std::path::Path;
 
 use clap::{Arg, Command};
 use clap_complete::Shell;
-
-use crate::failure::Failure;
+use coffer_server::failure::Failure;
 
 /// The completion script for a shell.
 pub(super) fn completions(mut command: Command, shell: Shell) -> String {
@@ -56,7 +55,7 @@ mod tests {
     use clap::ValueEnum;
 
     use super::*;
-    use crate::cli::command_tree;
+    use crate::command_tree;
 
     #[test]
     fn every_shell_completes_subcommands_and_flags() {

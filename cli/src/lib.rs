@@ -1,25 +1,33 @@
 //! Commands, flags and exit codes: 0 done, 1 failed, 2 wrong usage, 3 found a problem.
+//!
+//! This crate is compiled with little optimisation. Commands that open a store, such as `serve` and
+//! `check`, only parse and print here; their work is in [`coffer_server::cli`].
 
-mod banner;
 mod generate;
 mod offline;
 mod output;
 mod progress;
 mod prompt;
 mod recover;
+#[cfg(test)]
+mod reference;
 mod remote;
-mod serve;
 mod table;
 mod terminal;
 mod values;
 
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
-use coffer_mgmt_api::Setting;
+use coffer_server::Packed;
+use coffer_server::cli::{config_check, load, load_and_log, load_for_drive, serve};
+use coffer_server::config::{CA_VARIABLE, Flags};
+use coffer_server::failure::Failure;
+use coffer_server::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
+use coffer_server::host::{open_files, shell};
 
 use self::output::print;
 use self::remote::{
@@ -28,12 +36,6 @@ use self::remote::{
     RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs, ShareCommand, StatusArgs, StoreKeyCommand,
     TokenCommand, UserCommand,
 };
-use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
-use crate::failure::Failure;
-use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
-use crate::host::{cluster_key, open_files, shell};
-use crate::http::tls::Certificate;
-use crate::observability::logging;
 
 #[derive(Parser)]
 #[command(name = "coffer", version, about = "An S3-compatible object store", max_term_width = 100)]
@@ -297,8 +299,8 @@ pub(crate) fn command_tree() -> clap::Command {
     Cli::command()
 }
 
-/// Runs the command line of this process.
-pub(crate) fn run() -> ExitCode {
+/// Runs the command line of this process. A server serves `console` on its management port.
+pub fn run(console: Option<&'static Packed>) -> ExitCode {
     let command = Cli::parse().command;
     let log = match StreamWriter::to(io::stderr()) {
         Ok(log) => log,
@@ -312,7 +314,7 @@ pub(crate) fn run() -> ExitCode {
         Command::Serve { .. } => EXIT_FLUSH_TIMEOUT,
         _ => Duration::MAX,
     };
-    let code = match dispatch(command, &log) {
+    let code = match dispatch(command, console, &log) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
             log.push(terminal::lines(&format!("coffer: {failure}\n")));
@@ -323,12 +325,18 @@ pub(crate) fn run() -> ExitCode {
     code
 }
 
-fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
+fn dispatch(
+    command: Command,
+    console: Option<&'static Packed>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
     open_files::raise_limits();
     match command {
-        Command::Serve { args, ephemeral: true } => serve::run_ephemeral(&args.flags(), log),
+        Command::Serve { args, ephemeral: true } => {
+            serve::run_ephemeral(&args.flags(), console, log)
+        }
         Command::Serve { args, ephemeral: false } => {
-            serve::run(&load_and_log(&args.flags(), log)?.settings, log)
+            serve::run(&load_and_log(&args.flags(), log)?.settings, console, log)
         }
         Command::Bucket(group) => group.run(),
         Command::Object(group) => group.run(),
@@ -346,14 +354,14 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Kms(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
-        Command::Restore(args) => args.run(|flags| Ok(load_and_log(flags, log)?.settings)),
+        Command::Restore(args) => args.run(log),
         Command::Status(args) => remote::status(&args),
         Command::Drive(command) => command.run(),
         Command::Node(command) => command.run(log),
         Command::Scrub(args) => remote::scrub(&args),
         Command::Registry(args) => args.run(),
         Command::Package(args) => args.run(),
-        Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
+        Command::Config(ConfigCommand::Check(args)) => print(&config_check(&args.flags())?),
         Command::Check { drive, json } => {
             let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
             offline::check(&loaded.settings, json)
@@ -390,77 +398,10 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
     }
 }
 
-/// Loads the settings, and starts the log that they describe.
-fn load_and_log(flags: &Flags, log: &StreamWriter) -> Result<Loaded, Failure> {
-    let loaded = load(flags)?;
-    begin_log(&loaded, log)?;
-    Ok(loaded)
-}
-
-fn load(flags: &Flags) -> Result<Loaded, Failure> {
-    config::load(flags, std::env::vars_os())
-        .map_err(|problems| Failure::usage(config::lines(&problems)))
-}
-
-/// Also returns the drive that has the server's own files.
-fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf), Failure> {
-    let mut loaded = load(flags)?;
-    begin_log(&loaded, log)?;
-    let drives = &mut loaded.settings.drives;
-    if drives.is_empty() && Path::new(DEFAULT_DRIVE).is_dir() {
-        drives.push(DEFAULT_DRIVE.into());
-    }
-    let unnamed = || Failure::usage("specify the data directory, for example ./data");
-    let drive = crate::host::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
-    Ok((loaded, drive))
-}
-
-fn begin_log(loaded: &Loaded, log: &StreamWriter) -> Result<(), Failure> {
-    logging::begin(&loaded.settings, log).map_err(|error| Failure::from_error(&error))?;
-    for warning in &loaded.warnings {
-        tracing::warn!("{warning}");
-    }
-    Ok(())
-}
-
-fn config_check(flags: &Flags) -> Result<(), Failure> {
-    let loaded = config::load(flags, std::env::vars_os())
-        .map_err(|problems| Failure::found(config::lines(&problems)))?;
-    if let Some(files) = loaded.settings.tls.clone() {
-        Certificate::load(files)
-            .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
-    }
-    if let Some(acme) = &loaded.settings.acme {
-        crate::acme::authority(acme).map_err(|error| Failure::found(error.to_string()))?;
-    }
-    if let Some(cluster) = &loaded.settings.cluster {
-        cluster_key::read(&cluster.key_file).map_err(|error| Failure::found(error.to_string()))?;
-    }
-    let mut lines = vec![match &loaded.file {
-        Some(file) => format!("{} is valid. Effective settings:", file.display()),
-        None => "No configuration file. Effective settings:".to_owned(),
-    }];
-    lines.push(format!("  {:<24} {:<28} SOURCE", "SETTING", "VALUE"));
-    lines.extend(loaded.settings.shown.iter().map(|Setting { key, value, source, .. }| {
-        let origin = source.as_deref().unwrap_or("default");
-        let value = if value.is_empty() { "(not set)" } else { value };
-        format!("  {key:<24} {value:<28} {origin}")
-    }));
-    lines.extend(
-        loaded
-            .settings
-            .bootstrap_accounts
-            .iter()
-            .map(|account| format!("  account {:<16} {}", account.name.as_str(), account.id)),
-    );
-    lines.extend(loaded.warnings.iter().map(|warning| format!("warning: {warning}")));
-    print(&(lines.join("\n") + "\n"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::SETTINGS;
+    use coffer_server::config::SETTINGS;
 
     #[test]
     fn the_command_line_is_consistent() {

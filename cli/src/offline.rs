@@ -1,26 +1,21 @@
 //! `coffer check`, `rebuild-index` and `reset-store-key`: check or repair a drive that no server is
 //! using.
 
-use std::future::Future;
-
 use coffer_access::Forgotten;
-use coffer_runtime::system_world;
-use coffer_storage_engine::Engine;
+use coffer_server::CheckReport;
+use coffer_server::cli::offline;
+use coffer_server::config::Settings;
+use coffer_server::failure::Failure;
+use coffer_server::host::new_store;
+use coffer_server::units::count;
 use coffer_storage_engine::keys::KeyUsage;
 
-use crate::cli::output::print;
-use crate::cli::serve;
-use crate::cli::terminal::one_line;
-use crate::config::Settings;
-use crate::failure::Failure;
-use crate::host::{new_store, owner};
-use crate::units::count;
-use crate::wiring::{self, CheckReport};
+use crate::output::print;
+use crate::terminal::one_line;
 
 /// Checks everything on the drive.
 pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
-    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
-    let report = block_on(wiring::check(settings))??;
+    let report = offline::check(settings)?;
     print(&render_report(&report, json)?)?;
     match report.problems.len() {
         0 => Ok(()),
@@ -30,9 +25,8 @@ pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
 
 /// Rebuilds the index.
 pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
-    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
-    let rebuilt = block_on(wiring::rebuild_index(settings))??;
-    let drive = crate::host::drive_files::names(&settings.drives);
+    let rebuilt = offline::rebuild_index(settings)?;
+    let drive = coffer_server::host::drive_files::names(&settings.drives);
     let first =
         format!("Rebuilt the index of {drive} from its index snapshots and write-ahead log.\n");
     print(&rebuilt.iter().fold(first, |text, line| text + "  " + line + "\n"))
@@ -58,12 +52,7 @@ pub(crate) fn reset_store_key(
              store key is permanently lost",
         ));
     }
-    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
-    // The world belongs to the runtime, so it is created inside.
-    let survey = async {
-        Engine::versions_lost_with_store_key(wiring::engine_config(settings), system_world()).await
-    };
-    let lost = block_on(survey)?.map_err(|error| Failure::from_error(&error))?;
+    let lost = offline::versions_lost_with_store_key(settings)?;
     if !lost.is_empty() && !discard_encrypted {
         return Err(Failure::failed(format!(
             "encrypted objects can never be read without the lost store key: {}. Nothing was \
@@ -72,7 +61,7 @@ pub(crate) fn reset_store_key(
         )));
     }
     let Some(Forgotten { access_keys, users, encryption_keys }) =
-        block_on(wiring::reset_store_key(settings))??
+        offline::reset_store_key(settings)?
     else {
         return Err(Failure::failed("the store key is not lost; nothing was deleted"));
     };
@@ -118,14 +107,6 @@ fn render_report(report: &CheckReport, json: bool) -> Result<String, Failure> {
     let clean = report.problems.is_empty().then(|| "No problems found.\n".to_owned());
     let notes = report.notes.iter().map(|note| format!("Note: {note}\n"));
     Ok(examined.chain(problems).chain(clean).chain(notes).collect())
-}
-
-pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
-    let runtime = serve::runtime()?;
-    let done = runtime.block_on(work);
-    // The process ends with this call; see `serve::run`.
-    std::mem::forget(runtime);
-    Ok(done)
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
 //! Command results on standard output, and notes on standard error. Log lines and failures go
-//! through [`crate::host::stdio`].
+//! through [`coffer_server::host::stdio`].
 
 use std::io::{self, ErrorKind, Write};
 use std::ops::ControlFlow;
 
+use coffer_server::failure::Failure;
 use coffer_types::printable::escape_json;
 
 use super::terminal::one_line;
-use crate::failure::Failure;
 
 /// Writes a result. If the reader has exited, as `head` does, the command goes on and keeps its own
 /// exit code.

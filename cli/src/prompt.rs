@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::Hidden;
+use coffer_server::failure::Failure;
+use coffer_server::text_file::read_text;
 use coffer_types::text_file;
 use zeroize::Zeroizing;
 
 use super::terminal::one_line;
-use crate::failure::Failure;
-use crate::text_file::read_text;
 
 /// Far above any password or policy. It stops an endless pipe from using all memory.
 const STDIN_MAX: usize = 1 << 20;

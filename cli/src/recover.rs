@@ -3,14 +3,13 @@
 
 use clap::Args;
 use coffer_cluster::{RecoverOptions, Recovery};
-use coffer_runtime::system_world;
+use coffer_server::cli::{load_for_drive, offline};
+use coffer_server::failure::Failure;
+use coffer_server::host::stdio::StreamWriter;
+use coffer_server::units;
 
+use super::DriveArgs;
 use super::output::print;
-use super::{DriveArgs, load_for_drive, offline};
-use crate::failure::Failure;
-use crate::host::owner;
-use crate::host::stdio::StreamWriter;
-use crate::{units, wiring};
 
 #[derive(Args)]
 pub(crate) struct RecoverArgs {
@@ -27,14 +26,8 @@ pub(crate) struct RecoverArgs {
 impl RecoverArgs {
     pub(crate) fn run(self, log: &StreamWriter) -> Result<(), Failure> {
         let settings = load_for_drive(&self.drive.flags().without_root_key(), log)?.0.settings;
-        settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
         let options = RecoverOptions { keep: self.keep, confirmed: self.yes };
-        // The world belongs to the runtime, so it is created inside.
-        let recover = async {
-            let config = wiring::engine_config(&settings);
-            Box::pin(coffer_cluster::recover(config, system_world(), options)).await
-        };
-        let recovery = offline::block_on(recover)?.map_err(|error| Failure::of_start(&error))?;
+        let recovery = offline::recover(&settings, options)?;
         print(&describe(&recovery))?;
         if recovery.has_lost_log {
             print(

@@ -1,9 +1,13 @@
 //! `docs/reference/commands.md`, from the definition of the command line.
 
+// Test code cannot be imported from another crate.
+#[path = "../../server/lib/src/reference/page.rs"]
+mod page;
+
 use clap::{Arg, Command};
 
-use super::{check_page, code, row, table_head};
-use crate::cli::command_tree;
+use self::page::{check_page, code, row, table_head};
+use crate::command_tree;
 
 const INTRODUCTION: &str = "\
 # Command reference

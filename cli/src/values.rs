@@ -4,11 +4,11 @@ use std::fmt;
 use std::str::FromStr;
 
 use coffer_runtime::SystemClock;
+use coffer_server::failure::Failure;
 use coffer_types::quantity::parse_duration;
 use coffer_types::{BucketName, Clock, InvalidBucketName, InvalidObjectKey, ObjectKey, Timestamp};
 
 use super::terminal::escape;
-use crate::failure::Failure;
 
 /// Why an argument is rejected.
 #[derive(Debug, thiserror::Error)]
@@ -117,7 +117,7 @@ impl fmt::Display for ObjectPath {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::units::date_time;
+    use coffer_server::units::date_time;
 
     #[test]
     fn a_printed_time_can_be_passed_back() {

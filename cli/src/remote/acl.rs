@@ -2,11 +2,11 @@
 
 use clap::Args;
 use coffer_mgmt_api::{Acl, AclGrant, AclPermission};
+use coffer_server::failure::Failure;
 
 use super::session::Session;
-use crate::cli::output::note;
-use crate::cli::table::table;
-use crate::failure::Failure;
+use crate::output::note;
+use crate::table::table;
 
 const PERMISSIONS: [(&str, AclPermission); 5] = [
     ("read", AclPermission::Read),

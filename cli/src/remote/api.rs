@@ -9,15 +9,15 @@ use std::io::{self, Read};
 
 use clap::Args;
 use coffer_mgmt_api::{BATCH_BODY_MAX, ENDPOINTS, Line, Needs};
+use coffer_server::failure::Failure;
 use coffer_types::printable::escape_json;
 use hyper::Uri;
 use serde_json::Value;
 
 use super::call_error::CallError;
 use super::{RemoteArgs, runtime};
-use crate::cli::output::{json, print, warn};
-use crate::cli::table;
-use crate::failure::Failure;
+use crate::output::{json, print, warn};
+use crate::table;
 
 /// The methods that endpoints may have.
 const METHODS: [&str; 4] = ["GET", "POST", "PUT", "DELETE"];

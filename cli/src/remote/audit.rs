@@ -4,16 +4,16 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use coffer_mgmt_api::{AuditEntry, ListAuditEntries};
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::{AuditTopic, Timestamp};
 
 use super::audit_admin::AuditCommand;
 use super::session::{Run, Session};
 use super::{RemoteArgs, runtime};
-use crate::cli::output::{self, print_page};
-use crate::cli::terminal::one_line;
-use crate::cli::values::time;
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::output::{self, print_page};
+use crate::terminal::one_line;
+use crate::values::time;
 
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]

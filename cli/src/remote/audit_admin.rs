@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
 use coffer_mgmt_api::{AuditStatus, GetAuditStatus, ListSettings, SetBucketAudit};
+use coffer_server::audit_file::verify::{Accepted, Report, verify};
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 
 use super::session::{Run, Session};
-use crate::audit_file::verify::{Accepted, Report, verify};
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::terminal::one_line;
 
 #[derive(Subcommand)]
 pub(super) enum AuditCommand {
@@ -70,7 +70,8 @@ impl Run for VerifyArgs {
         let files =
             if self.files.is_empty() { vec![configured_file(session)?] } else { self.files };
         let accepted = Accepted { partial: self.partial, unconfirmed: self.accept_unconfirmed };
-        let report = verify(&files, accepted, || Ok(session.call(&(), &GetAuditStatus {})?.files))?;
+        let report =
+            verify(&files, accepted, &|| Ok(session.call(&(), &GetAuditStatus {})?.files))?;
         session.print(&report, || report_text(&report))?;
         if report.problems.is_empty() {
             Ok(())

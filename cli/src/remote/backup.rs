@@ -8,15 +8,14 @@ use coffer_mgmt_api::{
     Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, JobState,
     ListBackups, VerifyBackups,
 };
+use coffer_server::backup::passphrase;
+use coffer_server::config::Location;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 
-use super::backup_job::{JobArgs, LONG_RETRY};
-use super::passphrase;
-use crate::backup::{BRIEF_RETRY, messages};
-use crate::cli::output::{json, print};
-use crate::cli::table::{details, optional, table};
-use crate::config::Location;
-use crate::failure::Failure;
-use crate::units::{bytes, date_time};
+use super::backup_job::JobArgs;
+use crate::output::{json, print};
+use crate::table::{details, optional, table};
 
 #[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -95,11 +94,7 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
 
 fn list(on: &TargetArgs) -> Result<(), Failure> {
     let listed = match &on.target {
-        Some(target) if on.job.is_local()? => {
-            on.job.locally(target, BRIEF_RETRY, async |repository, _| {
-                Ok(messages::list(&repository).await?)
-            })?
-        }
+        Some(target) if on.job.is_local()? => on.job.local_target(target)?.list()?,
         _ => on.job.call(&ListBackups { target: on.named() })?,
     };
     if on.job.json {
@@ -127,12 +122,7 @@ fn row(backup: Backup) -> [String; 6] {
 
 fn verify(on: &TargetArgs) -> Result<(), Failure> {
     match &on.target {
-        Some(target) if on.job.is_local()? => {
-            let verified = on.job.locally(target, LONG_RETRY, async |it, progress| {
-                Ok(it.verify(progress).await?)
-            })?;
-            on.job.end(messages::verified(&verified))
-        }
+        Some(target) if on.job.is_local()? => on.job.end(on.job.local_target(target)?.verify()?),
         _ => on.job.follow(on.job.call(&VerifyBackups { target: on.named() })?),
     }
 }

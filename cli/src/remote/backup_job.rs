@@ -1,28 +1,21 @@
 //! What `coffer backup` and `coffer restore` share: the flags for S3, and showing a job.
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::Duration;
 
 use clap::Args;
 use coffer_access::Remote;
 use coffer_mgmt_api::{BackupJob, Endpoint, GetBackupState, Hidden, JobState, SetBackupRemote};
-use coffer_storage_engine::backup::{BackupError, Progress, Repository};
+use coffer_server::backup::TargetKey;
+use coffer_server::backup::messages::JobOutcome;
+use coffer_server::cli::local_backup::LocalTarget;
+use coffer_server::config::Location;
+use coffer_server::failure::Failure;
+use coffer_server::host::address_file::DEFAULT_REGION;
 
 use super::client::Client;
 use super::{RemoteArgs, runtime};
-use crate::backup;
-use crate::backup::messages::{JobOutcome, ProgressSample, RateMeter};
-use crate::backup::{S3Access, TargetKey};
-use crate::cli::offline;
-use crate::cli::output::print;
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::config::Location;
-use crate::failure::Failure;
-use crate::host::address_file::DEFAULT_REGION;
-
-/// How long a verification without a server retries a request to S3.
-pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
+use crate::output::print;
+use crate::progress::{POLL_INTERVAL, ProgressLine};
 
 /// How the server and the target are reached, and how the result is shown.
 #[derive(Args)]
@@ -110,36 +103,19 @@ impl JobArgs {
         self.end(runtime()?.block_on(follow(&self.server.client()?, job))?)
     }
 
-    /// Works on a target in this process, and shows the progress. Requests to S3 are retried for
-    /// `retry`.
-    pub(super) fn locally<T>(
-        &self,
-        target: &Location,
-        retry: Duration,
-        work: impl AsyncFnOnce(Repository, &Progress) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
-        offline::block_on(async {
-            let remote = self.remote()?;
+    /// A target to work on in this process, with a progress line.
+    pub(super) fn local_target<'a>(
+        &'a self,
+        location: &'a Location,
+    ) -> Result<LocalTarget<'a>, Failure> {
+        let mut line = ProgressLine::new();
+        Ok(LocalTarget {
+            location,
+            remote: self.remote()?,
             // A pipe, as from `<(...)`, can be read only once.
-            let key_file = self.s3_key_file.as_deref().filter(|file| file.is_file());
-            let access = remote.as_ref().map(|remote| S3Access { remote, key_file, retry });
-            let repository = backup::repository(target, access)
-                .map_err(|error| Failure::usage(error.to_string()))?;
-            let progress = Arc::<Progress>::default();
-            let watched = Arc::clone(&progress);
-            let watch = tokio::spawn(async move {
-                let (mut line, mut rate_meter) = (ProgressLine::new(), RateMeter::default());
-                loop {
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                    line.show(&rate_meter.describe(ProgressSample::of(&watched)));
-                }
-            });
-            let done = work(repository, &progress).await;
-            watch.abort();
-            // It has cleared its line when it has ended.
-            let _ = watch.await;
-            done
-        })?
+            key_file: self.s3_key_file.as_deref().filter(|file| file.is_file()),
+            show_progress: Box::new(move |text| line.show(text)),
+        })
     }
 
     pub(super) fn end(&self, JobOutcome { state, message }: JobOutcome) -> Result<(), Failure> {
@@ -169,10 +145,4 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failu
         })?;
     }
     Ok(JobOutcome::new(job.state, job.message))
-}
-
-impl From<BackupError> for Failure {
-    fn from(error: BackupError) -> Self {
-        Self::failed(error.to_string())
-    }
 }

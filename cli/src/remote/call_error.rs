@@ -1,11 +1,10 @@
 //! Why a call to a running server failed: one sentence each, that says what to do.
 
 use coffer_connectors::http::{Distrust, HttpClient, HttpError};
-use coffer_connectors::tls::TrustError;
 use coffer_mgmt_api::Problem;
+use coffer_server::failure::Failure;
 
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::terminal::one_line;
 
 /// A call that failed.
 #[derive(Debug, thiserror::Error)]
@@ -102,17 +101,6 @@ fn distrust(why: Distrust) -> &'static str {
     }
 }
 
-impl From<TrustError> for Failure {
-    fn from(error: TrustError) -> Self {
-        match error {
-            TrustError::File { .. } => Self::usage(format!("{error}: --ca must be a PEM file")),
-            TrustError::NoneInstalled => {
-                Self::failed(format!("{error}: pass the server's CA certificate with --ca"))
-            }
-        }
-    }
-}
-
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         Self::failed(error.to_string())
@@ -166,7 +154,7 @@ mod tests {
 
     #[test]
     fn errors_of_a_handshake_say_which_url_to_write() {
-        let endpoint = crate::cli::remote::management_url("https://127.0.0.1:9001").expect("valid");
+        let endpoint = crate::remote::management_url("https://127.0.0.1:9001").expect("valid");
         let client = HttpClient::new(endpoint.clone(), endpoint, None).expect("a client");
         let describe_problem = |error| CallError::of_http(&client, error).to_string();
         assert!(describe_problem(HttpError::NotTls).contains("use http://"));

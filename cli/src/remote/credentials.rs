@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret, is_temporary_key};
-
-use crate::config::{
+use coffer_server::config::{
     ACCESS_VARIABLE, DEFAULT_DRIVE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE,
 };
-use crate::failure::Failure;
-use crate::host::credentials::{self, CredentialsError};
+use coffer_server::failure::Failure;
+use coffer_server::host::credentials::{self, CredentialsError};
 
 /// The pairs of variables that are looked at, in this order.
 const VARIABLES: [(&str, &str); 3] = [

@@ -5,16 +5,16 @@ use std::thread;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
+use coffer_server::failure::Failure;
+use coffer_server::shared_devices;
+use coffer_server::units::bytes;
 
 use super::RemoteArgs;
 use super::drive_facts::{PAUSED, drive_table, facts, progress};
 use super::status::StatusArgs;
-use crate::cli::output::{json, print};
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::cli::table::details;
-use crate::failure::Failure;
-use crate::observability::overview;
-use crate::units::bytes;
+use crate::output::{json, print};
+use crate::progress::{POLL_INTERVAL, ProgressLine};
+use crate::table::details;
 
 const NAME_ALL_DRIVES: &str =
     "list every drive in the server's settings, so that it can start after any disk fails";
@@ -86,7 +86,7 @@ impl DriveCommand {
             return print(&json(&drives));
         }
         let mut facts = facts(&drives);
-        facts.extend(overview::shared_devices(&drives).map(|warning| ("Warning", warning)));
+        facts.extend(shared_devices(&drives).map(|warning| ("Warning", warning)));
         if matches!(self, Self::Add { .. }) {
             facts.push(("Next", NAME_ALL_DRIVES.to_owned()));
         }

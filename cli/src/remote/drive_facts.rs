@@ -1,9 +1,9 @@
 //! The drives and their redundancy as text, for `coffer status` and `coffer drive`.
 
 use coffer_mgmt_api::{DriveInfo, DriveState, Drives, Moving, Redundancy};
+use coffer_server::units::{bytes, count, span};
 
-use crate::cli::table::{optional, table};
-use crate::units::{bytes, count, span};
+use crate::table::{optional, table};
 
 pub(super) const PAUSED: &str =
     "paused, except for data without redundancy; resume with `coffer drive pace 33`";

@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use coffer_mgmt_api::{EmptyBucket, ListSweeps, Sweep, Sweeps};
+use coffer_server::failure::Failure;
+use coffer_server::units;
 use coffer_types::BucketName;
 use serde::Serialize;
 
 use super::client::Client;
 use super::{RemoteArgs, runtime};
-use crate::cli::output::print;
-use crate::cli::progress::ProgressLine;
-use crate::cli::prompt::Confirmation;
-use crate::failure::Failure;
-use crate::units;
+use crate::output::print;
+use crate::progress::ProgressLine;
+use crate::prompt::Confirmation;
 
 /// How often the server is asked for its progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use coffer_connectors::http::HttpClient;
 use coffer_connectors::tls::Trust;
+use coffer_server::config::{DEFAULT_DRIVE, ENDPOINT_VARIABLE, Settings};
+use coffer_server::failure::Failure;
+use coffer_server::host::address_file::Endpoints;
 use hyper::body::Bytes;
 use hyper::{Request, header};
 use serde::Deserialize;
 
 use super::call_error::CallError;
 use super::{connect, management_url, runtime};
-use crate::cli::output::print;
-use crate::config::{DEFAULT_DRIVE, ENDPOINT_VARIABLE, Settings};
-use crate::failure::Failure;
-use crate::host::address_file::Endpoints;
+use crate::output::print;
 
 /// Less than the image's `HEALTHCHECK` waits, so that its log has the reason.
 const TIMEOUT: Duration = Duration::from_secs(4);
@@ -41,7 +41,7 @@ struct Check {
 /// `/healthz` has the status of `/readyz`, and says why.
 pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
     let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
-    let url = &match crate::host::drive_files::best(&settings.drives) {
+    let url = &match coffer_server::host::drive_files::best(&settings.drives) {
         // The usual port may be that of another store.
         Some(drive) if is_named && !Endpoints::are_published(drive) => {
             return Err(Failure::failed(format!("no server is ready on {}", drive.display())));

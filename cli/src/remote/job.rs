@@ -7,18 +7,18 @@ use coffer_mgmt_api::{
     At, CancelJob, GetJob, Job, JobFailures, JobId, JobKind, JobStatus, ListJobFailures, ListJobs,
     OnConflict,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 use coffer_types::BucketName;
 use serde::Serialize;
 use serde_json::json;
 
 use super::session::{Run, Session};
 use super::transfer::Totals;
-use crate::cli::output::note;
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::cli::table::{details, optional, table};
-use crate::cli::terminal::escape;
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::output::note;
+use crate::progress::{POLL_INTERVAL, ProgressLine};
+use crate::table::{details, optional, table};
+use crate::terminal::escape;
 
 #[derive(Subcommand)]
 pub(crate) enum JobCommand {

@@ -7,16 +7,16 @@ use clap::Subcommand;
 use coffer_mgmt_api::{
     GetStoreKeyStatus, Hidden, RetireStoreKey, RotateRootKey, RotateStoreKey, StoreKeyStatus,
 };
+use coffer_server::config::{key_of_file, parse_credentials};
+use coffer_server::failure::{Failure, unreadable};
+use coffer_server::text_file::read_bytes;
+use coffer_server::units::{date_time, span};
 use coffer_types::quantity::parse_duration;
 
 use super::session::{Run, Session};
-use crate::cli::output::{self, note, print_secret};
-use crate::cli::prompt::{Confirmation, input_name, read_input};
-use crate::cli::terminal::one_line;
-use crate::config::{key_of_file, parse_credentials};
-use crate::failure::{Failure, unreadable};
-use crate::text_file::read_bytes;
-use crate::units::{date_time, span};
+use crate::output::{self, note, print_secret};
+use crate::prompt::{Confirmation, input_name, read_input};
+use crate::terminal::one_line;
 
 /// Nodes look at their key files once a second, so `retire` waits a little for them.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -5,12 +5,12 @@ use coffer_mgmt_api::{
     CancelKmsKeyDeletion, CreateKmsKey, DeleteKmsKey, DisableKmsKey, EnableKmsKey, GetKmsKeyUsage,
     KmsKey, KmsKeyName, KmsKeyState, KmsKeyUse, ListKmsKeys, RotateKmsKey, ScheduleKmsKeyDeletion,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 
 use super::session::{Run, Session};
-use crate::cli::prompt::Confirmation;
-use crate::cli::table::{joined, optional, table};
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::prompt::Confirmation;
+use crate::table::{joined, optional, table};
 
 #[derive(Subcommand)]
 pub(crate) enum KmsCommand {

@@ -2,12 +2,12 @@
 
 use clap::{ArgGroup, Subcommand};
 use coffer_mgmt_api::{DeleteRateLimit, Limits, ListLimits, SetRateLimit};
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 use coffer_types::quantity::parse_size;
 
 use super::session::{Run, Session};
-use crate::cli::table::{optional, table};
-use crate::failure::Failure;
-use crate::units::{bytes, date_time};
+use crate::table::{optional, table};
 
 #[derive(Subcommand)]
 pub(crate) enum LimitCommand {

@@ -32,7 +32,6 @@ mod new_file;
 mod node;
 mod object;
 mod package;
-mod passphrase;
 mod registry;
 mod restore;
 mod s3;
@@ -51,7 +50,11 @@ use clap::Args;
 use coffer_access::Credentials;
 use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::http::HttpClient;
-use coffer_connectors::tls::Trust;
+use coffer_connectors::tls::{Trust, TrustError};
+use coffer_server::cli::load;
+use coffer_server::config::{self, CA_VARIABLE, Flags, Settings};
+use coffer_server::failure::Failure;
+use coffer_server::host::address_file::Endpoints;
 use tokio::runtime::{Builder, Runtime};
 
 pub(crate) use self::api::{ApiArgs, api};
@@ -80,9 +83,6 @@ pub(crate) use self::signin::signin;
 pub(crate) use self::status::{StatusArgs, status};
 
 use self::client::Client;
-use crate::config::{self, CA_VARIABLE, Flags, Settings};
-use crate::failure::Failure;
-use crate::host::address_file::Endpoints;
 
 /// The URL of the management port if none is given.
 const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:9001";
@@ -120,9 +120,8 @@ impl RemoteArgs {
         // Inside a container, commands have the environment of the server.
         if self.endpoint.is_none()
             && std::env::var_os(DRIVES_VARIABLE).is_some()
-            && let loaded = config::load(&Flags::default().without_root_key(), std::env::vars_os())
-                .map_err(|problems| Failure::usage(config::lines(&problems)))?
-            && let Some(drive) = crate::host::drive_files::best(&loaded.settings.drives)
+            && let loaded = load(&Flags::default().without_root_key())?
+            && let Some(drive) = coffer_server::host::drive_files::best(&loaded.settings.drives)
         {
             return local_client(&loaded.settings, drive, key()?, ca);
         }
@@ -159,7 +158,12 @@ fn management_url(text: &str) -> Result<Endpoint, Failure> {
 
 /// The certificates in the file, or else those of this machine.
 fn trust(ca: Option<&Path>) -> Result<Trust, Failure> {
-    Ok(ca.map_or_else(Trust::system, Trust::file)?)
+    ca.map_or_else(Trust::system, Trust::file).map_err(|error| match error {
+        TrustError::File { .. } => Failure::usage(format!("{error}: --ca must be a PEM file")),
+        TrustError::NoneInstalled => {
+            Failure::failed(format!("{error}: pass the server's CA certificate with --ca"))
+        }
+    })
 }
 
 fn connect(

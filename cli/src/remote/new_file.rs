@@ -6,11 +6,11 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use coffer_server::failure::Failure;
 use tempfile::NamedTempFile;
 
 use super::transfer::NotTransferred;
-use crate::cli::prompt::is_standard_stream;
-use crate::failure::Failure;
+use crate::prompt::is_standard_stream;
 
 /// Why a file was not written.
 #[derive(Debug, thiserror::Error)]

@@ -8,18 +8,18 @@ use coffer_mgmt_api::{
     CancelNodeDrain, DrainNode, Drives, ListDrives, ListNodes, NodeDrain, NodeInfo, NodeState,
     Nodes, RemoveNode,
 };
+use coffer_server::failure::Failure;
+use coffer_server::host::stdio::StreamWriter;
+use coffer_server::units::{bytes, count, span};
 
 use super::call_error::CallError;
 use super::drive_facts::{drive_table, progress};
 use super::session::Session;
 use super::status::StatusArgs;
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::cli::prompt::Confirmation;
-use crate::cli::recover::RecoverArgs;
-use crate::cli::table::{details, optional, table};
-use crate::failure::Failure;
-use crate::host::stdio::StreamWriter;
-use crate::units::{bytes, count, span};
+use crate::progress::{POLL_INTERVAL, ProgressLine};
+use crate::prompt::Confirmation;
+use crate::recover::RecoverArgs;
+use crate::table::{details, optional, table};
 
 /// How long a waiting drain tolerates a server that does not respond, as during a restart.
 const OUTAGE_MAX: Duration = Duration::from_secs(30);

@@ -4,13 +4,13 @@ use std::thread;
 
 use clap::Args;
 use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
+use coffer_server::backup::messages::{ProgressSample, RateMeter};
+use coffer_server::failure::Failure;
 use coffer_storage_engine::backup::Stage;
 
 use super::drive::only_node;
 use super::status::{StatusArgs, status};
-use crate::backup::messages::{ProgressSample, RateMeter};
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::failure::Failure;
+use crate::progress::{POLL_INTERVAL, ProgressLine};
 
 #[derive(Args)]
 pub(crate) struct ScrubArgs {

@@ -7,6 +7,7 @@ use clap::Args;
 use coffer_connectors::endpoint::Endpoint as Url;
 use coffer_connectors::http::HttpClient;
 use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets, ListObjects};
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 use serde::Serialize;
 use tokio::runtime::{Builder, Runtime};
@@ -16,10 +17,9 @@ use super::client::Client;
 use super::interrupt::Interrupt;
 use super::s3::S3Client;
 use super::{RemoteArgs, trust};
-use crate::cli::output::{json, note, print, warn};
-use crate::cli::terminal::one_line;
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
+use crate::output::{json, note, print, warn};
+use crate::terminal::one_line;
+use crate::values::ObjectPath;
 
 /// A group of subcommands, with the flags that all of them accept.
 #[derive(Args)]

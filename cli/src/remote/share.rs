@@ -4,18 +4,18 @@ use clap::{Args, Subcommand};
 use coffer_mgmt_api::{
     At, CreateShare, ListShares, RevokeShare, Share, ShareId, ShareKind, ShareStatus,
 };
+use coffer_server::config::size;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 use coffer_types::Timestamp;
 use serde_json::json;
 
 use super::session::{Run, Session};
-use crate::cli::output::{self, note, print_secret, warn};
-use crate::cli::prompt::{Confirmation, PasswordArgs};
-use crate::cli::table::{table, yes_or_no};
-use crate::cli::terminal::one_line;
-use crate::cli::values::{ObjectPath, expiry, now};
-use crate::config::size;
-use crate::failure::Failure;
-use crate::units::{bytes, date_time};
+use crate::output::{self, note, print_secret, warn};
+use crate::prompt::{Confirmation, PasswordArgs};
+use crate::table::{table, yes_or_no};
+use crate::terminal::one_line;
+use crate::values::{ObjectPath, expiry, now};
 
 #[derive(Subcommand)]
 pub(crate) enum ShareCommand {

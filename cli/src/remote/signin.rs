@@ -8,13 +8,13 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use coffer_mgmt_api::CreateSignInLink;
+use coffer_server::config::Settings;
+use coffer_server::failure::Failure;
+use coffer_server::host::shell::quoted;
 
 use super::call_error::CallError;
 use super::{credentials, local_client, runtime};
-use crate::cli::output::print;
-use crate::config::Settings;
-use crate::failure::Failure;
-use crate::host::shell::quoted;
+use crate::output::print;
 
 /// Runs the command. Only the link goes to standard output, so that
 /// `xdg-open "$(coffer signin)"` opens it.

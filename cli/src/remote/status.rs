@@ -4,15 +4,15 @@ use clap::Args;
 use coffer_mgmt_api::{
     Drives, GetOverview, GetScrub, ListDrives, Need, Overview, Scrub, ScrubPass, State, Stored,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 use coffer_types::Timestamp;
 use serde::Serialize;
 
 use super::RemoteArgs;
 use super::drive_facts::{drive_table, facts};
-use crate::cli::output::{json, print};
-use crate::cli::table::details;
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::output::{json, print};
+use crate::table::details;
 
 #[derive(Args)]
 pub(crate) struct StatusArgs {

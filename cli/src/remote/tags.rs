@@ -1,11 +1,11 @@
 //! Tags on the command line, for buckets, objects and lifecycle filters.
 
 use coffer_mgmt_api::Tag;
+use coffer_server::failure::Failure;
 use serde_json::json;
 
 use super::session::Session;
-use crate::cli::table::table;
-use crate::failure::Failure;
+use crate::table::table;
 
 /// Parses `KEY=VALUE`. The value may be empty, and may contain `=`.
 pub(super) fn parse(text: &str) -> Result<Tag, &'static str> {

@@ -5,15 +5,15 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use clap::Args;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use hyper::StatusCode;
 use serde::Serialize;
 
 use super::s3::S3Error;
-use crate::cli::output::note;
-use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
-use crate::cli::terminal::escape;
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::output::note;
+use crate::progress::{POLL_INTERVAL, ProgressLine};
+use crate::terminal::escape;
 
 /// Objects that are transferred at the same time.
 const WORKERS: usize = 4;

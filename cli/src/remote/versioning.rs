@@ -5,7 +5,7 @@ use coffer_types::BucketName;
 
 use super::call_error::CallError;
 use super::session::Session;
-use crate::cli::output::warn;
+use crate::output::warn;
 
 /// The versioning state of a bucket, also for a user who may use only `prefix`.
 pub(super) fn state(

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
 
+use coffer_storage_engine::backup::BackupError;
 use rustix::process::geteuid;
 
 /// What the exit code says.
@@ -22,29 +23,29 @@ pub(crate) enum Exit {
 
 /// A command that did not succeed.
 #[derive(Debug)]
-pub(crate) struct Failure {
+pub struct Failure {
     exit: Exit,
     text: String,
 }
 
 impl Failure {
     /// Could not be done.
-    pub(crate) fn failed(text: impl Into<String>) -> Self {
+    pub fn failed(text: impl Into<String>) -> Self {
         Self { exit: Exit::Failed, text: text.into() }
     }
 
     /// The arguments or the settings were wrong.
-    pub(crate) fn usage(text: impl Into<String>) -> Self {
+    pub fn usage(text: impl Into<String>) -> Self {
         Self { exit: Exit::Usage, text: text.into() }
     }
 
     /// Found something wrong.
-    pub(crate) fn found(text: impl Into<String>) -> Self {
+    pub fn found(text: impl Into<String>) -> Self {
         Self { exit: Exit::Found, text: text.into() }
     }
 
     /// Could not be done because of an error, which is printed with its causes.
-    pub(crate) fn from_error(error: &dyn Error) -> Self {
+    pub fn from_error(error: &dyn Error) -> Self {
         Self::failed(chain(error))
     }
 
@@ -101,8 +102,14 @@ impl Failure {
     }
 
     /// The exit code.
-    pub(crate) fn code(&self) -> ExitCode {
+    pub fn code(&self) -> ExitCode {
         ExitCode::from(self.exit as u8)
+    }
+}
+
+impl From<BackupError> for Failure {
+    fn from(error: BackupError) -> Self {
+        Self::failed(error.to_string())
     }
 }
 
@@ -113,7 +120,7 @@ impl fmt::Display for Failure {
 }
 
 /// Why a file that the settings name cannot be read, and what helps.
-pub(crate) fn unreadable(file: &Path, error: &io::Error) -> String {
+pub fn unreadable(file: &Path, error: &io::Error) -> String {
     let remedy = match error.kind() {
         io::ErrorKind::PermissionDenied => format!("; let user {} read it", geteuid().as_raw()),
         io::ErrorKind::IsADirectory => {

@@ -17,16 +17,18 @@ const BUFFER_MIN: usize = 16 << 10;
 
 /// Why a text file cannot be read.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ReadError {
+pub enum ReadError {
+    /// The file cannot be opened or read, or is too large.
     #[error(transparent)]
     Io(#[from] io::Error),
+    /// It is not text.
     #[error(transparent)]
     Encoding(#[from] DecodeError),
 }
 
 impl ReadError {
     /// A sentence that names the file and the remedy.
-    pub(crate) fn describe(&self, file: &Path) -> String {
+    pub fn describe(&self, file: &Path) -> String {
         match self {
             Self::Io(error) => unreadable(file, error),
             Self::Encoding(error) => format!("cannot read {}: {error}", file.display()),
@@ -35,12 +37,12 @@ impl ReadError {
 }
 
 /// The text of a file in UTF-8 or UTF-16, without byte order marks and with `\n` line endings.
-pub(crate) fn read_text(path: &Path) -> Result<Zeroizing<String>, ReadError> {
+pub fn read_text(path: &Path) -> Result<Zeroizing<String>, ReadError> {
     Ok(Zeroizing::new(text_file::decode(&read_bytes(path)?)?))
 }
 
-/// The bytes of a file, up to [`FILE_MAX`].
-pub(crate) fn read_bytes(path: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
+/// The bytes of a file, up to 16 MiB.
+pub fn read_bytes(path: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
     let file = File::open(path)?;
     let length = usize::try_from(file.metadata()?.len()).unwrap_or(FILE_MAX);
     let mut bytes = Zeroizing::new(Vec::with_capacity(length.clamp(BUFFER_MIN, FILE_MAX) + 1));

@@ -1,7 +1,7 @@
 //! Sizes, durations and times as messages and command output show them.
 
 /// A size in binary units, with one decimal.
-pub(crate) fn bytes(number: u64) -> String {
+pub fn bytes(number: u64) -> String {
     const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
     let mut tenths = u128::from(number) * 10;
     let mut unit = 0;
@@ -17,7 +17,7 @@ pub(crate) fn bytes(number: u64) -> String {
 }
 
 /// A duration in seconds, rounded down to one unit.
-pub(crate) fn span(seconds: u64) -> String {
+pub fn span(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds / 60),
@@ -27,18 +27,18 @@ pub(crate) fn span(seconds: u64) -> String {
 }
 
 /// A time to the second, as commands print and accept it.
-pub(crate) fn utc(time: coffer_types::Timestamp) -> jiff::Timestamp {
+pub fn utc(time: coffer_types::Timestamp) -> jiff::Timestamp {
     let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
     jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
 }
 
 /// A time to the second, as tables show it.
-pub(crate) fn date_time(time: coffer_types::Timestamp) -> String {
+pub fn date_time(time: coffer_types::Timestamp) -> String {
     utc(time).strftime("%Y-%m-%d %H:%M:%S UTC").to_string()
 }
 
 /// A number with its noun: `1 object`, `2 objects`.
-pub(crate) fn count(number: u64, noun: &str) -> String {
+pub fn count(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 

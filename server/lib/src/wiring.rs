@@ -515,13 +515,13 @@ impl OpenStore {
 
 /// What a check found.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct CheckReport {
+pub struct CheckReport {
     /// What was looked at, and how much of it there is.
-    pub(crate) examined: Vec<(String, u64)>,
+    pub examined: Vec<(String, u64)>,
     /// What is wrong, in words, one line each.
-    pub(crate) problems: Vec<String>,
+    pub problems: Vec<String>,
     /// What else the reader of the report should know, one line each.
-    pub(crate) notes: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 /// Reads everything on a stopped drive and says what is wrong.

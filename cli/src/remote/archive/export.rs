@@ -8,20 +8,20 @@ use clap::Args;
 use coffer_mgmt_api::{
     Bucket, BucketSettingName as Setting, GetBucketSettings, GetObjectDetails, Tag, Versioning,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use coffer_types::{BucketName, ObjectKey};
 use serde::Serialize;
 
 use super::writer::ArchiveWriter;
 use super::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
-use crate::cli::output::{json, note, warn};
-use crate::cli::remote::new_file::{NewFile, follow_link, open_stream};
-use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response, tags};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, Transfer};
-use crate::cli::table::joined;
-use crate::cli::values::{ObjectPath, now};
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::output::{json, note, warn};
+use crate::remote::new_file::{NewFile, follow_link, open_stream};
+use crate::remote::s3::{Attributes, S3Client, S3Error, S3Response, tags};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, Transfer};
+use crate::table::joined;
+use crate::values::{ObjectPath, now};
 
 /// How often a multipart object is read if it is replaced before its parts are known.
 const ATTEMPTS: usize = 3;

@@ -8,20 +8,20 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::{CreateBucket, GetBucket, SetVersioning};
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use coffer_types::{BucketName, ObjectKey};
 use hyper::Method;
 use serde::Serialize;
 
 use super::reader::{ArchiveError, ArchiveReader, CHUNK_MAX};
 use super::{Header, Manifest, ObjectRecord};
-use crate::cli::output::warn;
-use crate::cli::prompt::{input_name, is_standard_stream};
-use crate::cli::remote::s3::{S3Client, S3Error, S3Request, encryption, tags};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
-use crate::cli::remote::versioning::warn_if_suspended;
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::output::warn;
+use crate::prompt::{input_name, is_standard_stream};
+use crate::remote::s3::{S3Client, S3Error, S3Request, encryption, tags};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
+use crate::remote::versioning::warn_if_suspended;
 
 #[derive(Args)]
 pub(crate) struct ImportArgs {

@@ -6,6 +6,7 @@
 use std::io::{self, ErrorKind, Read};
 
 use bytes::Bytes;
+use coffer_server::failure::Failure;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tar::{EntryType, PaxExtensions};
@@ -14,7 +15,6 @@ use super::{
     BLOCK, FORMAT_VERSION, HEADER_STEM, Header, MANIFEST_NAME, Manifest, ManifestBuilder,
     ObjectRecord, Sha256, padding,
 };
-use crate::failure::Failure;
 
 /// The largest entry that is read into memory. A record with 10,000 parts has about 1 MiB.
 const SMALL_ENTRY_MAX: u64 = 4 << 20;

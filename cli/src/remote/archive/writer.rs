@@ -3,13 +3,13 @@
 use std::io::{self, Write};
 
 use bytes::Bytes;
+use coffer_server::failure::Failure;
 use serde::Serialize;
 
 use super::{
     BLOCK, HEADER_STEM, Header, MANIFEST_NAME, Manifest, ManifestBuilder, ObjectRecord, Sha256,
     padding,
 };
-use crate::failure::Failure;
 
 pub(super) struct ArchiveWriter<W> {
     output: W,

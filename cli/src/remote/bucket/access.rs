@@ -5,15 +5,15 @@ use coffer_mgmt_api::{
     BucketSettingName, DeleteBucketAcl, DeleteOwnership, ObjectOwnership, PublicAccessBlock,
     SetBucketAcl, SetOwnership, SetPublicAccessBlock,
 };
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 use serde_json::json;
 
 use super::{BucketArg, settings};
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::acl::{self, NewAcl};
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{details, yes_or_no};
-use crate::failure::Failure;
+use crate::prompt::Confirmation;
+use crate::remote::acl::{self, NewAcl};
+use crate::remote::session::{Run, Session};
+use crate::table::{details, yes_or_no};
 
 #[derive(Subcommand)]
 pub(crate) enum OwnershipCommand {

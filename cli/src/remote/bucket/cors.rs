@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{BucketSettingName, CorsRule, DeleteCors, SetCors};
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
 use coffer_types::BucketName;
 
 use super::{BucketArg, document, settings};
-use crate::cli::output::{note, warn};
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{joined, optional, table};
-use crate::failure::Failure;
-use crate::units::count;
+use crate::output::{note, warn};
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
+use crate::table::{joined, optional, table};
 
 #[derive(Subcommand)]
 pub(crate) enum CorsCommand {

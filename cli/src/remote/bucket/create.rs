@@ -5,18 +5,18 @@ use coffer_mgmt_api::{
     Bucket, BucketGrant, CreateAccessKey, CreateBucket, DeleteBucket, NewAccessKey, SetVersioning,
     Versioning,
 };
+use coffer_server::failure::Failure;
 use coffer_types::{BucketName, Timestamp};
 use serde::Serialize;
 
 use super::BucketArg;
 use super::encryption::DefaultMode;
 use super::lock::{self, DefaultRetentionArgs};
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::call_error::CallError;
-use crate::cli::remote::iam::new_key::KeyPrinter;
-use crate::cli::remote::session::Session;
-use crate::cli::values::expiry;
-use crate::failure::Failure;
+use crate::prompt::Confirmation;
+use crate::remote::call_error::CallError;
+use crate::remote::iam::new_key::KeyPrinter;
+use crate::remote::session::Session;
+use crate::values::expiry;
 
 #[derive(Args)]
 #[command(mut_arg("mode", |mode| mode.requires("object_lock")))]

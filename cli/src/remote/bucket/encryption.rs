@@ -4,14 +4,14 @@ use clap::{Subcommand, ValueEnum};
 use coffer_mgmt_api::{
     BucketSettingName, DeleteBucketEncryption, Encryption, EncryptionMode, SetBucketEncryption,
 };
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 use serde_json::json;
 
 use super::{BucketArg, settings};
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{details, yes_or_no};
-use crate::failure::Failure;
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
+use crate::table::{details, yes_or_no};
 
 #[derive(Subcommand)]
 pub(crate) enum EncryptionCommand {
@@ -94,7 +94,7 @@ fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
     session.print(&result, || details([("Default encryption", default), ("Block SSE-C", blocked)]))
 }
 
-pub(in crate::cli::remote) fn describe(encryption: Option<&Encryption>) -> String {
+pub(in crate::remote) fn describe(encryption: Option<&Encryption>) -> String {
     let Some(Encryption { mode, key }) = encryption else { return "None".to_owned() };
     match (mode, key) {
         (EncryptionMode::SseS3, _) => "SSE-S3".to_owned(),

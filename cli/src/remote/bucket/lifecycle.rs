@@ -8,19 +8,19 @@ use coffer_mgmt_api::{
     BucketSettingName, DeleteLifecycle, GetLifecycleStatus, LifecyclePreview, LifecycleRule,
     PreviewLifecycle, SetLifecycle, Tag,
 };
+use coffer_server::config::size;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 use coffer_types::{BucketName, Timestamp};
 
 use super::{BucketArg, document, settings};
-use crate::cli::output::warn;
-use crate::cli::progress::ProgressLine;
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::remote::tags;
-use crate::cli::table::{details, joined, optional, table, yes_or_no};
-use crate::cli::values::{expiry, time};
-use crate::config::size;
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::output::warn;
+use crate::progress::ProgressLine;
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
+use crate::remote::tags;
+use crate::table::{details, joined, optional, table, yes_or_no};
+use crate::values::{expiry, time};
 
 #[derive(Subcommand)]
 pub(crate) enum LifecycleCommand {

@@ -5,14 +5,14 @@ use coffer_mgmt_api::{
     BucketSettingName, DefaultRetention, DeleteDefaultRetention, ObjectLock, RetentionMode,
     SetObjectLock,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
 use coffer_types::BucketName;
 use serde_json::json;
 
 use super::{BucketArg, settings};
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::failure::Failure;
-use crate::units::count;
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
 
 const IRREVERSIBLE: &str = "Object lock can never be disabled, and `coffer empty` no longer works.";
 
@@ -61,7 +61,7 @@ impl From<Mode> for RetentionMode {
     }
 }
 
-pub(in crate::cli::remote) fn mode_name(mode: RetentionMode) -> &'static str {
+pub(in crate::remote) fn mode_name(mode: RetentionMode) -> &'static str {
     match mode {
         RetentionMode::Governance => "governance",
         RetentionMode::Compliance => "compliance",

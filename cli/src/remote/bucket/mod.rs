@@ -18,6 +18,8 @@ use coffer_mgmt_api::{
     Bucket, Content, DeleteBucket, ListBuckets, Reach, SetVersioning, Versioning,
     grants_from_policy,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 use coffer_types::BucketName;
 use serde_json::json;
 
@@ -36,11 +38,9 @@ use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
 use super::iam::key::all_keys;
 use super::session::{Run, Session, warn_all};
-use crate::cli::output::warn;
-use crate::cli::prompt::Confirmation;
-use crate::cli::table::{details, joined, optional, table, yes_or_no};
-use crate::failure::Failure;
-use crate::units::{bytes, date_time};
+use crate::output::warn;
+use crate::prompt::Confirmation;
+use crate::table::{details, joined, optional, table, yes_or_no};
 
 #[derive(Subcommand)]
 pub(crate) enum BucketCommand {

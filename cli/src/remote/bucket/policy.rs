@@ -5,17 +5,17 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::GetBucket;
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 use hyper::Method;
 use serde_json::json;
 
 use super::BucketArg;
-use crate::cli::output::print;
-use crate::cli::prompt::{Confirmation, read_input};
-use crate::cli::remote::s3::S3Request;
-use crate::cli::remote::session::{S3Args, Session, warn_all};
-use crate::cli::terminal::lines;
-use crate::failure::Failure;
+use crate::output::print;
+use crate::prompt::{Confirmation, read_input};
+use crate::remote::s3::S3Request;
+use crate::remote::session::{S3Args, Session, warn_all};
+use crate::terminal::lines;
 
 #[derive(Args)]
 pub(crate) struct PolicyArgs {

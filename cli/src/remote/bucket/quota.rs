@@ -2,14 +2,14 @@
 
 use clap::Args;
 use coffer_mgmt_api::{DeleteBucketQuota, GetBucketQuota, SetBucketQuota};
+use coffer_server::failure::Failure;
+use coffer_server::units::bytes;
 use coffer_types::quantity::parse_size;
 
 use super::BucketArg;
-use crate::cli::output::warn;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::details;
-use crate::failure::Failure;
-use crate::units::bytes;
+use crate::output::warn;
+use crate::remote::session::{Run, Session};
+use crate::table::details;
 
 #[derive(Args)]
 pub(crate) struct QuotaArgs {

@@ -1,10 +1,10 @@
 //! Reads a bucket's settings for the commands that show or edit one of them.
 
 use coffer_mgmt_api::{BucketSettingName, BucketSettings, GetBucketSettings};
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 
-use crate::cli::remote::session::Session;
-use crate::failure::Failure;
+use crate::remote::session::Session;
 
 /// The settings of a bucket. Fails if the caller may not read `needed`: the server would return it
 /// as not set, and an edit would then replace rules that the caller never saw.

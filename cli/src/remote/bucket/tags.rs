@@ -2,11 +2,11 @@
 
 use clap::Subcommand;
 use coffer_mgmt_api::{BucketSettingName, DeleteBucketTags, SetBucketTags, Tag};
+use coffer_server::failure::Failure;
 
 use super::{BucketArg, settings};
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::remote::tags;
-use crate::failure::Failure;
+use crate::remote::session::{Run, Session};
+use crate::remote::tags;
 
 #[derive(Subcommand)]
 pub(crate) enum TagsCommand {

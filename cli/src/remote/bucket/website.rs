@@ -7,15 +7,15 @@ use coffer_mgmt_api::{
     BucketSettingName, DeleteWebsite, GetBucketSettings, HostRedirect, Reach, RedirectProtocol,
     RoutingRule, SetWebsite, Website,
 };
+use coffer_server::failure::Failure;
 use coffer_types::BucketName;
 use serde_json::json;
 
 use super::{BucketArg, document, settings};
-use crate::cli::output::warn;
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{details, joined, optional};
-use crate::failure::Failure;
+use crate::output::warn;
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
+use crate::table::{details, joined, optional};
 
 #[derive(Subcommand)]
 pub(crate) enum WebsiteCommand {

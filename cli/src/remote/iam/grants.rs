@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 use coffer_mgmt_api::{BucketGrant, GetBucket, policy_from_grants};
+use coffer_server::failure::Failure;
 
-use crate::cli::output::warn;
-use crate::cli::prompt::read_input;
-use crate::cli::remote::session::Session;
-use crate::cli::table::joined;
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
+use crate::output::warn;
+use crate::prompt::read_input;
+use crate::remote::session::Session;
+use crate::table::joined;
+use crate::values::ObjectPath;
 
 #[derive(Args)]
 pub(crate) struct GrantArgs {

@@ -4,15 +4,15 @@ use clap::{Args, Subcommand};
 use coffer_mgmt_api::{
     AddGroupMembers, CreateGroup, DeleteGroup, Group, ListGroups, RemoveGroupMembers,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
 use coffer_types::{GroupName, PolicyName, UserName};
 use serde::Serialize;
 
 use super::user::all_users;
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{details, joined, table};
-use crate::failure::Failure;
-use crate::units::count;
+use crate::prompt::Confirmation;
+use crate::remote::session::{Run, Session};
+use crate::table::{details, joined, table};
 
 #[derive(Subcommand)]
 pub(crate) enum GroupCommand {

@@ -7,6 +7,8 @@ use coffer_mgmt_api::{
     AccessKey, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, ListAccessKeys, RotateAccessKey,
     grants_from_policy,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::quantity::parse_duration;
 use coffer_types::{AccessKeyId, Timestamp, UserName};
 use serde_json::json;
@@ -14,15 +16,13 @@ use serde_json::json;
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{enabled_or_disabled, last_used};
-use crate::cli::output::warn;
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::call_error::CallError;
-use crate::cli::remote::session::{Run, Session, warn_all};
-use crate::cli::table::{details, optional, table};
-use crate::cli::terminal::lines;
-use crate::cli::values::{expiry, now};
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::output::warn;
+use crate::prompt::Confirmation;
+use crate::remote::call_error::CallError;
+use crate::remote::session::{Run, Session, warn_all};
+use crate::table::{details, optional, table};
+use crate::terminal::lines;
+use crate::values::{expiry, now};
 
 #[derive(Subcommand)]
 pub(crate) enum KeyCommand {

@@ -1,16 +1,16 @@
 //! Prints a new access key, whose secret cannot be retrieved again.
 
 use coffer_mgmt_api::{Hidden, NewAccessKey, TemporaryCredentials};
+use coffer_server::config::{ACCESS_VARIABLE, ENDPOINT_VARIABLE, SECRET_VARIABLE};
+use coffer_server::failure::Failure;
+use coffer_server::host::shell::quoted;
+use coffer_server::units::date_time;
 use coffer_types::AccessKeyId;
 use serde::Serialize;
 
-use crate::cli::output::{json, note, print_secret};
-use crate::cli::remote::session::{S3Location, Session, warn_all};
-use crate::cli::terminal::lines;
-use crate::config::{ACCESS_VARIABLE, ENDPOINT_VARIABLE, SECRET_VARIABLE};
-use crate::failure::Failure;
-use crate::host::shell::quoted;
-use crate::units::date_time;
+use crate::output::{json, note, print_secret};
+use crate::remote::session::{S3Location, Session, warn_all};
+use crate::terminal::lines;
 
 /// Create it before the key, so that no request can fail between creating and printing the secret.
 pub(crate) struct KeyPrinter<'a> {

@@ -8,16 +8,16 @@ use coffer_mgmt_api::{
     DeletePolicy, GetPolicy, GetRole, GetUser, ListPolicies, Mistake, Policy, PolicyLine,
     PolicyPlace, TryAccess, parse_role_name,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::{AccessKeyId, BucketName, GroupName, PolicyName, Timestamp, UserName};
 
 use super::grants::GrantArgs;
 use super::{group, user};
-use crate::cli::prompt::{Confirmation, input_name, read_input};
-use crate::cli::remote::session::{Run, Session, warn_all};
-use crate::cli::table::{details, joined, optional, table};
-use crate::cli::terminal::lines;
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::prompt::{Confirmation, input_name, read_input};
+use crate::remote::session::{Run, Session, warn_all};
+use crate::table::{details, joined, optional, table};
+use crate::terminal::lines;
 
 #[derive(Subcommand)]
 pub(crate) enum PolicyCommand {
@@ -220,7 +220,7 @@ fn show(session: &Session, name: &PolicyName, only_document: bool) -> Result<(),
     warn_all(&policy.warnings);
     let document = lines(policy.text.trim_end()) + "\n";
     if only_document {
-        return crate::cli::output::print(&document);
+        return crate::output::print(&document);
     }
     let mut fields = vec![("Name", name.to_string()), ("Type", kind(policy.about.as_ref()))];
     match &policy.about {
@@ -256,7 +256,7 @@ fn check(session: &Session, file: &Path, bucket: Option<BucketName>) -> Result<(
     };
     session.print(&checked, String::new)?;
     let message = format!("{}:{line}:{column}: {problem}{hint}", input_name(file));
-    Err(Failure::found(crate::cli::terminal::one_line(&message)))
+    Err(Failure::found(crate::terminal::one_line(&message)))
 }
 
 /// Whether a document is meant as a bucket policy.

@@ -9,18 +9,18 @@ use coffer_mgmt_api::{
     AssumeRole, ChangeRole, CreateRole, DeleteRole, GetMe, GetRole, ListRoles, RevokeRoleSessions,
     Role, Roles, parse_role_name, trust_policy,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::span;
 use coffer_types::quantity::parse_duration;
 use coffer_types::{PolicyName, UserName};
 use serde_json::json;
 
 use super::grants::GrantArgs;
 use super::new_key::KeyPrinter;
-use crate::cli::prompt::{Confirmation, read_input};
-use crate::cli::remote::session::{Run, Session, warn_all};
-use crate::cli::table::{details, joined, table};
-use crate::cli::terminal::lines;
-use crate::failure::Failure;
-use crate::units::span;
+use crate::prompt::{Confirmation, read_input};
+use crate::remote::session::{Run, Session, warn_all};
+use crate::table::{details, joined, table};
+use crate::terminal::lines;
 
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {

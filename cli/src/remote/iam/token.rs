@@ -8,18 +8,18 @@ use coffer_mgmt_api::{
     CreateToken, ListSigningKeys, ListTokens, RevokeToken, RotateSigningKey, SigningKey,
     SigningKeys, Token, TokenScope, Tokens,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{date_time, span};
 use coffer_types::quantity::parse_duration;
 use coffer_types::{AccessKeyId, RepositoryName, Timestamp, UserName};
 use serde_json::json;
 
-use crate::cli::output::{self, note, print_secret};
-use crate::cli::prompt::{Confirmation, read_input};
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{optional, table, yes_or_no};
-use crate::cli::terminal::one_line;
-use crate::cli::values::expiry;
-use crate::failure::Failure;
-use crate::units::{date_time, span};
+use crate::output::{self, note, print_secret};
+use crate::prompt::{Confirmation, read_input};
+use crate::remote::session::{Run, Session};
+use crate::table::{optional, table, yes_or_no};
+use crate::terminal::one_line;
+use crate::values::expiry;
 
 #[derive(Subcommand)]
 pub(crate) enum TokenCommand {

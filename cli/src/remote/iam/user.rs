@@ -5,19 +5,19 @@ use coffer_mgmt_api::{
     BucketGrant, ChangeUser, CreateUser, DeleteUser, GetUser, ListUsers, ResetTotp, SetPassword,
     User,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{count, date_time};
 use coffer_types::{GroupName, PolicyName, UserName};
 use serde_json::json;
 
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{enabled_or_disabled, last_used};
-use crate::cli::output::note;
-use crate::cli::prompt::{Confirmation, PasswordArgs};
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::table::{details, joined, table, yes_or_no};
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
-use crate::units::{count, date_time};
+use crate::output::note;
+use crate::prompt::{Confirmation, PasswordArgs};
+use crate::remote::session::{Run, Session};
+use crate::table::{details, joined, table, yes_or_no};
+use crate::values::ObjectPath;
 
 #[derive(Subcommand)]
 pub(crate) enum UserCommand {

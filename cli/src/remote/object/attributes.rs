@@ -5,16 +5,16 @@ use coffer_mgmt_api::{
     DeleteObjectTags, GetObjectDetails, LegalHold, ObjectDetails, Retention, SetLegalHold,
     SetObjectAcl, SetObjectTags, SetRetention, Tag,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::Timestamp;
 
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::acl::{self, NewAcl};
-use crate::cli::remote::bucket::{Mode, mode_name};
-use crate::cli::remote::session::{Run, Session};
-use crate::cli::remote::tags;
-use crate::cli::values::{ObjectPath, expiry};
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::prompt::Confirmation;
+use crate::remote::acl::{self, NewAcl};
+use crate::remote::bucket::{Mode, mode_name};
+use crate::remote::session::{Run, Session};
+use crate::remote::tags;
+use crate::values::{ObjectPath, expiry};
 
 #[derive(Args)]
 pub(crate) struct VersionArgs {

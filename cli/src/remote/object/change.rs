@@ -5,18 +5,18 @@ use coffer_mgmt_api::{
     CountObjects, CreateJob, Job, JobDestination, JobKind, ObjectCount, OnConflict, RestoreVersion,
     SelectedVersion, Selection, Versioning,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 use coffer_types::Timestamp;
 
 use super::{RecursiveArg, file_name, no_match};
-use crate::cli::output::warn;
-use crate::cli::prompt::Confirmation;
-use crate::cli::remote::job;
-use crate::cli::remote::session::Session;
-use crate::cli::remote::transfer::ConflictArgs;
-use crate::cli::remote::versioning::{self, warn_if_suspended};
-use crate::cli::values::{ObjectPath, time};
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::output::warn;
+use crate::prompt::Confirmation;
+use crate::remote::job;
+use crate::remote::session::Session;
+use crate::remote::transfer::ConflictArgs;
+use crate::remote::versioning::{self, warn_if_suspended};
+use crate::values::{ObjectPath, time};
 
 #[derive(Args, Clone, Copy)]
 struct WaitArgs {

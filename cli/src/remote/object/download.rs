@@ -8,15 +8,15 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use coffer_server::failure::Failure;
 use coffer_types::ObjectKey;
 
 use super::{RecursiveArg, file_name, no_match};
-use crate::cli::remote::new_file::{NewFile, WriteError, follow_link, is_standard_output};
-use crate::cli::remote::s3::{S3Client, S3Error, S3Response};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
+use crate::remote::new_file::{NewFile, WriteError, follow_link, is_standard_output};
+use crate::remote::s3::{S3Client, S3Error, S3Response};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::values::ObjectPath;
 
 #[derive(Args)]
 pub(crate) struct DownloadArgs {

@@ -4,23 +4,23 @@ use clap::Args;
 use coffer_mgmt_api::{
     Entry, GetObjectDetails, ListVersions, SearchObjects, SearchResults, Version, Versioning,
 };
+use coffer_server::config::size;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 use coffer_types::Timestamp;
 use serde_json::json;
 
 use super::attributes::{describe_hold, describe_retention};
 use super::no_match;
-use crate::cli::output::{self, print_page};
-use crate::cli::progress::ProgressLine;
-use crate::cli::remote::bucket::describe_encryption;
-use crate::cli::remote::call_error::CallError;
-use crate::cli::remote::session::Session;
-use crate::cli::remote::{tags, versioning};
-use crate::cli::table::{details, table, yes_or_no};
-use crate::cli::terminal::escape;
-use crate::cli::values::{ObjectPath, time};
-use crate::config::size;
-use crate::failure::Failure;
-use crate::units::{bytes, date_time};
+use crate::output::{self, print_page};
+use crate::progress::ProgressLine;
+use crate::remote::bucket::describe_encryption;
+use crate::remote::call_error::CallError;
+use crate::remote::session::Session;
+use crate::remote::{tags, versioning};
+use crate::table::{details, table, yes_or_no};
+use crate::terminal::escape;
+use crate::values::{ObjectPath, time};
 
 #[derive(Args)]
 pub(crate) struct ListArgs {

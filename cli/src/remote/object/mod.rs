@@ -7,6 +7,7 @@ mod list;
 mod upload;
 
 use clap::{Args, Subcommand};
+use coffer_server::failure::Failure;
 
 use self::attributes::{AclCommand, HoldArgs, RetentionCommand, TagsCommand};
 use self::change::{CopyArgs, DeleteArgs, MoveArgs, RestoreArgs};
@@ -14,8 +15,7 @@ use self::download::DownloadArgs;
 use self::list::ListArgs;
 use self::upload::UploadArgs;
 use super::session::{Run, Session};
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
+use crate::values::ObjectPath;
 
 #[derive(Subcommand)]
 pub(crate) enum ObjectCommand {

@@ -7,19 +7,19 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use clap::Args;
+use coffer_server::failure::Failure;
 use coffer_types::{ObjectKey, PartNumber};
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{HeaderMap, Method};
 use walkdir::{DirEntry, WalkDir};
 
 use super::RecursiveArg;
-use crate::cli::prompt::is_standard_stream;
-use crate::cli::remote::s3::{Checksums, S3Client, S3Request};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
-use crate::cli::remote::versioning::warn_if_suspended;
-use crate::cli::values::ObjectPath;
-use crate::failure::Failure;
+use crate::prompt::is_standard_stream;
+use crate::remote::s3::{Checksums, S3Client, S3Request};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::remote::versioning::warn_if_suspended;
+use crate::values::ObjectPath;
 
 /// As in the AWS CLI, so that both give a file the same ETag.
 const PART_SIZE: u64 = 8 << 20;

@@ -9,16 +9,16 @@ use bytes::Bytes;
 use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::http::{HttpClient, HttpError};
 use coffer_mgmt_api::{Hidden, JSON_TYPE};
+use coffer_server::failure::Failure;
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode, Uri};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
-use crate::cli::output;
-use crate::cli::remote::call_error::CallError;
-use crate::cli::remote::{connect, runtime, trust};
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::output;
+use crate::remote::call_error::CallError;
+use crate::remote::{connect, runtime, trust};
+use crate::terminal::one_line;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 /// Bytes per second. A body extends the timeout by the time it takes at this rate.

@@ -8,15 +8,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::Hidden;
+use coffer_server::failure::Failure;
 use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::Outcome;
 use super::api::{Api, ApiError, RepositoryUrl};
 use super::profile::{self, LOGINS_FILE, Login, Logins};
-use crate::cli::output;
-use crate::cli::prompt::read_secret;
-use crate::failure::Failure;
+use crate::output;
+use crate::prompt::read_secret;
 
 #[derive(Args)]
 pub(super) struct LoginArgs {

@@ -13,12 +13,12 @@ mod signing;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use coffer_server::config::CA_VARIABLE;
+use coffer_server::failure::Failure;
 use serde_json::Value;
 
-use crate::cli::output;
-use crate::cli::terminal::one_line;
-use crate::config::CA_VARIABLE;
-use crate::failure::Failure;
+use crate::output;
+use crate::terminal::one_line;
 
 #[derive(Args)]
 pub(crate) struct PackageArgs {

@@ -7,6 +7,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use coffer_server::text_file::read_bytes;
 use coffer_zig_package::{MANIFEST_FILE, Manifest, ManifestError, PackageHasher};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -14,8 +15,7 @@ use walkdir::{DirEntry, WalkDir};
 
 use super::git_ignored::GitIgnored;
 use super::secrets::looks_secret;
-use crate::cli::output;
-use crate::text_file::read_bytes;
+use crate::output;
 
 /// Never packed, although `.paths = .{""}` covers them in a working tree.
 const IGNORED: [&str; 8] =

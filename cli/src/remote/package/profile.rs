@@ -7,13 +7,13 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use coffer_mgmt_api::Hidden;
+use coffer_server::failure::Failure;
+use coffer_server::text_file::{ReadError, read_text};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 use zeroize::Zeroizing;
 
 use super::api::RepositoryUrl;
-use crate::failure::Failure;
-use crate::text_file::{ReadError, read_text};
 
 pub(super) const LOGINS_FILE: &str = "logins.toml";
 

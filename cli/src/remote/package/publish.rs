@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::signature::hash;
+use coffer_server::failure::Failure;
+use coffer_server::host::shell;
+use coffer_server::units::{bytes, count};
 use coffer_zig_package::Signature;
 use hyper::Method;
 use serde::Serialize;
@@ -15,12 +18,9 @@ use super::api::{Api, ApiError};
 use super::pack::{Packed, Project};
 use super::profile::{self, LOGINS_FILE, Logins};
 use super::signing::{KEY_FILE, KeyArgs};
-use crate::cli::prompt::{read_input, read_secret};
-use crate::cli::remote::new_file::{NewFile, WriteError};
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
-use crate::host::shell;
-use crate::units::{bytes, count};
+use crate::prompt::{read_input, read_secret};
+use crate::remote::new_file::{NewFile, WriteError};
+use crate::terminal::one_line;
 
 #[derive(Args)]
 pub(super) struct PublishArgs {

@@ -4,6 +4,7 @@ use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 
 use clap::Args;
+use coffer_server::failure::Failure;
 use coffer_zig_package::SigningKey;
 use serde_json::json;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
@@ -11,8 +12,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use zeroize::Zeroizing;
 
 use super::{Outcome, profile};
-use crate::cli::prompt::{input_name, is_standard_stream, read_input};
-use crate::failure::Failure;
+use crate::prompt::{input_name, is_standard_stream, read_input};
 
 pub(super) const KEY_FILE: &str = "signing-key.pem";
 /// The DER bytes before the 32-byte seed (RFC 8410, section 7).

@@ -6,12 +6,12 @@ use coffer_mgmt_api::{
     ProposeAlias, SetAlias, VoteOnAliasProposal,
 };
 use coffer_package_types::{AliasProposal, Vote};
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryArg, one_line, repository};
-use crate::cli::table::{optional, table};
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::table::{optional, table};
 
 #[derive(Subcommand)]
 pub(super) enum AliasCommand {

@@ -12,14 +12,14 @@ use coffer_mgmt_api::{
     Artifact, ArtifactTag, Artifacts, DeleteArtifactTag, GetArtifacts, LoadSamples, LoadedSample,
     PublishArtifact, PublishedArtifact, SetArtifactTag,
 };
+use coffer_server::failure::{Failure, unreadable};
+use coffer_server::units::{bytes, date_time};
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryArg, one_line};
-use crate::cli::remote::client::Upload;
-use crate::cli::remote::runtime;
-use crate::cli::table::{joined, optional, table};
-use crate::failure::{Failure, unreadable};
-use crate::units::{bytes, date_time};
+use crate::remote::client::Upload;
+use crate::remote::runtime;
+use crate::table::{joined, optional, table};
 
 const CHUNK_BYTES: u64 = 256 << 10;
 

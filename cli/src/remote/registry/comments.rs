@@ -2,11 +2,11 @@
 
 use clap::Subcommand;
 use coffer_mgmt_api::{DeleteComment, EditComment, GetStars, ListComments, PostComment, SetStar};
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 
 use super::{PackageArgs, RegistryArgs, one_line};
-use crate::cli::table::{details, optional, table, yes_or_no};
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::table::{details, optional, table, yes_or_no};
 
 #[derive(Subcommand)]
 pub(super) enum CommentCommand {

@@ -9,13 +9,13 @@ use coffer_mgmt_api::{
     DeleteUpstreamSecret, FollowRepository, GetConnections, GetReplicationStatus, Hidden,
     SetUpstreamSecret, UnfollowRepository, UpstreamSecret,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryArg};
-use crate::cli::prompt::{input_name, is_standard_stream, read_input};
-use crate::cli::table::{details, optional, table, yes_or_no};
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::prompt::{input_name, is_standard_stream, read_input};
+use crate::table::{details, optional, table, yes_or_no};
 
 #[derive(Subcommand)]
 pub(super) enum ConnectionCommand {

@@ -6,11 +6,11 @@ use coffer_mgmt_api::{
     DescribeRepository, DescriptionTable, RepositoryDescription, RouteDescription,
     ScopeDescription, UpstreamDescription,
 };
+use coffer_server::failure::Failure;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, one_line};
-use crate::cli::table::{dynamic_table, joined, table};
-use crate::failure::Failure;
+use crate::table::{dynamic_table, joined, table};
 
 impl RegistryArgs {
     pub(super) fn describe(&self, name: &RepositoryName) -> Result<(), Failure> {

@@ -16,13 +16,13 @@ mod export;
 mod import;
 
 use clap::Subcommand;
+use coffer_server::failure::Failure;
 use coffer_types::RepositoryName;
 use serde::{Deserialize, Serialize};
 
 use self::export::ExportArgs;
 use self::import::ImportArgs;
 use super::RegistryArgs;
-use crate::failure::Failure;
 
 const FORMAT_VERSION: u32 = 1;
 const HEADER_NAME: &str = "export.json";

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{CreateRepository, Endpoint};
+use coffer_server::failure::Failure;
 use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
@@ -39,9 +40,8 @@ use self::token::TokenArgs;
 use super::archive::{RepositoryExportArgs, RepositoryImportArgs};
 use super::session::Session;
 use super::{RemoteArgs, runtime};
-use crate::cli::output;
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::output;
+use crate::terminal::one_line;
 
 /// Time for a sweep, or for a step of verifying, which reads at least one whole package or layer.
 const STEP_TIMEOUT: Duration = Duration::from_hours(6);
@@ -216,7 +216,7 @@ struct RepositoryOptions {
     #[arg(long)]
     replace: Option<bool>,
     /// Maximum size of a file or layer [initially: 5 GiB; 100 GiB for oci; 50 MiB for zig]
-    #[arg(long, value_name = "SIZE", value_parser = crate::config::size)]
+    #[arg(long, value_name = "SIZE", value_parser = coffer_server::config::size)]
     largest_file: Option<usize>,
     /// Also serve the repository at the root of this host name; repeatable; "" clears the list
     #[arg(long, value_name = "NAME")]

@@ -2,14 +2,13 @@
 
 use coffer_mgmt_api::{DeletePackage, GetPackage, ListDependents, RestorePackage, YankPackage};
 use coffer_package_types::Package;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, date_time};
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::{RegistryArgs, VersionArgs, one_line};
-use crate::cli::output;
-use crate::cli::table::joined;
-use crate::failure::Failure;
-
-use crate::units::{bytes, date_time};
+use crate::output;
+use crate::table::joined;
 
 impl RegistryArgs {
     pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {

@@ -6,12 +6,12 @@ use coffer_mgmt_api::{
     TrustKey,
 };
 use coffer_package_types::{PackageOwners, PackageRole};
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
 use coffer_types::RepositoryName;
 
 use super::{PackageArgs, RegistryArgs, RepositoryArg, one_line, repository};
-use crate::cli::table::table;
-use crate::failure::Failure;
-use crate::units::date_time;
+use crate::table::table;
 
 #[derive(Subcommand)]
 pub(super) enum OwnerCommand {

@@ -7,15 +7,15 @@ use coffer_mgmt_api::{
     PurgeRepository, ReindexRepository, Repository, VerifyRepository,
 };
 use coffer_package_types::Checked;
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use coffer_types::PackageFormat;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line, settings};
-use crate::cli::progress::ProgressLine;
-use crate::cli::remote::runtime;
-use crate::cli::table::table;
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::progress::ProgressLine;
+use crate::remote::runtime;
+use crate::table::table;
 
 impl RepositoryOptions {
     pub(super) fn change(&self) -> ChangeRepository {

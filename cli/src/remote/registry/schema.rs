@@ -10,15 +10,15 @@ use coffer_mgmt_api::{
     SchemaReport, SchemaTemplate,
 };
 use coffer_mgmt_server::{schema_report, schema_templates};
+use coffer_server::failure::{Failure, unreadable};
+use coffer_server::text_file::{ReadError, read_bytes};
+use coffer_server::units::count;
 use coffer_types::{RepositoryName, text_file};
 
 use super::{RegistryArgs, RepositoryArg, one_line};
-use crate::cli::prompt::{input_name, is_standard_stream, read_input};
-use crate::cli::table::table;
-use crate::cli::{output, terminal};
-use crate::failure::{Failure, unreadable};
-use crate::text_file::{ReadError, read_bytes};
-use crate::units::count;
+use crate::prompt::{input_name, is_standard_stream, read_input};
+use crate::table::table;
+use crate::{output, terminal};
 
 #[derive(Subcommand)]
 pub(super) enum SchemaCommand {

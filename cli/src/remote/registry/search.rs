@@ -11,14 +11,14 @@ use coffer_mgmt_api::{
 use coffer_package_types::{
     Category, DependencyNode, Discovery, PackageLine, PackageRelations, SearchHit, SearchSort,
 };
+use coffer_server::failure::Failure;
 use coffer_types::RepositoryName;
 use serde_json::json;
 
 use super::{RegistryArgs, RepositoryArg, STEP_TIMEOUT, one_line, repository, runtime};
-use crate::cli::output::warn;
-use crate::cli::remote::call_error::CallError;
-use crate::cli::table::table;
-use crate::failure::Failure;
+use crate::output::warn;
+use crate::remote::call_error::CallError;
+use crate::table::table;
 
 const DEFAULT_LIMIT: usize = 200;
 

@@ -3,9 +3,9 @@
 use clap::Args;
 use coffer_mgmt_api::Repository;
 use coffer_package_types::{RepositorySettings, SettingsChange, SignaturePolicy};
+use coffer_server::units::bytes;
 
-use crate::cli::terminal::one_line;
-use crate::units::bytes;
+use crate::terminal::one_line;
 
 #[derive(Args)]
 pub(super) struct SettingsOptions {
@@ -46,7 +46,7 @@ pub(super) struct SettingsOptions {
     #[arg(long, value_name = "N")]
     searches_per_minute: Option<u32>,
     /// Total download rate, such as 10MB/s; 0 for no limit [initially: 0]
-    #[arg(long, value_name = "RATE", value_parser = crate::config::rate)]
+    #[arg(long, value_name = "RATE", value_parser = coffer_server::config::rate)]
     bandwidth: Option<u64>,
     /// Mail this address about each new version; repeatable; "" clears the list
     #[arg(long, value_name = "ADDRESS")]

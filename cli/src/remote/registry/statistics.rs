@@ -5,12 +5,12 @@ use std::cmp::Reverse;
 use clap::Args;
 use coffer_mgmt_api::{GetPackageDownloads, GetRepositoryUsage};
 use coffer_package_types::{DailyDownloads, PackageDownloads, QueryCount, RepositoryUsage};
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, one_line, repository};
-use crate::cli::table::table;
-use crate::failure::Failure;
-use crate::units::count;
+use crate::table::table;
 
 #[derive(Args)]
 pub(super) struct UsageArgs {

@@ -7,12 +7,12 @@ use coffer_mgmt_api::{
     AreaStatistics, GetRepositoryStatistics, ListRepositoryKeys, RepositoryKey,
     RepositoryStatistics, RepositorySweep, SweepRepository,
 };
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count, date_time};
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryArg, one_line};
-use crate::cli::table::table;
-use crate::failure::Failure;
-use crate::units::{bytes, count, date_time};
+use crate::table::table;
 
 #[derive(Subcommand)]
 pub(super) enum StorageCommand {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use clap::Args;
 use coffer_mgmt_api::{CreateAccessKey, GetPackage, TryAccess};
 use coffer_runtime::SystemClock;
+use coffer_server::failure::Failure;
 use coffer_types::{Clock, RepositoryName, UserName};
 use serde_json::{Value, json};
 
 use super::{RegistryArgs, repository};
-use crate::failure::Failure;
 
 const READ: &str = "coffer:ReadPackage";
 const PUBLISH: &str = "coffer:PublishPackage";

@@ -1,11 +1,11 @@
 //! Why an S3 request failed.
 
 use coffer_connectors::http::HttpError;
+use coffer_server::failure::Failure;
 use hyper::StatusCode;
 use serde::Deserialize;
 
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::terminal::one_line;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum S3Error {

@@ -7,7 +7,7 @@ use hyper::{HeaderMap, Method, Request};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::S3Error;
-use crate::cli::values::now;
+use crate::values::now;
 
 /// What Signature Version 4 encodes in a query.
 pub(super) const QUERY: &AsciiSet =

@@ -9,7 +9,7 @@ use super::S3Response;
 use super::request::QUERY;
 
 /// Whether a response to a GET or HEAD says that the object has tags.
-pub(in crate::cli::remote) fn are_announced(response: &S3Response<'_>) -> bool {
+pub(in crate::remote) fn are_announced(response: &S3Response<'_>) -> bool {
     response.headers().get("x-amz-tagging-count").is_some_and(|count| count != "0")
 }
 

@@ -12,7 +12,7 @@ mod job;
 mod line;
 mod output;
 mod status;
-pub(crate) mod verify;
+pub mod verify;
 mod writer;
 
 pub(crate) use self::job::AuditFileJob;

@@ -24,18 +24,23 @@ use crate::failure::unreadable;
 const FILE_MAX: usize = 128 << 10;
 
 /// An access key, which may be temporary.
-pub(crate) struct TargetKey {
-    pub(crate) key: Credentials,
-    pub(crate) session_token: Option<Secret>,
+pub struct TargetKey {
+    /// The ID and the secret.
+    pub key: Credentials,
+    /// The token of a temporary key.
+    pub session_token: Option<Secret>,
 }
 
 /// Why a key file cannot be used. It never quotes the file.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum KeyFileError {
+pub enum KeyFileError {
+    /// It cannot be opened or read, or is too large.
     #[error("{}", unreadable(.0, .1))]
     Unreadable(PathBuf, io::Error),
+    /// It is not text.
     #[error("cannot read {0}: {1}")]
     Encoding(PathBuf, DecodeError),
+    /// It has no key in a known form.
     #[error(
         "{0} must contain one line, ACCESS-KEY-ID:SECRET, or aws_access_key_id and \
          aws_secret_access_key in its only or its default profile"
@@ -44,7 +49,8 @@ pub(crate) enum KeyFileError {
 }
 
 impl TargetKey {
-    pub(crate) fn read(file: &Path) -> Result<Self, KeyFileError> {
+    /// Reads a key file.
+    pub fn read(file: &Path) -> Result<Self, KeyFileError> {
         let bytes = read_secret(file, FILE_MAX)
             .map_err(|error| KeyFileError::Unreadable(file.to_owned(), error))?;
         let text = text_file::decode(&bytes)

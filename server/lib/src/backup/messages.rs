@@ -19,25 +19,29 @@ pub(crate) const SETTING: &str = "setting ";
 
 /// How a job has ended.
 #[derive(Clone, Debug)]
-pub(crate) struct JobOutcome {
-    pub(crate) state: JobState,
-    pub(crate) message: String,
+pub struct JobOutcome {
+    /// Its final state.
+    pub state: JobState,
+    /// The result, for the user.
+    pub message: String,
 }
 
 impl JobOutcome {
-    pub(crate) fn new(state: JobState, message: String) -> Self {
+    /// An outcome with this state and message.
+    pub fn new(state: JobState, message: String) -> Self {
         Self { state, message }
     }
 }
 
 /// The progress of a job at one moment.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ProgressSample {
-    pub(crate) stage: Stage,
+pub struct ProgressSample {
+    /// What the job is doing.
+    pub stage: Stage,
     /// Bytes processed in this stage.
-    pub(crate) done: u64,
+    pub done: u64,
     /// Bytes that the stage has in all; 0 if that is unknown.
-    pub(crate) expected: u64,
+    pub expected: u64,
 }
 
 impl ProgressSample {
@@ -49,16 +53,14 @@ impl ProgressSample {
 
 /// Watches the progress of a job, to compute its rate.
 #[derive(Default)]
-pub(crate) struct RateMeter {
+pub struct RateMeter {
     /// When the present stage was first seen, and its bytes then.
     first: Option<(Stage, Instant, u64)>,
 }
 
 impl RateMeter {
-    pub(crate) fn describe(
-        &mut self,
-        ProgressSample { stage, done, expected }: ProgressSample,
-    ) -> String {
+    /// A progress line, with the rate since the stage was first seen.
+    pub fn describe(&mut self, ProgressSample { stage, done, expected }: ProgressSample) -> String {
         self.first.take_if(|(seen, ..)| *seen != stage);
         let (_, since, before) = *self.first.get_or_insert((stage, Instant::now(), done));
         let millis = u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX);

@@ -9,7 +9,8 @@
 mod api;
 mod jobs;
 mod key_file;
-pub(crate) mod messages;
+pub mod messages;
+pub mod passphrase;
 mod s3;
 mod service;
 
@@ -18,7 +19,7 @@ use std::sync::Arc;
 use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{FolderTarget, Repository};
 
-pub(crate) use self::key_file::{TargetKey, read_secret};
+pub use self::key_file::{KeyFileError, TargetKey};
 pub(crate) use self::s3::{BRIEF_RETRY, S3Access, TargetError};
 pub(crate) use self::service::Backups;
 use crate::config::Location;

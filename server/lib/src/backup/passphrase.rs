@@ -11,7 +11,7 @@ use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_types::text_file;
 use zeroize::Zeroizing;
 
-use crate::backup::read_secret;
+use super::key_file::read_secret;
 use crate::failure::{Failure, unreadable};
 
 /// Stops a path such as `/dev/zero` from using all memory.
@@ -20,12 +20,12 @@ const FILE_MAX: usize = 1 << 20;
 type Passphrase = Zeroizing<String>;
 
 /// The passphrase for a new backup.
-pub(super) fn read(file: &Path) -> Result<Passphrase, Failure> {
+pub fn read(file: &Path) -> Result<Passphrase, Failure> {
     decode(file, &bytes_of(file)?)
 }
 
 /// The store key of a backup.
-pub(super) fn open(file: &Path, backup: &Backup) -> Result<StoreKey, Failure> {
+pub(crate) fn open(file: &Path, backup: &Backup) -> Result<StoreKey, Failure> {
     let bytes = bytes_of(file)?;
     let decoded = decode(file, &bytes);
     let mut candidates = decoded.as_deref().map(|text| spellings(text)).unwrap_or_default();

@@ -1,104 +1,59 @@
-//! `coffer restore SOURCE DRIVE...` makes a whole store, without a server. `coffer restore SOURCE
-//! --bucket NAME` asks a running one.
+//! Restores a whole store from a backup into empty directories, without a server.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Args;
 use coffer_access::LastBackup;
-use coffer_mgmt_api::{Hidden, JobState, RestoreBucket};
+use coffer_mgmt_api::JobState;
 use coffer_runtime::{SystemClock, system_world};
 use coffer_storage_engine::backup::{Backup, Progress, Which};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::{Engine, EngineConfig};
-use coffer_types::{BucketName, Clock, Timestamp};
+use coffer_types::{Clock, Timestamp};
 use zeroize::Zeroizing;
 
-use super::backup_job::JobArgs;
-use super::passphrase;
+use super::local_backup::LocalTarget;
 use crate::backup::messages::{self, JobOutcome, SETTING};
-use crate::cli::output::note;
-use crate::cli::values::time;
-use crate::config::{Flags, Location, Settings};
+use crate::backup::passphrase;
+use crate::config::{Location, Settings};
 use crate::failure::Failure;
-use crate::host::owner;
 use crate::host::shell::quoted;
 use crate::wiring;
 
-#[derive(Args)]
-pub(crate) struct RestoreArgs {
-    /// Backup location: a directory, or s3://bucket/prefix
-    #[arg(value_parser = Location::from_argument)]
-    source: Location,
-    /// Empty directories for a full restore, one per drive; their number may differ from the
-    /// original
-    #[arg(required_unless_present = "bucket")]
-    drive: Vec<PathBuf>,
-    /// Restore the newest backup made at or before this time, such as 2026-12-24T18:00 (UTC)
-    /// [default: the newest]
-    #[arg(long, value_name = "TIME", value_parser = time)]
-    at: Option<Timestamp>,
-    /// Restore the backup with this number
-    #[arg(long, conflicts_with = "at")]
-    number: Option<u64>,
-    /// File with the store key: a copy of store.key, or 64 hexadecimal digits; it is written to
-    /// DRIVE
-    #[arg(long, value_name = "FILE", group = "key")]
-    store_key_file: Option<String>,
-    /// File with the passphrase that encrypts the store key in the backup; with --bucket, needed
-    /// only for encrypted objects of another store
-    #[arg(long, value_name = "FILE", group = "key")]
-    passphrase_file: Option<PathBuf>,
-    /// Restore without the store key; users, access keys and share links are not restored, and
-    /// objects encrypted with SSE-S3 or SSE-KMS cannot be read
-    #[arg(long, group = "key")]
-    without_store_key: bool,
-    /// Restore the readable part of a corrupt backup; `coffer check` then lists what is missing
-    #[arg(long)]
-    accept_loss: bool,
-    /// Restore only this bucket, into the running server; existing objects are not overwritten
-    #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "store_key_file", "without_store_key", "accept_loss"])]
-    bucket: Option<BucketName>,
-    /// Restore only keys with this prefix
-    #[arg(long, conflicts_with = "drive")]
-    prefix: Option<String>,
-    /// Restore into a bucket with this name [default: the original name]
-    #[arg(long = "as", value_name = "NAME", value_parser = BucketName::parse, conflicts_with = "drive")]
-    into: Option<BucketName>,
-    #[command(flatten)]
-    job: JobArgs,
+/// What to restore, and where.
+pub struct StoreRestore {
+    /// The backup to restore.
+    pub which: Which,
+    /// Empty directories, one per drive.
+    pub drives: Vec<PathBuf>,
+    /// The file with the passphrase that encrypts the store key in the backup.
+    pub passphrase_file: Option<PathBuf>,
+    /// Whether the command names a file with the store key, which is then written to the drives.
+    pub has_store_key_file: bool,
+    /// Restore even if the store key is missing or wrong.
+    pub without_store_key: bool,
+    /// Restore the readable part of a corrupt backup.
+    pub accept_loss: bool,
+    /// Shows a message before the result.
+    pub note: fn(&str),
 }
 
-impl RestoreArgs {
-    /// Runs the command. Only a whole store needs the settings that `load` reads.
-    pub(crate) fn run(
-        self,
-        load: impl FnOnce(&Flags) -> Result<Settings, Failure>,
-    ) -> Result<(), Failure> {
-        let Self { number, at, .. } = self;
-        if let Some(bucket) = self.bucket {
-            let (target, prefix) = (Some(self.source.to_string()), self.prefix.unwrap_or_default());
-            let passphrase = self.passphrase_file.as_deref().map(passphrase::read).transpose()?;
-            let (into, passphrase) = (self.into, passphrase.map(|text| Hidden::new(text.as_str())));
-            let restore = RestoreBucket { target, number, at, bucket, prefix, into, passphrase };
-            self.job.set_remote(false, Some(self.source.to_string()))?;
-            return self.job.follow(self.job.call(&restore)?);
-        }
-        self.drive.iter().try_for_each(|drive| owner::check_folder(drive))?;
-        let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
-        let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
-        let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
-        let retry = settings.backup.s3_retry;
-        self.job.end(self.job.locally(&self.source, retry, async |repository, progress| {
-            Box::pin(self.restore_store(&repository.find(which).await?, settings, progress)).await
-        })?)
+impl StoreRestore {
+    /// Restores the store, and describes the result.
+    pub fn run(&self, source: LocalTarget<'_>, settings: Settings) -> Result<JobOutcome, Failure> {
+        let location = source.location;
+        source.run(settings.backup.s3_retry, async |repository, progress| {
+            let backup = repository.find(self.which).await?;
+            Box::pin(self.restore_store(&backup, location, settings, progress)).await
+        })
     }
 
     async fn restore_store(
         &self,
         backup: &Backup,
+        source: &Location,
         mut settings: Settings,
         progress: &Progress,
     ) -> Result<JobOutcome, Failure> {
@@ -108,7 +63,7 @@ impl RestoreArgs {
             settings.store_key = Some(Zeroizing::new(*passphrase::open(file, backup)?.as_bytes()));
         }
         // A key that the settings name stays away from the drive, as it does for a server.
-        let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
+        let writes_key = self.has_store_key_file || self.passphrase_file.is_some();
         if let Some(given) = settings.store_key.clone().map(StoreKey::new)
             && let Some(earlier) = backup.key_from(&given).await?.filter(|key| *key != given)
         {
@@ -120,7 +75,7 @@ impl RestoreArgs {
                      key to the drive. Nothing was changed",
                 ));
             }
-            note(
+            (self.note)(
                 "This backup was made before the store key was rotated. The restored store has the \
                  earlier key in its store.key: start it with that key, and rotate again.",
             );
@@ -131,25 +86,27 @@ impl RestoreArgs {
             return Err(ask_for_key(opens.is_some(), backup));
         }
         let config =
-            EngineConfig { drives: self.drive.clone(), ..wiring::engine_config(&settings) };
+            EngineConfig { drives: self.drives.clone(), ..wiring::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
         let lacking =
             backup.restore_drives(accepting, writes_key, &system_world(), progress).await?;
         let made = backup.summary().time;
         let last = LastBackup { made, good: (lacking == 0).then_some(made), unfinished: false };
-        self.first_start(config, last).await.map_err(|error| Failure::from_error(&*error))?;
-        Ok(describe_restore(backup, &self.drive, opens == Some(true), lacking))
+        Self::first_start(config, last, source)
+            .await
+            .map_err(|error| Failure::from_error(&*error))?;
+        Ok(describe_restore(backup, &self.drives, opens == Some(true), lacking))
     }
 
     /// Proves that the store opens, and removes what its key does not.
     async fn first_start(
-        &self,
         config: EngineConfig,
         last: LastBackup,
+        source: &Location,
     ) -> Result<(), Box<dyn std::error::Error>> {
         let (engine, _) = Engine::open(config, system_world()).await?;
         coffer_access::forget_secrets(&engine).await?;
-        match last.store(&engine, &self.source.to_string()).await {
+        match last.store(&engine, &source.to_string()).await {
             // A store that fills its drives is whole without this note.
             Err(DocumentError::Metadata(MetadataError::DriveFull)) => {}
             stored => stored?,

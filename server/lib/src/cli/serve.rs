@@ -47,7 +47,7 @@ use crate::observability::metrics::Metrics;
 use crate::observability::traces::Traces;
 use crate::observability::traffic::Counters;
 use crate::observability::{logging, supervisor};
-use crate::routes::console_assets;
+use crate::routes::console_assets::Packed;
 use crate::routes::management::{ManagementConfig, ManagementHandler};
 use crate::routes::s3::{S3Handler, S3HandlerConfig};
 use crate::routes::status_page::Addresses;
@@ -74,15 +74,23 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 }
 
 /// Serves until a signal asks to stop.
-pub(crate) fn run(settings: &Settings, log: &StreamWriter) -> Result<(), Failure> {
+pub fn run(
+    settings: &Settings,
+    console: Option<&'static Packed>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
     check_directories(&settings.drives)?;
     let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
     let stop = install_signal_handlers(settings, log, || {})?;
-    run_on_drives(settings, stop, false, log)
+    run_on_drives(settings, stop, false, console, log)
 }
 
 /// Serves from a new temporary directory until a signal asks to stop, and removes it.
-pub(crate) fn run_ephemeral(flags: &Flags, log: &StreamWriter) -> Result<(), Failure> {
+pub fn run_ephemeral(
+    flags: &Flags,
+    console: Option<&'static Packed>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
     // The directory is created only once a signal removes it, and the handlers need the settings.
     let parent = std::env::temp_dir();
     let Loaded { settings, warnings, .. } =
@@ -108,7 +116,7 @@ pub(crate) fn run_ephemeral(flags: &Flags, log: &StreamWriter) -> Result<(), Fai
     let settings = Settings { drives: vec![created.path().to_owned()], ..settings };
     drop(slot);
 
-    let served = run_on_drives(&settings, stop, true, log);
+    let served = run_on_drives(&settings, stop, true, console, log);
     remove();
     served
 }
@@ -117,6 +125,7 @@ fn run_on_drives(
     settings: &Settings,
     stop: StopRequest,
     is_ephemeral: bool,
+    console: Option<&'static Packed>,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
     let is_erasure_coded = settings.drives.len() > 2 || settings.cluster.is_some();
@@ -124,7 +133,7 @@ fn run_on_drives(
     let shares = open_files::share(connections)?;
     memory::check();
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(settings, shares, stop, is_ephemeral, log));
+    let served = runtime.block_on(serve(settings, shares, stop, is_ephemeral, console, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
     // take the timers away from writers that have not noticed that yet.
     std::mem::forget(runtime);
@@ -175,6 +184,7 @@ struct Listening {
 /// What serves the ports, with or without an open store.
 struct Handlers {
     endpoints: Endpoints,
+    has_console: bool,
     lifecycle: Arc<Lifecycle>,
     requests: Arc<Counters>,
     s3: Arc<S3Handler<Gateway>>,
@@ -192,6 +202,7 @@ async fn listen(
     settings: &Settings,
     shares: Shares,
     lifecycle: &Arc<Lifecycle>,
+    console: Option<&'static Packed>,
     log: &StreamWriter,
 ) -> Result<Listening, Failure> {
     let (stop_s3, stopping_s3) = stages();
@@ -205,7 +216,7 @@ async fn listen(
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
     let metrics = Arc::new(Metrics::new(Arc::clone(lifecycle)).counting_dropped(log.dropped()));
     let requests = Arc::clone(metrics.requests());
-    let (s3_handler, api) = port_handlers(settings, &endpoints, lifecycle, &metrics);
+    let (s3_handler, api) = port_handlers(settings, &endpoints, lifecycle, &metrics, console);
     let connections = metrics.management_connections();
     let management = spawn_port(
         lifecycle,
@@ -217,7 +228,14 @@ async fn listen(
     let s3 = PortTask { stop: stop_s3, task: s3 };
     let management = PortTask { stop: stop_management, task: management };
     let lifecycle = Arc::clone(lifecycle);
-    let handlers = Handlers { endpoints, lifecycle, requests, s3: s3_handler, management: api };
+    let handlers = Handlers {
+        endpoints,
+        has_console: console.is_some(),
+        lifecycle,
+        requests,
+        s3: s3_handler,
+        management: api,
+    };
     Ok(Listening { handlers, s3, management })
 }
 
@@ -248,6 +266,7 @@ async fn serve(
     shares: Shares,
     stop: StopRequest,
     is_ephemeral: bool,
+    console: Option<&'static Packed>,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
     let mut lifecycle = Lifecycle::begin().ephemeral(is_ephemeral);
@@ -262,7 +281,7 @@ async fn serve(
         lifecycle.traces = Some(Traces::start(traces, node)?);
     }
     let lifecycle = Arc::new(lifecycle);
-    let listening = listen(settings, shares, &lifecycle, log).await?;
+    let listening = listen(settings, shares, &lifecycle, console, log).await?;
     let served = match &settings.cluster {
         Some(cluster) => member::serve(settings, cluster, listening, stop).await,
         None => serve_alone(settings, listening, stop).await,
@@ -311,6 +330,7 @@ fn port_handlers(
     endpoints: &Endpoints,
     lifecycle: &Arc<Lifecycle>,
     metrics: &Arc<Metrics>,
+    console: Option<&'static Packed>,
 ) -> (Arc<S3Handler<Gateway>>, Arc<ManagementHandler<Gateway>>) {
     let client_resolver = client_resolver(settings, settings.has_tls());
     let s3_handler = S3Handler::new(
@@ -320,7 +340,7 @@ fn port_handlers(
     );
     let (s3_handler, lifecycle, metrics) =
         (Arc::new(s3_handler), Arc::clone(lifecycle), Arc::clone(metrics));
-    let config = management_config(settings, &client_resolver);
+    let config = management_config(settings, &client_resolver, console);
     let api = ManagementHandler::new(
         Arc::clone(&s3_handler),
         lifecycle,
@@ -348,10 +368,10 @@ fn client_resolver(settings: &Settings, tls: bool) -> Arc<ClientResolver> {
     Arc::new(ClientResolver { tls, proxies: settings.trusted_proxies.clone() })
 }
 
-/// What the start message says about the console at this URL. It has a link only for a terminal,
+/// What the start message says about the console. It has a link only for a terminal,
 /// and only as long as nobody can sign in with a password.
-async fn console_access(store: &OpenStore, url: &str) -> Console {
-    if !console_assets::is_built() {
+async fn console_access(store: &OpenStore, handlers: &Handlers) -> Console {
+    if !handlers.has_console {
         return Console::Missing;
     }
     if store.people.has_users(store.root) {
@@ -363,7 +383,7 @@ async fn console_access(store: &OpenStore, url: &str) -> Console {
     }
     match store.people.welcome_link().await {
         Ok(link) => {
-            let url = coffer_mgmt_server::sign_in_url(url, &link);
+            let url = coffer_mgmt_server::sign_in_url(&handlers.endpoints.management, &link);
             Console::Link(Secret::new(url.expose()))
         }
         Err(error) => {
@@ -400,12 +420,14 @@ fn s3_handler_config(
 fn management_config(
     settings: &Settings,
     client_resolver: &Arc<ClientResolver>,
+    console: Option<&'static Packed>,
 ) -> ManagementConfig {
     ManagementConfig {
         body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),
         client_resolver: Arc::clone(client_resolver),
         names: AllowedHosts::new([&settings.management_names, settings.acme_domains()].concat()),
+        console,
     }
 }
 

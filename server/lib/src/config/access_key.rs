@@ -3,7 +3,7 @@
 use coffer_access::{Credentials, Secret};
 
 /// Reads the text of a credentials file, or the bare line `ACCESSKEYID:secret`.
-pub(crate) fn parse_credentials(text: &str) -> Option<Credentials> {
+pub fn parse_credentials(text: &str) -> Option<Credentials> {
     let table = text.parse::<toml::Table>().ok();
     let pair = match &table {
         Some(table) => table.get("user")?.as_str()?,

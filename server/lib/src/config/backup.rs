@@ -46,7 +46,7 @@ impl BackupSettings {
 
 /// A target of backups.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Location {
+pub enum Location {
     /// An absolute path.
     Directory(PathBuf),
     /// A bucket, and a prefix that is empty or ends with a slash.
@@ -74,7 +74,7 @@ impl Location {
     }
 
     /// As given on the command line: a path may be relative to the working directory.
-    pub(crate) fn from_argument(text: &str) -> Result<Self, ValueError> {
+    pub fn from_argument(text: &str) -> Result<Self, ValueError> {
         if text.contains("://") {
             return Self::parse(text);
         }

@@ -12,7 +12,8 @@ pub(super) const LOG_LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug
 
 /// An invalid value. Variants about keys never hold the text, which is a secret.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ValueError {
+#[expect(missing_docs, reason = "the message of each variant describes it")]
+pub enum ValueError {
     #[error("{text:?} is not {expected}")]
     Unexpected { text: String, expected: &'static str },
     #[error("{text:?} is neither {first} nor {second}")]

@@ -32,61 +32,61 @@ mod tests;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-pub(crate) use access_key::parse_credentials;
+pub use access_key::parse_credentials;
 pub(crate) use acme::AcmeSettings;
-pub(crate) use backup::{BackupSettings, Location};
+pub(crate) use backup::BackupSettings;
+pub use backup::Location;
 pub(crate) use cluster::ClusterSettings;
-pub(crate) use error::ValueError;
+pub use error::ValueError;
 pub(crate) use layers::{Origin, Problem};
 pub(crate) use mail::{MailLogin, MailSettings};
 pub(crate) use oauth::{ClientSettings, OAuthSettings, OidcSettings, WebIdentitySettings};
 pub(crate) use service_url::ServiceUrl;
-pub(crate) use settings::{
-    BodyLimits, ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles,
-};
+pub(crate) use settings::{BodyLimits, ListenerLimits, LogFormat, PackageSettings};
+pub use settings::{Settings, TlsFiles};
 pub(crate) use sso::LdapSettings;
-pub(crate) use table::{
+pub use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
-    SECRET_VARIABLE,
+    SECRET_VARIABLE, SETTINGS, Setting,
 };
 #[cfg(test)]
-pub(crate) use table::{
-    BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES, SETTINGS,
-};
+pub(crate) use table::{BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES};
 pub(crate) use traces::TraceSettings;
-pub(crate) use value::{is_host_name, key_of_file, rate, size, url};
+pub(crate) use value::{is_host_name, url};
+pub use value::{key_of_file, rate, size};
 
 use layers::Layers;
-use table::{CONFIG_VARIABLE, Setting};
+use table::CONFIG_VARIABLE;
 
 use crate::text_file::read_text;
 
 /// The directory that commands other than `serve` use if none is named or configured.
-pub(crate) const DEFAULT_DRIVE: &str = "./data";
+pub const DEFAULT_DRIVE: &str = "./data";
 /// The file that is read if none is named.
 const DEFAULT_FILE: &str = "coffer.toml";
 
 /// What the command line sets, by key of the table.
 #[derive(Debug, Default)]
-pub(crate) struct Flags {
+pub struct Flags {
     /// `--config`.
-    pub(crate) config: Option<PathBuf>,
+    pub config: Option<PathBuf>,
     /// Values by key.
-    pub(crate) values: Vec<(&'static str, Vec<String>)>,
+    pub values: Vec<(&'static str, Vec<String>)>,
 }
 
 impl Flags {
     /// For commands that do not need the root key, and may run as a user who cannot read its file.
-    pub(crate) fn without_root_key(mut self) -> Self {
+    #[must_use]
+    pub fn without_root_key(mut self) -> Self {
         self.values.push(("root_key_file", vec![String::new()]));
         self
     }
 }
 
 /// Settings, and where they were read.
-pub(crate) struct Loaded {
+pub struct Loaded {
     /// The settings.
-    pub(crate) settings: Settings,
+    pub settings: Settings,
     /// The file that was read.
     pub(crate) file: Option<PathBuf>,
     /// What is allowed, but unwise.

@@ -19,9 +19,9 @@ use super::sso::SsoSettings;
 
 /// Certificate and key of the listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct TlsFiles {
+pub struct TlsFiles {
     /// The chain, as PEM, the server's own certificate first.
-    pub(crate) cert: PathBuf,
+    pub cert: PathBuf,
     /// Its private key, as PEM.
     pub(crate) key: PathBuf,
 }
@@ -85,17 +85,17 @@ impl ListenerLimits {
 
 /// All settings, parsed and consistent.
 #[derive(Clone)]
-pub(crate) struct Settings {
+pub struct Settings {
     /// Directories of the drives.
-    pub(crate) drives: Vec<PathBuf>,
+    pub drives: Vec<PathBuf>,
     /// Drives from the file or the variable that a higher layer has replaced.
     pub(crate) overridden_drives: Vec<PathBuf>,
     /// Whether a start with only empty directories creates a new store.
     pub(crate) create_store: bool,
     /// Start even if acknowledged commands were lost to rot.
-    pub(crate) accept_loss: bool,
+    pub accept_loss: bool,
     /// How several drives protect each other.
-    pub(crate) protection: coffer_storage_engine::Protection,
+    pub protection: coffer_storage_engine::Protection,
     /// The key that seals secrets, if it is not stored on the drive.
     pub(crate) store_key: Option<Zeroizing<[u8; 32]>>,
     /// The file that it was read from.
@@ -103,7 +103,7 @@ pub(crate) struct Settings {
     /// Length of a segment on a drive that is yet to be formatted.
     pub(crate) segment_size: Option<u64>,
     /// The root account's key, if a file or the environment gives it.
-    pub(crate) root: Option<Credentials>,
+    pub root: Option<Credentials>,
     /// That file.
     pub(crate) root_key_file: Option<PathBuf>,
     /// Where S3 is served.
@@ -138,7 +138,7 @@ pub(crate) struct Settings {
     /// Proxies that are trusted to say which client sent a request.
     pub(crate) trusted_proxies: Vec<Network>,
     /// TLS, on both ports.
-    pub(crate) tls: Option<TlsFiles>,
+    pub tls: Option<TlsFiles>,
     /// TLS on both ports, with a certificate by ACME.
     pub(crate) acme: Option<super::AcmeSettings>,
     /// Where traces are sent.

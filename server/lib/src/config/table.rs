@@ -6,11 +6,11 @@
 
 /// One setting.
 #[derive(Debug)]
-pub(crate) struct Setting {
+pub struct Setting {
     /// Its path in the file, such as `s3.listen`.
-    pub(crate) key: &'static str,
+    pub key: &'static str,
     /// The flag of `coffer serve` that sets it.
-    pub(crate) flag: Option<&'static str>,
+    pub flag: Option<&'static str>,
     /// The default value; empty if there is none.
     pub(crate) default: &'static str,
     /// Whether it takes a list.
@@ -31,7 +31,7 @@ const fn many(key: &'static str, flag: Option<&'static str>) -> Setting {
 }
 
 /// All settings with one value or a list of values, in the order of the reference.
-pub(crate) const SETTINGS: &[Setting] = &[
+pub const SETTINGS: &[Setting] = &[
     many("drives", Some("DRIVE")).about("Data directories, one per drive").details(
         "Required. They are created for a new store. An empty directory joins an existing \
          store; one with other files in it is rejected.",
@@ -469,20 +469,20 @@ pub(crate) const CONFIG_VARIABLE: &str = "COFFER_CONFIG";
 /// 64 hexadecimal digits that seal the secrets of the store.
 pub(crate) const STORE_KEY_VARIABLE: &str = "COFFER_STORE_KEY";
 /// The access key id of the root account.
-pub(crate) const ROOT_ACCESS_VARIABLE: &str = "COFFER_ROOT_ACCESS_KEY";
+pub const ROOT_ACCESS_VARIABLE: &str = "COFFER_ROOT_ACCESS_KEY";
 /// The secret access key of the root account.
-pub(crate) const ROOT_SECRET_VARIABLE: &str = "COFFER_ROOT_SECRET_KEY";
+pub const ROOT_SECRET_VARIABLE: &str = "COFFER_ROOT_SECRET_KEY";
 /// Variables that belong to no key of the file: secrets, and where the file is.
 pub(crate) const OTHER_VARIABLES: &[&str] =
     &[CONFIG_VARIABLE, STORE_KEY_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE];
 /// Where the management port of a running server is.
-pub(crate) const ENDPOINT_VARIABLE: &str = "COFFER_ENDPOINT";
+pub const ENDPOINT_VARIABLE: &str = "COFFER_ENDPOINT";
 /// The access key id that requests to a running server are signed with.
-pub(crate) const ACCESS_VARIABLE: &str = "COFFER_ACCESS_KEY";
+pub const ACCESS_VARIABLE: &str = "COFFER_ACCESS_KEY";
 /// Its secret.
-pub(crate) const SECRET_VARIABLE: &str = "COFFER_SECRET_KEY";
+pub const SECRET_VARIABLE: &str = "COFFER_SECRET_KEY";
 /// The file with the certificates by which a client trusts a running server.
-pub(crate) const CA_VARIABLE: &str = "COFFER_CA";
+pub const CA_VARIABLE: &str = "COFFER_CA";
 /// Variables of the commands that talk to a running server. They are not settings of a server, but
 /// may be set when one is started from the same shell.
 pub(crate) const REMOTE_VARIABLES: &[&str] =

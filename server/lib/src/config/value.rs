@@ -57,14 +57,14 @@ pub(crate) fn count(text: &str) -> Result<usize, ValueError> {
 }
 
 /// A number of bytes: `65536`, `128Mi`, `0.5 GiB`, `1 MB`.
-pub(crate) fn size(text: &str) -> Result<usize, ValueError> {
+pub fn size(text: &str) -> Result<usize, ValueError> {
     let bytes =
         parse_size(text).map_err(|error| ValueError::Quantity { text: text.to_owned(), error })?;
     usize::try_from(bytes).map_err(|_| ValueError::Overflow(text.to_owned()))
 }
 
 /// Bytes per second: a size, with or without `/s`.
-pub(crate) fn rate(text: &str) -> Result<u64, ValueError> {
+pub fn rate(text: &str) -> Result<u64, ValueError> {
     let size = text.trim_end().strip_suffix("/s").unwrap_or(text);
     parse_size(size).map_err(|error| ValueError::Quantity { text: text.to_owned(), error })
 }
@@ -81,7 +81,7 @@ pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, ValueError> {
 }
 
 /// The key in a file: as text, or the `store.key` that a first start has written to the drive.
-pub(crate) fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, ValueError> {
+pub fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, ValueError> {
     // A `store.key` is binary, but tools add a BOM or a line ending all the same. Its checksum
     // shows which bytes belong to it.
     let unmarked = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::Settings;
 
 /// The region if none is configured.
-pub(crate) const DEFAULT_REGION: &str = "us-east-1";
+pub const DEFAULT_REGION: &str = "us-east-1";
 /// Name of the file within the drive's directory; the engine accepts a file of this name there.
 const FILE: &str = "endpoints";
 /// Its name while it is written.
@@ -35,11 +35,11 @@ const COMMENT: &str = "# Where the running server is reached; `coffer env` reads
 
 /// How a server is reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Endpoints {
+pub struct Endpoints {
     /// The S3 endpoint.
     pub(crate) s3: String,
     /// The URL of the management port.
-    pub(crate) management: String,
+    pub management: String,
     /// The region that signatures name.
     pub(crate) region: String,
     /// The URL that reaches the management port from this machine, if it is known.
@@ -77,13 +77,13 @@ impl Endpoints {
     }
 
     /// The URL through which a command on this machine connects to the management port.
-    pub(crate) fn nearest_management(&self) -> &str {
+    pub fn nearest_management(&self) -> &str {
         self.local.as_deref().unwrap_or(&self.management)
     }
 
     /// Those of the server that runs on this drive; if there is none, those of one that would be
     /// started with these settings.
-    pub(crate) fn find(settings: &Settings, drive: &Path) -> Self {
+    pub fn find(settings: &Settings, drive: &Path) -> Self {
         match read(drive) {
             Ok(Some(found)) => return found,
             Ok(None) => {}
@@ -97,7 +97,7 @@ impl Endpoints {
     }
 
     /// Whether a server runs on this drive, and has said where.
-    pub(crate) fn are_published(drive: &Path) -> bool {
+    pub fn are_published(drive: &Path) -> bool {
         read(drive).is_ok_and(|found| found.is_some())
     }
 

@@ -30,7 +30,7 @@ const FILE: &str = "credentials";
 const TEMPORARY: &str = "credentials.tmp";
 /// Why a credentials file could not be used.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum CredentialsError {
+pub enum CredentialsError {
     /// Not read.
     #[error("cannot read the credentials file {0}")]
     Read(PathBuf, #[source] io::Error),
@@ -49,12 +49,12 @@ pub(crate) enum CredentialsError {
 }
 
 /// The path of a drive's credentials file.
-pub(crate) fn path(drive: &Path) -> PathBuf {
+pub fn path(drive: &Path) -> PathBuf {
     drive.join(FILE)
 }
 
 /// The key in a drive's credentials file; `None` if there is no such file.
-pub(crate) fn read(drive: &Path) -> Result<Option<Credentials>, CredentialsError> {
+pub fn read(drive: &Path) -> Result<Option<Credentials>, CredentialsError> {
     match read_file(&path(drive)) {
         Ok(keys) => Ok(Some(keys)),
         Err(CredentialsError::Read(_, error)) if error.kind() == io::ErrorKind::NotFound => {
@@ -65,7 +65,7 @@ pub(crate) fn read(drive: &Path) -> Result<Option<Credentials>, CredentialsError
 }
 
 /// The key in a file of this form.
-pub(crate) fn read_file(path: &Path) -> Result<Credentials, CredentialsError> {
+pub fn read_file(path: &Path) -> Result<Credentials, CredentialsError> {
     let text = read_text(path).map_err(|error| match error {
         ReadError::Io(error) => CredentialsError::Read(path.to_owned(), error),
         ReadError::Encoding(error) => CredentialsError::Encoding(path.to_owned(), error),

@@ -19,13 +19,13 @@ use crate::host::credentials;
 const SECOND: Duration = Duration::from_secs(1);
 
 /// The first drive on which a server runs, else the first that is there, else the first.
-pub(crate) fn best(drives: &[PathBuf]) -> Option<&Path> {
+pub fn best(drives: &[PathBuf]) -> Option<&Path> {
     let lacks = |it: &&Path| (!Endpoints::are_published(it), !DrivePaths::new(it).id().exists());
     drives.iter().map(PathBuf::as_path).min_by_key(lacks)
 }
 
 /// Directories in a sentence.
-pub(crate) fn names(drives: &[PathBuf]) -> String {
+pub fn names(drives: &[PathBuf]) -> String {
     drives.iter().map(|drive| drive.to_string_lossy()).collect::<Vec<_>>().join(", ")
 }
 

@@ -84,7 +84,7 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
 }
 
 /// Whether one of these drives belongs to a node of a cluster.
-pub(crate) fn any_is_in_a_cluster(drives: &[PathBuf]) -> bool {
+pub fn any_is_in_a_cluster(drives: &[PathBuf]) -> bool {
     let identities = in_parallel(drives.to_vec(), |drive| read_identity(&drive));
     identities.flatten().any(|identity| identity.incompatible & CLUSTER != 0)
 }

@@ -31,7 +31,7 @@ pub(crate) struct Shares {
 
 /// Raises this process's limits on the number of open files and on the size of a file to the maxima
 /// that the system allows.
-pub(crate) fn raise_limits() {
+pub fn raise_limits() {
     for resource in [Resource::Nofile, Resource::Fsize] {
         let mut limit = getrlimit(resource);
         if limit.current != limit.maximum {

@@ -14,7 +14,7 @@ pub(crate) fn check_drive(drive: &Path) -> Result<(), Failure> {
 
 /// Rejects root in the directory of another user, who could not open the files that root leaves
 /// there.
-pub(crate) fn check_folder(folder: &Path) -> Result<(), Failure> {
+pub fn check_folder(folder: &Path) -> Result<(), Failure> {
     let owner = folder.metadata().map_or(0, |folder| folder.uid());
     let is_root = rustix::process::geteuid().is_root();
     if owner == 0 || !is_root || access(folder, Access::WRITE_OK).is_err() {

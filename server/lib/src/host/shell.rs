@@ -11,7 +11,7 @@ use crate::host::address_file::Endpoints;
 use crate::host::credentials;
 
 /// A word as a shell reads it back, in quotes only where it needs them.
-pub(crate) fn quoted(text: &str) -> String {
+pub fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "%+,-./:=@_".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
         text.to_owned()
@@ -21,7 +21,7 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// The lines of `coffer env`.
-pub(crate) fn exports(settings: &Settings, drive: &Path) -> Result<String, Failure> {
+pub fn exports(settings: &Settings, drive: &Path) -> Result<String, Failure> {
     let root = match &settings.root {
         Some(root) => root.clone(),
         None => credentials::read(drive)

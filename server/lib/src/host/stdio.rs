@@ -20,7 +20,7 @@ use std::time::Duration;
 use prometheus_client::metrics::counter::Counter;
 
 /// How long a process that ends waits until its last lines are read.
-pub(crate) const EXIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+pub const EXIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum number of bytes in the queue; only the newest text may exceed it.
 const WAITING_MAX: usize = 4 << 20;
 /// Pause before writing again to a non-blocking stream that is full. Another program may have made
@@ -29,7 +29,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 /// One stream out of the process.
 #[derive(Clone)]
-pub(crate) struct StreamWriter {
+pub struct StreamWriter {
     shared: Arc<Shared>,
 }
 
@@ -62,7 +62,7 @@ enum Next {
 
 impl StreamWriter {
     /// Starts a thread that writes to a stream.
-    pub(crate) fn to(stream: impl AsFd) -> io::Result<Self> {
+    pub fn to(stream: impl AsFd) -> io::Result<Self> {
         // Uses its own descriptor: a blocked write through the standard stream would hold that
         // stream's lock.
         let file = File::from(stream.as_fd().try_clone_to_owned()?);
@@ -80,7 +80,7 @@ impl StreamWriter {
     }
 
     /// Queues whole lines.
-    pub(crate) fn push(&self, lines: impl Into<Vec<u8>>) {
+    pub fn push(&self, lines: impl Into<Vec<u8>>) {
         let lines = lines.into();
         let mut queue = self.shared.lock();
         if queue.bytes + lines.len() > WAITING_MAX {
@@ -99,7 +99,7 @@ impl StreamWriter {
     }
 
     /// Waits until everything is written, but no longer than this.
-    pub(crate) fn flush(&self, timeout: Duration) {
+    pub fn flush(&self, timeout: Duration) {
         let queue = self.shared.lock();
         let pending = |queue: &mut Queue| queue.writing || !queue.lines.is_empty();
         drop(self.shared.emptied.wait_timeout_while(queue, timeout, pending));

@@ -249,7 +249,7 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
 }
 
 /// A warning if parity does not protect against the failure of a disk as it seems to.
-pub(crate) fn shared_devices(all: &Drives) -> Option<String> {
+pub fn shared_devices(all: &Drives) -> Option<String> {
     let names = |slots: &Vec<u16>| slots.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
     let groups: Vec<_> = all.shared_devices.iter().map(names).collect();
     let largest = all.shared_devices.iter().map(Vec::len).max()?;

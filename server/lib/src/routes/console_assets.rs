@@ -11,23 +11,22 @@ use hyper::{HeaderMap, Response, StatusCode};
 use crate::http::body::{ResponseBody, full};
 use crate::http::response;
 
-// `const PACKED: Option<Packed>`, written by `build.rs`.
-include!(concat!(env!("OUT_DIR"), "/console.rs"));
-
-/// What the build script packed.
-#[derive(Clone, Copy)]
-struct Packed {
+/// The console's files, as the crate `coffer-console` embeds them.
+pub struct Packed {
     /// The page.
-    index: &'static [u8],
+    pub index: &'static [u8],
     /// What it loads.
-    assets: &'static [Asset],
+    pub assets: &'static [Asset],
 }
 
 /// A file that the page loads.
-struct Asset {
-    path: &'static str,
-    br: &'static [u8],
-    gz: &'static [u8],
+pub struct Asset {
+    /// The path of its URL.
+    pub path: &'static str,
+    /// Its content, compressed with Brotli.
+    pub br: &'static [u8],
+    /// Its content, compressed with gzip.
+    pub gz: &'static [u8],
 }
 
 /// What the page may load and do: only what comes from this server. WebAssembly needs its own
@@ -38,18 +37,13 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
 
 const ASSETS: &str = "/assets/";
 
-/// The response to a GET or HEAD for a page or a file of the console; `None` if there is none.
-pub(crate) fn respond(path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
-    PACKED?.respond(path, headers)
-}
-
-/// Whether this build has the console.
-pub(crate) const fn is_built() -> bool {
-    PACKED.is_some()
-}
-
 impl Packed {
-    fn respond(self, path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
+    /// The response to a GET or HEAD for a page or a file of the console; `None` if there is none.
+    pub(crate) fn respond(
+        &self,
+        path: &str,
+        headers: &HeaderMap,
+    ) -> Option<Response<ResponseBody>> {
         if path.starts_with(ASSETS) {
             let asset = self.assets.iter().find(|asset| asset.path == path)?;
             return Some(asset.respond(headers));

@@ -77,9 +77,8 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "server",
+        "server/lib",
         &[
-            "tools/console-build",
             "types",
             "storage-engine",
             "runtime",
@@ -88,7 +87,22 @@ const ARROWS: &[(&str, &[&str])] = &[
             "cluster",
             "http-common",
             "s3-gateway",
-            "packages/schema",
+            "packages/registries",
+            "mgmt-api",
+            "mgmt-server",
+        ],
+    ),
+    ("server/console", &["server/lib", "tools/console-build"]),
+    (
+        "cli",
+        &[
+            "server/lib",
+            "types",
+            "storage-engine",
+            "runtime",
+            "access",
+            "connectors",
+            "cluster",
             "packages/types",
             "packages/zig",
             "packages/registries",
@@ -96,6 +110,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "mgmt-server",
         ],
     ),
+    ("server", &["cli", "server/console"]),
     ("tools/simulator", &["cluster", "storage-engine", "types"]),
     ("tests", &[]),
     ("tests/clients/rust", &[]),
@@ -196,7 +211,7 @@ mod tests {
             .with_crate("s3-gateway", "dependencies", &["coffer-access", "bytes"])
             .with_crate("mgmt-api", "dependencies", &["coffer-types"])
             .with_crate("mgmt-server", "dependencies", &["coffer-mgmt-api", "coffer-access"])
-            .with_crate("server", "dependencies", &["coffer-s3-gateway", "coffer-mgmt-server"])
+            .with_crate("server/lib", "dependencies", &["coffer-s3-gateway", "coffer-mgmt-server"])
             .with_crate("tools/benches", "dev-dependencies", &["coffer-s3-gateway"])
     }
 
@@ -247,6 +262,19 @@ mod tests {
         let found = ["mgmt-api/Cargo.toml:5: arrow", "mgmt-api/Cargo.toml:6: arrow"];
         assert_eq!(places(&check(&tree.read()))[..2], found);
         assert_eq!(check(&tree.read()).len(), 3);
+    }
+
+    #[test]
+    fn the_server_depends_neither_on_the_command_line_nor_on_the_console() {
+        let tree = drawn()
+            .with_crate("cli", "dependencies", &["coffer-server-lib"])
+            .with_crate("server/console", "dependencies", &["coffer-server-lib"])
+            .with_crate("server", "dependencies", &["coffer-cli", "coffer-server-console"]);
+        assert_eq!(check(&tree.read()), []);
+        let tree =
+            tree.with_crate("server/lib", "dependencies", &["coffer-cli", "coffer-server-console"]);
+        let found = ["server/lib/Cargo.toml:5: arrow", "server/lib/Cargo.toml:6: arrow"];
+        assert_eq!(places(&check(&tree.read())), found);
     }
 
     #[test]

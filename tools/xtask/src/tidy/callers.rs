@@ -8,7 +8,7 @@ use super::source::{Repository, Source};
 
 /// The files of the endpoint table. The rule applies to repositories that have one.
 pub(super) const TABLE: &str = "mgmt-api/src/table/";
-const CLIENTS: [&str; 2] = ["mgmt-ui/src/", "server/src/cli/remote/"];
+const CLIENTS: [&str; 2] = ["mgmt-ui/src/", "cli/src/remote/"];
 
 pub(super) fn check(repository: &Repository) -> Vec<Finding> {
     let names = ENDPOINTS.iter().map(|line| line.name);
@@ -70,8 +70,8 @@ mod tests {
             )
             .with("mgmt-ui/src/a.rs", "use coffer_mgmt_api::{Called, Line};\n")
             .with("mgmt-ui/src/b.rs", "use crate::parts::Forgotten;\n// Forgotten\n")
-            .with("server/src/cli/remote/c.rs", tests)
-            .with("server/src/d.rs", "use coffer_mgmt_api::Forgotten;\n");
+            .with("cli/src/remote/c.rs", tests)
+            .with("server/lib/src/d.rs", "use coffer_mgmt_api::Forgotten;\n");
         let findings = check_names(&tree.read(), &["Called", "Tested", "Forgotten"]);
         let found =
             ["mgmt-api/src/table/server.rs:3: caller", "mgmt-api/src/table/server.rs:4: caller"];
@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn a_command_is_a_caller_too() {
         let call = "fn f() { call(&coffer_mgmt_api::Called {}); }\n";
-        let tree = Tree::new().with(TABLE, "Called: Get;").with("server/src/cli/remote/a.rs", call);
+        let tree = Tree::new().with(TABLE, "Called: Get;").with("cli/src/remote/a.rs", call);
         assert_eq!(check_names(&tree.read(), &["Called"]), []);
     }
 

@@ -19,6 +19,7 @@ const SHELLS: &[&str] = &[
     "tools/console-build/",
     "runtime/",
     "server/",
+    "cli/",
     // The simulator's command line: it uses arguments, the real clock and threads, but the worlds
     // that it runs use none of them.
     "tools/simulator/src/main.rs",
@@ -218,7 +219,7 @@ mod tests {
             .with("storage-engine/src/drive/open.rs", call)
             .with("storage-engine/src/index/mod.rs", test)
             .with("tools/simulator/src/disk.rs", call)
-            .with("server/src/listener.rs", call);
+            .with("server/lib/src/listener.rs", call);
         assert_eq!(
             places(&check(&tree.read())),
             ["storage-engine/src/drive/open.rs:1: call", "tools/simulator/src/disk.rs:1: call"]

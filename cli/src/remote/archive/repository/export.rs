@@ -10,20 +10,20 @@ use std::path::PathBuf;
 use clap::Args;
 use coffer_mgmt_api::Repository;
 use coffer_package_registries::layout::{MARKER, is_counter, is_upload_state};
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use coffer_types::{BucketName, ObjectKey, RepositoryName};
 use serde::Serialize;
 
 use super::{RepositoryHeader, key_of};
-use crate::cli::output::warn;
-use crate::cli::remote::archive::export::{Output, open_object, warn_if_decrypted};
-use crate::cli::remote::archive::writer::ArchiveWriter;
-use crate::cli::remote::archive::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
-use crate::cli::remote::s3::{Listed, Revision, S3Client};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, Transfer};
-use crate::cli::values::now;
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::output::warn;
+use crate::remote::archive::export::{Output, open_object, warn_if_decrypted};
+use crate::remote::archive::writer::ArchiveWriter;
+use crate::remote::archive::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
+use crate::remote::s3::{Listed, Revision, S3Client};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, Transfer};
+use crate::values::now;
 
 const PASSES_MAX: usize = 100;
 

@@ -9,21 +9,21 @@ use clap::Args;
 use coffer_mgmt_api::{ChangeRepository, CreateRepository, ListRepositories, Repository};
 use coffer_package_registries::layout::{DEFAULT_BUCKET, MARKER, check_prefix};
 use coffer_package_types::SettingsChange;
+use coffer_server::failure::Failure;
 use coffer_types::{BucketName, RepositoryName};
 use hyper::Method;
 use serde::Serialize;
 
 use super::{RepositoryHeader, key_of};
-use crate::cli::remote::archive::Header;
-use crate::cli::remote::archive::import::{
+use crate::remote::archive::Header;
+use crate::remote::archive::import::{
     Importer, create_bucket_if_missing, open_input, report_validity, verify_if_file,
 };
-use crate::cli::remote::archive::reader::ArchiveReader;
-use crate::cli::remote::s3::{S3Client, S3Request};
-use crate::cli::remote::session::{S3Args, Session};
-use crate::cli::remote::transfer::{ConflictArgs, Totals, Transfer};
-use crate::cli::table::joined;
-use crate::failure::Failure;
+use crate::remote::archive::reader::ArchiveReader;
+use crate::remote::s3::{S3Client, S3Request};
+use crate::remote::session::{S3Args, Session};
+use crate::remote::transfer::{ConflictArgs, Totals, Transfer};
+use crate::table::joined;
 
 /// Names the archive that is being imported, so that only the same import can continue there.
 const CLAIM: &str = ".coffer/import";

@@ -9,12 +9,12 @@ mod export;
 mod import;
 
 use coffer_package_types::RepositorySettings;
+use coffer_server::failure::Failure;
 use coffer_types::{ObjectKey, PackageFormat, RepositoryName};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::export::RepositoryExportArgs;
 pub(crate) use self::import::RepositoryImportArgs;
-use crate::failure::Failure;
 
 /// The exported repository, in the header of its archive.
 #[derive(Debug, Serialize, Deserialize)]

@@ -12,11 +12,11 @@ mod tests;
 use std::path::Path;
 
 use coffer_mgmt_api::{SetCors, SetLifecycle, SetWebsite};
+use coffer_server::failure::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::cli::prompt::{input_name, read_input};
-use crate::failure::Failure;
+use crate::prompt::{input_name, read_input};
 
 /// Why a file is not a configuration.
 #[derive(Debug, thiserror::Error)]

@@ -11,20 +11,20 @@ use bytes::{Buf, Bytes};
 use clap::Args;
 use coffer_connectors::http::Response;
 use coffer_mgmt_api::{GetEventBatch, RepositoryBlob};
+use coffer_server::failure::Failure;
+use coffer_server::units::{bytes, count};
 use coffer_types::RepositoryName;
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
 
 use super::{BLOBS, DIGEST_PREFIX, END_NAME, End, FORMAT_VERSION, HEADER_NAME, Header, batch_name};
-use crate::cli::output::{json, note};
-use crate::cli::remote::client::Client;
-use crate::cli::remote::interrupt::Interrupt;
-use crate::cli::remote::new_file::{NewFile, follow_link, open_stream};
-use crate::cli::remote::registry::{RegistryArgs, repository};
-use crate::cli::remote::runtime;
-use crate::cli::values::now;
-use crate::failure::Failure;
-use crate::units::{bytes, count};
+use crate::output::{json, note};
+use crate::remote::client::Client;
+use crate::remote::interrupt::Interrupt;
+use crate::remote::new_file::{NewFile, follow_link, open_stream};
+use crate::remote::registry::{RegistryArgs, repository};
+use crate::remote::runtime;
+use crate::values::now;
 
 /// How long a download may stall.
 const CHUNK_TIMEOUT: Duration = Duration::from_mins(1);

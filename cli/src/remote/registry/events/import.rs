@@ -8,6 +8,8 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use clap::Args;
 use coffer_mgmt_api::{ApplyEventBatch, BATCH_BODY_MAX, RepositoryBlob};
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
 use coffer_types::RepositoryName;
 use futures::channel::mpsc;
 use futures::future::try_join;
@@ -17,13 +19,11 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
 
 use super::{BLOBS, DIGEST_PREFIX, END_NAME, End, FORMAT_VERSION, HEADER_NAME, batch_name};
-use crate::cli::prompt::is_standard_stream;
-use crate::cli::remote::client::Client;
-use crate::cli::remote::registry::{RegistryArgs, STEP_TIMEOUT, repository};
-use crate::cli::remote::runtime;
-use crate::cli::terminal::escape;
-use crate::failure::Failure;
-use crate::units::count;
+use crate::prompt::is_standard_stream;
+use crate::remote::client::Client;
+use crate::remote::registry::{RegistryArgs, STEP_TIMEOUT, repository};
+use crate::remote::runtime;
+use crate::terminal::escape;
 
 const CHUNK: u64 = 256 << 10;
 

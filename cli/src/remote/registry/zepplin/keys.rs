@@ -5,13 +5,13 @@ use std::net::IpAddr;
 use coffer_connectors::endpoint::Endpoint;
 use coffer_mgmt_api::{ChangeRepository, SetAlias};
 use coffer_package_types::SignaturePolicy;
+use coffer_server::failure::Failure;
 use coffer_types::quantity::parse_size;
 use hyper::Uri;
 use serde::Serialize;
 
 use super::source::Entry;
-use crate::cli::terminal::one_line;
-use crate::failure::Failure;
+use crate::terminal::one_line;
 
 /// What became of a key.
 #[derive(Serialize)]

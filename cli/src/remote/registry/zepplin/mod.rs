@@ -9,13 +9,13 @@ mod source;
 use std::path::Path;
 
 use coffer_mgmt_api::{CreateRepository, DeleteRepository, LeftObjects, SetAlias};
+use coffer_server::failure::Failure;
 use coffer_types::PackageFormat;
 use serde_json::json;
 
 use self::keys::{Disposition, Translation};
 use super::repositories::with_setup;
 use super::{RegistryArgs, one_line};
-use crate::failure::Failure;
 
 impl RegistryArgs {
     pub(super) fn create_from_zepplin(

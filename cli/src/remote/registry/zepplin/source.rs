@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use coffer_server::failure::Failure;
 use toml::{Table, Value};
 
-use crate::cli::prompt::{input_name, read_input};
-use crate::failure::Failure;
+use crate::prompt::{input_name, read_input};
 
 const FILE_VARIABLE: &str = "ZEPPLIN_CONFIG_FILE";
 /// Zepplin's variables, some of which lack its prefix.

@@ -24,25 +24,27 @@ const HEAD_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What the user knows to be harmless.
 #[derive(Clone, Copy)]
-pub(crate) struct Accepted {
+pub struct Accepted {
     /// The oldest files are not given.
-    pub(crate) partial: bool,
+    pub partial: bool,
     /// The store does not know some lines.
-    pub(crate) unconfirmed: bool,
+    pub unconfirmed: bool,
 }
 
 /// The result of a verification.
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Report {
-    pub(crate) lines: u64,
+pub struct Report {
+    /// The lines in all files.
+    pub lines: u64,
     /// The lines that a stored head vouches for.
-    pub(crate) confirmed_lines: u64,
+    pub confirmed_lines: u64,
     /// The entries that gap lines declare as lost.
-    pub(crate) lost_entries: u64,
+    pub lost_entries: u64,
     /// Empty if the files are intact.
-    pub(crate) problems: Vec<String>,
-    pub(crate) notes: Vec<String>,
+    pub problems: Vec<String>,
+    /// Findings that do not fail the verification.
+    pub notes: Vec<String>,
 }
 
 impl Report {
@@ -77,10 +79,10 @@ impl Report {
 }
 
 /// Verifies files that a server may still be writing.
-pub(crate) fn verify(
+pub fn verify(
     files: &[PathBuf],
     accepted: Accepted,
-    read_heads: impl Fn() -> Result<Vec<AuditFileHead>, Failure>,
+    read_heads: &dyn Fn() -> Result<Vec<AuditFileHead>, Failure>,
 ) -> Result<Report, Failure> {
     // Lines are durable before their head is stored, so files that are read later must have it.
     let mut heads = read_heads()?;
@@ -166,7 +168,7 @@ fn last_seq_before(runs: &Runs, node: &str, seq: u64) -> Option<u64> {
 fn skip_new_lines(
     head: &AuditFileHead,
     runs: &mut Runs,
-    read_heads: impl Fn() -> Result<Vec<AuditFileHead>, Failure>,
+    read_heads: &dyn Fn() -> Result<Vec<AuditFileHead>, Failure>,
     report: &mut Report,
 ) -> Result<(), Failure> {
     let mut by_prev: BTreeMap<_, _> = runs.values().map(|run| (&run.first.prev, run)).collect();

@@ -96,7 +96,7 @@ impl Running {
             drive: drives.first().unwrap_or(&settings.drives[0]),
             others: drives.len().saturating_sub(1),
             endpoints,
-            console: console_access(store, &endpoints.management).await,
+            console: console_access(store, handlers).await,
             key: RootKeySource::of(settings, is_ephemeral.then_some(&store.root_key)),
             is_ephemeral,
             exposed: exposed(settings),

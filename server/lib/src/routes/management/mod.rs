@@ -30,9 +30,10 @@ use crate::observability::access_log::Exchange;
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
 use crate::routes::cluster::Router;
+use crate::routes::console_assets::Packed;
+use crate::routes::console_s3;
 use crate::routes::s3::{Backend, S3Handler};
 use crate::routes::status_page::{self, Addresses};
-use crate::routes::{console_assets, console_s3};
 
 /// Paths that are answered under any host name: orchestrators and Prometheus use names of their
 /// own, and these responses contain neither names nor contents of what is stored.
@@ -69,7 +70,6 @@ struct OpenApi {
 }
 
 /// The settings of the management handler.
-#[derive(Clone, Debug)]
 pub(crate) struct ManagementConfig {
     /// How slowly a client may send a body.
     pub(crate) body_limits: BodyLimits,
@@ -79,6 +79,8 @@ pub(crate) struct ManagementConfig {
     pub(crate) client_resolver: Arc<ClientResolver>,
     /// Names that the port answers to.
     pub(crate) names: AllowedHosts,
+    /// `None` in a build without the console.
+    pub(crate) console: Option<&'static Packed>,
 }
 
 impl<F: Backend> ManagementHandler<F> {
@@ -171,7 +173,7 @@ impl<F: Backend> ManagementHandler<F> {
             response.headers_mut().insert(header::ALLOW, allowed);
             return response;
         }
-        let console = || if reads { console_assets::respond(path, headers) } else { None };
+        let console = || self.config.console.filter(|_| reads)?.respond(path, headers);
         match path {
             "/" => console()
                 .unwrap_or_else(|| status_page::respond(&self.lifecycle.health(), &self.addresses)),
@@ -282,6 +284,7 @@ mod tests {
             first_request: 7,
             client_resolver,
             names: AllowedHosts::default(),
+            console: None,
         };
         let port = ManagementHandler::new(
             Arc::new(s3),

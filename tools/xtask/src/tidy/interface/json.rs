@@ -13,7 +13,8 @@ use super::{is_punct, split, string};
 use crate::tidy::source::{Repository, Source};
 
 const ENDPOINTS: &str = "mgmt-api/src/endpoint.rs";
-const SHARED: [&str; 4] = ["mgmt-api/src/", "packages/types/src/", "types/src/", "server/src/"];
+const SHARED: [&str; 5] =
+    ["mgmt-api/src/", "packages/types/src/", "types/src/", "cli/src/", "server/lib/src/"];
 
 /// A document that is not the body of an endpoint.
 struct Document {
@@ -25,19 +26,11 @@ struct Document {
 
 const DOCUMENTS: [Document; 6] = [
     Document { label: "problem", place: "mgmt-api/src/", name: "Problem" },
-    Document { label: "/healthz", place: "server/src/observability/health", name: "Health" },
+    Document { label: "/healthz", place: "server/lib/src/observability/health", name: "Health" },
     Document { label: "coffer api --json", place: ENDPOINTS, name: "Line" },
-    Document { label: "coffer check --json", place: "server/src/", name: "CheckReport" },
-    Document {
-        label: "coffer empty --json",
-        place: "server/src/cli/remote/empty",
-        name: "EmptyReport",
-    },
-    Document {
-        label: "coffer status --json",
-        place: "server/src/cli/remote/status",
-        name: "Status",
-    },
+    Document { label: "coffer check --json", place: "server/lib/src/", name: "CheckReport" },
+    Document { label: "coffer empty --json", place: "cli/src/remote/empty", name: "EmptyReport" },
+    Document { label: "coffer status --json", place: "cli/src/remote/status", name: "Status" },
 ];
 
 /// Lines such as `GET /api/v1/me 200 .server.region string`.

@@ -3,7 +3,7 @@
 use super::{LayeredCrate, Layers};
 
 pub(super) const CRATE: LayeredCrate =
-    LayeredCrate { src: "server/src/", root: "main.rs", layers: LAYERS };
+    LayeredCrate { src: "server/lib/src/", root: "lib.rs", layers: LAYERS };
 
 const LAYERS: Layers = &[
     &["failure", "text_file", "units"],

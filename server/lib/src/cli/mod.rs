@@ -1,0 +1,91 @@
+//! The entry points for the command line: loading the settings, serving, and work on a store or a
+//! backup without a server. Arguments and output belong to the crate `coffer-cli`.
+//!
+//! These functions block and are not generic. So the engine's futures are compiled here, with
+//! optimisation, and not again in the command line.
+
+mod banner;
+pub mod local_backup;
+pub mod offline;
+pub mod restore;
+pub mod serve;
+
+use std::path::{Path, PathBuf};
+
+use coffer_mgmt_api::Setting;
+
+use crate::config::{self, DEFAULT_DRIVE, Flags, Loaded};
+use crate::failure::Failure;
+use crate::host::cluster_key;
+use crate::host::stdio::StreamWriter;
+use crate::http::tls::Certificate;
+use crate::observability::logging;
+
+/// Loads the settings, and starts the log that they describe.
+pub fn load_and_log(flags: &Flags, log: &StreamWriter) -> Result<Loaded, Failure> {
+    let loaded = load(flags)?;
+    begin_log(&loaded, log)?;
+    Ok(loaded)
+}
+
+/// Loads the settings from the flags, the environment and the file.
+pub fn load(flags: &Flags) -> Result<Loaded, Failure> {
+    config::load(flags, std::env::vars_os())
+        .map_err(|problems| Failure::usage(config::lines(&problems)))
+}
+
+/// As [`load_and_log`], but also returns the drive that has the server's own files.
+pub fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf), Failure> {
+    let mut loaded = load(flags)?;
+    begin_log(&loaded, log)?;
+    let drives = &mut loaded.settings.drives;
+    if drives.is_empty() && Path::new(DEFAULT_DRIVE).is_dir() {
+        drives.push(DEFAULT_DRIVE.into());
+    }
+    let unnamed = || Failure::usage("specify the data directory, for example ./data");
+    let drive = crate::host::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
+    Ok((loaded, drive))
+}
+
+fn begin_log(loaded: &Loaded, log: &StreamWriter) -> Result<(), Failure> {
+    logging::begin(&loaded.settings, log).map_err(|error| Failure::from_error(&error))?;
+    for warning in &loaded.warnings {
+        tracing::warn!("{warning}");
+    }
+    Ok(())
+}
+
+/// Validates the settings and the files that they name, and lists the effective values.
+pub fn config_check(flags: &Flags) -> Result<String, Failure> {
+    let loaded = config::load(flags, std::env::vars_os())
+        .map_err(|problems| Failure::found(config::lines(&problems)))?;
+    if let Some(files) = loaded.settings.tls.clone() {
+        Certificate::load(files)
+            .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
+    }
+    if let Some(acme) = &loaded.settings.acme {
+        crate::acme::authority(acme).map_err(|error| Failure::found(error.to_string()))?;
+    }
+    if let Some(cluster) = &loaded.settings.cluster {
+        cluster_key::read(&cluster.key_file).map_err(|error| Failure::found(error.to_string()))?;
+    }
+    let mut lines = vec![match &loaded.file {
+        Some(file) => format!("{} is valid. Effective settings:", file.display()),
+        None => "No configuration file. Effective settings:".to_owned(),
+    }];
+    lines.push(format!("  {:<24} {:<28} SOURCE", "SETTING", "VALUE"));
+    lines.extend(loaded.settings.shown.iter().map(|Setting { key, value, source, .. }| {
+        let origin = source.as_deref().unwrap_or("default");
+        let value = if value.is_empty() { "(not set)" } else { value };
+        format!("  {key:<24} {value:<28} {origin}")
+    }));
+    lines.extend(
+        loaded
+            .settings
+            .bootstrap_accounts
+            .iter()
+            .map(|account| format!("  account {:<16} {}", account.name.as_str(), account.id)),
+    );
+    lines.extend(loaded.warnings.iter().map(|warning| format!("warning: {warning}")));
+    Ok(lines.join("\n") + "\n")
+}
