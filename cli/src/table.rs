@@ -16,17 +16,17 @@ pub(crate) fn table<const COLUMNS: usize>(
     header: [&str; COLUMNS],
     rows: impl IntoIterator<Item = [String; COLUMNS]>,
 ) -> String {
-    aligned([header.map(str::to_owned)].into_iter().chain(rows))
+    aligned(Some(&header), &mut rows.into_iter().map(Vec::from))
 }
 
 /// A table whose columns are only known at run time.
 pub(crate) fn dynamic_table(header: &[String], rows: &[Vec<String>]) -> String {
-    aligned([header.to_vec()].into_iter().chain(rows.iter().cloned()))
+    aligned(None, &mut [header.to_vec()].into_iter().chain(rows.iter().cloned()))
 }
 
 /// One line per field: its label and its value.
 pub(crate) fn details<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> String {
-    aligned(fields.into_iter().map(|(label, value)| [format!("{label}:"), value]))
+    aligned(None, &mut fields.into_iter().map(|(label, value)| vec![format!("{label}:"), value]))
 }
 
 /// Values separated by commas.
@@ -44,10 +44,12 @@ pub(crate) fn yes_or_no(value: bool) -> String {
     if value { "Yes" } else { "No" }.to_owned()
 }
 
-fn aligned(rows: impl Iterator<Item = impl IntoIterator<Item = String>>) -> String {
+/// Not generic, because every table has an iterator type of its own.
+fn aligned(header: Option<&[&str]>, rows: &mut dyn Iterator<Item = Vec<String>>) -> String {
+    let header = header.map(|names| names.iter().copied().map(str::to_owned).collect());
     let mut table = Table::new();
     table.load_preset(NOTHING);
-    for row in rows {
+    for row in header.into_iter().chain(rows) {
         let shown = |cell: String| if cell.is_empty() { EMPTY.into() } else { escape(&cell) };
         table.add_row(row.into_iter().map(shown).collect::<Vec<_>>());
     }

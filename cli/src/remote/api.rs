@@ -50,7 +50,7 @@ pub(crate) fn api(args: &ApiArgs) -> Result<(), Failure> {
     check_path(path)?;
     let body = read_body(args.body.as_deref(), io::stdin())?;
     let client = args.remote.client()?;
-    match runtime()?.block_on(client.send(method, path, body)) {
+    match client.send_blocking(&runtime()?, method, path, body) {
         Ok(answer) if answer.is_empty() => Ok(()),
         Ok(answer) => {
             print(&(escape_json(&String::from_utf8_lossy(&answer)) + "\n"))?;

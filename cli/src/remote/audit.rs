@@ -68,7 +68,7 @@ pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
     let mut header =
         (!json).then(|| columns(["TIME", "USER", "ADDRESS", "ACTION", "RESOURCE"]) + "\n");
     loop {
-        let page = runtime.block_on(client.call(&(), &list))?;
+        let page = client.call(&runtime, &(), &list)?;
         let lines = page.entries.iter().take(left).map(if json { output::json } else { as_text });
         let printed = print_page(&header.take().into_iter().chain(lines).collect::<String>())?;
         left = left.saturating_sub(page.entries.len());

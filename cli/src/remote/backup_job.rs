@@ -60,7 +60,7 @@ impl JobArgs {
     /// because its S3 endpoint must not be replaced by one that is only looked at.
     pub(super) fn is_local(&self) -> Result<bool, Failure> {
         let (None, Ok(client)) = (&self.s3_url, self.server.client()) else { return Ok(true) };
-        let asked = runtime()?.block_on(client.call(&(), &GetBackupState {}));
+        let asked = client.call(&runtime()?, &(), &GetBackupState {});
         Ok(asked.is_err_and(|error| error.is_transient()))
     }
 
@@ -136,7 +136,7 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failu
     while job.state == JobState::Running {
         line.show(&job.message);
         tokio::time::sleep(POLL_INTERVAL).await;
-        let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
+        let jobs = client.call_async(&(), &GetBackupState {}).await?.jobs;
         job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
             Failure::failed(
                 "the server was restarted, or its cluster has a new leader: run the command again \

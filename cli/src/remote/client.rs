@@ -13,8 +13,8 @@ use coffer_mgmt_api::signature::{
     BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, TOKEN_HEADER, Unsigned, hash,
 };
 use coffer_mgmt_api::{
-    CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, NO_SUCH_BLOB, PROBLEM_TYPE, Problem, RepositoryBlob,
-    body, has_fields, target,
+    CONSOLE_ACTS, CONSOLE_HEADER, Endpoint, JSON_TYPE, NO_SUCH_BLOB, PROBLEM_TYPE, Problem,
+    RepositoryBlob, body, has_fields, target,
 };
 use coffer_runtime::SystemClock;
 use coffer_types::{Clock, RepositoryName};
@@ -22,6 +22,7 @@ use futures::Stream;
 use hyper::body::Bytes;
 use hyper::header::{self, HeaderValue};
 use hyper::{Request, StatusCode};
+use tokio::runtime::Runtime;
 
 use super::call_error::CallError;
 
@@ -73,26 +74,52 @@ impl Client {
         Self { timeout, ..self }
     }
 
-    /// Calls an endpoint.
-    pub(super) async fn call<E: coffer_mgmt_api::Endpoint>(
+    /// Calls an endpoint, and blocks until it has responded.
+    ///
+    /// This function is compiled once per endpoint, so it only encodes and decodes.
+    pub(super) fn call<E: Endpoint>(
+        &self,
+        runtime: &Runtime,
+        at: &E::At,
+        request: &E,
+    ) -> Result<E::Answer, CallError> {
+        let method = E::LINE.method.as_str();
+        self.decode::<E>(&self.send_blocking(
+            runtime,
+            method,
+            &target(at, request),
+            body(request),
+        )?)
+    }
+
+    /// As [`Self::call`], for callers that wait for something else at the same time.
+    pub(super) async fn call_async<E: Endpoint>(
         &self,
         at: &E::At,
         request: &E,
     ) -> Result<E::Answer, CallError> {
-        let path = target(at, request);
-        let answer = self.send(E::LINE.method.as_str(), &path, body(request)).await?;
-        let answer = if has_fields::<E::Answer>() { &answer[..] } else { b"null" };
+        let method = E::LINE.method.as_str();
+        self.decode::<E>(&self.send(method, &target(at, request), body(request)).await?)
+    }
+
+    fn decode<E: Endpoint>(&self, body: &[u8]) -> Result<E::Answer, CallError> {
+        let body = if has_fields::<E::Answer>() { body } else { b"null" };
         // An endpoint of Coffer, but of another version.
-        serde_json::from_slice(answer).map_err(|_| self.not_management_api(E::LINE.status))
+        serde_json::from_slice(body).map_err(|_| self.not_management_api(E::LINE.status))
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.
-    pub(super) async fn send(
+    pub(super) fn send_blocking(
         &self,
+        runtime: &Runtime,
         method: &str,
         path: &str,
         body: Vec<u8>,
     ) -> Result<Bytes, CallError> {
+        runtime.block_on(self.send(method, path, body))
+    }
+
+    async fn send(&self, method: &str, path: &str, body: Vec<u8>) -> Result<Bytes, CallError> {
         let mut request = self.signed(method, path, &hash(&body))?;
         if !body.is_empty() {
             request.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(JSON_TYPE));

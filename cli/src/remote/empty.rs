@@ -71,7 +71,7 @@ pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     args.confirmation.check_possible()?;
     // Everything that is written after this call is kept. A wrong key or a missing bucket also
     // shows here, before the user is asked for confirmation.
-    let Sweeps { up_to, .. } = runtime.block_on(client.call(&target.bucket, &ListSweeps {}))?;
+    let Sweeps { up_to, .. } = client.call(&runtime, &target.bucket, &ListSweeps {})?;
     let warning = format!(
         "This permanently deletes {}, with all versions and incomplete multipart uploads. Objects \
          written from now on are kept.",
@@ -80,7 +80,7 @@ pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     args.confirmation.ask_for_name(&warning, target.bucket.as_str())?;
     let begun = Instant::now();
     let ask = EmptyBucket { prefix: target.prefix.clone(), up_to: Some(up_to) };
-    let emptied = runtime.block_on(client.call(&target.bucket, &ask))?;
+    let emptied = client.call(&runtime, &target.bucket, &ask)?;
     if !args.json {
         print(&format!("Deleted {}.\n", target.describe()))?;
     }
@@ -134,7 +134,7 @@ async fn follow(
     while let Some(sweep) = target.sweep(&sweeps) {
         progress.show(&line(sweep));
         tokio::time::sleep(POLL_INTERVAL).await;
-        match client.call(&target.bucket, &ListSweeps {}).await {
+        match client.call_async(&target.bucket, &ListSweeps {}).await {
             Ok(answer) => {
                 last_response = Instant::now();
                 sweeps = answer.sweeps;

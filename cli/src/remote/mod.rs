@@ -110,7 +110,7 @@ impl RemoteArgs {
         &self,
         request: &E,
     ) -> Result<E::Answer, Failure> {
-        Ok(runtime()?.block_on(self.client()?.call(&(), request))?)
+        Ok(self.client()?.call(&runtime()?, &(), request)?)
     }
 
     fn client(&self) -> Result<Client, Failure> {

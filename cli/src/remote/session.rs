@@ -69,14 +69,21 @@ impl Session {
         json: bool,
         command: impl FnOnce(&Self) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
+        let session = Self::connect(server, json)?;
+        session.finish(command(&session))
+    }
+
+    fn connect(server: RemoteArgs, json: bool) -> Result<Self, Failure> {
         let client = server.client()?;
         // The worker transfers data while the command reads and writes files.
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.map_err(|error| Failure::from_error(&error))?;
-        let interrupt = Interrupt::default();
-        let session = Session { client, runtime, interrupt, server, json };
-        let result = command(&session);
-        if let (Err(failure), Some(code)) = (&result, session.interrupt.exit_code()) {
+        Ok(Self { client, runtime, interrupt: Interrupt::default(), server, json })
+    }
+
+    /// Exits with the code of the signal, if one has made the command fail.
+    fn finish(&self, result: Result<(), Failure>) -> Result<(), Failure> {
+        if let (Err(failure), Some(code)) = (&result, self.interrupt.exit_code()) {
             note(&format!("coffer: {failure}"));
             std::process::exit(code);
         }
@@ -88,7 +95,7 @@ impl Session {
         at: &E::At,
         request: &E,
     ) -> Result<E::Answer, CallError> {
-        self.runtime.block_on(self.client.call(at, request))
+        self.client.call(&self.runtime, at, request)
     }
 
     /// Collects a whole list. `split` returns a page's items, and the request for the next page.

@@ -22,7 +22,7 @@ pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Re
     let key =
         credentials::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
     let client = local_client(settings, drive, key, ca)?;
-    let asked = runtime()?.block_on(client.call(&(), &CreateSignInLink {}));
+    let asked = client.call(&runtime()?, &(), &CreateSignInLink {});
     let link = asked.map_err(|error| match error {
         // Its own advice is for commands that can be given the URL.
         CallError::Unreachable(url, why) => Failure::failed(format!(

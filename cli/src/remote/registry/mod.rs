@@ -318,26 +318,27 @@ impl RegistryArgs {
     }
 
     fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
-        Ok(runtime()?.block_on(self.server.client()?.call(at, request))?)
+        Ok(self.server.client()?.call(&runtime()?, at, request)?)
     }
 
     /// Calls an endpoint that may read a whole repository.
     fn call_slow<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
         let client = self.server.client()?.with_timeout(STEP_TIMEOUT);
-        Ok(runtime()?.block_on(client.call(at, request))?)
+        Ok(client.call(&runtime()?, at, request)?)
     }
 
     /// Prints a response. `text` must pass whatever a publisher wrote through [`one_line`]; this
     /// only makes sure that no other control character than its own line breaks is left.
     fn print(&self, answer: &impl Serialize, text: impl FnOnce() -> String) -> Result<(), Failure> {
-        if self.json {
-            return output::print(&output::json(answer));
-        }
-        output::print(&text().split('\n').map(one_line).collect::<Vec<_>>().join("\n"))
+        output::print(&if self.json { output::json(answer) } else { printable_lines(&text()) })
     }
 
     /// Says that something without a response is done.
     fn done(&self, sentence: &str) -> Result<(), Failure> {
         self.print(&serde_json::json!({"done": sentence}), || one_line(sentence) + "\n")
     }
+}
+
+fn printable_lines(text: &str) -> String {
+    text.split('\n').map(one_line).collect::<Vec<_>>().join("\n")
 }

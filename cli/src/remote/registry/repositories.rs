@@ -117,7 +117,7 @@ impl RegistryArgs {
         let (runtime, client) = (runtime()?, self.server.client()?.with_timeout(STEP_TIMEOUT));
         let (mut sum, mut line) = (Checked::default(), ProgressLine::new());
         loop {
-            let done = runtime.block_on(client.call(name, &step(sum.next.take())))?;
+            let done = client.call(&runtime, name, &step(sum.next.take()))?;
             (sum.packages, sum.objects) =
                 (sum.packages + done.packages, sum.objects + done.objects);
             (sum.bytes, sum.next) = (sum.bytes + done.bytes, done.next);

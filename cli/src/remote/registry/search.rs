@@ -164,7 +164,7 @@ impl RegistryArgs {
         let is_plain =
             !args.mine && args.sort.is_none() && args.offset == 0 && args.limit == DEFAULT_LIMIT;
         let client = self.server.client()?.with_timeout(STEP_TIMEOUT);
-        let response = runtime()?.block_on(client.call(&(), &request));
+        let response = client.call(&runtime()?, &(), &request);
         let found = match response {
             // Scripts pass any text, and without options only the text can be at fault.
             Err(CallError::Problem(problem)) if problem.status == 400 && is_plain => {

@@ -184,7 +184,8 @@ impl Export<'_> {
     fn add_batch(&mut self, name: &str) -> Result<Outline, Failure> {
         let request = GetEventBatch { after: self.totals.position, limit: None };
         for _ in 0..ATTEMPTS {
-            let text = self.server.wait(self.server.client.call(self.repository, &request))??.batch;
+            let text =
+                self.server.wait(self.server.client.call_async(self.repository, &request))??.batch;
             let outline: Outline = serde_json::from_str(&text).map_err(|_| {
                 Failure::failed("the server's events have an unknown format: use its version")
             })?;

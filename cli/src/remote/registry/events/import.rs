@@ -151,7 +151,7 @@ impl Import<'_> {
 
     fn apply(&mut self, batch: String) -> Result<(), Failure> {
         let request = ApplyEventBatch { batch, restart: self.args.restart && self.batches == 0 };
-        let result = self.runtime.block_on(self.client.call(&self.args.name, &request))?;
+        let result = self.client.call(&self.runtime, &self.args.name, &request)?;
         self.batches += 1;
         self.totals.applied += result.applied;
         self.totals.duplicates += result.duplicates;
