@@ -6,6 +6,7 @@ pub mod conditions;
 mod gather;
 pub mod metadata;
 pub mod paced;
+pub mod slots;
 pub mod zip;
 
 pub use gather::Gathered;

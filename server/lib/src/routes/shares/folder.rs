@@ -1,6 +1,7 @@
 //! A shared folder: its listing as a page or as JSON, and its zip archive.
 
-use coffer_access::share::{Archive, FolderEntry, FolderPage, Visit, VisitError};
+use coffer_access::share::{Archive, FolderEntry, FolderPage, ShareId, Visit, VisitError};
+use coffer_http_common::slots::{SlotLimits, Slots};
 use coffer_http_common::yield_now;
 use coffer_http_common::zip::{self, ENTRIES_MAX, NAME_BYTES_MAX, ZipEntry, ZipError};
 use coffer_types::printable::escape_json;
@@ -12,12 +13,14 @@ use super::cursor::Cursors;
 use super::download::{attachment, streamed};
 use super::link::{LinkRequest, last_segment};
 use super::rejection::Rejection;
-use super::slots::ArchiveSlots;
 use super::{Outcome, pages};
 use crate::http::response;
 
 /// The most pages that are listed for one archive. Hidden files also take time to list.
 const ARCHIVE_PAGES_MAX: usize = 1_000;
+/// The most archives that are sent at once. Each holds the names of all its files in memory. The
+/// lower limits leave room for others when the visitors of one link, or of one account, stall.
+pub(super) const ARCHIVES: SlotLimits = SlotLimits { per_user: 8, per_account: 16, total: 32 };
 
 /// Responds with one page of `folder`.
 pub(super) async fn list(
@@ -61,9 +64,10 @@ pub(super) async fn archive(
     request: &LinkRequest<'_>,
     visit: Visit,
     folder: String,
-    slots: &ArchiveSlots,
+    slots: &Slots<ShareId>,
 ) -> Outcome {
-    let slot = slots.acquire(visit.share()).ok_or(VisitError::Busy)?;
+    let share = visit.share();
+    let slot = slots.take(share.bucket_owner, share.id()).ok_or(VisitError::Busy)?;
     // Listing comes first, so that a folder that is too large gets an error and uses nothing up.
     let paths = all_paths(&visit, &folder).await?;
     let shared = last_segment(visit.share().scope.path(), "shared");

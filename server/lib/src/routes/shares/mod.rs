@@ -18,16 +18,16 @@ pub(super) mod html;
 mod link;
 mod pages;
 mod rejection;
-mod slots;
 mod unlock;
 mod upload;
 
 use std::sync::Arc;
 
-use coffer_access::share::{Scope, Shares, Visit, VisitError};
+use coffer_access::share::{Scope, ShareId, Shares, Visit, VisitError};
 use coffer_access::{ApiHeaders, Client, Sent};
 use coffer_http_common::budget::Budget;
 use coffer_http_common::paced::{Paced, Pacer};
+use coffer_http_common::slots::Slots;
 use coffer_runtime::TokioRuntime;
 use coffer_types::{Clock, RequestId};
 use http_body_util::BodyExt;
@@ -38,7 +38,6 @@ use self::cursor::Cursors;
 use self::link::LinkRequest;
 use self::rejection::Rejection;
 pub(crate) use self::rejection::ShareErrorCode;
-use self::slots::ArchiveSlots;
 use crate::http::body::{RequestBody, ResponseBody};
 use crate::observability::access_log::Operation;
 
@@ -68,7 +67,7 @@ pub(crate) struct ShareSite {
     shares: Shares,
     budget: Arc<Budget>,
     clock: Arc<dyn Clock>,
-    archive_slots: ArchiveSlots,
+    archive_slots: Slots<ShareId>,
     cursors: Cursors,
 }
 
@@ -79,7 +78,7 @@ impl ShareSite {
             shares,
             budget,
             clock,
-            archive_slots: ArchiveSlots::default(),
+            archive_slots: Slots::new(folder::ARCHIVES),
             cursors: Cursors::new(),
         }
     }
