@@ -1,14 +1,14 @@
 //! The status page of a build without the console: plain HTML, nothing loaded from elsewhere, every
 //! value escaped. Everybody may see it, so it has no names of what is stored.
 
-use std::fmt::Write;
-
 use hyper::header::{self, HeaderValue};
 use hyper::{Response, StatusCode};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::http::body::ResponseBody;
 use crate::http::response;
 use crate::observability::health::{Health, State};
+use crate::routes::shares::html::Escaped;
 use crate::units::bytes;
 
 /// The address of the S3 port, which the page shows.
@@ -20,9 +20,7 @@ pub(crate) struct Addresses {
     pub(crate) tls: bool,
 }
 
-const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-<title>Coffer</title>\n<style>\n\
+const STYLE: &str = "\
 :root { color-scheme: light dark; }\n\
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 44rem; margin: 3rem auto; padding: 0 \
 1rem; }\n\
@@ -34,12 +32,7 @@ code, pre { font-family: ui-monospace, monospace; font-size: .95em; }\n\
 pre { padding: .8rem 1rem; border: 1px solid; border-radius: 6px; overflow-x: auto; }\n\
 .state { display: inline-block; padding: 0 .6rem; border: 2px solid; border-radius: 1rem; }\n\
 .bad { font-weight: bold; }\n\
-</style>\n</head>\n<body>\n<main>\n";
-const FOOT: &str = "<p><a href=\"/healthz\">healthz</a> · <a href=\"/readyz\">readyz</a> · \
-<a href=\"/livez\">livez</a> · <a href=\"/metrics\">metrics</a></p>\n</main>\n</body>\n</html>\n";
-
-const NO_CONSOLE: &str = "<p>This build has no console: it was built with \
-<code>--no-default-features</code>.</p>\n";
+";
 
 /// The page as a response. Its content security policy blocks everything from other sources.
 pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<ResponseBody> {
@@ -53,7 +46,6 @@ pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<Respon
 }
 
 fn render(health: &Health, addresses: &Addresses) -> String {
-    let mut page = String::from(HEAD);
     let state = match health.state {
         State::Starting => "Starting: replaying the write-ahead log",
         State::Serving => "Healthy",
@@ -61,110 +53,103 @@ fn render(health: &Health, addresses: &Addresses) -> String {
         State::Failed => "Failed: read-only until restarted",
         State::Stopping => "Stopping: finishing running requests",
     };
-    push(&mut page, format_args!("<h1>Coffer</h1>\n<p><span class=\"state\">{state}</span></p>\n"));
-    if let Some(refusal) = &health.write_refusal {
-        let refusal = escape(refusal);
-        push(
-            &mut page,
-            format_args!("<p class=\"bad\">Writes are rejected or delayed: {refusal}</p>\n"),
-        );
-    }
-    if health.damaged > 0 {
-        let found = health.damaged;
-        push(
-            &mut page,
-            format_args!(
-                "<p class=\"bad\">Damage found: {found}. <code>coffer api GET \
-                 /api/v1/overview</code> lists it.</p>\n"
-            ),
-        );
-    }
-    table(&mut page, health, addresses);
-    next_step(&mut page, health, addresses);
-    page.push_str(NO_CONSOLE);
-    page.push_str(FOOT);
-    page
-}
-
-fn table(page: &mut String, health: &Health, addresses: &Addresses) {
-    let mut row = |name: &str, value: String| {
-        push(
-            page,
-            format_args!("<tr><th scope=\"row\">{name}</th><td>{}</td></tr>\n", escape(&value)),
-        );
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { "Coffer" }
+                style { (PreEscaped(STYLE)) }
+            }
+            body { main {
+                h1 { "Coffer" }
+                p { span.state { (state) } }
+                @if let Some(refusal) = &health.write_refusal {
+                    p.bad { "Writes are rejected or delayed: " (Escaped(refusal)) }
+                }
+                @if health.damaged > 0 {
+                    p.bad {
+                        "Damage found: " (health.damaged) ". "
+                        code { "coffer api GET /api/v1/overview" } " lists it."
+                    }
+                }
+                (table(health, addresses))
+                (next_step(health, addresses))
+                p {
+                    "This build has no console: it was built with "
+                    code { "--no-default-features" } "."
+                }
+                p {
+                    a href="/healthz" { "healthz" } " · " a href="/readyz" { "readyz" } " · "
+                    a href="/livez" { "livez" } " · " a href="/metrics" { "metrics" }
+                }
+            } }
+        }
     };
-    row("Version", health.version.to_owned());
-    row("S3", addresses.s3.clone());
-    row("TLS", if addresses.tls { "on" } else { "off" }.to_owned());
-    row("Uptime", format!("{} s", health.uptime_seconds));
-    if !health.failing_checks.is_empty() {
-        row("Failing checks", health.failing_checks.join(", "));
-    }
-    if let Some(start) = &health.start {
-        let text = format!(
-            "replayed {} commands ({} of log), ready in {} ms",
-            start.replayed_commands,
-            bytes(start.replayed_bytes),
-            start.milliseconds
-        );
-        row("Last start", if start.formatted { "created this store".to_owned() } else { text });
-    }
-    if let Some(store) = &health.store {
-        row("Buckets", store.buckets.to_string());
-        row("Objects", store.objects.to_string());
-        row("Size of all versions", bytes(store.bytes));
-        let free = format!("{} of {}", bytes(store.drive_available), bytes(store.drive_total));
-        row("Raw free space", free);
-    }
-    let start = page.find("<tr>").expect("rows were written");
-    page.insert_str(start, "<table>\n");
-    page.push_str("</table>\n");
+    page.into_string()
 }
 
-fn next_step(page: &mut String, health: &Health, addresses: &Addresses) {
-    let endpoint = escape(&addresses.s3);
-    match health.state {
-        State::Starting => page.push_str("<p>Next: wait, then reload this page.</p>\n"),
-        State::Stopping => page.push_str("<p>Next: start it again when you need it.</p>\n"),
-        State::Failed => page.push_str(
-            "<p>Next: if the message above names something to repair, repair it first. Then \
-             restart the server.</p>\n",
-        ),
-        State::Degraded => page.push_str(
-            "<p>Next: if writes are affected, follow the message above. If anything is damaged, \
-             stop the server and run <code>coffer check DRIVE</code>, which lists everything that \
-             is.</p>\n",
-        ),
-        State::Serving => push(
-            page,
-            format_args!(
-                "<p>Next: on this machine, put a file into the store.</p>\n\
-                 <pre>eval \"$(coffer env DRIVE)\"\naws s3 mb s3://first\n\
-                 aws s3 cp FILE s3://first/\naws s3 ls s3://first</pre>\n\
-                 <p>Any S3 client works with the endpoint <code>{endpoint}</code> and the key in \
-                 the drive's <code>credentials</code> file.</p>\n"
-            ),
-        ),
-    }
-}
-
-fn push(page: &mut String, text: std::fmt::Arguments<'_>) {
-    page.write_fmt(text).expect("a string takes every text");
-}
-
-fn escape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            other => out.push(other),
+fn table(health: &Health, addresses: &Addresses) -> Markup {
+    let row = |name: &str, value: &str| html! { tr { th scope="row" { (name) } td { (value) } } };
+    html! {
+        table {
+            (row("Version", health.version))
+            (row("S3", &addresses.s3))
+            (row("TLS", if addresses.tls { "on" } else { "off" }))
+            (row("Uptime", &format!("{} s", health.uptime_seconds)))
+            @if !health.failing_checks.is_empty() {
+                (row("Failing checks", &health.failing_checks.join(", ")))
+            }
+            @if let Some(start) = &health.start {
+                @let text = format!(
+                    "replayed {} commands ({} of log), ready in {} ms",
+                    start.replayed_commands,
+                    bytes(start.replayed_bytes),
+                    start.milliseconds
+                );
+                (row("Last start", if start.formatted { "created this store" } else { &text }))
+            }
+            @if let Some(store) = &health.store {
+                (row("Buckets", &store.buckets.to_string()))
+                (row("Objects", &store.objects.to_string()))
+                (row("Size of all versions", &bytes(store.bytes)))
+                @let (free, total) = (bytes(store.drive_available), bytes(store.drive_total));
+                (row("Raw free space", &format!("{free} of {total}")))
+            }
         }
     }
-    out
+}
+
+fn next_step(health: &Health, addresses: &Addresses) -> Markup {
+    match health.state {
+        State::Starting => html! { p { "Next: wait, then reload this page." } },
+        State::Stopping => html! { p { "Next: start it again when you need it." } },
+        State::Failed => html! {
+            p {
+                "Next: if the message above names something to repair, repair it first. Then "
+                "restart the server."
+            }
+        },
+        State::Degraded => html! {
+            p {
+                "Next: if writes are affected, follow the message above. If anything is damaged, "
+                "stop the server and run " code { "coffer check DRIVE" }
+                ", which lists everything that is."
+            }
+        },
+        State::Serving => html! {
+            p { "Next: on this machine, put a file into the store." }
+            pre {
+                "eval \"$(coffer env DRIVE)\"\naws s3 mb s3://first\n"
+                "aws s3 cp FILE s3://first/\naws s3 ls s3://first"
+            }
+            p {
+                "Any S3 client works with the endpoint " code { (addresses.s3) }
+                " and the key in the drive's " code { "credentials" } " file."
+            }
+        },
+    }
 }
 
 #[cfg(test)]
@@ -188,7 +173,9 @@ mod tests {
         let status = EngineStatus { write_refusal: Some(why), ..EngineStatus::default() };
         let page = page(status, &["photos/secret-plan: rot"]);
         assert!(
-            page.contains("&lt;script&gt;alert(&#39;x&#39;)&lt;/script&gt; &amp; &quot;key&quot;")
+            page.contains(
+                "&#60;script&#62;alert(&#39;x&#39;)&#60;/script&#62; &#38; &#34;key&#34;"
+            )
         );
         assert!(page.contains("Damage found: 1.") && !page.contains("secret-plan"), "{page}");
         assert!(!page.contains("<script") && !page.contains("src=") && !page.contains("https://"));

@@ -2,6 +2,7 @@
 
 use coffer_mgmt_api::Problem;
 use hyper::Response;
+use maud::html;
 
 use crate::http::body::ResponseBody;
 use crate::routes::shares::html::{Escaped, page};
@@ -13,14 +14,11 @@ pub(super) fn render(response: Response<ResponseBody>) -> Response<ResponseBody>
     if let Some(first) = sentence.get_mut(..1) {
         first.make_ascii_uppercase();
     }
-    let content = format!(
-        r#"<p role="alert">{}</p>
-<p class="sub">{}, request {}</p>
-<p><a class="btn main" href="/signin">Back to sign-in</a></p>"#,
-        Escaped(&sentence),
-        Escaped(&problem.code),
-        Escaped(&problem.request_id),
-    );
+    let content = html! {
+        p role="alert" { (Escaped(&sentence)) }
+        p.sub { (Escaped(&problem.code)) ", request " (Escaped(&problem.request_id)) }
+        p { a.btn.main href="/signin" { "Back to sign-in" } }
+    };
     let (html, body) = page(response.status(), "Sign-in failed", &content).into_parts();
     let (mut head, _) = response.into_parts();
     head.headers.remove(hyper::header::CONTENT_LENGTH);

@@ -1,12 +1,13 @@
 //! The frame of the share pages, their content security policy, and escaping.
 
-use std::fmt::{self, Write as _};
+use std::fmt::Write as _;
 use std::sync::LazyLock;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use coffer_types::printable::is_unprintable;
 use hyper::header::{self, HeaderValue};
 use hyper::{Response, StatusCode};
+use maud::{DOCTYPE, Markup, PreEscaped, Render, html};
 
 use crate::http::body::ResponseBody;
 use crate::http::response;
@@ -33,43 +34,51 @@ static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
 /// of text, and so could disguise a file's extension, are replaced.
 pub(crate) struct Escaped<'a>(pub(crate) &'a str);
 
-impl fmt::Display for Escaped<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.chars().try_for_each(|c| match c {
-            '&' | '<' | '>' | '"' | '\'' => write!(f, "&#{};", u32::from(c)),
-            _ if is_unprintable(c) || matches!(c, '\u{200e}' | '\u{200f}') => {
-                f.write_char(char::REPLACEMENT_CHARACTER)
+impl Render for Escaped<'_> {
+    fn render_to(&self, html: &mut String) {
+        for c in self.0.chars() {
+            match c {
+                '&' | '<' | '>' | '"' | '\'' => {
+                    let _ = write!(html, "&#{};", u32::from(c));
+                }
+                _ if is_unprintable(c) || matches!(c, '\u{200e}' | '\u{200f}') => {
+                    html.push(char::REPLACEMENT_CHARACTER);
+                }
+                _ => html.push(c),
             }
-            _ => f.write_char(c),
-        })
+        }
     }
 }
 
-/// A page. `title` is text; `content` is HTML.
-pub(crate) fn page(status: StatusCode, title: &str, content: &str) -> Response<ResponseBody> {
-    let title = Escaped(title);
-    let html = format!(
-        r#"<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>{title} · Coffer</title>
-<link rel="icon" href="data:,">
-<style>{STYLE}</style>
-</head>
-<body>
-<header><svg viewBox="0 0 20 20" aria-hidden="true"><path d="M3 8.5 5 3.5h10l2 5v8H3zM3 8.5h14"/>
-<circle cx="10" cy="11.7" r="1.5"/><path d="M10 13.2v1.3"/></svg>Coffer</header>
-<main>
-<h1>{title}</h1>
-{content}
-</main>
-</body>
-</html>
-"#
-    );
-    let mut response = response::with_type(status, "text/html; charset=utf-8", html);
+/// A page with a heading, and `content` below it.
+pub(crate) fn page(status: StatusCode, title: &str, content: &Markup) -> Response<ResponseBody> {
+    let html = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { (Escaped(title)) " · Coffer" }
+                link rel="icon" href="data:,";
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                header {
+                    svg viewBox="0 0 20 20" aria-hidden="true" {
+                        path d="M3 8.5 5 3.5h10l2 5v8H3zM3 8.5h14" {}
+                        circle cx="10" cy="11.7" r="1.5" {}
+                        path d="M10 13.2v1.3" {}
+                    }
+                    "Coffer"
+                }
+                main {
+                    h1 { (Escaped(title)) }
+                    (content)
+                }
+            }
+        }
+    };
+    let mut response = response::with_type(status, "text/html; charset=utf-8", html.into_string());
     response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, POLICY.clone());
     response
 }

@@ -1,13 +1,12 @@
 //! The pages that visitors see. They name neither the creator, the bucket, nor the folders above
 //! the shared one.
 
-use std::fmt::Write as _;
-
 use coffer_access::share::{FolderEntry, Scope, Visit};
 use coffer_http_common::budget::OBJECT_MAX;
 use coffer_storage_engine::object::VersionInfo;
 use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
+use maud::{Markup, PreEscaped, html};
 
 use super::Outcome;
 use super::html::{Escaped, UPLOAD_SCRIPT, page};
@@ -27,23 +26,20 @@ pub(super) fn error(status: StatusCode, message: &str) -> Response<ResponseBody>
     };
     let advice =
         if status.is_client_error() { "Contact the person who sent you the link." } else { "" };
-    page(status, title, &format!(r#"<p>{}</p><p class="sub">{advice}</p>"#, Escaped(message)))
+    page(status, title, &html! { p { (Escaped(message)) } p.sub { (advice) } })
 }
 
 /// The password form, with the reason if the last attempt failed.
 pub(super) fn password(status: StatusCode, failure: Option<&str>) -> Response<ResponseBody> {
-    let alert =
-        failure.map(|text| format!(r#"<p class="alert" role="alert">{}</p>"#, Escaped(text)));
-    let content = format!(
-        r#"<p class="sub">Enter the password that you received for this link.</p>
-{}
-<form method="post">
-<label for="password">Password</label>
-<input id="password" name="password" type="password" autocomplete="off" required autofocus>
-<button class="btn main">Continue</button>
-</form>"#,
-        alert.unwrap_or_default()
-    );
+    let content = html! {
+        p.sub { "Enter the password that you received for this link." }
+        @if let Some(text) = failure { p.alert role="alert" { (Escaped(text)) } }
+        form method="post" {
+            label for="password" { "Password" }
+            input #password name="password" type="password" autocomplete="off" required autofocus;
+            button.btn.main { "Continue" }
+        }
+    };
     page(status, "Password required", &content)
 }
 
@@ -52,15 +48,11 @@ pub(super) fn file(
     visit: &Visit,
     info: &VersionInfo,
 ) -> Response<ResponseBody> {
-    let content = format!(
-        r#"<p class="sub">{size} · Last modified {modified}</p>
-<a class="btn main" rel="nofollow" href="{root}?download">Download</a>
-<p class="sub">{terms}</p>"#,
-        size = units::bytes(info.size),
-        modified = time(info.modified),
-        root = Escaped(&request.root()),
-        terms = terms(visit),
-    );
+    let content = html! {
+        p.sub { (units::bytes(info.size)) " · Last modified " (time(info.modified)) }
+        a.btn.main rel="nofollow" href={ (Escaped(&request.root())) "?download" } { "Download" }
+        (terms(visit))
+    };
     page(StatusCode::OK, last_segment(info.key.as_str(), "Shared file"), &content)
 }
 
@@ -74,56 +66,63 @@ pub(super) fn folder(
 ) -> Response<ResponseBody> {
     let shared = last_segment(visit.share().scope.path(), "Shared folder");
     let button = |class: &str, url: &str, label: &str| {
-        format!(r#"<a class="{class}" rel="nofollow" href="{}">{label}</a>"#, Escaped(url))
+        html! { a class=(class) rel="nofollow" href=(Escaped(url)) { (label) } }
     };
     let is_first = request.parameter("after").is_none();
-    let mut content = breadcrumbs(request, shared, folder);
-    if entries.is_empty() && next.is_none() && is_first {
-        content.push_str("<p>This folder is empty.</p>");
-    } else {
-        content += &button("btn main", &request.url(folder, "zip"), "Download all as zip");
-        content.push_str(
-            r#"<table><thead><tr><th>Name</th><th class="size">Size</th>
-<th class="time">Last modified</th></tr></thead><tbody>"#,
-        );
-        content.extend(entries.iter().map(|entry| row(request, folder, entry)));
-        content.push_str(r#"</tbody></table><p class="pages">"#);
-        content.extend((!is_first).then(|| button("btn", &request.url(folder, ""), "First page")));
-        content.extend(next.map(|next| button("btn", next, "Next page")));
-        content.push_str("</p>");
-    }
-    let _ = write!(content, r#"<p class="sub">{}</p>"#, terms(visit));
+    let content = html! {
+        @if !folder.is_empty() { (breadcrumbs(request, shared, folder)) }
+        @if entries.is_empty() && next.is_none() && is_first {
+            p { "This folder is empty." }
+        } @else {
+            (button("btn main", &request.url(folder, "zip"), "Download all as zip"))
+            table {
+                thead { tr { th { "Name" } th.size { "Size" } th.time { "Last modified" } } }
+                tbody { @for entry in entries { (row(request, folder, entry)) } }
+            }
+            p.pages {
+                @if !is_first { (button("btn", &request.url(folder, ""), "First page")) }
+                @if let Some(next) = next { (button("btn", next, "Next page")) }
+            }
+        }
+        (terms(visit))
+    };
     page(StatusCode::OK, last_segment(folder, shared), &content)
 }
 
 /// Links to the folders above `folder`, up to the shared one.
-fn breadcrumbs(request: &LinkRequest<'_>, shared: &str, folder: &str) -> String {
-    if folder.is_empty() {
-        return String::new();
-    }
-    let mut html = String::from(r#"<nav aria-label="Breadcrumb">"#);
-    let (mut name, mut end) = (shared, 0);
+fn breadcrumbs(request: &LinkRequest<'_>, shared: &str, folder: &str) -> Markup {
+    let (mut parents, mut name, mut end) = (Vec::new(), shared, 0);
     for segment in folder.split_inclusive('/') {
-        let url = request.url(&folder[..end], "");
-        let _ = write!(html, r#"<a href="{}">{}</a> / "#, Escaped(&url), Escaped(name));
+        parents.push((request.url(&folder[..end], ""), name));
         (name, end) = (last_segment(segment, "/"), end + segment.len());
     }
-    format!("{html}{}</nav>", Escaped(name))
+    html! {
+        nav aria-label="Breadcrumb" {
+            @for (url, parent) in &parents { a href=(Escaped(url)) { (Escaped(parent)) } " / " }
+            (Escaped(name))
+        }
+    }
 }
 
-fn row(request: &LinkRequest<'_>, folder: &str, entry: &FolderEntry) -> String {
+fn row(request: &LinkRequest<'_>, folder: &str, entry: &FolderEntry) -> Markup {
     let (path, icon, size, modified) = match entry {
         FolderEntry::Folder(path) => (path, FOLDER_ICON, String::new(), String::new()),
         FolderEntry::File { path, size, modified } => {
             (path, FILE_ICON, units::bytes(*size), time(*modified))
         }
     };
-    format!(
-        r#"<tr><td><a rel="nofollow" href="{url}"><svg viewBox="0 0 16 16" aria-hidden="true"><path d="{icon}"/></svg>{name}</a></td><td class="size">{size}</td><td class="time">{modified}</td></tr>
-"#,
-        url = Escaped(&request.url(path, "")),
-        name = Escaped(path.strip_prefix(folder).unwrap_or(path)),
-    )
+    html! {
+        tr {
+            td {
+                a rel="nofollow" href=(Escaped(&request.url(path, ""))) {
+                    svg viewBox="0 0 16 16" aria-hidden="true" { path d=(icon) {} }
+                    (Escaped(path.strip_prefix(folder).unwrap_or(path)))
+                }
+            }
+            td.size { (size) }
+            td.time { (modified) }
+        }
+    }
 }
 
 /// The upload form; for tools, how to upload.
@@ -133,34 +132,38 @@ pub(super) fn upload(request: &LinkRequest<'_>, visit: &Visit) -> Outcome {
         let usage = "This link accepts uploads: curl -T FILE LINK/\n";
         return Ok(response::text(StatusCode::OK, usage));
     }
-    let content = format!(
-        r#"<p class="sub">Files go to the owner of this link. You cannot see or change them afterwards.</p>
-<label class="drop" id="drop">Drop files here, or <span class="btn">Choose files</span>
-<input id="files" type="file" multiple data-root="{root}" data-max-bytes="{max_bytes}">
-</label>
-<noscript><p class="alert">Uploading needs JavaScript, or <code>curl -T FILE LINK/</code>.</p></noscript>
-<ul id="uploads" aria-label="Uploads"></ul>
-<p class="sub">{terms}</p>
-<script type="module">{UPLOAD_SCRIPT}</script>"#,
-        root = Escaped(&request.root()),
-        max_bytes = visit.share().remaining().bytes.unwrap_or(OBJECT_MAX).min(OBJECT_MAX),
-        terms = terms(visit),
-    );
+    let max_bytes = visit.share().remaining().bytes.unwrap_or(OBJECT_MAX).min(OBJECT_MAX);
+    let content = html! {
+        p.sub { "Files go to the owner of this link. You cannot see or change them afterwards." }
+        label.drop #drop {
+            "Drop files here, or " span.btn { "Choose files" }
+            input #files type="file" multiple data-root=(Escaped(&request.root()))
+                data-max-bytes=(max_bytes);
+        }
+        noscript { p.alert { "Uploading needs JavaScript, or " code { "curl -T FILE LINK/" } "." } }
+        ul #uploads aria-label="Uploads" {}
+        (terms(visit))
+        script type="module" { (PreEscaped(UPLOAD_SCRIPT)) }
+    };
     Ok(page(StatusCode::OK, "Upload files", &content))
 }
 
-/// The expiry, and what is left of the limits, as HTML.
-fn terms(visit: &Visit) -> String {
+/// The expiry, and what is left of the limits.
+fn terms(visit: &Visit) -> Markup {
     let share = visit.share();
-    let (mut left, remaining) = (String::new(), share.remaining());
-    if let Some(count) = remaining.count {
-        let noun = if matches!(share.scope, Scope::Upload { .. }) { "file" } else { "download" };
-        let _ = write!(left, " · {count} {noun}{} left", if count == 1 { "" } else { "s" });
+    let remaining = share.remaining();
+    let noun = if matches!(share.scope, Scope::Upload { .. }) { "file" } else { "download" };
+    html! {
+        p.sub {
+            "Expires " (time(visit.expires_at()))
+            span #remaining {
+                @if let Some(count) = remaining.count {
+                    " · " (units::count(count.into(), noun)) " left"
+                }
+                @if let Some(bytes) = remaining.bytes { " · " (units::bytes(bytes)) " left" }
+            }
+        }
     }
-    if let Some(bytes) = remaining.bytes {
-        let _ = write!(left, " · {} left", units::bytes(bytes));
-    }
-    format!(r#"Expires {}<span id="remaining">{left}</span>"#, time(visit.expires_at()))
 }
 
 fn time(time: Timestamp) -> String {
