@@ -332,12 +332,7 @@ fn dispatch(
 ) -> Result<(), Failure> {
     open_files::raise_limits();
     match command {
-        Command::Serve { args, ephemeral: true } => {
-            serve::run_ephemeral(&args.flags(), console, log)
-        }
-        Command::Serve { args, ephemeral: false } => {
-            serve::run(&load_and_log(&args.flags(), log)?.settings, console, log)
-        }
+        Command::Serve { args, ephemeral } => run_server(&args.flags(), ephemeral, console, log),
         Command::Bucket(group) => group.run(),
         Command::Object(group) => group.run(),
         Command::Share(group) => group.run(),
@@ -396,6 +391,18 @@ fn dispatch(
             remote::signin(&loaded.settings, &drive, ca.as_deref())
         }
     }
+}
+
+fn run_server(
+    flags: &Flags,
+    is_ephemeral: bool,
+    console: Option<&'static Packed>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
+    if is_ephemeral {
+        return serve::run_ephemeral(flags, console, log);
+    }
+    serve::run(&load_and_log(flags, log)?.settings, console, log)
 }
 
 #[cfg(test)]
