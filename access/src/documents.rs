@@ -9,9 +9,9 @@ use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::Asker;
 use zeroize::Zeroizing;
 
-use crate::entry::Entry;
-use crate::features;
 use crate::lookup::Lookup;
+use crate::model::entry::Entry;
+use crate::record::features;
 use crate::record::{self, SEALED};
 
 /// A store for documents. In production it is the [`Engine`].

@@ -3,7 +3,7 @@
 
 use coffer_types::AccountId;
 
-use crate::people::Cookie;
+use crate::iam::Cookie;
 use crate::policy::{
     self, ActionName, Area, Caller, Context, Facts, Key, Kind, Policies, Policy, Request, Target,
     Value,

@@ -13,9 +13,9 @@ use coffer_types::AccountId;
 
 use super::facts::{Facts, time};
 use crate::acl::{Acl, AclRequest, CannedAcl, Permission};
+use crate::model::resource::Requested;
 use crate::policy::{AccountNumber, AttributeKey, Value};
 use crate::record::access_of;
-use crate::resource::Requested;
 
 const DAY_MILLIS: u64 = 86_400_000;
 

@@ -13,7 +13,7 @@ use super::stored::{NO_VERSION, Stored};
 use super::{ActionDenied, Authorized, name_on};
 use crate::action::{self, Action, ObjectSetting};
 use crate::directory::Access;
-use crate::resource::Subject;
+use crate::model::resource::Subject;
 
 /// What it takes to decide about a request again.
 #[derive(Debug)]

@@ -10,18 +10,18 @@ use super::facts::Facts;
 use super::grants::Grants;
 use super::key_values::KeyValues;
 use super::{ANYTHING, Principal};
-use crate::account::Account;
 use crate::action::{self, Action};
 use crate::directory::Directory;
-use crate::grant::Grant;
-use crate::identity::{Role, User};
+use crate::model::account::Account;
+use crate::model::grant::Grant;
+use crate::model::identity::{Role, User};
+use crate::model::repository::Repository;
+use crate::model::resource::{Identity, Resource};
+use crate::model::rules::BucketRules;
 use crate::policy::{
     self, AccountRef, ActionName, Area, Caller, Context, Extent, Policies, Policy, Request,
     Statement, Target, Verdict,
 };
-use crate::repository::Repository;
-use crate::resource::{Identity, Resource};
-use crate::rules::BucketRules;
 
 /// What emptying a bucket does to its objects.
 const DELETES: [&str; 2] = ["s3:DeleteObject", "s3:DeleteObjectVersion"];

@@ -4,11 +4,11 @@ use coffer_types::{AccountId, AuditTopic};
 
 use super::{Authorized, Denied};
 use crate::action::Action;
-use crate::client::{Client, Sent};
 use crate::directory::Access;
-use crate::entry::{Actor, Entry};
-use crate::principal::Principal;
-use crate::resource::{Resource, Subject};
+use crate::model::client::{Client, Sent};
+use crate::model::entry::{Actor, Entry};
+use crate::model::principal::Principal;
+use crate::model::resource::{Resource, Subject};
 
 impl Access {
     /// The entry for a change that this proof allows.

@@ -11,13 +11,13 @@ use super::stored::Stored;
 use super::{Authorized, Headers, Principal};
 use crate::acl::{Grantee, Permission};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::Access;
-use crate::grant::Grant;
-use crate::identity::PeopleOf;
+use crate::model::client::Sent;
+use crate::model::grant::Grant;
+use crate::model::identity::PeopleOf;
+use crate::model::resource::{Details, Resource};
+use crate::model::rules::BucketRules;
 use crate::policy::{ActionName, Reason, Side, Statement, Verdict};
-use crate::resource::{Details, Resource};
-use crate::rules::BucketRules;
 
 /// Whether something is allowed, and which statement says so.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 use coffer_storage_engine::attributes::AttributeChange;
 
 use crate::action::{Action, ObjectSetting};
-use crate::resource::Requested;
+use crate::model::resource::Requested;
 
 /// The further actions that must be allowed on the same resource.
 pub(super) fn extra_actions(requested: Requested<'_>) -> Vec<&'static str> {

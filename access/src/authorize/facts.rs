@@ -4,12 +4,12 @@ use coffer_types::Timestamp;
 
 use super::headers::Headers;
 use super::stored::Stored;
-use crate::client::Sent;
 use crate::directory::Access;
-use crate::identity::AssumeRole;
+use crate::model::client::Sent;
+use crate::model::identity::AssumeRole;
+use crate::model::resource::Details;
+use crate::model::web_identity::WebIdentity;
 use crate::policy::Value;
-use crate::resource::Details;
-use crate::web_identity::WebIdentity;
 
 impl Access {
     /// Sets the value of `aws:RequestedRegion`, once at startup. The region in a signature is not

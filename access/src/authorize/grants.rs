@@ -15,9 +15,9 @@ use super::facts::Facts;
 use super::stored::Found;
 use crate::acl::{Acl, Grantee, Permission};
 use crate::directory::Directory;
+use crate::model::rules::BucketRules;
 use crate::policy::{ActionName, Verdict};
 use crate::record::access_of;
-use crate::rules::BucketRules;
 
 /// The actions that each permission on a bucket stands for.
 const ON_BUCKETS: [(Permission, &[&str]); 4] = [

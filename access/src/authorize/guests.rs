@@ -7,13 +7,13 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action, PublishPackage};
-use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::identity::{Registration, User, UserOf};
+use crate::model::client::Sent;
+use crate::model::identity::{Registration, User, UserOf};
+use crate::model::principal::Principal;
+use crate::model::repository::{PackageOf, Repository};
+use crate::model::resource::{Details, Resource};
 use crate::policy::{Extent, Verdict};
-use crate::principal::Principal;
-use crate::repository::{PackageOf, Repository};
-use crate::resource::{Details, Resource};
 
 /// A bucket that trusts all users of an account, or all signed requests, does not mean strangers
 /// who registered at a repository. They also need a policy of their own.

@@ -9,12 +9,12 @@ use coffer_types::Timestamp;
 use super::attribute_keys::AttributeKeys;
 use super::facts::{Facts, time};
 use super::headers::AuthType;
-use crate::client::{Client, TlsVersion};
 use crate::directory::Directory;
-use crate::identity::Labels;
+use crate::model::client::{Client, TlsVersion};
+use crate::model::identity::Labels;
+use crate::model::principal::Principal;
+use crate::model::resource::Resource;
 use crate::policy::{self, AttributeKey, Key, Value, issuer_arn};
-use crate::principal::Principal;
-use crate::resource::Resource;
 
 /// The facts of a request, together with those of the server.
 pub(super) struct KeyValues<'a> {

@@ -6,12 +6,12 @@ use coffer_types::AccountId;
 
 use super::{ActionDenied, Authorized, Headers};
 use crate::action::Action;
-use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::identity::{Entity, EntityOf, LabelChange, Labels};
+use crate::model::client::Sent;
+use crate::model::identity::{Entity, EntityOf, LabelChange, Labels};
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Identity, Resource, Subject};
 use crate::policy::AccountNumber;
-use crate::principal::Principal;
-use crate::resource::{Details, Identity, Resource, Subject};
 
 /// The input of a call, with the path and the tags that the call sets.
 pub(crate) struct Labeled<'a, T> {

@@ -12,10 +12,10 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Denied, Headers};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::Access;
-use crate::principal::Principal;
-use crate::resource::{Details, Resource};
+use crate::model::client::Sent;
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Resource};
 
 impl Access {
     /// Fails if `error` says that `object` does not exist and the caller may not know that. Every

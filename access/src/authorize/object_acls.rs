@@ -10,12 +10,12 @@ use crate::acl::{
     Acl, AclError, AclRequest, AclTarget, CannedAcl, Grantee, ObjectAccess, Ownership,
 };
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::principal::Principal;
+use crate::model::client::Sent;
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Resource};
+use crate::model::rules::BucketRules;
 use crate::record::{access_of, encode_access};
-use crate::resource::{Details, Resource};
-use crate::rules::BucketRules;
 
 impl Access {
     /// The value of `Attributes::access` for an object that is written with this list; `None` if

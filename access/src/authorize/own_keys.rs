@@ -8,11 +8,11 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Authorized, Denied, Headers};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::{Access, Directory};
+use crate::model::client::Sent;
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Identity, Resource};
 use crate::policy::Verdict;
-use crate::principal::Principal;
-use crate::resource::{Details, Identity, Resource};
 
 impl Access {
     /// Fails unless policies allow the sender of `request` this action on access keys, without the

@@ -10,13 +10,13 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::identity::KeyOf;
+use crate::model::client::Sent;
+use crate::model::identity::KeyOf;
+use crate::model::principal::Principal;
+use crate::model::repository::{PackageOf, Repository};
+use crate::model::resource::{Details, Resource, Subject};
 use crate::policy::Verdict;
-use crate::principal::Principal;
-use crate::repository::{PackageOf, Repository};
-use crate::resource::{Details, Resource, Subject};
 
 /// What changes an object or an upload.
 const WRITES: [&str; 4] =

@@ -4,13 +4,13 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Denied, Headers};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::Directory;
-use crate::identity::{AssumeRole, Role};
+use crate::model::client::Sent;
+use crate::model::identity::{AssumeRole, Role};
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Identity, Resource};
+use crate::model::web_identity::WebIdentity;
 use crate::policy::{self, Verdict};
-use crate::principal::Principal;
-use crate::resource::{Details, Identity, Resource};
-use crate::web_identity::WebIdentity;
 
 /// Denies temporary credentials the actions that yield other credentials, whatever policies say.
 pub(super) fn confine(principal: &Principal, action: &str) -> Result<(), Denied> {

@@ -8,11 +8,11 @@ use super::decision::Decision;
 use super::facts::Facts;
 use super::{Denied, Headers};
 use crate::action::{self, Action};
-use crate::client::Sent;
 use crate::directory::Access;
+use crate::model::client::Sent;
+use crate::model::principal::Principal;
+use crate::model::resource::{Details, Resource};
 use crate::policy::{ActionName, Verdict};
-use crate::principal::Principal;
-use crate::resource::{Details, Resource};
 
 impl Access {
     /// Fails if a statement denies sharing this object, or denies sharing on its bucket.

@@ -8,7 +8,7 @@ use coffer_storage_engine::object::{ObjectError, VersionId};
 use coffer_types::{UploadId, VersionSeq};
 
 use crate::lookup::Lookup;
-use crate::resource::Resource;
+use crate::model::resource::Resource;
 
 /// The position of a version that was not found. No version has it.
 pub(super) const NO_VERSION: VersionSeq = VersionSeq(u64::MAX);

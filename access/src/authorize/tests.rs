@@ -11,10 +11,10 @@ use coffer_types::{
 };
 
 use super::*;
-use crate::account::{AccessKey, Account, KeyOrigin};
-use crate::identity::User;
-use crate::resource::ObjectsOf;
-use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
+use crate::model::account::{AccessKey, Account, KeyOrigin};
+use crate::model::identity::User;
+use crate::model::resource::ObjectsOf;
+use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 use crate::{Client, PeopleOf, Secret, Server, action};
 
 const ADA: AccountId = AccountId::from_bytes([1; 32]);
@@ -48,7 +48,7 @@ fn anna(access: &Access, account: Arc<Account>) -> Arc<User> {
         policies: vec![PolicyName::parse("administrator").expect("valid")],
         groups: Vec::new(),
         password: None,
-        used: crate::account::LastUse::default(),
+        used: crate::model::account::LastUse::default(),
         registration: None,
         external: None,
         totp: None,

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use coffer_types::{AccountId, PolicyName};
 
 use super::Directory;
-use crate::grant::{self, Grant};
-use crate::identity::{Entity, EntityDetails, EntityOf, User};
+use crate::model::grant::{self, Grant};
+use crate::model::identity::{Entity, EntityDetails, EntityOf, User};
 use crate::policy::WrittenPolicy;
 
 impl Directory {

@@ -13,18 +13,18 @@ pub(super) use self::patch::Patch;
 use self::patch::{invalid, patched};
 use super::Directory;
 use crate::AccessError;
-use crate::account::{AccessKey, Account, KeyOrigin};
-use crate::connections::RepositoryConnections;
 use crate::documents::DocumentStore;
-use crate::identity::{EntityOf, User};
-use crate::rate::RateRules;
+use crate::model::account::{AccessKey, Account, KeyOrigin};
+use crate::model::connections::RepositoryConnections;
+use crate::model::identity::{EntityOf, User};
+use crate::model::rate::RateRules;
+use crate::model::rules::{AllRules, BucketRules};
 use crate::record::audit_file::{AUDITED_BUCKETS, decode_buckets};
 use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT,
     ENTITY_DETAILS, GROUP, LINK, OWNERSHIP, POLICY, PUBLIC_ACCESS, RATE_LIMITS, REPOSITORY, ROLE,
     RecordError, SESSION, SIGNING_KEY, USER, decode_details,
 };
-use crate::rules::{AllRules, BucketRules};
 
 /// A store, or a view of one.
 pub(crate) trait DocumentSource {

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use coffer_types::{PolicyName, Timestamp};
 
 use super::{Access, Directory};
-use crate::identity::User;
+use crate::model::identity::User;
+use crate::model::provider::{
+    ExternalIdentity, IdentityProvider, LeaseTerms, Provider, ProviderStatus,
+};
 use crate::policy::{Effect, Policy};
-use crate::provider::{ExternalIdentity, IdentityProvider, LeaseTerms, Provider, ProviderStatus};
 
 impl Access {
     /// Call it before [`People::new`](crate::People::new), which removes the sessions of users

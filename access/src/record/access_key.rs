@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
-use crate::account::{AccessKey, Account, KeyOrigin, KeyTerms, LastUse};
+use crate::model::account::{AccessKey, Account, KeyOrigin, KeyTerms, LastUse};
+use crate::model::secret::Secret;
 use crate::policy::WrittenPolicy;
-use crate::secret::Secret;
 
 #[derive(Serialize, Deserialize, Zeroize, ZeroizeOnDrop)]
 struct AccessKeyV1 {

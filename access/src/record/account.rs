@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::account::Account;
+use crate::model::account::Account;
 
 #[derive(Serialize, Deserialize)]
 struct AccountV1 {

@@ -6,7 +6,7 @@
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::backup_state::{LastBackup, Remote};
+use crate::model::backup_state::{LastBackup, Remote};
 use crate::{Credentials, Secret};
 
 pub(crate) fn encode_last(last: LastBackup) -> Zeroizing<Vec<u8>> {

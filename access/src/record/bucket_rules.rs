@@ -14,9 +14,9 @@ use zeroize::Zeroizing;
 
 use super::RecordError;
 use crate::acl::{Acl, Ownership};
-use crate::cors::Cors;
-use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
-use crate::website::Website;
+use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
+use crate::setting::cors::Cors;
+use crate::setting::website::Website;
 
 #[derive(Serialize, Deserialize)]
 struct RulesV1 {
@@ -91,8 +91,8 @@ mod tests {
 
     use super::*;
     use crate::acl::CannedAcl;
-    use crate::cors::CorsRule;
-    use crate::website::WebsiteSettings;
+    use crate::setting::cors::CorsRule;
+    use crate::setting::website::WebsiteSettings;
 
     const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*",
         "Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}}"#;

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 use super::RecordError;
 use crate::Secret;
-use crate::connections::{ApprovedVariable, BoundSecret, Follow, RepositoryConnections};
+use crate::model::connections::{ApprovedVariable, BoundSecret, Follow, RepositoryConnections};
 
 /// It borrows the secrets, so that no copy of one is left in memory.
 #[derive(Serialize, Deserialize)]

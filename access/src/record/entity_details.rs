@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{Entity, EntityDetails, EntityOf, InlinePolicies, Labels};
+use crate::model::identity::{Entity, EntityDetails, EntityOf, InlinePolicies, Labels};
 use crate::policy::WrittenPolicy;
 
 /// The document kind.

@@ -5,7 +5,7 @@ use coffer_storage_engine::audit::{AuditEntry, Trail};
 use coffer_types::{AccountId, AuditTopic};
 
 use super::RecordError;
-use crate::entry::Entry;
+use crate::model::entry::Entry;
 
 /// Where the engine keeps the entries of an account about a topic.
 pub(crate) fn trail(account: AccountId, topic: AuditTopic) -> Trail {
@@ -27,7 +27,7 @@ mod tests {
     use coffer_types::{AccessKeyId, AccountName, RequestId, SessionId, UserName};
 
     use super::*;
-    use crate::entry::{Actor, properties};
+    use crate::model::entry::{Actor, properties};
 
     #[test]
     fn golden_bytes() {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::Group;
+use crate::model::identity::Group;
 
 #[derive(Serialize, Deserialize)]
 struct GroupV1 {

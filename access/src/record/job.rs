@@ -10,7 +10,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::job_state::{ObjectFailure, Origin, Progress};
+use crate::model::job_state::{ObjectFailure, Origin, Progress};
 
 /// Document kind of jobs.
 pub(crate) const JOB: &str = "job";
@@ -49,7 +49,7 @@ mod tests {
     use coffer_types::UserId;
 
     use super::*;
-    use crate::job_state::Status;
+    use crate::model::job_state::Status;
 
     #[test]
     fn golden_bytes() {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{UnusedLink, Who};
+use crate::model::identity::{UnusedLink, Who};
 
 #[derive(Serialize, Deserialize)]
 struct LinkV1 {

@@ -39,6 +39,7 @@ mod bucket_rules;
 mod connections;
 mod entity_details;
 mod entry;
+pub(crate) mod features;
 mod group;
 pub(crate) mod job;
 mod link;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::NamedPolicy;
+use crate::model::identity::NamedPolicy;
 use crate::policy::WrittenPolicy;
 
 #[derive(Serialize, Deserialize)]

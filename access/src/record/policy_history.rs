@@ -6,7 +6,7 @@ use coffer_types::Timestamp;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{PolicyHistory, PolicyVersion};
+use crate::model::identity::{PolicyHistory, PolicyVersion};
 
 type HistoryV1 = Vec<(Timestamp, String)>;
 type HistoryV2 = (u64, u64, Vec<(u64, Timestamp, String)>);

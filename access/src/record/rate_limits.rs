@@ -4,7 +4,7 @@
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::rate::RateRules;
+use crate::model::rate::RateRules;
 
 /// The document kind.
 pub(crate) const RATE_LIMITS: &str = "rate_limits";
@@ -20,7 +20,7 @@ pub(crate) fn decode_rate_limits(bytes: &[u8]) -> Result<RateRules, RecordError>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rate::{Rate, RateSubject};
+    use crate::model::rate::{Rate, RateSubject};
 
     #[test]
     fn golden_bytes() {

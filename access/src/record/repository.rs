@@ -11,8 +11,8 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::repository::{Repository, RepositoryTerms};
-use crate::repository_settings::RepositorySettings;
+use crate::model::repository::{Repository, RepositoryTerms};
+use crate::model::repository_settings::RepositorySettings;
 
 #[derive(Deserialize)]
 struct RepositoryV1 {
@@ -53,7 +53,7 @@ pub(crate) fn decode_repository(bytes: &[u8]) -> Result<Repository, RecordError>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::repository_settings::{RateLimits, Signatures};
+    use crate::model::repository_settings::{RateLimits, Signatures};
 
     #[test]
     fn golden_bytes() {

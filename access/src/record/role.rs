@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{Role, RoleName};
+use crate::model::identity::{Role, RoleName};
 use crate::policy::TrustPolicy;
 
 #[derive(Serialize, Deserialize)]

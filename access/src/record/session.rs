@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{Session, Who};
+use crate::model::identity::{Session, Who};
 
 #[derive(Serialize, Deserialize)]
 struct SessionV1 {

@@ -3,7 +3,7 @@
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::entry::Properties;
+use crate::model::entry::Properties;
 
 /// Encodes the settings of a start.
 pub(crate) fn encode_settings(settings: &Properties) -> Zeroizing<Vec<u8>> {

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::Who;
-use crate::secret::Secret;
-use crate::share_state::{Creator, Limits, Scope, Share, Usage};
+use crate::model::identity::Who;
+use crate::model::secret::Secret;
+use crate::model::share_state::{Creator, Limits, Scope, Share, Usage};
 
 /// Document kind of share links.
 pub(crate) const SHARE: &str = "share";

@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::identity::{BearerToken, SigningKey, Source};
+use crate::model::identity::{BearerToken, SigningKey, Source};
+use crate::model::secret::Secret;
 use crate::policy::WrittenPolicy;
-use crate::secret::Secret;
 
 #[derive(Serialize, Deserialize)]
 struct BearerTokenV1<'a> {

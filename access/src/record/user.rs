@@ -20,10 +20,10 @@ use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
-use crate::account::{Account, LastUse};
-use crate::identity::{External, Registration, Totp, User};
+use crate::model::account::{Account, LastUse};
+use crate::model::identity::{External, Registration, Totp, User};
+use crate::model::secret::Secret;
 use crate::policy::ready;
-use crate::secret::Secret;
 
 #[derive(Serialize, Deserialize, Zeroize, ZeroizeOnDrop)]
 struct UserV1 {
@@ -181,7 +181,7 @@ mod tests {
     use coffer_types::{AccountName, RepositoryName, SessionId};
 
     use super::*;
-    use crate::identity::{CodePurpose, EmailStatus, MailedCode};
+    use crate::model::identity::{CodePurpose, EmailStatus, MailedCode};
 
     fn user() -> User {
         let name = AccountName::parse("ada").expect("valid");

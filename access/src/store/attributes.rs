@@ -13,9 +13,9 @@ use super::bound::{ATTEMPTS_MAX, is_conflict};
 use crate::acl::{Acl, AclError, SetObjectAcl};
 use crate::action::{Action, ObjectSetting};
 use crate::authorize::Authorized;
-use crate::entry::{Entry, Properties, properties};
+use crate::model::entry::{Entry, Properties, properties};
+use crate::model::resource::{Resource, Subject};
 use crate::record::encode_access;
-use crate::resource::{Resource, Subject};
 
 /// The access control list of a version.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use super::Store;
 use crate::action::Action;
 use crate::authorize::Authorized;
 use crate::directory::Access;
-use crate::resource::Subject;
+use crate::model::resource::Subject;
 
 /// How often a call starts over while its version keeps being replaced.
 pub(super) const ATTEMPTS_MAX: usize = 32;

@@ -8,8 +8,8 @@ use coffer_types::{AuditTopic, BucketName};
 
 use super::Store;
 use crate::authorize::{Authorized, Headers};
-use crate::entry::{Entry, properties};
-use crate::resource::Resource;
+use crate::model::entry::{Entry, properties};
+use crate::model::resource::Resource;
 use crate::{Principal, Sent, action};
 
 impl Store {

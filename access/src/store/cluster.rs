@@ -4,7 +4,7 @@ use coffer_types::{AuditTopic, NodeId};
 
 use super::Store;
 use crate::action::Action;
-use crate::entry::Entry;
+use crate::model::entry::Entry;
 use crate::{Authorized, DocumentStore, Server};
 
 impl Store {

@@ -8,8 +8,8 @@ use super::Store;
 use super::bound::{ATTEMPTS_MAX, is_conflict};
 use crate::action;
 use crate::authorize::Authorized;
-use crate::entry::properties;
-use crate::resource::Subject;
+use crate::model::entry::properties;
+use crate::model::resource::Subject;
 
 impl Store {
     /// Copies an object. Both rights are proved: to read the source and to write the target. If

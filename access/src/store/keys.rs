@@ -11,8 +11,8 @@ use coffer_types::AuditTopic;
 use super::Store;
 use crate::action::{self, Action, BucketSetting};
 use crate::authorize::Authorized;
-use crate::entry::{Entry, properties};
-use crate::identity::PeopleOf;
+use crate::model::entry::{Entry, properties};
+use crate::model::identity::PeopleOf;
 
 impl Store {
     /// Whether writes are encrypted if neither they nor their bucket ask for it.

@@ -12,7 +12,7 @@ use coffer_types::AuditTopic;
 use super::Store;
 use crate::action::{self, BucketSetting};
 use crate::authorize::Authorized;
-use crate::entry::{Properties, properties};
+use crate::model::entry::{Properties, properties};
 
 /// How many rules an audit entry describes. It counts the others.
 const AUDITED_RULES_MAX: usize = 20;

@@ -32,7 +32,7 @@ use coffer_types::AuditTopic;
 use crate::action::Action;
 use crate::authorize::Authorized;
 use crate::directory::Access;
-use crate::entry::{Entry, properties};
+use crate::model::entry::{Entry, properties};
 use crate::{DocumentStore, Server, record};
 
 pub use self::attributes::{FoundAcl, ObjectAclError};

@@ -17,8 +17,8 @@ use coffer_types::ChecksumAlgorithm;
 use super::Store;
 use crate::action;
 use crate::authorize::{Authorized, Denied, Headers};
-use crate::entry::properties;
-use crate::resource::Resource;
+use crate::model::entry::properties;
+use crate::model::resource::Resource;
 
 /// A body that is refused at its end, unless `allows` agrees then.
 struct Guarded<'a, 'b, F> {

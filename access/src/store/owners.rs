@@ -12,8 +12,8 @@ use super::Store;
 use crate::action::Action;
 use crate::authorize::Authorized;
 use crate::directory::Access;
+use crate::model::resource::Subject;
 use crate::record::access_of;
-use crate::resource::Subject;
 
 /// Finds owners in a bucket where they can differ from the bucket's.
 pub struct Owners {

@@ -10,7 +10,7 @@ use super::attributes::mode_name;
 use crate::RulesError;
 use crate::action::BucketSetting;
 use crate::authorize::Authorized;
-use crate::entry::{Properties, properties};
+use crate::model::entry::{Properties, properties};
 
 impl Store {
     /// Enables object lock, or changes the default retention.

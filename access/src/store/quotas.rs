@@ -5,7 +5,7 @@ use coffer_types::{AuditTopic, BucketName};
 
 use super::Store;
 use crate::action::{ListBucket, ListLimits, SetBucketQuota};
-use crate::entry::properties;
+use crate::model::entry::properties;
 use crate::{Authorized, Server};
 
 impl Store {

@@ -23,9 +23,9 @@ use super::Store;
 use crate::action::{self, Action, ChangesPackages};
 use crate::authorize::{Authorized, Denied, Headers};
 use crate::directory::Access;
-use crate::entry::{Properties, properties};
-use crate::repository::{PackageOf, Repository};
-use crate::resource::Subject;
+use crate::model::entry::{Properties, properties};
+use crate::model::repository::{PackageOf, Repository};
+use crate::model::resource::Subject;
 use crate::{Principal, Sent, record};
 
 /// Reads the objects of a repository.

@@ -7,8 +7,8 @@ use coffer_types::AuditTopic;
 use super::Store;
 use crate::action::{GetStoreKeyStatus, RotateStoreKey};
 use crate::authorize::Authorized;
-use crate::entry::properties;
-use crate::identity::Server;
+use crate::model::entry::properties;
+use crate::model::identity::Server;
 
 /// The store key and its secrets.
 #[derive(Debug)]

@@ -14,7 +14,7 @@ use coffer_storage_engine::object::copy::CopySource;
 use super::Store;
 use crate::action;
 use crate::authorize::Authorized;
-use crate::entry::properties;
+use crate::model::entry::properties;
 
 /// An upload that the server performs for a caller, and can clean up whatever the caller's
 /// permissions are by then.

@@ -8,8 +8,8 @@ use coffer_types::AuditTopic;
 use super::Store;
 use crate::action::Action;
 use crate::authorize::Authorized;
-use crate::entry::Properties;
-use crate::resource::{Resource, Subject};
+use crate::model::entry::Properties;
+use crate::model::resource::{Resource, Subject};
 
 impl Store {
     /// The engine for one write of an object. If the bucket is audited, the write commits an entry

@@ -13,11 +13,11 @@ use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use serde::{Deserialize, Serialize};
 
 use super::TokenError;
-use crate::credentials::{draw_id, draw_secret};
 use crate::directory::Directory;
-use crate::identity::{RoleSession, SigningKey, Source, Who};
-use crate::principal::Principal;
-use crate::secret::Secret;
+use crate::model::credentials::{draw_id, draw_secret};
+use crate::model::identity::{RoleSession, SigningKey, Source, Who};
+use crate::model::principal::Principal;
+use crate::model::secret::Secret;
 
 /// Half of what all headers of a request may have.
 pub(crate) const TOKEN_BYTES_MAX: usize = 8 * 1024;

@@ -12,9 +12,9 @@ use coffer_types::Timestamp;
 
 pub(crate) use self::jwt::{Claims, TOKEN_BYTES_MAX, TokenKind, from_seconds};
 use crate::directory::Access;
-use crate::identity::{TemporaryKey, Who};
-use crate::principal::Principal;
-use crate::secret::Secret;
+use crate::model::identity::{TemporaryKey, Who};
+use crate::model::principal::Principal;
+use crate::model::secret::Secret;
 
 /// Why credentials are rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

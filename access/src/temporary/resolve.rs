@@ -6,12 +6,12 @@ use coffer_types::Timestamp;
 
 use super::TokenError;
 use super::jwt::{TokenKind, from_seconds};
-use crate::account::Account;
 use crate::directory::Directory;
-use crate::identity::{RoleSession, SigningKey, Source, TemporaryKey};
+use crate::model::account::Account;
+use crate::model::identity::{RoleSession, SigningKey, Source, TemporaryKey};
+use crate::model::principal::Principal;
+use crate::model::secret::Secret;
 use crate::policy::WrittenPolicy;
-use crate::principal::Principal;
-use crate::secret::Secret;
 
 impl Directory {
     /// The signing key that an ID names, even if it has retired.

@@ -1,0 +1,52 @@
+//! Errors that several modules return.
+
+use crate::model::credentials::RefusedCredentials;
+use crate::record::RecordError;
+
+/// Why accounts or keys could not be loaded or changed.
+#[derive(Debug, thiserror::Error)]
+pub enum AccessError {
+    /// The credentials are not fit for use.
+    #[error(transparent)]
+    Credentials(#[from] RefusedCredentials),
+    /// An account of this name exists, with another id.
+    #[error(
+        "the account {name} of this store has the canonical id {id}: give that one, or choose \
+         another name"
+    )]
+    NameTaken {
+        /// The name.
+        name: coffer_types::AccountName,
+        /// The id of the account that has it.
+        id: coffer_types::AccountId,
+    },
+    /// The access key belongs to another account, or was not made by the configuration.
+    #[error("the access key {0} already belongs to another account; choose another one")]
+    KeyTaken(String),
+    /// The configuration names the root account as one of its own.
+    #[error("the canonical id {0} is that of the root account; choose another one")]
+    IsRoot(coffer_types::AccountId),
+    /// A stored document does not decode.
+    #[error("the stored {kind} {name:?} cannot be read")]
+    Record {
+        /// Its kind.
+        kind: &'static str,
+        /// Its name.
+        name: String,
+        /// Why.
+        source: RecordError,
+    },
+    /// An access key or a user whose account does not exist.
+    #[error("the stored {kind} {name:?} belongs to the account {account}, which does not exist")]
+    Orphan {
+        /// The kind of its document.
+        kind: &'static str,
+        /// Its id.
+        name: String,
+        /// The account it names.
+        account: coffer_types::AccountId,
+    },
+    /// The engine could not read or write documents.
+    #[error(transparent)]
+    Store(#[from] coffer_storage_engine::documents::DocumentError),
+}

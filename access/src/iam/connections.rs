@@ -1,0 +1,88 @@
+//! Changing the credentials and permissions with which a repository connects to other servers.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::engine::Asker;
+use coffer_types::AuditTopic;
+
+use super::{Inner, People, RepositoryError};
+use crate::action::{AdministerRepository, ApproveUpstream};
+use crate::model::connections::{Approval, ConnectionChange, RepositoryConnections};
+use crate::model::entry::Entry;
+use crate::model::repository::{PackageOf, Repository};
+use crate::model::resource::Resource;
+use crate::record::{self, CONNECTIONS};
+use crate::{Access, Authorized, DocumentStore, Server, documents};
+
+impl<S: DocumentStore> People<S> {
+    /// Changes the connections of the repository of this proof.
+    pub async fn change_connections(
+        &self,
+        proof: Authorized<AdministerRepository, PackageOf>,
+        change: ConnectionChange,
+    ) -> Result<(), RepositoryError> {
+        let repository = Arc::clone(&proof.input().repository);
+        let (asker, entry) = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
+        let edit = move |connections: &mut RepositoryConnections| connections.apply(change);
+        self.0.in_order(move |it| it.store_connections(repository, asker, entry, edit)).await
+    }
+
+    /// Gives or withdraws a permission, for a repository of any account. The entry goes to the
+    /// audit log of the root account.
+    pub async fn approve_connections(
+        &self,
+        proof: Authorized<ApproveUpstream, Server>,
+        repository: Arc<Repository>,
+        approval: Approval,
+    ) -> Result<(), RepositoryError> {
+        let target = Resource::Package(&repository, None).target();
+        let entry = Entry { target, ..self.0.access.entry(AuditTopic::Buckets, &proof) };
+        let asker = proof.asker();
+        let edit = move |connections: &mut RepositoryConnections| connections.approve(approval);
+        self.0.in_order(move |it| it.store_connections(repository, asker, entry, edit)).await
+    }
+}
+
+impl<S: DocumentStore> Inner<S> {
+    async fn store_connections(
+        self: Arc<Self>,
+        repository: Arc<Repository>,
+        asker: Asker,
+        mut entry: Entry,
+        edit: impl FnOnce(&mut RepositoryConnections),
+    ) -> Result<(), RepositoryError> {
+        let old = self.access.current_connections(&repository).ok_or(RepositoryError::Changed)?;
+        let mut new = RepositoryConnections::clone(&old);
+        edit(&mut new);
+        if new == *old {
+            return Ok(());
+        }
+        if !new.is_within_limits() {
+            return Err(RepositoryError::SecretLimit);
+        }
+        (entry.before, entry.after) = (old.properties(&old), new.properties(&old));
+        let put = documents::write(CONNECTIONS, &repository.name, record::encode_connections(&new));
+        // Withdrawing a permission or a secret must also work on a full drive.
+        self.store.asked_by(asker).urgent().commit(vec![put], &entry).await?;
+        self.access.change(|directory| {
+            let all = Arc::make_mut(&mut directory.connections);
+            all.insert(repository.name.to_string(), Arc::new(new));
+        });
+        Ok(())
+    }
+}
+
+impl Access {
+    /// The connections of a repository; empty once it is deleted. This needs no proof, because the
+    /// server connects on its own behalf. The caller must not reveal the secrets.
+    pub fn connections(&self, repository: &Repository) -> Arc<RepositoryConnections> {
+        self.current_connections(repository).unwrap_or_default()
+    }
+
+    /// `None` if the repository was deleted, even if another one now has its name.
+    fn current_connections(&self, repository: &Repository) -> Option<Arc<RepositoryConnections>> {
+        let (directory, name) = (self.glance(), repository.name.as_str());
+        let exists = directory.repositories.by_name.get(name)?.is(repository);
+        exists.then(|| directory.connections.get(name).cloned().unwrap_or_default())
+    }
+}

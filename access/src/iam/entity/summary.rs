@@ -1,0 +1,33 @@
+//! How many entities an account has, and may have.
+
+use std::collections::BTreeMap;
+
+use crate::action::IamAction;
+use crate::iam::{People, group, key, policy, role, user};
+use crate::model::identity::PeopleOf;
+use crate::{Authorized, DocumentStore};
+
+impl<S: DocumentStore> People<S> {
+    /// Counts and limits, under the names that `GetAccountSummary` gives them.
+    pub fn account_summary(
+        &self,
+        proof: &Authorized<IamAction, PeopleOf>,
+    ) -> BTreeMap<&'static str, usize> {
+        let directory = self.0.access.snapshot();
+        let account = proof.input().0;
+        BTreeMap::from([
+            ("Users", directory.users.values().filter(|it| it.account.id == account).count()),
+            ("Groups", directory.groups.values().filter(|it| it.account == account).count()),
+            ("Roles", directory.roles_in(account).count()),
+            ("Policies", directory.policies.values().filter(|it| it.account == account).count()),
+            ("UsersQuota", user::USERS_MAX),
+            ("GroupsQuota", group::GROUPS_MAX),
+            ("RolesQuota", role::ROLES_MAX),
+            ("PoliciesQuota", policy::POLICIES_MAX),
+            ("AccessKeysPerUserQuota", key::KEYS_MAX),
+            ("AttachedPoliciesPerUserQuota", user::ATTACHED_MAX),
+            ("AttachedPoliciesPerGroupQuota", user::ATTACHED_MAX),
+            ("AttachedPoliciesPerRoleQuota", user::ATTACHED_MAX),
+        ])
+    }
+}

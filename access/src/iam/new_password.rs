@@ -1,0 +1,106 @@
+//! New passwords. They end the sessions that began with the old one.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use coffer_types::{SessionId, UserName};
+
+use super::draft::next;
+use super::target::Target;
+use super::{Factors, Inner, People, PeopleError, SignInError, password, user};
+use crate::action::Action;
+use crate::model::identity::{User, UserOf, Who};
+use crate::{Authorized, DocumentStore, Secret, action};
+
+impl<S: DocumentStore> People<S> {
+    /// Gives a user another password, and ends all sessions of the user.
+    pub async fn set_password(
+        &self,
+        set: Authorized<action::UpdateLoginProfile, UserOf>,
+        new: &Secret,
+    ) -> Result<(), PeopleError> {
+        let by = set.sent().client.address;
+        let hash = self.0.hash_new(by, &set.input().name, new).await?;
+        self.0.in_order(move |people| people.store_password(set, hash, None)).await
+    }
+
+    /// Gives a user who knows the old password another one, and ends all sessions of the user but
+    /// the one that asks.
+    pub async fn change_password(
+        &self,
+        change: Authorized<action::ChangePassword, UserOf>,
+        session: Option<SessionId>,
+        old: impl Into<Factors>,
+        new: &Secret,
+    ) -> Result<(), PeopleError> {
+        let (people, sent) = (&self.0, change.sent());
+        let (by, name) = (sent.client.address, &change.input().name);
+        let old = old.into();
+        if old.code.is_some() {
+            // A weak password should not use the code up.
+            password::check(new.expose(), name)?;
+        }
+        people.reauthenticate(&change, old).await?;
+        let hash = people.hash_new(by, name, new).await?;
+        people.in_order(move |people| people.store_password(change, hash, session)).await
+    }
+}
+
+impl<S: DocumentStore> Inner<S> {
+    /// Verifies all factors of a user who is already signed in.
+    pub(super) async fn reauthenticate(
+        self: &Arc<Self>,
+        own: &Authorized<action::ChangePassword, UserOf>,
+        factors: Factors,
+    ) -> Result<(), PeopleError> {
+        let user = Arc::clone(user::find(&self.access.snapshot(), own.input())?);
+        user::check_local(&user)?;
+        let sent = own.sent();
+        let check = async {
+            if !self
+                .hashing
+                .verify(sent.client.address, factors.password, user.password.clone())
+                .await?
+            {
+                return Err(SignInError::Wrong);
+            }
+            self.require_code(&user, factors.code).await
+        };
+        self.attempt(user.name.as_str(), sent, check).await.map_err(PeopleError::OldPassword)
+    }
+
+    /// The hash of a new password, unless that is refused.
+    pub(super) async fn hash_new(
+        &self,
+        by: IpAddr,
+        name: &UserName,
+        new: &Secret,
+    ) -> Result<Secret, PeopleError> {
+        password::check(new.expose(), name)?;
+        Ok(self.hashing.hash(by, new.clone(), &*self.world.rand).await?)
+    }
+
+    async fn store_password<A: Action>(
+        self: Arc<Self>,
+        change: Authorized<A, UserOf>,
+        hash: Secret,
+        session: Option<SessionId>,
+    ) -> Result<(), PeopleError> {
+        let mut draft = self.draft();
+        let mut user = User::clone(user::find(&draft.directory, change.input())?);
+        user::check_local(&user)?;
+        if let Some(totp) = &mut user.totp {
+            // The guesses were made with the old password.
+            totp.failures = 0;
+        }
+        if user.password.is_none() {
+            self.also(&change, action::CreateLoginProfile, change.input())?;
+        } else {
+            draft.use_reserve();
+        }
+        let changed = next(user.changed, self.now());
+        draft.end_sessions(&Who::User(user.id.clone()), session.as_ref());
+        draft.put_user(User { password: Some(hash), changed, ..user });
+        self.commit(&change, draft, Target::User(&change.input().name)).await
+    }
+}

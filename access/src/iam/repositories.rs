@@ -1,0 +1,176 @@
+//! Creating, changing and deleting repositories.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::documents::DocumentError;
+use coffer_types::{AccountId, AuditTopic, BucketName, RepositoryName};
+
+use super::{Inner, People, RulesError};
+use crate::action::AdministerRepository;
+use crate::model::connections::RepositoryConnections;
+use crate::model::repository::{PackageOf, Repositories, Repository};
+use crate::record::{self, CONNECTIONS, REPOSITORY};
+use crate::{Access, Authorized, DocumentStore, documents};
+
+/// How many repositories an account may have.
+const REPOSITORIES_MAX: usize = 1_000;
+
+type Proof = Authorized<AdministerRepository, PackageOf>;
+
+/// Why a repository was not stored.
+#[derive(Debug, thiserror::Error)]
+pub enum RepositoryError {
+    /// Another one has the name.
+    #[error("a repository is already named {0}: choose another name")]
+    NameTaken(RepositoryName),
+    /// Its keys would be those of another one.
+    #[error("these keys belong to the repository {0}: choose another prefix or bucket")]
+    Overlaps(RepositoryName),
+    /// Another one answers at one of its host names.
+    #[error("another repository uses the host name {0}: remove it there first")]
+    HostTaken(String),
+    /// Its bucket has object lock.
+    #[error(
+        "the bucket {0} has object lock, and a repository has to delete its own files: choose \
+         another bucket"
+    )]
+    Locked(BucketName),
+    /// The account has too many.
+    #[error("an account can have at most {REPOSITORIES_MAX} repositories")]
+    TooMany,
+    /// It would have too many secrets, or one that is too long.
+    #[error(
+        "a repository can have at most {} secrets of {} bytes each",
+        RepositoryConnections::SECRETS_MAX,
+        RepositoryConnections::SECRET_BYTES_MAX
+    )]
+    SecretLimit,
+    /// It is not as the caller has found it.
+    #[error("the repository was just modified or deleted: try again")]
+    Changed,
+    /// It could not be stored.
+    #[error(transparent)]
+    Store(#[from] DocumentError),
+}
+
+impl<S: DocumentStore> People<S> {
+    /// Whether the repository of this proof could be created now.
+    pub fn check_new_repository(&self, create: &Proof) -> Result<(), RepositoryError> {
+        self.0.access.check_no_lock(&create.input().repository)?;
+        check(&self.0.access.snapshot().repositories, None, Some(&create.input().repository))
+    }
+
+    /// Stores the repository of this proof as a new one.
+    pub async fn create_repository(&self, create: Proof) -> Result<(), RepositoryError> {
+        let new = Some(Arc::clone(&create.input().repository));
+        self.0.in_order(move |people| people.store_repository(create, None, new)).await
+    }
+
+    /// Gives a repository other terms, and returns it.
+    pub async fn change_repository(
+        &self,
+        change: Proof,
+        terms: crate::RepositoryTerms,
+    ) -> Result<Arc<Repository>, RepositoryError> {
+        let old = Arc::clone(&change.input().repository);
+        let new = Arc::new(Repository { terms, ..Repository::clone(&old) });
+        let stored = Some(Arc::clone(&new));
+        self.0.in_order(move |people| people.store_repository(change, Some(old), stored)).await?;
+        Ok(new)
+    }
+
+    /// Removes a repository with its connections. Its objects stay.
+    pub async fn delete_repository(&self, delete: Proof) -> Result<(), RepositoryError> {
+        let old = Some(Arc::clone(&delete.input().repository));
+        self.0.in_order(move |people| people.store_repository(delete, old, None)).await
+    }
+}
+
+impl<S: DocumentStore> Inner<S> {
+    async fn store_repository(
+        self: Arc<Self>,
+        proof: Proof,
+        old: Option<Arc<Repository>>,
+        new: Option<Arc<Repository>>,
+    ) -> Result<(), RepositoryError> {
+        let _exclusive = self.access.lock_or_repository.lock().await;
+        if old.is_none() {
+            self.access.check_no_lock(&proof.input().repository)?;
+        }
+        let all = Arc::clone(&self.access.snapshot().repositories);
+        check(&all, old.as_deref(), new.as_deref())?;
+        let name = &proof.input().repository.name;
+        let mut entry = self.access.entry(AuditTopic::Buckets, &proof);
+        let shown =
+            |it: &Option<Arc<Repository>>| it.iter().flat_map(|it| it.properties()).collect();
+        (entry.before, entry.after) = (shown(&old), shown(&new));
+        let is_deleted = new.is_none();
+        let puts = match &new {
+            Some(new) => vec![documents::write(REPOSITORY, name, record::encode_repository(new))],
+            None => [REPOSITORY, CONNECTIONS].map(|kind| documents::remove(kind, name)).into(),
+        };
+        // A repository has to be closed to the public on a full drive, too.
+        let store = self.store.asked_by(proof.asker());
+        let store = if old.is_some() { store.urgent() } else { store };
+        store.commit(puts, &entry).await?;
+        let others = all.by_name.values().filter(|it| it.name != *name).cloned();
+        let all = Arc::new(others.chain(new).collect());
+        self.access.change(|directory| {
+            directory.repositories = all;
+            if is_deleted {
+                Arc::make_mut(&mut directory.connections).remove(name.as_str());
+                // Its self-registered users lose their permissions.
+                directory.grant();
+            }
+        });
+        Ok(())
+    }
+}
+
+impl Access {
+    fn check_no_lock(&self, repository: &Repository) -> Result<(), RepositoryError> {
+        if self.lookup().is_some_and(|lookup| lookup.has_object_lock(&repository.bucket)) {
+            return Err(RepositoryError::Locked(repository.bucket.clone()));
+        }
+        Ok(())
+    }
+
+    /// Fails if a bucket cannot get object lock, because a repository uses it.
+    pub(crate) fn check_no_repository(
+        &self,
+        bucket: &BucketName,
+        owner: AccountId,
+    ) -> Result<(), RulesError> {
+        let directory = self.glance();
+        let found = directory.repositories.in_bucket(bucket).iter().find(|it| it.owner == owner);
+        found.map_or(Ok(()), |repository| Err(RulesError::Repository(repository.name.clone())))
+    }
+}
+
+/// Whether `new` can take the place of `old`.
+fn check(
+    all: &Repositories,
+    old: Option<&Repository>,
+    new: Option<&Repository>,
+) -> Result<(), RepositoryError> {
+    let name = &old.or(new).expect("one of them is given").name;
+    match (all.by_name.get(name.as_str()), old) {
+        (Some(_), None) => return Err(RepositoryError::NameTaken(name.clone())),
+        (now, old) if now.map(|it| &**it) != old => return Err(RepositoryError::Changed),
+        _ => {}
+    }
+    let Some(new) = new else { return Ok(()) };
+    let others = || all.by_name.values().filter(|other| other.name != new.name);
+    let own = others().filter(|other| other.owner == new.owner);
+    if let Some(other) = own.clone().find(|other| other.overlaps(&new.bucket, &new.prefix)) {
+        return Err(RepositoryError::Overlaps(other.name.clone()));
+    }
+    let mut hosts = others().flat_map(|other| &other.terms.hosts);
+    if let Some(host) = hosts.find(|host| new.terms.hosts.contains(host)) {
+        return Err(RepositoryError::HostTaken(host.clone()));
+    }
+    if own.count() >= REPOSITORIES_MAX {
+        return Err(RepositoryError::TooMany);
+    }
+    Ok(())
+}

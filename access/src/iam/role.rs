@@ -1,0 +1,273 @@
+//! Creating, changing and deleting roles.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use coffer_types::{AccountId, PolicyName, Timestamp, UserId};
+
+use super::draft::{Draft, check_name, check_seen, next};
+use super::target::Target;
+use super::user::{check_policies, has_more};
+use super::web_identity::check_trust;
+use super::{Inner, Missing, People, PeopleError};
+use crate::action::Action;
+use crate::directory::Directory;
+use crate::model::credentials::draw_id;
+use crate::model::identity::{PeopleOf, Role, RoleName, RoleOf};
+use crate::policy::{AccountNumber, Principal, TrustPolicy};
+use crate::{Authorized, DocumentStore, action};
+
+pub(super) const ROLES_MAX: usize = 1_000;
+const DESCRIPTION_MAX: usize = 1_000;
+const TRUST_BYTES_MAX: usize = 4_096;
+/// The values that a role's longest session may have.
+const MAX_SESSION_SECONDS: RangeInclusive<u32> = 3_600..=43_200;
+
+/// A role to be created.
+#[derive(Clone, Debug, Default)]
+pub struct NewRole {
+    /// The trust policy document.
+    pub trust: String,
+    /// What it is for.
+    pub description: String,
+    /// One hour by default.
+    pub max_session_seconds: Option<u32>,
+    /// The policies to attach.
+    pub policies: Vec<PolicyName>,
+}
+
+/// One change to a role.
+#[derive(Clone, Debug)]
+pub enum RoleEdit {
+    /// Sets the description.
+    Description(String),
+    /// Sets the longest duration of new sessions.
+    MaxSessionSeconds(u32),
+    /// Ends all current sessions.
+    RevokeSessions,
+    /// Replaces the trust policy. Current sessions continue.
+    Trust(String),
+    /// Attaches a policy.
+    Attach(PolicyName),
+    /// Detaches a policy.
+    Detach(PolicyName),
+    /// Replaces the list of attached policies.
+    Policies(Vec<PolicyName>),
+}
+
+impl<S: DocumentStore> People<S> {
+    /// The roles of an account, by name.
+    pub fn roles(&self, list: &Authorized<action::ListRoles, PeopleOf>) -> Vec<Arc<Role>> {
+        self.0.access.snapshot().roles_in(list.input().0).cloned().collect()
+    }
+
+    /// A role.
+    pub fn role<A: Action>(&self, get: &Authorized<A, RoleOf>) -> Result<Arc<Role>, PeopleError> {
+        find(&self.0.access.snapshot(), get.input())
+    }
+
+    /// The ID of the account's role with this name.
+    pub fn role_id(&self, account: AccountId, name: &str) -> Option<UserId> {
+        let wanted = RoleOf { account, name: RoleName::parse(name).ok()? };
+        find(&self.0.access.snapshot(), &wanted).ok().map(|role| role.id.clone())
+    }
+
+    /// Creates a role.
+    pub async fn create_role(
+        &self,
+        create: Authorized<action::CreateRole, RoleOf>,
+        new: NewRole,
+    ) -> Result<Arc<Role>, PeopleError> {
+        let change = move |people: Arc<Inner<S>>| async move {
+            let mut draft = people.draft();
+            let role = people.add_role(&mut draft, &create, new)?;
+            people.commit(&create, draft, Target::Role(&role.name)).await?;
+            Ok(role)
+        };
+        self.0.in_order(change).await
+    }
+
+    /// Applies all edits or none. Each needs the permission for its own action. `seen` is the time
+    /// of the last change that the caller knows.
+    pub async fn edit_role<A: Action + Send + Sync + 'static>(
+        &self,
+        proof: Authorized<A, RoleOf>,
+        edits: Vec<RoleEdit>,
+        seen: Option<Timestamp>,
+    ) -> Result<Arc<Role>, PeopleError> {
+        let change = move |people: Arc<Inner<S>>| async move {
+            let mut draft = people.draft();
+            let old = find(&draft.directory, proof.input())?;
+            check_seen(old.changed, seen)?;
+            let mut role = Role { changed: next(old.changed, people.now()), ..Role::clone(&old) };
+            for edit in edits {
+                people.apply_role_edit(&proof, &draft.directory, &mut role, edit)?;
+            }
+            people.check_role(&proof, &draft.directory, &role, &old.policies)?;
+            if role.generation != old.generation || has_more(&old.policies, &role.policies) {
+                draft.use_reserve();
+            }
+            let role = draft.put_role(role);
+            people.commit(&proof, draft, Target::Role(&role.name)).await?;
+            Ok(role)
+        };
+        self.0.in_order(change).await
+    }
+
+    /// Deletes a role, which ends its sessions.
+    pub async fn delete_role(
+        &self,
+        delete: Authorized<action::DeleteRole, RoleOf>,
+    ) -> Result<(), PeopleError> {
+        let change = move |people: Arc<Inner<S>>| async move {
+            let mut draft = people.draft();
+            let role = find(&draft.directory, delete.input())?;
+            draft.remove_role(&role);
+            draft.use_reserve();
+            people.commit(&delete, draft, Target::Role(&role.name)).await
+        };
+        self.0.in_order(change).await
+    }
+}
+
+impl<S: DocumentStore> Inner<S> {
+    /// Adds a new role to a draft.
+    pub(super) fn add_role(
+        &self,
+        draft: &mut Draft,
+        create: &Authorized<action::CreateRole, RoleOf>,
+        new: NewRole,
+    ) -> Result<Arc<Role>, PeopleError> {
+        let RoleOf { account, name } = create.input().clone();
+        let directory = &draft.directory;
+        check_name(name.as_str())?;
+        let is_namesake = |role: &Arc<Role>| role.name.as_str().eq_ignore_ascii_case(name.as_str());
+        if directory.roles_in(account).any(is_namesake) {
+            return Err(PeopleError::NameTaken("role", name.to_string()));
+        }
+        if directory.roles_in(account).count() >= ROLES_MAX {
+            return Err(PeopleError::TooMany("roles", ROLES_MAX));
+        }
+        // Bucket policies know roles by name, and a new one must not inherit from a deleted one.
+        let named = Principal::Role(AccountNumber::of(account.as_bytes()), name.as_str().into());
+        let buckets = directory.rules.values().filter_map(|it| it.bucket_shared_with(&named));
+        if let Some(bucket) = buckets.min() {
+            return Err(PeopleError::Invalid(format!(
+                "the policy of the bucket {bucket} gives access to a role of this name: remove the \
+                 name there first, or choose another"
+            )));
+        }
+        let trust = parse_trust(&new.trust)?;
+        check_trust(directory, account, &trust)?;
+        let now = self.now();
+        let role = Role {
+            id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
+            account,
+            name,
+            created: now,
+            changed: now,
+            description: new.description,
+            max_session_seconds: new.max_session_seconds.unwrap_or(*MAX_SESSION_SECONDS.start()),
+            trusted_ids: trusted_ids(directory, &trust)?,
+            trust,
+            policies: new.policies,
+            generation: 0,
+        };
+        self.check_role(create, directory, &role, &[])?;
+        Ok(draft.put_role(role))
+    }
+
+    fn apply_role_edit<A: Action>(
+        &self,
+        proof: &Authorized<A, RoleOf>,
+        directory: &Directory,
+        role: &mut Role,
+        edit: RoleEdit,
+    ) -> Result<(), PeopleError> {
+        use RoleEdit::{Description, MaxSessionSeconds, RevokeSessions};
+        if matches!(edit, Description(_) | MaxSessionSeconds(_) | RevokeSessions) {
+            self.also(proof, action::UpdateRole, proof.input())?;
+        }
+        match edit {
+            Description(description) => role.description = description,
+            MaxSessionSeconds(seconds) => role.max_session_seconds = seconds,
+            RevokeSessions => role.generation += 1,
+            RoleEdit::Trust(text) => {
+                self.also(proof, action::UpdateAssumeRolePolicy, proof.input())?;
+                role.trust = parse_trust(&text)?;
+                check_trust(directory, role.account, &role.trust)?;
+                role.trusted_ids = trusted_ids(directory, &role.trust)?;
+            }
+            RoleEdit::Attach(policy) if role.policies.contains(&policy) => {}
+            RoleEdit::Attach(policy) => role.policies.push(policy),
+            RoleEdit::Detach(policy) if role.policies.contains(&policy) => {
+                role.policies.retain(|name| *name != policy);
+            }
+            RoleEdit::Detach(_) => return Err(PeopleError::Missing(Missing::Policy)),
+            RoleEdit::Policies(policies) => role.policies = policies,
+        }
+        Ok(())
+    }
+
+    /// Validates a role, and authorizes the difference from the policies that it had.
+    fn check_role<A: Action>(
+        &self,
+        proof: &Authorized<A, RoleOf>,
+        directory: &Directory,
+        role: &Role,
+        old_policies: &[PolicyName],
+    ) -> Result<(), PeopleError> {
+        if has_more(&role.policies, old_policies) {
+            self.also(proof, action::AttachRolePolicy, proof.input())?;
+            check_policies(directory, role.account, &role.policies)?;
+        }
+        if has_more(old_policies, &role.policies) {
+            self.also(proof, action::DetachRolePolicy, proof.input())?;
+        }
+        if (1..role.policies.len()).any(|at| role.policies[..at].contains(&role.policies[at])) {
+            return Err(PeopleError::Invalid("a policy is listed twice".to_owned()));
+        }
+        if role.description.chars().count() > DESCRIPTION_MAX {
+            return Err(PeopleError::TooMany("characters in a description", DESCRIPTION_MAX));
+        }
+        if !MAX_SESSION_SECONDS.contains(&role.max_session_seconds) {
+            let message = "the maximum session duration must be between 1 and 12 hours";
+            return Err(PeopleError::Invalid(message.to_owned()));
+        }
+        Ok(())
+    }
+}
+
+fn find(directory: &Directory, wanted: &RoleOf) -> Result<Arc<Role>, PeopleError> {
+    let found = directory.roles.get(&(wanted.account, wanted.name.clone()));
+    found.cloned().ok_or(PeopleError::Missing(Missing::Role))
+}
+
+fn parse_trust(text: &str) -> Result<Arc<TrustPolicy>, PeopleError> {
+    if text.len() > TRUST_BYTES_MAX {
+        return Err(PeopleError::TooMany("bytes in a trust policy", TRUST_BYTES_MAX));
+    }
+    Ok(Arc::new(TrustPolicy::parse(text)?))
+}
+
+/// The IDs of the users and roles that a trust policy allows by name. All of them have to exist.
+fn trusted_ids(directory: &Directory, trust: &TrustPolicy) -> Result<Vec<UserId>, PeopleError> {
+    let account = |number| directory.accounts.values().find(|it| it.number() == number);
+    let user = |number, name: &str| {
+        Some(directory.user_in(account(number)?.id, &RoleName::parse(name).ok()?)?.id.clone())
+    };
+    let role = |number, name: &str| {
+        Some(directory.roles.get(&(account(number)?.id, RoleName::parse(name).ok()?))?.id.clone())
+    };
+    let ids = trust.trusted().filter_map(|principal| {
+        let id = match principal {
+            Principal::User(number, name) => user(*number, name),
+            Principal::Role(number, name) | Principal::RoleSession { number, role: name, .. } => {
+                role(*number, name)
+            }
+            _ => return None,
+        };
+        Some(id.ok_or_else(|| PeopleError::UnknownPrincipal(principal.to_string())))
+    });
+    ids.collect()
+}

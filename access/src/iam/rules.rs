@@ -1,0 +1,209 @@
+//! Changing what a bucket says about who may use it.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::bucket::{BucketError, BucketRef};
+use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::engine::Asker;
+use coffer_types::{AuditTopic, RepositoryName};
+
+use super::{Inner, People};
+use crate::acl::AclError;
+use crate::action::{BucketSetting, DeleteBucket};
+use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
+use crate::policy::PolicyError;
+use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, PUBLIC_ACCESS};
+use crate::{Authorized, DocumentStore, Entry, Subject, documents};
+
+/// Why the rules of a bucket were not changed.
+#[derive(Debug, thiserror::Error)]
+pub enum RulesError {
+    /// The text is not a policy for this bucket.
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
+    /// The policy is public, and the bucket blocks such policies.
+    #[error(
+        "the policy would make the bucket public, which its block of public access prevents. \
+         Name who may do what, or lift the block first: run `aws s3api delete-public-access-block \
+         --bucket BUCKET`, or clear \"Block public access\" in the console"
+    )]
+    Public,
+    /// The policy is not the one that the caller has read.
+    #[error("the policy was modified after you loaded it")]
+    Changed,
+    /// The access control list or the ownership is rejected.
+    #[error(transparent)]
+    Acl(#[from] AclError),
+    /// Object lock was requested for the bucket of a repository.
+    #[error(
+        "the bucket holds the package repository {0}, which has to delete its own files: use \
+         another bucket for object lock"
+    )]
+    Repository(RepositoryName),
+    /// The engine did not create or change the bucket.
+    #[error(transparent)]
+    Bucket(#[from] BucketError),
+    /// The change could not be stored.
+    #[error(transparent)]
+    Store(#[from] DocumentError),
+}
+
+/// Which policy a change of it expects to find.
+#[derive(Clone, Debug)]
+pub enum SeenPolicy {
+    /// Any, or none.
+    Any,
+    /// The one with this [tag](BucketRules::policy_tag).
+    Tagged(Option<String>),
+}
+
+impl SeenPolicy {
+    fn check(&self, rules: &BucketRules) -> Result<(), RulesError> {
+        match self {
+            Self::Tagged(tag) if *tag != rules.policy_tag() => Err(RulesError::Changed),
+            Self::Any | Self::Tagged(_) => Ok(()),
+        }
+    }
+}
+
+impl<S: DocumentStore> People<S> {
+    /// Gives a new bucket its first rules, unless a client has been faster.
+    pub(crate) async fn initialize_rules(
+        &self,
+        bucket: BucketRef,
+        first: BucketRules,
+        by: (Asker, Entry),
+    ) -> Result<(), RulesError> {
+        let change = |now: BucketRules| Ok(if now == BucketRules::NEW { first } else { now });
+        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
+    }
+
+    /// Replaces the policy of a bucket.
+    pub async fn put_bucket_policy(
+        &self,
+        put: Authorized<BucketSetting, BucketRef>,
+        text: &str,
+        seen: SeenPolicy,
+    ) -> Result<(), RulesError> {
+        put.expect_action(BucketSetting::PutBucketPolicy);
+        let policy = Arc::new(BucketPolicy::parse(text, put.input())?);
+        self.change_rules(put, move |rules| {
+            seen.check(&rules)?;
+            if policy.is_public && rules.block.is_some_and(|block| block.policy) {
+                return Err(RulesError::Public);
+            }
+            Ok(BucketRules { policy: Some(policy), ..rules })
+        })
+        .await
+    }
+
+    /// Removes the policy of a bucket, if it has one.
+    pub async fn delete_bucket_policy(
+        &self,
+        delete: Authorized<BucketSetting, BucketRef>,
+        seen: SeenPolicy,
+    ) -> Result<(), RulesError> {
+        delete.expect_action(BucketSetting::DeleteBucketPolicy);
+        let change =
+            move |rules| seen.check(&rules).map(|()| BucketRules { policy: None, ..rules });
+        self.change_rules(delete, change).await
+    }
+
+    /// Says which kinds of public access a bucket blocks; with `None`, there is no such setting.
+    pub async fn put_public_access_block(
+        &self,
+        put: Authorized<BucketSetting, BucketRef>,
+        block: Option<PublicAccessBlock>,
+    ) -> Result<(), RulesError> {
+        put.expect_action(BucketSetting::PutBucketPublicAccessBlock);
+        let change = move |rules| Ok(BucketRules { block, ..rules });
+        self.change_rules(put, change).await
+    }
+
+    /// Removes what is known of a bucket that was deleted.
+    pub async fn forget_bucket(
+        &self,
+        deleted: Authorized<DeleteBucket, BucketRef>,
+    ) -> Result<(), DocumentError> {
+        self.0.in_order(move |people| people.remove_rules(deleted)).await
+    }
+
+    pub(super) async fn change_rules(
+        &self,
+        proof: Authorized<BucketSetting, impl Subject>,
+        change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
+    ) -> Result<(), RulesError> {
+        let by = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
+        let bucket = proof.input().resource().bucket().expect("a setting has a bucket").clone();
+        drop(proof);
+        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
+    }
+}
+
+impl<S: DocumentStore> Inner<S> {
+    async fn remove_rules(
+        self: Arc<Self>,
+        deleted: Authorized<DeleteBucket, BucketRef>,
+    ) -> Result<(), DocumentError> {
+        let Some(id) =
+            deleted.input().id().filter(|id| self.access.glance().rules.get(*id).is_some())
+        else {
+            return Ok(());
+        };
+        let removals = vec![
+            documents::remove(BUCKET_RULES, record::name_of(id)),
+            documents::remove(DELETED_DEFAULT, record::deleted_default(id, OWNERSHIP)),
+            documents::remove(DELETED_DEFAULT, record::deleted_default(id, PUBLIC_ACCESS)),
+        ];
+        self.store.asked_by(deleted.asker()).put_documents(removals).await?;
+        self.access.change(|directory| {
+            Arc::make_mut(&mut directory.rules).remove(id);
+        });
+        Ok(())
+    }
+
+    async fn store_rules(
+        self: Arc<Self>,
+        bucket: BucketRef,
+        (asker, mut entry): (Asker, Entry),
+        change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send,
+    ) -> Result<(), RulesError> {
+        // Whoever is allowed something on a bucket has looked it up.
+        let Some(id) = bucket.id() else {
+            return Ok(());
+        };
+        let before = self.access.rules_of(id);
+        let after = change(BucketRules::clone(&before))?;
+        if after == *before && self.store.is_settled() {
+            return Ok(());
+        }
+        let bytes = record::encode_rules(bucket.name(), &after);
+        let mut puts = vec![documents::write(BUCKET_RULES, record::name_of(id), bytes)];
+        if before.predates_acls {
+            // The rules say it from now on, and the old document would override them.
+            puts.push(documents::remove(DELETED_DEFAULT, record::deleted_default(id, OWNERSHIP)));
+        }
+        (entry.before, entry.after) = (before.properties(), after.properties());
+        // These documents can be long, so only the entry that changes one repeats it.
+        let (old, new) = (entry.before.clone(), entry.after.clone());
+        let is_large = |name: &str| ["tags", "cors", "website"].contains(&name);
+        entry.before.retain(|property| !is_large(&property.0) || !new.contains(property));
+        entry.after.retain(|property| !is_large(&property.0) || !old.contains(property));
+        // A bucket has to be closed to the public on a full drive, too.
+        let store = self.store.asked_by(asker);
+        let store = if adds_document(&before, &after) { store } else { store.urgent() };
+        store.commit(puts, &entry).await?;
+        self.access.change(|directory| {
+            Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
+        });
+        Ok(())
+    }
+}
+
+/// Whether a change writes a new policy, new tags, new CORS rules or a new website.
+fn adds_document(before: &BucketRules, after: &BucketRules) -> bool {
+    (after.policy.is_some() && after.policy != before.policy)
+        || (after.tags.is_some() && after.tags != before.tags)
+        || (after.cors.is_some() && after.cors != before.cors)
+        || (after.website.is_some() && after.website != before.website)
+}

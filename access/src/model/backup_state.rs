@@ -1,0 +1,32 @@
+//! What the store remembers about backups: the S3 endpoint, and the last backup to each target.
+
+use coffer_types::Timestamp;
+
+use crate::model::credentials::Credentials;
+use crate::model::secret::Secret;
+
+/// Where `s3://` targets are.
+#[derive(Clone, Debug)]
+pub struct Remote {
+    /// The endpoint.
+    pub url: String,
+    /// The region to sign for.
+    pub region: String,
+    /// The key to sign with.
+    pub key: Credentials,
+    /// Its session token, if it is temporary.
+    pub session_token: Option<Secret>,
+    /// Whether the bucket goes into the host name instead of the path.
+    pub virtual_host: bool,
+}
+
+/// The last backups to a target.
+#[derive(Clone, Copy, Debug)]
+pub struct LastBackup {
+    /// The moment that the last one shows.
+    pub made: Timestamp,
+    /// The same for the last one of which no damage is known.
+    pub good: Option<Timestamp>,
+    /// Whether a later one was begun and not made.
+    pub unfinished: bool,
+}

@@ -1,0 +1,38 @@
+//! IAM entities as plain values: users, groups, managed policies, sessions and sign-in links.
+//!
+//! Storage, the directory and authorization all read them. The operations that change them are in
+//! [`crate::iam`].
+
+mod entity;
+mod external;
+mod group;
+mod inputs;
+mod link;
+mod policy;
+mod registration;
+mod role;
+mod session;
+mod temporary;
+mod totp;
+mod user;
+
+pub use self::entity::{
+    Entity, EntityDetails, EntityKind, EntityOf, InlinePolicies, LabelChange, Labels,
+};
+pub use self::external::External;
+pub use self::group::Group;
+pub use self::inputs::{
+    Attached, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewToken, NewUser, PeopleOf, PolicyOf,
+    Server, SessionOf, UserOf,
+};
+pub(crate) use self::link::UnusedLink;
+pub use self::policy::PolicyVersion;
+pub(crate) use self::policy::{NamedPolicy, PolicyHistory};
+pub(crate) use self::registration::{CodePurpose, MailedCode};
+pub use self::registration::{EmailStatus, Registration};
+pub use self::role::{AssumeRole, Role, RoleName, RoleOf};
+pub(crate) use self::session::{STAY, Session, Who};
+pub(crate) use self::temporary::Source;
+pub use self::temporary::{BearerToken, RoleSession, SigningKey, TemporaryKey};
+pub(crate) use self::totp::Totp;
+pub use self::user::User;

@@ -1,0 +1,9 @@
+//! Features that build on authorization and keep their own documents: the audit log, share links,
+//! jobs, backup state and the ACME document.
+
+pub mod acme;
+pub(crate) mod audit;
+pub mod audit_export;
+pub(crate) mod backups;
+pub mod job;
+pub mod share;

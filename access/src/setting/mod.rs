@@ -1,0 +1,4 @@
+//! Bucket settings that neither the engine nor authorization enforces.
+
+pub mod cors;
+pub mod website;
