@@ -1,12 +1,13 @@
 //! The port through which accounts and keys are stored: documents of the engine.
 
 use std::fmt::Display;
-use std::future::Future;
+use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::Asker;
+use futures::future::BoxFuture;
 use zeroize::Zeroizing;
 
 use crate::lookup::Lookup;
@@ -14,13 +15,14 @@ use crate::model::entry::Entry;
 use crate::record::features;
 use crate::record::{self, SEALED};
 
+/// A shared handle to a [`DocumentStore`].
+pub(crate) type Documents = Arc<dyn DocumentStore>;
+
 /// A store for documents. In production it is the [`Engine`].
-pub trait DocumentStore: Clone + Send + Sync + 'static {
+pub trait DocumentStore: Send + Sync + 'static {
     /// See [`Engine::urgent`].
     #[must_use]
-    fn urgent(self) -> Self {
-        self
-    }
+    fn urgent(&self) -> Documents;
 
     /// See [`Engine::is_settled`].
     fn is_settled(&self) -> bool {
@@ -39,11 +41,11 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
 
     /// The same store, whose log names `asker` with each change.
     #[must_use]
-    fn asked_by(&self, asker: Asker) -> Self;
+    fn asked_by(&self, asker: Asker) -> Documents;
 
     /// The same store, for one change that is committed together with this entry of the audit.
     #[must_use]
-    fn audited(&self, entry: AuditEntry) -> Self;
+    fn audited(&self, entry: AuditEntry) -> Documents;
 
     /// All documents of a kind, by name.
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
@@ -54,40 +56,34 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
     }
 
     /// Writes and removes documents: all of them, or none.
-    fn put_documents(
-        &self,
-        puts: Vec<PutDocument>,
-    ) -> impl Future<Output = Result<(), DocumentError>> + Send;
+    fn put_documents(&self, puts: Vec<PutDocument>) -> BoxFuture<'_, Result<(), DocumentError>>;
 
     /// Writes or removes a document.
-    fn put_document(
-        &self,
-        put: PutDocument,
-    ) -> impl Future<Output = Result<(), DocumentError>> + Send {
+    fn put_document(&self, put: PutDocument) -> BoxFuture<'_, Result<(), DocumentError>> {
         self.put_documents(vec![put])
     }
 
     /// Writes and removes documents, and appends the entry that says so to the audit: all of that,
     /// or nothing.
-    fn commit(
-        &self,
+    fn commit<'a>(
+        &'a self,
         puts: Vec<PutDocument>,
-        entry: &Entry,
-    ) -> impl Future<Output = Result<(), DocumentError>> + Send {
-        async move {
+        entry: &'a Entry,
+    ) -> BoxFuture<'a, Result<(), DocumentError>> {
+        Box::pin(async move {
             self.audited(record::encode_entry(entry)).put_documents(puts).await?;
             // A start tells what it does in words of its own.
             if entry.request.is_some() {
                 entry.log();
             }
             Ok(())
-        }
+        })
     }
 }
 
 impl DocumentStore for Engine {
-    fn urgent(self) -> Self {
-        Engine::urgent(&self)
+    fn urgent(&self) -> Documents {
+        Arc::new(Self::urgent(self))
     }
 
     fn is_settled(&self) -> bool {
@@ -102,12 +98,12 @@ impl DocumentStore for Engine {
         self.is_member().then(|| self.clone())
     }
 
-    fn asked_by(&self, asker: Asker) -> Self {
-        Self::asked_by(self, asker)
+    fn asked_by(&self, asker: Asker) -> Documents {
+        Arc::new(Self::asked_by(self, asker))
     }
 
-    fn audited(&self, entry: AuditEntry) -> Self {
-        Self::audited(self, entry)
+    fn audited(&self, entry: AuditEntry) -> Documents {
+        Arc::new(Self::audited(self, entry))
     }
 
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
@@ -118,9 +114,11 @@ impl DocumentStore for Engine {
         Self::document(self, kind, name)
     }
 
-    async fn put_documents(&self, puts: Vec<PutDocument>) -> Result<(), DocumentError> {
-        self.require_feature(features::needed_by(&puts)).await?;
-        Self::put_documents(self, &puts).await.map(drop)
+    fn put_documents(&self, puts: Vec<PutDocument>) -> BoxFuture<'_, Result<(), DocumentError>> {
+        Box::pin(async move {
+            self.require_feature(features::needed_by(&puts)).await?;
+            Self::put_documents(self, &puts).await.map(drop)
+        })
     }
 }
 

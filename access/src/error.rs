@@ -1,6 +1,12 @@
 //! Errors that several modules return.
 
+use coffer_storage_engine::bucket::BucketError;
+use coffer_storage_engine::documents::DocumentError;
+use coffer_types::RepositoryName;
+
+use crate::acl::AclError;
 use crate::model::credentials::RefusedCredentials;
+use crate::policy::PolicyError;
 use crate::record::RecordError;
 
 /// Why accounts or keys could not be loaded or changed.
@@ -48,5 +54,38 @@ pub enum AccessError {
     },
     /// The engine could not read or write documents.
     #[error(transparent)]
-    Store(#[from] coffer_storage_engine::documents::DocumentError),
+    Store(#[from] DocumentError),
+}
+
+/// Why the rules of a bucket were not changed.
+#[derive(Debug, thiserror::Error)]
+pub enum RulesError {
+    /// The text is not a policy for this bucket.
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
+    /// The policy is public, and the bucket blocks such policies.
+    #[error(
+        "the policy would make the bucket public, which its block of public access prevents. \
+         Name who may do what, or lift the block first: run `aws s3api delete-public-access-block \
+         --bucket BUCKET`, or clear \"Block public access\" in the console"
+    )]
+    Public,
+    /// The policy is not the one that the caller has read.
+    #[error("the policy was modified after you loaded it")]
+    Changed,
+    /// The access control list or the ownership is rejected.
+    #[error(transparent)]
+    Acl(#[from] AclError),
+    /// Object lock was requested for the bucket of a repository.
+    #[error(
+        "the bucket holds the package repository {0}, which has to delete its own files: use \
+         another bucket for object lock"
+    )]
+    Repository(RepositoryName),
+    /// The engine did not create or change the bucket.
+    #[error(transparent)]
+    Bucket(#[from] BucketError),
+    /// The change could not be stored.
+    #[error(transparent)]
+    Store(#[from] DocumentError),
 }

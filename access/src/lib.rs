@@ -16,6 +16,8 @@
 pub mod acl;
 pub mod action;
 mod authorize;
+mod buckets;
+mod changes;
 mod directory;
 mod documents;
 mod error;
@@ -27,6 +29,7 @@ mod model;
 mod pace;
 pub mod policy;
 mod record;
+mod repositories;
 mod services;
 mod setting;
 mod store;
@@ -37,24 +40,25 @@ pub use authorize::{
     ActionDenied, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
     ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
 };
+pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy};
+pub use changes::ChangeQueue;
 pub use directory::Access;
 pub use documents::DocumentStore;
-pub use error::AccessError;
+pub use error::{AccessError, RulesError};
 pub use iam::ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use iam::lost_key::{Forgotten, forget_secrets};
 pub use iam::retired_keys::is_retired_root_key;
 pub use iam::{
     Applicant, BucketAccess, Callback, Challenge, CreatedToken, CreatedUser, EntityEdit,
-    EntityError, EntityInfo, Export, Factors, IssuedCode, KeyInfo, KeyPermissions, Link, Missing,
-    NewEntity, NewRole, People, PeopleError, PolicyInfo, PolicyState, Redirect, RedirectError,
-    RedirectProvider, RefusedPassword, Registered, RegistrationError, RepositoryError, Returned,
-    RoleEdit, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn, TokenInfo,
-    UserChange, UserInfo, VersionEdit, Visit, network,
+    EntityError, EntityInfo, Export, Factors, Iam, IssuedCode, KeyInfo, KeyPermissions, Link,
+    Missing, NewEntity, NewRole, PeopleError, PolicyInfo, PolicyState, Redirect, RedirectError,
+    RedirectProvider, RefusedPassword, Registered, RegistrationError, Returned, RoleEdit, Rotation,
+    SessionInfo, SignInError, SignedIn, TokenInfo, UserChange, UserInfo, VersionEdit, Visit,
 };
 pub use lookup::Lookup;
 pub use model::account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use model::backup_state::{LastBackup, Remote};
-pub use model::client::{Client, Sent, TlsVersion};
+pub use model::client::{Client, Sent, TlsVersion, network};
 pub use model::connections::{
     Approval, ApprovedVariable, BoundSecret, ConnectionChange, Follow, RepositoryConnections,
 };
@@ -82,6 +86,7 @@ pub use model::secret::Secret;
 pub use model::web_identity::{WebIdentity, WebIssuers, WebTokenError};
 pub use pace::one_by_one;
 pub use record::RecordError;
+pub use repositories::{Repositories, RepositoryError};
 pub use services::audit::{Audit, AuditFilter, ListedEntry};
 pub use services::backups::BackupBook;
 pub use services::{acme, audit_export, job, share};

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
-use coffer_access::{Access, Audit, Authorized, People, RedirectProvider, Server, Store, action};
+use coffer_access::{
+    Access, Audit, Authorized, BucketSettings, Iam, RedirectProvider, Server, Store, action,
+};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
     Place, RestoreBucket, ServerDefaults, SetBackupRemote, Settings, VerifyBackups,
@@ -53,7 +55,9 @@ pub struct Api {
     /// Accounts and access keys.
     pub access: Arc<Access>,
     /// Users and sessions.
-    pub people: People,
+    pub iam: Iam,
+    /// Creates buckets, and changes the settings that the engine does not enforce.
+    pub bucket_settings: BucketSettings,
     /// The providers of the sign-in page.
     pub sign_in_providers: Vec<Arc<dyn RedirectProvider>>,
     /// Share links.

@@ -119,7 +119,7 @@ pub(crate) async fn identify(
         }
         Way::Session { acts } => {
             let resume = |acts| {
-                let resumed = api.people.resume(&visit.cookies, &visit.sent, acts);
+                let resumed = api.iam.resume(&visit.cookies, &visit.sent, acts);
                 resumed.ok_or_else(Failure::signed_out)
             };
             resume(acts)?;
@@ -157,7 +157,7 @@ pub(crate) fn identify_stream(
             Ok(StreamSender { principal, session: None, body_hash })
         }
         Way::Session { acts } => {
-            let resumed = api.people.resume(cookies, sent, acts);
+            let resumed = api.iam.resume(cookies, sent, acts);
             let (principal, session) = resumed.ok_or_else(Failure::signed_out)?;
             Ok(StreamSender { principal, session: Some(session), body_hash: None })
         }

@@ -6,7 +6,7 @@
 //!                 │                    404, 405               401, 403      │
 //!                 │                                             fields: 413, 400
 //!                 │                                                         │
-//!                 │      Store, People ◄── Authorized<A, T> ◄── handlers: Asked::may
+//!                 │      Store, Iam ◄───── Authorized<A, T> ◄── handlers: Asked::may
 //!                 └◄─ answer: JSON | problem ◄── failure: one table ◄─┘  404, 403
 //! ```
 //!
@@ -75,7 +75,7 @@ impl ManagementApi {
         let sent = Sent { id, client, time: self.api.clock.wall(), session: None };
         let cookies = route::text_of(request.headers(), &header::COOKIE);
         let acts = auth::check_bytes(request.method(), request.headers());
-        let resumed = acts.map(|acts| self.api.people.resume(&cookies, &sent, acts));
+        let resumed = acts.map(|acts| self.api.iam.resume(&cookies, &sent, acts));
         let visitor = resumed.and_then(|resumed| resumed.ok_or_else(Failure::signed_out));
         visitor.map_err(|failure| Box::new(failure.answer(id)))
     }

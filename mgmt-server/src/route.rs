@@ -124,7 +124,7 @@ impl<T> Reply<T> {
 
     /// An answer with this cookie, which does not show in logs.
     pub(crate) fn with_cookie(answer: T, cookie: &str) -> Self {
-        let mut cookie = HeaderValue::try_from(cookie).expect("`People` writes cookies in ASCII");
+        let mut cookie = HeaderValue::try_from(cookie).expect("`Iam` writes cookies in ASCII");
         cookie.set_sensitive(true);
         Self { answer, cookie: Some(cookie) }
     }
@@ -192,7 +192,7 @@ impl Route {
         };
         let (Sender { principal, session, signed }, body) =
             auth::identify(api, self.line.needs, &head, body, self.line.body_max(), &visit).await?;
-        *actor = api.people.actor(&principal);
+        *actor = api.iam.actor(&principal);
         visit.headers = policy_headers(&head.headers, session.is_some());
         visit.sent.session = session;
         let request = Authenticated {

@@ -10,7 +10,8 @@ use coffer_access::Headers;
 use coffer_access::action::{Action, GetObject};
 use coffer_access::policy::AccountNumber;
 use coffer_access::{
-    Access, Authorized, Client, People, Principal, Resource, SeenPolicy, Sent, Store, Subject,
+    Access, Authorized, BucketSettings, Client, Iam, Principal, Resource, SeenPolicy, Sent, Store,
+    Subject,
 };
 use coffer_http_common::paced::Pacer;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
@@ -34,8 +35,8 @@ use crate::request::{RateLimited, RequestState, Visitor};
 pub(crate) struct Api {
     pub(crate) store: Store,
     pub(crate) access: Arc<Access>,
-    /// Changes what buckets say about access.
-    pub(crate) people: People,
+    pub(crate) iam: Iam,
+    pub(crate) bucket_settings: BucketSettings,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) region: Option<Region>,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use coffer_access::{Access, Client, People, Store};
+use coffer_access::{Access, BucketSettings, Client, Iam, Store};
 use coffer_http_common::boxed_in_place;
 use coffer_http_common::paced::Paced;
 use coffer_storage_engine::ports::Runtime;
@@ -72,7 +72,13 @@ struct Shared {
 
 impl S3Gateway {
     /// A gateway to this store for these accounts.
-    pub fn new(config: GatewayConfig, store: Store, access: Arc<Access>, people: People) -> Self {
+    pub fn new(
+        config: GatewayConfig,
+        store: Store,
+        access: Arc<Access>,
+        iam: Iam,
+        bucket_settings: BucketSettings,
+    ) -> Self {
         let hosts = Hosts::new(config.base_domains.clone());
         let (region, url) = (config.region.clone(), config.url.clone());
         let clock = Arc::clone(&config.clock);
@@ -80,7 +86,8 @@ impl S3Gateway {
         let api = Api {
             store,
             access,
-            people,
+            iam,
+            bucket_settings,
             clock,
             runtime: Arc::clone(&config.runtime),
             region,
@@ -149,7 +156,7 @@ impl S3Gateway {
             response.extensions_mut().insert(OperationName(OPERATIONS[operation].name));
         }
         if let Some(principal) = state.principal() {
-            response.extensions_mut().insert(self.shared.api.people.actor(principal));
+            response.extensions_mut().insert(self.shared.api.iam.actor(principal));
         }
         response
     }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Display;
 use std::sync::Arc;
 
+use coffer_storage_engine::Engine;
 use coffer_storage_engine::documents::{Document, DocumentError};
 use coffer_types::{AccountId, SessionId, UserId};
 
@@ -37,7 +38,13 @@ pub(crate) trait DocumentSource {
     }
 }
 
-impl<S: DocumentStore> DocumentSource for S {
+impl DocumentSource for &dyn DocumentStore {
+    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+        self.documents(kind)
+    }
+}
+
+impl DocumentSource for Engine {
     fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
         self.documents(kind)
     }

@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use arc_swap::{ArcSwap, Guard};
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_types::{
-    AccountId, BucketId, GroupName, PolicyName, SessionId, Timestamp, UserId, UserName,
+    AccountId, BucketId, BucketName, GroupName, PolicyName, SessionId, Timestamp, UserId, UserName,
 };
 use tokio::sync::Mutex;
 
@@ -41,12 +41,12 @@ use crate::model::identity::{
     Role, RoleName, Session, SigningKey, UnusedLink, User, Who,
 };
 use crate::model::rate::{Meters, RateRules};
-use crate::model::repository::{Repositories, Repository};
+use crate::model::repository::{Repository, RepositoryIndex};
 use crate::model::resource::Resource;
 use crate::model::rules::{AllRules, BucketRules};
 use crate::setting::cors::Cors;
 use crate::setting::website::Website;
-use crate::{AccessError, Principal};
+use crate::{AccessError, Principal, RulesError};
 
 /// All accounts, and who gets in. Shared by all protocol crates.
 #[derive(Debug)]
@@ -55,7 +55,7 @@ pub struct Access {
     /// How often the directory was replaced.
     revision: AtomicU64,
     /// The day, counted from 1970, so that noting the use of a key reads no clock. It is 0 until
-    /// [`People`](crate::People) set it.
+    /// [`Iam`](crate::Iam) set it.
     today: AtomicU32,
     /// Entries of the audit that are not written yet.
     pub(crate) tally: Tally,
@@ -81,7 +81,7 @@ pub(crate) struct Directory {
     pub(crate) details: Arc<BTreeMap<EntityOf, Arc<EntityDetails>>>,
     pub(crate) rate_limits: Arc<RateRules>,
     /// The buckets whose object writes are audited.
-    pub(crate) audited_buckets: Arc<BTreeSet<coffer_types::BucketName>>,
+    pub(crate) audited_buckets: Arc<BTreeSet<BucketName>>,
     pub(crate) roles: Arc<BTreeMap<(AccountId, RoleName), Arc<Role>>>,
     /// Bearer tokens, by ID.
     pub(crate) tokens: Arc<BTreeMap<String, Arc<BearerToken>>>,
@@ -91,7 +91,7 @@ pub(crate) struct Directory {
     pub(crate) sessions: Arc<BTreeMap<SessionId, Arc<Session>>>,
     pub(crate) links: Arc<BTreeMap<SessionId, UnusedLink>>,
     pub(crate) rules: Arc<AllRules>,
-    pub(crate) repositories: Arc<Repositories>,
+    pub(crate) repositories: Arc<RepositoryIndex>,
     /// By the name of the repository.
     pub(crate) connections: Arc<BTreeMap<String, Arc<RepositoryConnections>>>,
     /// Not stored: it comes from the settings.
@@ -101,10 +101,10 @@ pub(crate) struct Directory {
 
 impl Access {
     /// Reads everything, and logs the warnings of stored policies.
-    pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
+    pub fn load(store: &dyn DocumentStore) -> Result<Self, AccessError> {
         let access = match store.cluster_member() {
             Some(engine) => Self::load_replicated(engine)?,
-            None => Self::new(Directory::read(store)?, store.lookup()),
+            None => Self::new(Directory::read(&store)?, store.lookup()),
         };
         access.glance().log_policy_warnings();
         Ok(access)
@@ -137,12 +137,12 @@ impl Access {
     }
 
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
-    pub(crate) fn reload(&self, store: &impl DocumentStore) -> Result<(), AccessError> {
+    pub(crate) fn reload(&self, store: &dyn DocumentStore) -> Result<(), AccessError> {
         if self.is_replicated() {
             return self.refresh();
         }
         let deployment = Arc::clone(&self.glance().deployment);
-        self.replace(Directory { deployment, ..Directory::read(store)? });
+        self.replace(Directory { deployment, ..Directory::read(&store)? });
         Ok(())
     }
 
@@ -436,6 +436,17 @@ impl Access {
     pub fn repository_at(&self, host: &str) -> Option<Arc<Repository>> {
         let by_host = &self.glance().repositories.by_host;
         if by_host.is_empty() { None } else { by_host.get(&host.to_ascii_lowercase()).cloned() }
+    }
+
+    /// Fails if a bucket cannot get object lock, because a repository uses it.
+    pub(crate) fn check_no_repository(
+        &self,
+        bucket: &BucketName,
+        owner: AccountId,
+    ) -> Result<(), RulesError> {
+        let directory = self.glance();
+        let found = directory.repositories.in_bucket(bucket).iter().find(|it| it.owner == owner);
+        found.map_or(Ok(()), |repository| Err(RulesError::Repository(repository.name.clone())))
     }
 
     /// All repositories, by name.

@@ -13,7 +13,7 @@ use crate::model::provider::{
 use crate::policy::{Effect, Policy};
 
 impl Access {
-    /// Call it before [`People::new`](crate::People::new), which removes the sessions of users
+    /// Call it before [`Iam::new`](crate::Iam::new), which removes the sessions of users
     /// whose provider is not configured.
     pub fn set_providers(&self, clients: Vec<Arc<dyn IdentityProvider>>, terms: LeaseTerms) {
         let providers = clients.into_iter().map(|client| Arc::new(Provider::new(client, terms)));

@@ -9,11 +9,11 @@ use std::time::Duration;
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserName};
 
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError};
+use super::{Iam, Inner, Missing, PeopleError};
 use crate::directory::Directory;
 use crate::model::identity::{BearerToken, KeyOf, ListKeys, NewToken};
 use crate::temporary::{TokenKind, from_seconds};
-use crate::{Authorized, DocumentStore, Secret, action};
+use crate::{Authorized, Secret, action};
 
 const TOKENS_MAX: usize = 100;
 const DESCRIPTION_MAX: usize = 200;
@@ -40,7 +40,7 @@ pub struct CreatedToken {
     pub jwt: Secret,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// At most `limit` tokens whose IDs follow `after`.
     pub fn bearer_tokens(
         &self,
@@ -78,7 +78,7 @@ impl<S: DocumentStore> People<S> {
         &self,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
     ) -> Result<(), PeopleError> {
-        let change = move |people: Arc<Inner<S>>| async move {
+        let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let KeyOf { account, id, .. } = delete.input();
             if draft.directory.tokens.get(id.as_str()).is_none_or(|it| it.account != *account) {
@@ -92,7 +92,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_bearer_token(
         self: Arc<Self>,
         create: Authorized<action::CreateAccessKey, NewToken>,

@@ -11,11 +11,11 @@ use coffer_types::PolicyName;
 use super::draft::Draft;
 use super::generated_name::policy_name;
 use super::{Inner, PeopleError};
+use crate::Authorized;
 use crate::action::{self, Action};
 use crate::directory::Directory;
 use crate::model::identity::{PolicyOf, UserOf};
 use crate::policy::WrittenPolicy;
-use crate::{Authorized, DocumentStore};
 
 /// What a change of a user does to the generated policy.
 #[derive(Clone, Debug, Default)]
@@ -29,7 +29,7 @@ pub enum BucketAccess {
     Remove,
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Adds the change to `draft`, and to `policies`, which the user is going to have. The caller
     /// authorizes attaching and detaching.
     pub(super) fn change_bucket_access<A: Action, T>(

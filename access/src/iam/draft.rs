@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
+use coffer_storage_engine::engine::Asker;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp, UserId};
+use futures::future::BoxFuture;
 
 use super::target::Target;
 use super::{Inner, PeopleError};
@@ -23,7 +25,7 @@ use crate::record::{
     self, ACCESS_KEY, BEARER_TOKEN, ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, ROLE,
     SESSION, SIGNING_KEY, USER,
 };
-use crate::{AccessKey, Authorized, DocumentStore, Subject, documents};
+use crate::{AccessKey, Authorized, Subject, documents};
 
 /// What memory shall be, and the documents that say the same.
 pub(super) struct Draft {
@@ -220,7 +222,7 @@ impl Draft {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// A draft that changes nothing yet. Only a change that runs in its order may begin one.
     pub(super) fn draft(&self) -> Draft {
         let directory = Directory::clone(&self.access.snapshot());
@@ -228,9 +230,22 @@ impl<S: DocumentStore> Inner<S> {
     }
 
     /// Makes the change that a draft describes, with its entry of the audit: all of it or nothing.
-    pub(super) async fn commit<A: Action, T: Subject>(
-        &self,
+    pub(super) fn commit<'a, A: Action, T: Subject>(
+        &'a self,
         proof: &Authorized<A, T>,
+        draft: Draft,
+        target: Target<'a>,
+    ) -> BoxFuture<'a, Result<(), PeopleError>> {
+        let is_own = proof.action().name() == ChangePassword.name();
+        let topic = if is_own { AuditTopic::Sessions } else { AuditTopic::Identity };
+        Box::pin(self.commit_draft(proof.asker(), self.access.entry(topic, proof), draft, target))
+    }
+
+    /// The part of [`Self::commit`] that is the same for all actions, so that it is compiled once.
+    async fn commit_draft(
+        &self,
+        asker: Asker,
+        mut entry: Entry,
         draft: Draft,
         target: Target<'_>,
     ) -> Result<(), PeopleError> {
@@ -242,9 +257,6 @@ impl<S: DocumentStore> Inner<S> {
                 return Err(PeopleError::LastAdministrator);
             }
         }
-        let is_own = proof.action().name() == ChangePassword.name();
-        let topic = if is_own { AuditTopic::Sessions } else { AuditTopic::Identity };
-        let mut entry = self.access.entry(topic, proof);
         entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
         entry.after = target.state(&directory, entry.owner).unwrap_or_default();
         // Policies know a key by its user.
@@ -253,7 +265,7 @@ impl<S: DocumentStore> Inner<S> {
         } else if let Target::Token(id) = target {
             entry.target = format!("token/{id}");
         }
-        let store = self.store.asked_by(proof.asker());
+        let store = self.store.asked_by(asker);
         let store = if is_urgent { store.urgent() } else { store };
         store.commit(puts, &entry).await?;
         self.access.replace(directory);
@@ -274,7 +286,7 @@ impl<S: DocumentStore> Inner<S> {
         entry.target = format!("user/{}", user.name);
         entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
         entry.after = target.state(&directory, entry.owner).unwrap_or_default();
-        let store = if is_urgent { self.store.clone().urgent() } else { self.store.clone() };
+        let store = if is_urgent { self.store.urgent() } else { Arc::clone(&self.store) };
         store.commit(puts, &entry).await?;
         if entry.request.is_none() {
             entry.log();
@@ -288,7 +300,7 @@ impl<S: DocumentStore> Inner<S> {
     pub(super) async fn save_user(&self, user: User) -> Result<Arc<User>, DocumentError> {
         let mut draft = self.draft();
         let user = draft.put_user(user);
-        self.store.clone().urgent().put_documents(draft.puts).await?;
+        self.store.urgent().put_documents(draft.puts).await?;
         self.access.replace(draft.directory);
         Ok(user)
     }

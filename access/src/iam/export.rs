@@ -6,10 +6,10 @@ use coffer_types::{PolicyName, Timestamp};
 use sha2::{Digest, Sha256};
 
 use super::policy::of_account;
-use super::{People, PeopleError, PolicyInfo, export_labels};
+use super::{Iam, PeopleError, PolicyInfo, export_labels};
 use crate::directory::Directory;
 use crate::model::identity::{Entity, EntityOf, Group, NamedPolicy, PeopleOf, PolicyOf, User};
-use crate::{Authorized, DocumentStore, action};
+use crate::{Authorized, action};
 
 /// The IAM entities of an account, each sorted by name.
 #[derive(Debug)]
@@ -22,7 +22,7 @@ pub struct Export {
     pub users: Vec<Arc<User>>,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Exports everything or fails: the caller has to be allowed to read all of it.
     pub fn export(
         &self,

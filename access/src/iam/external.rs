@@ -9,16 +9,16 @@ use coffer_types::{AuditTopic, UserName};
 
 use super::draft::{check_name, next};
 use super::user::{USERS_MAX, check_no_heir};
-use super::{Inner, People, SignInError, SignedIn, Visit, token};
+use super::{Iam, Inner, SignInError, SignedIn, Visit, token};
 use crate::directory::Directory;
 use crate::model::entry::Entry;
 use crate::model::identity::{External, User};
 use crate::model::provider::{ExternalIdentity, IdentityProvider, Provider, ProviderError};
-use crate::{Account, DocumentStore, Principal, Resource, Secret, Sent};
+use crate::{Account, Principal, Resource, Secret, Sent};
 
 const NAME_MAX: usize = 64;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Starts a session for a person whom the provider has just authenticated.
     pub async fn sign_in_external(
         &self,
@@ -37,7 +37,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Verifies a name and a password at the provider that takes passwords, if there is one.
     pub(super) async fn identify_at_provider(
         self: &Arc<Self>,

@@ -8,16 +8,16 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp};
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
 use super::user::{check_policies, has_more};
-use super::{Inner, Missing, People, PeopleError};
+use super::{Iam, Inner, Missing, PeopleError};
 use crate::action::Action;
 use crate::directory::Directory;
 use crate::model::identity::{Entity, Group, GroupOf, Labels, PeopleOf, User};
-use crate::{Authorized, DocumentStore, action};
+use crate::{Authorized, action};
 
 /// Groups that an account may have.
 pub(super) const GROUPS_MAX: usize = 1_000;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// The groups of an account by name, each with the number of its members.
     pub fn groups(
         &self,
@@ -63,7 +63,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     pub(super) async fn store_group(
         self: Arc<Self>,
         create: Authorized<action::CreateGroup, GroupOf>,

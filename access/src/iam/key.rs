@@ -7,14 +7,12 @@ use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 
 use super::draft::{Draft, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError, user};
+use super::{Iam, Inner, Missing, PeopleError, user};
 use crate::action::Action;
 use crate::directory::Directory;
 use crate::model::account::KeyTerms;
 use crate::model::identity::{KeyOf, ListKeys, NewKey, PeopleOf, UserOf, Who};
-use crate::{
-    AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, Subject, action,
-};
+use crate::{AccessKey, Authorized, Credentials, KeyOrigin, Principal, Subject, action};
 
 /// After this time without use, a key is reported.
 const UNUSED_AFTER: Duration = Duration::from_hours(90 * 24);
@@ -54,7 +52,7 @@ impl KeyInfo {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// The name of the user that somebody is, or whose key it is.
     pub fn own_name(&self, principal: &Principal) -> Option<UserName> {
         self.0.access.snapshot().name_of(principal)
@@ -189,7 +187,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_new_key(
         self: Arc<Self>,
         create: Authorized<action::CreateAccessKey, NewKey>,

@@ -1,9 +1,9 @@
 //! What a caller may do to an access key, so that clients offer only that. The changes themselves
 //! are authorized in `key` and `rotation`.
 
-use super::People;
+use super::Iam;
 use super::key::{check_within, is_outlived_by};
-use crate::{AccessKey, DocumentStore, Headers, KeyOrigin, Principal, Sent, Subject, action};
+use crate::{AccessKey, Headers, KeyOrigin, Principal, Sent, Subject, action};
 
 /// The changes that a caller may make to one access key.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,7 +19,7 @@ pub struct KeyPermissions {
     pub delete: bool,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// What `caller` may do to `key`. Nothing is counted for the audit log.
     pub fn key_permissions(
         &self,

@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 use super::Inner;
 use crate::model::identity::{Session, User};
 use crate::record::{self, ACCESS_KEY, RecordError, SESSION, USER};
-use crate::{AccessError, AccessKey, DocumentStore, documents};
+use crate::{AccessError, AccessKey, documents};
 
 /// Every node replaces its directory after each command, so one command covers many.
 const BATCH_LEN: usize = 100;
@@ -18,7 +18,7 @@ const BATCH_LEN: usize = 100;
 /// The new bytes of a document; `None` if it is up to date.
 type Merged = Result<Option<Zeroizing<Vec<u8>>>, RecordError>;
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Stores the days of last use that are later than those in the documents.
     pub(super) async fn merge_days(&self) -> Result<(), AccessError> {
         self.access.refresh()?;

@@ -8,13 +8,14 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::{AuditTopic, RequestId, SessionId, Timestamp};
 
-use super::{Inner, People, PeopleError, SignInError, token};
+use super::{Iam, Inner, PeopleError, SignInError, token};
 use crate::action::Action;
 use crate::directory::Directory;
+use crate::documents::Documents;
 use crate::model::entry::Entry;
 use crate::model::identity::{PeopleOf, UnusedLink, Who};
 use crate::record::{self, LINK};
-use crate::{Authorized, DocumentStore, KeyOrigin, Principal, Secret, action, documents};
+use crate::{Authorized, KeyOrigin, Principal, Secret, action, documents};
 
 /// How long a link works.
 const LASTS: Duration = Duration::from_mins(15);
@@ -37,7 +38,7 @@ impl UnusedLink {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Makes a link that signs in whoever asks.
     pub async fn create_link(
         &self,
@@ -60,7 +61,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn make_link(
         self: &Arc<Self>,
         who: Who,
@@ -116,13 +117,21 @@ impl<S: DocumentStore> Inner<S> {
     }
 
     /// Removes the links that sign somebody in.
-    pub(super) async fn remove_links_of(&self, store: &S, who: &Who) -> Result<(), DocumentError> {
+    pub(super) async fn remove_links_of(
+        &self,
+        store: &Documents,
+        who: &Who,
+    ) -> Result<(), DocumentError> {
         let directory = self.access.snapshot();
         let links = directory.links.iter().filter(|(_, link)| link.who == *who);
         self.remove_links(store, links.map(|(id, _)| id.clone()).collect()).await
     }
 
-    async fn remove_links(&self, store: &S, ids: Vec<SessionId>) -> Result<(), DocumentError> {
+    async fn remove_links(
+        &self,
+        store: &Documents,
+        ids: Vec<SessionId>,
+    ) -> Result<(), DocumentError> {
         for id in ids {
             store.put_document(documents::remove(LINK, &id)).await?;
             self.access.change(|directory| {

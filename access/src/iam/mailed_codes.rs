@@ -8,10 +8,10 @@ use coffer_types::{UserId, UserName};
 
 use super::draft::next;
 use super::target::Target;
-use super::{Inner, People, RegistrationError, token};
+use super::{Iam, Inner, RegistrationError, token};
 use crate::directory::Directory;
 use crate::model::identity::{CodePurpose, EmailStatus, MailedCode, Registration, User};
-use crate::{Authorized, DocumentStore, Repository, Secret, Sent, action};
+use crate::{Authorized, Repository, Secret, Sent, action};
 
 pub(super) const VERIFY_WITHIN: Duration = Duration::from_hours(24);
 const RESET_WITHIN: Duration = Duration::from_hours(1);
@@ -42,7 +42,7 @@ impl CodePurpose {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Marks an address as verified, which gives its user permissions.
     pub async fn verify_email(
         &self,
@@ -52,7 +52,7 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<UserName, RegistrationError> {
         // Wrong codes must not queue up in front of real changes.
         self.0.redeem(&repository, &code, CodePurpose::Verify)?;
-        let verify = move |people: Arc<Inner<S>>| async move {
+        let verify = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let user = draft.put_user(people.redeem(&repository, &code, CodePurpose::Verify)?);
             let proof = Authorized::self_service(action::UpdateUser, sent, &user);
@@ -84,7 +84,7 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<UserName, RegistrationError> {
         let name = self.0.redeem(&repository, &code, CodePurpose::Reset)?.name;
         let hash = self.0.hash_new(sent.client.address, &name, password).await?;
-        let reset = move |people: Arc<Inner<S>>| async move {
+        let reset = move |people: Arc<Inner>| async move {
             let user = people.redeem(&repository, &code, CodePurpose::Reset)?;
             let mut draft = people.draft();
             draft.revoke_credentials(&user.id);
@@ -104,7 +104,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Replaces the code of a registration.
     pub(super) fn issue_code(
         &self,

@@ -7,15 +7,15 @@ use coffer_types::{GroupName, UserName};
 use super::draft::{Draft, next};
 use super::target::Target;
 use super::user::ATTACHED_MAX;
-use super::{Inner, People, PeopleError, group, user};
+use super::{Iam, Inner, PeopleError, group, user};
+use crate::Authorized;
 use crate::action::{self, Action};
 use crate::model::identity::{Group, GroupOf, User, UserOf};
-use crate::{Authorized, DocumentStore};
 
 /// Users in one request.
 const USERS_MAX: usize = 200;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Adds users to a group. Returns it with its number of members.
     pub async fn add_members(
         &self,
@@ -35,7 +35,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn set_membership<A: Action>(
         self: Arc<Self>,
         change: Authorized<A, GroupOf>,

@@ -6,21 +6,15 @@
 //! changes ─► one after the other: document ─► Directory ─► answer
 //! ```
 //!
-//! Every change runs as a task of its own, under one lock. So memory never gets an older state than
-//! the documents have, and a change whose client has left is not cut off between the two.
-//! In a cluster, changes run on the leader, and fail once the term of their request has ended.
+//! Changes run in the order of the [`ChangeQueue`].
 
-mod audited_buckets;
 mod bearer_tokens;
 mod bucket_access;
-mod bucket_settings;
-mod connections;
 mod cookie;
 mod draft;
 pub(crate) mod ensure;
 mod entity;
 mod error;
-mod expired_shares;
 mod export;
 mod export_labels;
 mod external;
@@ -34,7 +28,6 @@ mod link;
 pub(crate) mod lost_key;
 mod mailed_codes;
 mod members;
-mod new_bucket;
 mod new_password;
 mod password;
 mod places;
@@ -43,12 +36,10 @@ mod rate_limits;
 mod recheck;
 mod redirect;
 mod registration;
-mod repositories;
 pub(crate) mod retired_keys;
 mod role;
 mod root_key;
 mod rotation;
-mod rules;
 mod sessions;
 mod shares;
 mod sign_in;
@@ -62,15 +53,11 @@ mod upkeep;
 mod user;
 mod web_identity;
 
-use std::future::Future;
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use coffer_storage_engine::Engine;
 use coffer_storage_engine::ports::World;
-use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{AccountId, Timestamp};
-use tokio::sync::{Mutex, OwnedMutexGuard, oneshot};
+use futures::future::BoxFuture;
 
 pub use self::bearer_tokens::{CreatedToken, TokenInfo};
 pub use self::bucket_access::BucketAccess;
@@ -87,51 +74,43 @@ pub use self::redirect::{
     Callback, Challenge, Redirect, RedirectError, RedirectProvider, Returned,
 };
 pub use self::registration::{Applicant, Registered};
-pub use self::repositories::RepositoryError;
 pub use self::role::{NewRole, RoleEdit};
 pub use self::rotation::Rotation;
-pub use self::rules::{RulesError, SeenPolicy};
 pub use self::sessions::SessionInfo;
 pub use self::sign_in::{Factors, SignedIn, Visit};
 pub(crate) use self::throttle::Throttle;
-pub use self::throttle::network;
 pub use self::user::{CreatedUser, UserChange, UserInfo};
 
 use self::hashing::Hashing;
-use crate::acl::Ownership;
-use crate::{Access, DocumentStore};
+use crate::changes::ChangeQueue;
+use crate::directory::Access;
+use crate::documents::Documents;
 
-/// Signs people in, and keeps their records. Cheap to clone. A change that has begun is finished
+/// Signs users in, and keeps their records. Cheap to clone. A change that has begun is finished
 /// even if the future that asked for it is dropped.
 #[derive(Clone)]
-pub struct People<S = Engine>(Arc<Inner<S>>);
+pub struct Iam(Arc<Inner>);
 
 /// What all clones share.
-struct Inner<S> {
-    store: S,
+struct Inner {
+    changes: ChangeQueue,
+    store: Documents,
     access: Arc<Access>,
     world: World,
-    /// Held by the change that runs. It waits in the order in which changes were asked for.
-    order: Arc<Mutex<()>>,
-    /// Whether new buckets block public access.
-    blocks_new: AtomicBool,
-    /// The object ownership of buckets that are created without one.
-    default_ownership: OnceLock<Ownership>,
     cookie: Cookie,
     hashing: Hashing,
     throttle: Throttle,
 }
 
-impl<S: DocumentStore> People<S> {
-    /// For an open store whose accounts are loaded.
-    pub fn new(store: S, access: Arc<Access>, world: World) -> Self {
+impl Iam {
+    /// Also starts the task that stores last uses and removes expired sessions.
+    pub fn new(changes: ChangeQueue) -> Self {
+        let ChangeQueue { store, access, world, .. } = changes.clone();
         let root = access.root().map_or(AccountId::from_bytes([0; 32]), |root| root.id);
         let inner = Arc::new(Inner {
+            changes,
             store,
             access,
-            order: Arc::default(),
-            blocks_new: true.into(),
-            default_ownership: OnceLock::new(),
             cookie: Cookie::of(root),
             hashing: Hashing::new(Arc::clone(&world.runtime)),
             throttle: Throttle::default(),
@@ -143,44 +122,16 @@ impl<S: DocumentStore> People<S> {
         inner.world.runtime.spawn("people-upkeep", Box::pin(upkeep));
         Self(inner)
     }
-
-    /// Holds back all changes, while the caller writes accounts and their keys itself.
-    pub async fn lock_changes(&self) -> OwnedMutexGuard<()> {
-        Arc::clone(&self.0.order).lock_owned().await
-    }
 }
 
-impl<S: DocumentStore> Inner<S> {
-    /// Makes a change after all earlier ones, and to its end even if nobody waits for it.
-    async fn in_order<T, F>(
-        self: &Arc<Self>,
-        change: impl FnOnce(Arc<Self>) -> F + Send + 'static,
-    ) -> T
+impl Inner {
+    /// See [`ChangeQueue::run`]. Only the future that `change` returns runs under the lock.
+    fn in_order<T, F>(self: &Arc<Self>, change: impl FnOnce(Arc<Self>) -> F) -> BoxFuture<'_, T>
     where
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,
     {
-        self.enqueue(change).await.expect("a change answers before its task ends")
-    }
-
-    /// The same, for a caller that may not want to wait.
-    fn enqueue<T, F>(
-        self: &Arc<Self>,
-        change: impl FnOnce(Arc<Self>) -> F + Send + 'static,
-    ) -> oneshot::Receiver<T>
-    where
-        T: Send + 'static,
-        F: Future<Output = T> + Send + 'static,
-    {
-        let (tell, told) = oneshot::channel();
-        let inner = Arc::clone(self);
-        let task = async move {
-            let order = Arc::clone(&inner.order);
-            let _mine = order.lock().await;
-            let _ = tell.send(change(inner).await);
-        };
-        self.world.runtime.spawn("people-change", Box::pin(LeaderTerm::inherit(task)));
-        told
+        self.changes.run(Box::pin(change(Arc::clone(self))))
     }
 
     fn now(&self) -> Timestamp {
@@ -194,4 +145,4 @@ impl<S: DocumentStore> Inner<S> {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -7,12 +7,12 @@ use coffer_types::{SessionId, UserName};
 
 use super::draft::next;
 use super::target::Target;
-use super::{Factors, Inner, People, PeopleError, SignInError, password, user};
+use super::{Factors, Iam, Inner, PeopleError, SignInError, password, user};
 use crate::action::Action;
 use crate::model::identity::{User, UserOf, Who};
-use crate::{Authorized, DocumentStore, Secret, action};
+use crate::{Authorized, Secret, action};
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Gives a user another password, and ends all sessions of the user.
     pub async fn set_password(
         &self,
@@ -46,7 +46,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Verifies all factors of a user who is already signed in.
     pub(super) async fn reauthenticate(
         self: &Arc<Self>,

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::throttle::network;
+use crate::model::client::network;
 
 /// Places in all.
 const ALL_MAX: usize = 256;

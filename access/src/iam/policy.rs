@@ -7,7 +7,7 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError, generated_name};
+use super::{Iam, Inner, Missing, PeopleError, generated_name};
 use crate::directory::Directory;
 use crate::model::grant;
 use crate::model::identity::{
@@ -15,7 +15,7 @@ use crate::model::identity::{
 };
 use crate::policy::{WrittenPolicy, ready};
 use crate::record::{self, POLICY_HISTORY};
-use crate::{Authorized, DocumentStore, action};
+use crate::{Authorized, action};
 
 /// Policies that an account may have.
 pub(super) const POLICIES_MAX: usize = 1_500;
@@ -47,7 +47,7 @@ impl PolicyInfo {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// The policies that can be attached: the ready ones, then those of the account by name.
     pub fn policies(&self, list: &Authorized<action::ListPolicies, PeopleOf>) -> Vec<PolicyInfo> {
         let (directory, account) = (self.0.access.snapshot(), list.input().0);
@@ -113,7 +113,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     pub(super) async fn store_policy(
         self: Arc<Self>,
         create: Authorized<action::CreatePolicy, PolicyOf>,

@@ -4,19 +4,20 @@ use std::sync::Arc;
 
 use coffer_types::AuditTopic;
 
-use super::{Inner, Missing, People, PeopleError, network};
+use super::{Iam, Inner, Missing, PeopleError};
 use crate::action::SetRateLimit;
 use crate::directory::Directory;
+use crate::model::client::network;
 use crate::model::entry::{Properties, properties};
 use crate::model::rate::{EACH, Rate, RateRules, RateScope, RateSubject};
 use crate::record::{self, RATE_LIMITS};
-use crate::{Authorized, DocumentStore, Server, documents};
+use crate::{Authorized, Server, documents};
 
 const RULES_MAX: usize = 1_000;
 /// Below this many bytes per second, clients would time out.
 const BYTES_MIN: u64 = 64 << 10;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Sets or removes the limit for a subject such as `user:anna` or `address:*`.
     pub async fn set_rate_limit(
         &self,
@@ -38,7 +39,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_rate_limit(
         self: Arc<Self>,
         set: Authorized<SetRateLimit, Server>,

@@ -10,8 +10,7 @@ use coffer_types::{Timestamp, UserId};
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 
-use super::{Inner, People};
-use crate::DocumentStore;
+use super::{Iam, Inner};
 use crate::directory::Directory;
 use crate::model::identity::External;
 use crate::model::provider::{ExternalIdentity, Provider, ProviderError, Recheck};
@@ -21,7 +20,7 @@ const CONCURRENCY: usize = 4;
 /// How soon a new leader starts its first round.
 const FOLLOWER_PAUSE: Duration = Duration::from_secs(1);
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Rechecks users whenever this node leads. Returns only if there is no provider.
     pub async fn follow_providers(self) {
         let providers = self.0.access.snapshot().providers().to_vec();
@@ -29,7 +28,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn follow(self: Arc<Self>, provider: Arc<Provider>) {
         loop {
             let pause = if self.access.if_leader(self.recheck_all(&provider)).await.is_some() {

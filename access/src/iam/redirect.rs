@@ -14,10 +14,10 @@ use std::time::Duration;
 use base64_simd::URL_SAFE_NO_PAD;
 use futures::future::BoxFuture;
 
-use super::{Inner, People, PeopleError, SignInError, SignedIn, Visit};
+use super::{Iam, Inner, PeopleError, SignInError, SignedIn, Visit};
 use crate::model::credentials::draw_secret;
 use crate::model::identity::SigningKey;
-use crate::{DocumentStore, ExternalIdentity, IdentityProvider, ProviderError, Secret};
+use crate::{ExternalIdentity, IdentityProvider, ProviderError, Secret};
 
 /// How long a user may take at the provider.
 const LIFETIME: Duration = Duration::from_mins(10);
@@ -110,7 +110,7 @@ struct Pending {
     page: String,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Starts a sign-in, after which the console shows `page`.
     pub async fn start_redirect(
         &self,
@@ -158,7 +158,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     fn pending_redirect(
         &self,
         provider: &dyn RedirectProvider,

@@ -11,12 +11,10 @@ use super::draft::{Draft, check_name};
 use super::mailed_codes::{IssuedCode, VERIFY_WITHIN, is_open};
 use super::target::Target;
 use super::user::{USERS_MAX, check_no_heir};
-use super::{Inner, People, PeopleError, RegistrationError};
+use super::{Iam, Inner, PeopleError, RegistrationError};
 use crate::directory::Directory;
 use crate::model::identity::{CodePurpose, EmailStatus, Registration, User};
-use crate::{
-    AccessKey, Account, Authorized, DocumentStore, KeyTerms, Repository, Secret, Sent, action,
-};
+use crate::{AccessKey, Account, Authorized, KeyTerms, Repository, Secret, Sent, action};
 
 /// Registration stops at this many users, so that administrators can still create some.
 const OPEN_USERS_MAX: usize = USERS_MAX / 2;
@@ -49,7 +47,7 @@ pub struct Registered {
     pub code: Option<IssuedCode>,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Creates a user and an access key in one commit, if the repository offers registration.
     pub async fn register(
         &self,
@@ -62,7 +60,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_applicant(
         self: Arc<Self>,
         applicant: Applicant,

@@ -7,7 +7,7 @@ use crate::record::retired_root_key::{self, RETIRED_ROOT_KEY};
 use crate::{AccessError, Credentials, DocumentStore, documents};
 
 /// The secrets that were retired under an access key id.
-pub(crate) fn digests(store: &impl DocumentStore, id: &str) -> Result<Vec<[u8; 32]>, AccessError> {
+pub(crate) fn digests(store: &dyn DocumentStore, id: &str) -> Result<Vec<[u8; 32]>, AccessError> {
     let Some(document) = store.document(RETIRED_ROOT_KEY, id)? else { return Ok(Vec::new()) };
     retired_root_key::decode(&document.bytes).map_err(|source| AccessError::Record {
         kind: RETIRED_ROOT_KEY,
@@ -18,7 +18,7 @@ pub(crate) fn digests(store: &impl DocumentStore, id: &str) -> Result<Vec<[u8; 3
 
 /// Whether a rotation of the root key has replaced this key.
 pub fn is_retired_root_key(
-    store: &impl DocumentStore,
+    store: &dyn DocumentStore,
     key: &Credentials,
 ) -> Result<bool, AccessError> {
     Ok(digests(store, &key.access_key)?.contains(&digest(key)))
@@ -26,7 +26,7 @@ pub fn is_retired_root_key(
 
 /// The document that records a key as retired.
 pub(crate) fn retire(
-    store: &impl DocumentStore,
+    store: &dyn DocumentStore,
     key: &Credentials,
 ) -> Result<PutDocument, AccessError> {
     let mut all = digests(store, &key.access_key)?;

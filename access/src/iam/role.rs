@@ -9,13 +9,13 @@ use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
 use super::user::{check_policies, has_more};
 use super::web_identity::check_trust;
-use super::{Inner, Missing, People, PeopleError};
+use super::{Iam, Inner, Missing, PeopleError};
 use crate::action::Action;
 use crate::directory::Directory;
 use crate::model::credentials::draw_id;
 use crate::model::identity::{PeopleOf, Role, RoleName, RoleOf};
 use crate::policy::{AccountNumber, Principal, TrustPolicy};
-use crate::{Authorized, DocumentStore, action};
+use crate::{Authorized, action};
 
 pub(super) const ROLES_MAX: usize = 1_000;
 const DESCRIPTION_MAX: usize = 1_000;
@@ -55,7 +55,7 @@ pub enum RoleEdit {
     Policies(Vec<PolicyName>),
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// The roles of an account, by name.
     pub fn roles(&self, list: &Authorized<action::ListRoles, PeopleOf>) -> Vec<Arc<Role>> {
         self.0.access.snapshot().roles_in(list.input().0).cloned().collect()
@@ -78,7 +78,7 @@ impl<S: DocumentStore> People<S> {
         create: Authorized<action::CreateRole, RoleOf>,
         new: NewRole,
     ) -> Result<Arc<Role>, PeopleError> {
-        let change = move |people: Arc<Inner<S>>| async move {
+        let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let role = people.add_role(&mut draft, &create, new)?;
             people.commit(&create, draft, Target::Role(&role.name)).await?;
@@ -95,7 +95,7 @@ impl<S: DocumentStore> People<S> {
         edits: Vec<RoleEdit>,
         seen: Option<Timestamp>,
     ) -> Result<Arc<Role>, PeopleError> {
-        let change = move |people: Arc<Inner<S>>| async move {
+        let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let old = find(&draft.directory, proof.input())?;
             check_seen(old.changed, seen)?;
@@ -119,7 +119,7 @@ impl<S: DocumentStore> People<S> {
         &self,
         delete: Authorized<action::DeleteRole, RoleOf>,
     ) -> Result<(), PeopleError> {
-        let change = move |people: Arc<Inner<S>>| async move {
+        let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let role = find(&draft.directory, delete.input())?;
             draft.remove_role(&role);
@@ -130,7 +130,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Adds a new role to a draft.
     pub(super) fn add_role(
         &self,

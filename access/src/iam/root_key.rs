@@ -9,15 +9,14 @@ use coffer_types::AccessKeyId;
 use super::draft::next;
 use super::rotation::OVERLAP_MAX;
 use super::target::Target;
-use super::{Inner, People, PeopleError, Rotation};
+use super::{Iam, Inner, PeopleError, Rotation};
 use crate::iam::retired_keys::{self, is_retired_root_key};
 use crate::model::identity::Server;
 use crate::{
-    AccessError, AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, KeyTerms, Principal,
-    action,
+    AccessError, AccessKey, Authorized, Credentials, KeyOrigin, KeyTerms, Principal, action,
 };
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Makes `given`, or a generated key, the root key. The old one works for `overlap`.
     pub async fn rotate_root_key(
         &self,
@@ -34,7 +33,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn replace_root_key(
         self: Arc<Self>,
         rotate: Authorized<action::RotateRootKey, Server>,
@@ -45,7 +44,7 @@ impl<S: DocumentStore> Inner<S> {
         let id = AccessKeyId::parse(&new.access_key)
             .map_err(|error| PeopleError::Invalid(error.to_string()))?;
         if self.access.key(id.as_str()).is_some()
-            || is_retired_root_key(&self.store, &new).map_err(unreadable)?
+            || is_retired_root_key(&*self.store, &new).map_err(unreadable)?
         {
             return Err(PeopleError::Invalid(format!(
                 "the access key {id} is or was in use: choose another ID for the new root key"
@@ -54,8 +53,8 @@ impl<S: DocumentStore> Inner<S> {
         let current = self.access.root_key().expect("every start ensures the root key");
         let old = self.access.key(&current.access_key).ok_or(PeopleError::Changed)?;
         // This has no effect while the key is current, so the commit point is the one below.
-        let retired = retired_keys::retire(&self.store, &current).map_err(unreadable)?;
-        self.store.clone().urgent().put_document(retired).await?;
+        let retired = retired_keys::retire(&*self.store, &current).map_err(unreadable)?;
+        self.store.urgent().put_document(retired).await?;
 
         let mut draft = self.draft();
         let now = self.now();

@@ -8,9 +8,9 @@ use coffer_types::Timestamp;
 use super::draft::next;
 use super::key::{check_within, find};
 use super::target::Target;
-use super::{Inner, People, PeopleError};
+use super::{Iam, Inner, PeopleError};
 use crate::model::identity::{KeyOf, Who};
-use crate::{AccessKey, Authorized, DocumentStore, KeyTerms, action};
+use crate::{AccessKey, Authorized, KeyTerms, action};
 
 /// The longest time for which both keys work.
 pub(super) const OVERLAP_MAX: Duration = Duration::from_hours(90 * 24);
@@ -24,7 +24,7 @@ pub struct Rotation {
     pub old_expires_at: Timestamp,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Rotates a key in one commit. The caller also has to be allowed to update it.
     pub async fn rotate_access_key(
         &self,
@@ -38,7 +38,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn rotate_key(
         self: Arc<Self>,
         rotate: Authorized<action::CreateAccessKey, KeyOf>,

@@ -8,12 +8,13 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
 use futures::future::join_all;
 
-use super::{Inner, Missing, People, PeopleError, SignInError, SignedIn, Visit, token};
+use super::{Iam, Inner, Missing, PeopleError, SignInError, SignedIn, Visit, token};
 use crate::directory::Directory;
+use crate::documents::Documents;
 use crate::model::entry::{Entry, properties};
 use crate::model::identity::{PeopleOf, Session, SessionOf, Who};
 use crate::record::{self, SESSION};
-use crate::{Authorized, DocumentStore, Principal, Resource, Secret, Sent, action, documents};
+use crate::{Authorized, Principal, Resource, Secret, Sent, action, documents};
 
 /// Sessions that one person may have. Those that were not used for the longest time give way.
 const SESSIONS_MAX: usize = 100;
@@ -37,7 +38,7 @@ pub struct SessionInfo {
     pub agent: String,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Who a request with these cookies comes from; `None` if its session is over, or if its user
     /// or key is gone. `acts` says whether a person caused the request.
     pub fn resume(&self, cookies: &str, sent: &Sent, acts: bool) -> Option<(Principal, SessionId)> {
@@ -56,7 +57,7 @@ impl<S: DocumentStore> People<S> {
         if acts && session.touch(now) {
             let id = id.clone();
             // The request does not wait for it.
-            drop(people.enqueue(move |people| people.save_use(id)));
+            people.changes.enqueue(Box::pin(Arc::clone(people).save_use(id)));
         }
         Some((principal, id))
     }
@@ -100,7 +101,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Begins a session for somebody who has proved who it is.
     pub(super) async fn begin(
         self: &Arc<Self>,
@@ -223,7 +224,12 @@ impl<S: DocumentStore> Inner<S> {
 
     /// Ends a session at once. If the drive does not take that, the session is over all the same,
     /// and its entry is written later.
-    async fn close(&self, store: &S, id: &SessionId, entry: Entry) -> Result<(), DocumentError> {
+    async fn close(
+        &self,
+        store: &Documents,
+        id: &SessionId,
+        entry: Entry,
+    ) -> Result<(), DocumentError> {
         if self.access.is_replicated() {
             // Only the commit ends it on every node.
             return store.commit(vec![documents::remove(SESSION, id)], &entry).await;
@@ -266,7 +272,11 @@ impl<S: DocumentStore> Inner<S> {
 
     /// Ends sessions, and removes them with one flush. Those that cannot be removed are over, too,
     /// and their removal is tried again when somebody signs in, or within an hour.
-    async fn remove_sessions(&self, store: &S, ids: Vec<SessionId>) -> Result<(), DocumentError> {
+    async fn remove_sessions(
+        &self,
+        store: &Documents,
+        ids: Vec<SessionId>,
+    ) -> Result<(), DocumentError> {
         if ids.is_empty() {
             return Ok(());
         }

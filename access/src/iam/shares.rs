@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
-use super::People;
-use crate::{DocumentStore, Secret};
+use super::Iam;
+use crate::Secret;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Hashes a new password; `None` if too many hashes are waiting.
     pub(crate) async fn hash_password(&self, client: IpAddr, password: Secret) -> Option<Secret> {
         self.0.hashing.hash(client, password, &*self.0.world.rand).await.ok()

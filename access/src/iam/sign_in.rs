@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use coffer_types::SessionId;
 
-use super::{Inner, People, SignInError, token};
+use super::{Iam, Inner, SignInError, token};
 use crate::model::identity::User;
-use crate::{DocumentStore, Principal, Secret, Sent};
+use crate::{Principal, Secret, Sent};
 
 /// A browser that signs in.
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ pub struct SignedIn {
     pub cookie: Secret,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Signs in by a name and a password, or by an access key and its secret.
     pub async fn sign_in(
         &self,
@@ -87,7 +87,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Looks at a password, unless there were too many wrong ones for this name from this address.
     pub(super) async fn attempt<T>(
         &self,

@@ -7,17 +7,17 @@ use coffer_types::{AuditTopic, Timestamp};
 
 use super::rotation::OVERLAP_MAX;
 use super::target::Target;
-use super::{Inner, People, PeopleError};
+use super::{Iam, Inner, PeopleError};
 use crate::directory::Directory;
 use crate::model::entry::Entry;
 use crate::model::identity::{Server, SigningKey};
 use crate::record::{self, SIGNING_KEY};
-use crate::{Authorized, DocumentStore, action, documents};
+use crate::{Authorized, action, documents};
 
 /// Keys that may be in their overlap at once.
 const RETIRING_MAX: usize = 10;
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// The keys whose tokens are accepted, newest first.
     pub fn signing_keys(
         &self,
@@ -35,7 +35,7 @@ impl<S: DocumentStore> People<S> {
         if overlap > OVERLAP_MAX {
             return Err(PeopleError::Overlap);
         }
-        let change = move |people: Arc<Inner<S>>| async move {
+        let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let now = people.now();
             let deadline = now.plus(overlap);
@@ -60,7 +60,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// The key for new tokens, if there is one yet.
     pub(super) fn current_signing_key(&self) -> Option<SigningKey> {
         self.access.glance().signing_keys.values().find(|key| key.retires.is_none()).cloned()
@@ -76,7 +76,7 @@ impl<S: DocumentStore> Inner<S> {
         let action = "coffer:CreateSigningKey";
         let entry = Entry::new(root.id, AuditTopic::Identity, action, "server".to_owned());
         let put = documents::write(SIGNING_KEY, &key.id, record::encode_signing_key(&key));
-        self.store.clone().urgent().commit(vec![put], &entry).await?;
+        self.store.urgent().commit(vec![put], &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.signing_keys).insert(key.id.clone(), key.clone());
         });

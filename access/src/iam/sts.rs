@@ -6,13 +6,13 @@ use std::time::Duration;
 use coffer_types::AuditTopic;
 
 use super::target::date;
-use super::{Inner, People, PeopleError};
+use super::{Iam, Inner, PeopleError};
 use crate::action::{self, Action};
 use crate::model::entry::{Entry, properties};
 use crate::model::identity::{AssumeRole, RoleName, RoleSession, TemporaryKey};
 use crate::policy::{AccountNumber, WrittenPolicy};
 use crate::temporary::{Claims, TOKEN_BYTES_MAX, TokenKind};
-use crate::{ActionDenied, ApiHeaders, Denied, DocumentStore, Identity, Principal, Resource, Sent};
+use crate::{ActionDenied, ApiHeaders, Denied, Identity, Principal, Resource, Sent};
 
 pub(super) const HOUR: u64 = 3_600;
 const SECONDS_MIN: u64 = 900;
@@ -30,7 +30,7 @@ pub(super) struct NewSession {
     pub(super) entry: Entry,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Issues a key that acts as a role, if the role trusts the caller.
     pub async fn assume_role(
         &self,
@@ -105,7 +105,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     pub(super) async fn issue_session(
         self: &Arc<Self>,
         caller: &Principal,

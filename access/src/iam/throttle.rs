@@ -1,11 +1,12 @@
 //! Wrong passwords: how many are let through for one name from one address.
 
 use std::collections::HashMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::token::half_of_hash;
+use crate::model::client::network;
 
 /// Wrong attempts within [`WINDOW`] that are answered.
 const ATTEMPTS_MAX: u32 = 10;
@@ -104,19 +105,10 @@ fn make_room(counts: &mut HashMap<Attempt, Count>, now: Duration) {
     }
 }
 
-/// Whoever has one address of IPv6 has at least the 2^64 with the same first half.
-pub fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V4(address) => address.into(),
-        IpAddr::V6(address) => {
-            let [a, b, c, d, ..] = address.segments();
-            Ipv6Addr::new(a, b, c, d, 0, 0, 0, 0).into()
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::net::Ipv6Addr;
+
     use super::*;
 
     const HERE: IpAddr = IpAddr::V6(Ipv6Addr::new(0x2001, 0xdb8, 0, 1, 0, 0, 0, 1));

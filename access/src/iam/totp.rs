@@ -8,12 +8,12 @@ use std::sync::Arc;
 use coffer_types::AuditTopic;
 
 use super::draft::next;
-use super::{Factors, Inner, People, PeopleError, SignInError, user};
+use super::{Factors, Iam, Inner, PeopleError, SignInError, user};
 use crate::action::{Action, ChangePassword, DeactivateMfaDevice};
 use crate::model::identity::{Totp, User, UserOf, Who};
-use crate::{Authorized, DocumentStore, Secret};
+use crate::{Authorized, Secret};
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Generates a secret, and returns it in base 32. It has no effect until it is confirmed.
     pub async fn enroll_totp(
         &self,
@@ -22,7 +22,7 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<Secret, PeopleError> {
         check_not_enabled(user::find(&self.0.access.snapshot(), own.input())?)?;
         self.0.reauthenticate(&own, password.into()).await?;
-        let enroll = move |people: Arc<Inner<S>>| async move {
+        let enroll = move |people: Arc<Inner>| async move {
             let user = User::clone(user::find(&people.access.snapshot(), own.input())?);
             check_not_enabled(&user)?;
             let totp = Totp::generate(&*people.world.rand);
@@ -39,7 +39,7 @@ impl<S: DocumentStore> People<S> {
         own: Authorized<ChangePassword, UserOf>,
         code: Secret,
     ) -> Result<(), PeopleError> {
-        let confirm = move |people: Arc<Inner<S>>| async move {
+        let confirm = move |people: Arc<Inner>| async move {
             let user = User::clone(user::find(&people.access.snapshot(), own.input())?);
             check_not_enabled(&user)?;
             let mut totp =
@@ -70,7 +70,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Requires a code from a user whose password was right, if the user has a second factor.
     pub(super) async fn require_code(
         self: &Arc<Self>,

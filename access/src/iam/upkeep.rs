@@ -1,15 +1,12 @@
-//! Periodic work: storing when keys and users were last used, and removing expired sessions,
-//! sign-in links and share links.
+//! Periodic work: storing when keys and users were last used, and removing expired sessions
+//! and sign-in links.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use coffer_types::Timestamp;
-
 use super::Inner;
-use super::expired_shares::{ClockHistory, remove_expired};
+use crate::documents;
 use crate::record::{self, ACCESS_KEY, USER};
-use crate::{DocumentStore, documents};
 
 /// Short, so that a restart seldom turns a used key back into one that was never used. Each key and
 /// user is still written at most once a day.
@@ -17,15 +14,12 @@ const PAUSE: Duration = Duration::from_mins(1);
 /// Expired sessions are removed once an hour.
 const ROUNDS_PER_CLEANUP: u32 = 60;
 
-/// Runs until all clones of `People` are gone. Between its rounds it keeps nothing alive.
-pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
-    let mut history = ClockHistory::default();
+/// Runs until all clones of `Iam` are gone. Between its rounds it keeps nothing alive.
+pub(super) async fn look_after(people: Weak<Inner>) {
     for round in (0..ROUNDS_PER_CLEANUP).cycle() {
         let Some(inner) = people.upgrade() else { return };
         if round == 0 {
-            let uptime = inner.world.clock.monotonic();
-            let cutoff = history.record(inner.now(), uptime);
-            inner.access.if_leader(inner.in_order(move |people| people.remove_past(cutoff))).await;
+            inner.access.if_leader(inner.in_order(Inner::remove_past)).await;
         }
         let pause = inner.world.runtime.sleep(PAUSE);
         drop(inner);
@@ -40,18 +34,13 @@ pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Removes what is past. Where that fails, the next round tries again.
-    async fn remove_past(self: Arc<Self>, share_cutoff: Option<Timestamp>) {
+    async fn remove_past(self: Arc<Self>) {
         for removed in [self.remove_past_sessions().await, self.remove_past_links().await] {
             if let Err(error) = removed {
                 tracing::debug!(%error, "sessions and links that are past are removed later");
             }
-        }
-        if let Some(cutoff) = share_cutoff
-            && let Err(error) = remove_expired(&self.store, cutoff).await
-        {
-            tracing::debug!(%error, "expired share links are removed later");
         }
     }
 

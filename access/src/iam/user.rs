@@ -7,7 +7,7 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
-use super::{BucketAccess, Inner, Missing, People, PeopleError, generated_name};
+use super::{BucketAccess, Iam, Inner, Missing, PeopleError, generated_name};
 use crate::action::Action;
 use crate::directory::Directory;
 use crate::model::account::LastUse;
@@ -15,7 +15,7 @@ use crate::model::credentials::draw_id;
 use crate::model::grant::Grant;
 use crate::model::identity::{Attached, Entity, GroupOf, Labels, ListUsers, NewUser, User, UserOf};
 use crate::policy::Principal;
-use crate::{AccessKey, Account, Authorized, DocumentStore, KeyTerms, Secret, Subject, action};
+use crate::{AccessKey, Account, Authorized, KeyTerms, Secret, Subject, action};
 
 /// Users that an account may have.
 pub(super) const USERS_MAX: usize = 10_000;
@@ -59,7 +59,7 @@ pub struct UserChange {
     pub seen: Option<Timestamp>,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Whether somebody in the account has a name and a password.
     pub fn has_users(&self, account: AccountId) -> bool {
         let directory = self.0.access.snapshot();
@@ -126,7 +126,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// An enabled user with a new ID, and without permissions or credentials.
     pub(super) fn new_user(&self, account: Arc<Account>, name: UserName) -> User {
         let now = self.now();

@@ -5,15 +5,13 @@ use std::sync::Arc;
 use coffer_types::{AccountId, AuditTopic};
 
 use super::sts::{HOUR, NewSession, check_duration, check_request, parse_arn};
-use super::{People, PeopleError};
+use super::{Iam, PeopleError};
 use crate::directory::Directory;
 use crate::model::entry::{Entry, properties};
 use crate::model::identity::{AssumeRole, RoleSession, TemporaryKey};
 use crate::model::web_identity::{WebIdentity, WebIssuers, WebTokenError};
 use crate::policy::{AccountNumber, TrustPolicy, WEB_IDENTITY_ACTION};
-use crate::{
-    Access, ActionDenied, ApiHeaders, Denied, DocumentStore, Identity, Principal, Resource, Sent,
-};
+use crate::{Access, ActionDenied, ApiHeaders, Denied, Identity, Principal, Resource, Sent};
 
 impl Access {
     /// Sets the issuers of web identity tokens, once at startup.
@@ -45,7 +43,7 @@ impl Access {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Issues a key that acts as a role, if the role trusts the identity.
     pub async fn assume_role_with_web_identity(
         &self,

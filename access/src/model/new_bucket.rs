@@ -5,7 +5,7 @@ use coffer_storage_engine::bucket::CreateBucket;
 
 use crate::acl::{AclRequest, Ownership};
 
-/// The input of [`People::create_bucket`](crate::People::create_bucket).
+/// The input of [`BucketSettings::create_bucket`](crate::BucketSettings::create_bucket).
 #[derive(Clone, Debug)]
 pub struct NewBucket {
     /// Its name, owner, location and object lock.

@@ -88,19 +88,19 @@ impl Repository {
 
 /// All repositories, to be found in each way that a request needs.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Repositories {
+pub(crate) struct RepositoryIndex {
     pub(crate) by_name: BTreeMap<String, Arc<Repository>>,
     pub(crate) by_host: BTreeMap<String, Arc<Repository>>,
     in_buckets: BTreeMap<BucketName, Vec<Arc<Repository>>>,
 }
 
-impl Repositories {
+impl RepositoryIndex {
     pub(crate) fn in_bucket(&self, bucket: &BucketName) -> &[Arc<Repository>] {
         self.in_buckets.get(bucket).map_or(&[], Vec::as_slice)
     }
 }
 
-impl FromIterator<Arc<Repository>> for Repositories {
+impl FromIterator<Arc<Repository>> for RepositoryIndex {
     fn from_iter<I: IntoIterator<Item = Arc<Repository>>>(repositories: I) -> Self {
         let mut all = Self::default();
         for one in repositories {

@@ -22,7 +22,9 @@ use crate::model::entry::{Entry, properties};
 use crate::model::rules::BucketRules;
 use crate::policy::Principal;
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP};
-use crate::{Access, AccessError, Authorized, DocumentStore, People, Server, Store, documents};
+use crate::{
+    Access, AccessError, Authorized, BucketSettings, DocumentStore, Server, Store, documents,
+};
 
 impl LastBackup {
     /// Those of all targets.
@@ -43,13 +45,13 @@ impl LastBackup {
 pub struct BackupBook {
     engine: Engine,
     access: Arc<Access>,
-    people: People,
+    bucket_settings: BucketSettings,
 }
 
 impl BackupBook {
     /// For this store.
-    pub fn new(engine: Engine, access: Arc<Access>, people: People) -> Self {
-        Self { engine, access, people }
+    pub fn new(engine: Engine, access: Arc<Access>, bucket_settings: BucketSettings) -> Self {
+        Self { engine, access, bucket_settings }
     }
 
     /// Writes to the audit who begins or stops a job.
@@ -154,7 +156,10 @@ impl BackupBook {
         if is_new {
             let first = if is_returning { rules.clone() } else { rules.without_access() };
             let by = (restore.asker(), entry);
-            self.people.initialize_rules((&bucket).into(), first, by).await.map_err(refused)?;
+            self.bucket_settings
+                .initialize_rules((&bucket).into(), first, by)
+                .await
+                .map_err(refused)?;
             bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
         }
         // Clients that wrote to the old bucket may have written to the new one by now.

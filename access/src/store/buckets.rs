@@ -10,12 +10,38 @@ use super::Store;
 use crate::authorize::{Authorized, Headers};
 use crate::model::entry::{Entry, properties};
 use crate::model::resource::Resource;
-use crate::{Principal, Sent, action};
+use crate::{NewBucket, Principal, RulesError, Sent, action, record};
 
 impl Store {
     /// Looks up a bucket. This needs no proof, because authorization has to know the owner first.
     pub fn bucket(&self, name: &BucketName) -> Result<BucketInfo, BucketError> {
         self.engine.bucket(name)
+    }
+
+    /// Creates a bucket, whose rules the caller stores afterwards.
+    pub(crate) async fn create_bucket(
+        &self,
+        create: Authorized<action::CreateBucket, NewBucket>,
+        entry: Entry,
+    ) -> Result<BucketInfo, RulesError> {
+        let (access, engine) = (&self.access, self.changed_by(&create));
+        let new = create.into_input().bucket;
+        let after = properties([
+            ("location", new.location.clone().unwrap_or_default()),
+            ("object lock", if new.object_lock { "enabled" } else { "" }.to_owned()),
+        ]);
+        let created = Entry { after, ..entry };
+        let exclusive =
+            if new.object_lock { Some(access.lock_or_repository.lock().await) } else { None };
+        if new.object_lock {
+            // A repository outlives its bucket, and would use a new one of the same name.
+            access.check_no_repository(&new.name, new.owner)?;
+        }
+        let engine = engine.audited(record::encode_entry(&created));
+        let bucket = engine.create_bucket(new).await?;
+        drop(exclusive);
+        created.log();
+        Ok(bucket)
     }
 
     /// Deletes an empty bucket.

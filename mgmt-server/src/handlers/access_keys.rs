@@ -27,9 +27,9 @@ impl Handled for ListAccessKeys {
         let mut list = ListKeys { account: asked.account()?, user };
         // Whoever may not see those of others sees their own.
         if list.user.is_none() && asked.allowed(action::ListAccessKeys, &list).is_err() {
-            list.user = api.people.own_name(&asked.principal);
+            list.user = api.iam.own_name(&asked.principal);
         }
-        let keys = api.people.keys(&asked.may(action::ListAccessKeys, list)?).into_iter();
+        let keys = api.iam.keys(&asked.may(action::ListAccessKeys, list)?).into_iter();
         let after = after.unwrap_or_default();
         let mut wanted = keys.filter(|info| info.key.id.as_str() > after.as_str());
         let keys: Vec<AccessKey> =
@@ -55,7 +55,7 @@ impl Handled for CreateAccessKey {
 
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NewAccessKey>, Failure> {
         let Self { user, about, ends, policy, grants, replaces } = asked.what.clone();
-        let user = user.or_else(|| api.people.own_name(&asked.principal));
+        let user = user.or_else(|| api.iam.own_name(&asked.principal));
         if policy.is_some() && !grants.is_empty() {
             return Err(invalid_grants("give either grants or a policy, not both".to_owned()));
         }
@@ -63,9 +63,9 @@ impl Handled for CreateAccessKey {
         let terms = KeyTerms { active: true, about: about.into(), ends, policy };
         let warnings = warnings(terms.policy.as_deref());
         let key = NewKey { account: asked.account()?, user, terms, replaces };
-        let made = api.people.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
+        let made = api.iam.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
         Ok(Reply::new(NewAccessKey {
-            access_key: AccessKeyId::parse(&made.access_key).expect("`People` makes valid ids"),
+            access_key: AccessKeyId::parse(&made.access_key).expect("`Iam` makes valid ids"),
             secret_key: Hidden::new(made.secret.expose()),
             warnings,
         }))
@@ -74,20 +74,20 @@ impl Handled for CreateAccessKey {
 
 impl Handled for ChangeAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<AccessKey>, Failure> {
-        let key = api.people.find_key(asked.account()?, asked.at);
+        let key = api.iam.find_key(asked.account()?, asked.at);
         let change = asked.may(action::UpdateAccessKey, key)?;
         let Self { active, about, ends, policy, seen } = asked.what.clone();
         let terms = KeyTerms { active, about: about.into(), ends, policy: limit(policy)? };
-        Ok(Reply::new(shown(api, &asked, api.people.change_access_key(change, terms, seen).await?)))
+        Ok(Reply::new(shown(api, &asked, api.iam.change_access_key(change, terms, seen).await?)))
     }
 }
 
 impl Handled for RotateAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<RotatedAccessKey>, Failure> {
-        let key = api.people.find_key(asked.account()?, asked.at);
+        let key = api.iam.find_key(asked.account()?, asked.at);
         let rotate = asked.may(action::CreateAccessKey, key)?;
         let overlap = Duration::from_secs(asked.what.overlap_seconds.into());
-        let rotation = api.people.rotate_access_key(rotate, overlap).await?;
+        let rotation = api.iam.rotate_access_key(rotate, overlap).await?;
         Ok(Reply::new(RotatedAccessKey {
             key: with_secret(&rotation.new),
             expires_at: rotation.new.terms.ends,
@@ -98,8 +98,8 @@ impl Handled for RotateAccessKey {
 
 impl Handled for DeleteAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        let key = api.people.find_key(asked.account()?, asked.at);
-        api.people.delete_access_key(asked.may(action::DeleteAccessKey, key)?).await?;
+        let key = api.iam.find_key(asked.account()?, asked.at);
+        api.iam.delete_access_key(asked.may(action::DeleteAccessKey, key)?).await?;
         Ok(Reply::new(()))
     }
 }
@@ -128,7 +128,7 @@ fn warnings(policy: Option<&WrittenPolicy>) -> Vec<String> {
 fn shown<E: Endpoint>(api: &Api, asked: &Asked<E>, info: KeyInfo) -> AccessKey {
     let KeyInfo { key, user, used } = info;
     let KeyPermissions { update, activate, rotate, delete } =
-        api.people.key_permissions(&asked.principal, (&asked.visit.sent, asked.headers()), &key);
+        api.iam.key_permissions(&asked.principal, (&asked.visit.sent, asked.headers()), &key);
     let KeyTerms { active, about, ends, policy } = key.terms.clone();
     AccessKey {
         id: key.id,

@@ -90,7 +90,7 @@ impl Handled for GetAuditStatus {
                 removed,
             }
         });
-        let buckets = api.people.audited_buckets(&list);
+        let buckets = api.bucket_settings.audited_buckets(&list);
         Ok(Reply::new(AuditStatus { files: files.collect(), buckets }))
     }
 }
@@ -102,7 +102,7 @@ impl Handled for SetBucketAudit {
         if asked.what.writes {
             api.store.bucket(&asked.at)?;
         }
-        api.people.set_bucket_audit(set, asked.at.clone(), asked.what.writes).await?;
+        api.bucket_settings.set_bucket_audit(set, asked.at.clone(), asked.what.writes).await?;
         Ok(Reply::new(()))
     }
 }

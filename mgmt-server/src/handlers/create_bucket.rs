@@ -45,7 +45,7 @@ impl Handled for CreateBucket {
         };
         let settings = copied.overridden_by(&asked.what)?;
         let create = asked.may(action::CreateBucket, new)?;
-        let made = api.people.create_bucket(create, asked.headers()).await;
+        let made = api.bucket_settings.create_bucket(&api.store, create, asked.headers()).await;
         let made = made.map_err(|error| match error {
             RulesError::Bucket(BucketError::Exists { name, owner: other }) if other == owner => {
                 Failure::already_yours(&name)
@@ -127,11 +127,13 @@ impl Settings {
             api.store.set_versioning(put, Versioning::Enabled).await?;
         }
         if self.cors.is_some() {
-            api.people.put_bucket_cors(may(BucketSetting::PutBucketCors)?, self.cors).await?;
+            api.bucket_settings
+                .put_bucket_cors(may(BucketSetting::PutBucketCors)?, self.cors)
+                .await?;
         }
         if self.website.is_some() {
             let put = may(BucketSetting::PutBucketWebsite)?;
-            api.people.put_bucket_website(put, self.website).await?;
+            api.bucket_settings.put_bucket_website(put, self.website).await?;
         }
         if self.lifecycle.is_some() {
             let put = may(BucketSetting::PutLifecycleConfiguration)?;

@@ -22,7 +22,7 @@ pub(super) async fn delete(
 ) -> Result<(), Failure> {
     let has_lock = |name| api.store.bucket(name).is_ok_and(|bucket| bucket.lock.is_some());
     match api.store.delete_bucket(&proof).await {
-        Ok(()) => Ok(api.people.forget_bucket(proof).await?),
+        Ok(()) => Ok(api.bucket_settings.forget_bucket(proof).await?),
         Err(error @ BucketError::NotEmpty(_)) if has_lock(proof.input().name()) => {
             Err(Failure::from(error).adding(
                 "it has object lock, so a version can be deleted only when its retention has ended \

@@ -130,7 +130,7 @@ async fn authenticate(
             .principal
     } else {
         let is_activity = auth::check_bytes(&head.method, &head.headers)?;
-        let resumed = api.people.resume(&cookies, &sent, is_activity);
+        let resumed = api.iam.resume(&cookies, &sent, is_activity);
         let (principal, session) = resumed.ok_or_else(Failure::signed_out)?;
         sent.session = Some(session);
         principal
@@ -138,5 +138,5 @@ async fn authenticate(
     let headers = route::policy_headers(&head.headers, sent.session.is_some());
     let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
     let caller = Delegate::new(access, clock, &principal, sent, headers)?.detached();
-    Ok((api.people.actor(&principal), caller))
+    Ok((api.iam.actor(&principal), caller))
 }

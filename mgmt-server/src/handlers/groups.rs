@@ -13,7 +13,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for ListGroups {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Groups>, Failure> {
         let list = asked.may(action::ListGroups, PeopleOf(asked.account()?))?;
-        let groups = api.people.groups(&list).into_iter();
+        let groups = api.iam.groups(&list).into_iter();
         Ok(Reply::new(Groups {
             groups: groups.map(|(group, members)| shown(api, &group, members)).collect(),
         }))
@@ -25,7 +25,7 @@ impl Handled for CreateGroup {
         let Self { name, policies } = asked.what.clone();
         let group = GroupOf { account: asked.account()?, name };
         let create = asked.may(action::CreateGroup, group)?;
-        Ok(Reply::new(shown(api, &*api.people.create_group(create, policies).await?, 0)))
+        Ok(Reply::new(shown(api, &*api.iam.create_group(create, policies).await?, 0)))
     }
 }
 
@@ -34,7 +34,7 @@ impl Handled for ChangeGroup {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
         let change = asked.may(action::UpdateGroup, group)?;
         let Self { policies, seen } = asked.what;
-        let (group, members) = api.people.change_group(change, policies, seen).await?;
+        let (group, members) = api.iam.change_group(change, policies, seen).await?;
         Ok(Reply::new(shown(api, &group, members)))
     }
 }
@@ -43,7 +43,7 @@ impl Handled for AddGroupMembers {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Group>, Failure> {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
         let change = asked.may(action::AddUserToGroup, group)?;
-        let (group, members) = api.people.add_members(change, asked.what.users).await?;
+        let (group, members) = api.iam.add_members(change, asked.what.users).await?;
         Ok(Reply::new(shown(api, &group, members)))
     }
 }
@@ -52,7 +52,7 @@ impl Handled for RemoveGroupMembers {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Group>, Failure> {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
         let change = asked.may(action::RemoveUserFromGroup, group)?;
-        let (group, members) = api.people.remove_members(change, asked.what.users).await?;
+        let (group, members) = api.iam.remove_members(change, asked.what.users).await?;
         Ok(Reply::new(shown(api, &group, members)))
     }
 }
@@ -60,7 +60,7 @@ impl Handled for RemoveGroupMembers {
 impl Handled for DeleteGroup {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
-        api.people.delete_group(asked.may(action::DeleteGroup, group)?).await?;
+        api.iam.delete_group(asked.may(action::DeleteGroup, group)?).await?;
         Ok(Reply::new(()))
     }
 }
@@ -69,6 +69,6 @@ impl Handled for DeleteGroup {
 fn shown(api: &Api, group: &access::Group, members: u64) -> Group {
     let access::Group { name, changed, policies, .. } = group.clone();
     let inline_policies =
-        api.people.inline_policy_names(&Entity::Group(name.clone()).of(group.account));
+        api.iam.inline_policy_names(&Entity::Group(name.clone()).of(group.account));
     Group { name, changed, policies, inline_policies, members }
 }

@@ -41,7 +41,7 @@ impl Handled for RotateRootKey {
         let rotate = asked.may(action::RotateRootKey, Server)?;
         let given = asked.what.key.as_ref().map(parse_root_key).transpose()?;
         let overlap = Duration::from_secs(asked.what.overlap_seconds.into());
-        let rotation = api.people.rotate_root_key(rotate, given, overlap).await?;
+        let rotation = api.iam.rotate_root_key(rotate, given, overlap).await?;
         Ok(Reply::new(RotatedRootKey {
             id: rotation.new.id,
             secret: asked.what.key.is_none().then(|| Hidden::new(rotation.new.secret.expose())),

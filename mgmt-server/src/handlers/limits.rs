@@ -35,7 +35,7 @@ impl Handled for SetRateLimit {
         let set = asked.may(action::SetRateLimit, Server)?;
         let rate =
             Rate { requests: asked.what.requests_per_second, bytes: asked.what.bytes_per_second };
-        api.people.set_rate_limit(set, &asked.what.subject, Some(rate)).await?;
+        api.iam.set_rate_limit(set, &asked.what.subject, Some(rate)).await?;
         Ok(Reply::new(()))
     }
 }
@@ -43,7 +43,7 @@ impl Handled for SetRateLimit {
 impl Handled for DeleteRateLimit {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let set = asked.may(action::SetRateLimit, Server)?;
-        api.people.set_rate_limit(set, &asked.what.subject, None).await?;
+        api.iam.set_rate_limit(set, &asked.what.subject, None).await?;
         Ok(Reply::new(()))
     }
 }

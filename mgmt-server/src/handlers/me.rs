@@ -36,7 +36,7 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
         account: account.name.clone(),
         account_number: account.number().to_string(),
         may: may.collect(),
-        first: !api.people.has_users(account.id),
+        first: !api.iam.has_users(account.id),
         session,
         server: api.place.clone(),
     })

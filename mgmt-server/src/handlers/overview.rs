@@ -17,7 +17,7 @@ impl Handled for GetOverview {
         if can_be_overheard(&asked.visit.sent.client) {
             overview.needs.push(Need::NotEncrypted);
         }
-        let keys = api.people.unused_keys(asked.account()?);
+        let keys = api.iam.unused_keys(asked.account()?);
         if !keys.is_empty() {
             overview.needs.push(Need::KeysUnused { keys });
         }

@@ -26,7 +26,7 @@ impl Handled for ListPolicies {
             users: policy.users.len() as u64,
             groups: policy.groups.len() as u64,
         };
-        let policies = api.people.policies(&list).into_iter().map(line).collect();
+        let policies = api.iam.policies(&list).into_iter().map(line).collect();
         Ok(Reply::new(Policies { policies }))
     }
 }
@@ -34,14 +34,14 @@ impl Handled for ListPolicies {
 impl Handled for GetPolicy {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Policy>, Failure> {
         let get = asked.may(action::GetPolicy, named(&asked)?)?;
-        Ok(Reply::new(shown(api.people.policy(&get)?)))
+        Ok(Reply::new(shown(api.iam.policy(&get)?)))
     }
 }
 
 impl Handled for ListPolicyVersions {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<PolicyVersions>, Failure> {
         let get = asked.may(action::GetPolicy, named(&asked)?)?;
-        let versions = api.people.policy_versions(&get)?.into_iter();
+        let versions = api.iam.policy_versions(&get)?.into_iter();
         let versions = versions
             .map(|version| PolicyVersion { created_at: version.created, text: version.text });
         Ok(Reply::new(PolicyVersions { versions: versions.collect() }))
@@ -52,7 +52,7 @@ impl Handled for CreatePolicy {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Policy>, Failure> {
         let policy = PolicyOf { account: asked.account()?, name: asked.what.name.clone() };
         let create = asked.may(action::CreatePolicy, policy)?;
-        let created = api.people.create_policy(create, &asked.what.text).await;
+        let created = api.iam.create_policy(create, &asked.what.text).await;
         Ok(Reply::new(shown(created.map_err(in_text)?)))
     }
 }
@@ -61,14 +61,14 @@ impl Handled for ChangePolicy {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Policy>, Failure> {
         let change = asked.may(action::CreatePolicyVersion, named(&asked)?)?;
         let Self { text, seen } = &asked.what;
-        let changed = api.people.change_policy(change, text, *seen).await;
+        let changed = api.iam.change_policy(change, text, *seen).await;
         Ok(Reply::new(shown(changed.map_err(in_text)?)))
     }
 }
 
 impl Handled for DeletePolicy {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        api.people.delete_policy(asked.may(action::DeletePolicy, named(&asked)?)?).await?;
+        api.iam.delete_policy(asked.may(action::DeletePolicy, named(&asked)?)?).await?;
         Ok(Reply::new(()))
     }
 }

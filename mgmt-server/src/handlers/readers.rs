@@ -50,7 +50,7 @@ impl Handled for ListReaders {
         let mut found = Readers { readers: Vec::new(), more: 0, perhaps: Vec::new() };
         let mut perhaps = api.access.named_readers(&tries, &bucket);
         perhaps.extend(api.access.acl_readers(&tries, &bucket, &asked.what.key));
-        let mut all = pin!(one_by_one(api.people.principals(&tries)));
+        let mut all = pin!(one_by_one(api.iam.principals(&tries)));
         while let Some(who) = all.next().await {
             match reads(&who) {
                 Some(reader) if found.readers.len() < NAMED => found.readers.push(reader),
@@ -91,7 +91,7 @@ impl Handled for ListBucketUsers {
             Some(BucketUser { name: name_of(principal)?, actions })
         };
         let mut found = BucketUsers { users: Vec::new(), more: 0 };
-        let mut principals = pin!(one_by_one(api.people.principals(&simulate)));
+        let mut principals = pin!(one_by_one(api.iam.principals(&simulate)));
         while let Some(principal) = principals.next().await {
             match describe(&principal) {
                 // An account appears once for each of its root keys.

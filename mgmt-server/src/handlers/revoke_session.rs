@@ -10,7 +10,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for RevokeSession {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let session = SessionOf { account: asked.account()?, id: asked.at.clone() };
-        api.people.revoke_session(asked.may(action::RevokeSession, session)?).await?;
+        api.iam.revoke_session(asked.may(action::RevokeSession, session)?).await?;
         Ok(Reply::new(()))
     }
 }

@@ -17,7 +17,7 @@ use crate::route::{Asked, Handled, Reply};
 
 impl Handled for ListRoles {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Roles>, Failure> {
-        let all = api.people.roles(&asked.may(action::ListRoles, PeopleOf(asked.account()?))?);
+        let all = api.iam.roles(&asked.may(action::ListRoles, PeopleOf(asked.account()?))?);
         let after = asked.what.after.unwrap_or_default();
         let mut rest = all.iter().filter(|role| role.name.as_str() > after.as_str());
         let roles: Vec<_> = rest.by_ref().take(PAGE).map(|role| to_api(api, role)).collect();
@@ -28,7 +28,7 @@ impl Handled for ListRoles {
 
 impl Handled for GetRole {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Role>, Failure> {
-        let role = api.people.role(&asked.may(action::GetRole, target(&asked)?)?)?;
+        let role = api.iam.role(&asked.may(action::GetRole, target(&asked)?)?)?;
         Ok(Reply::new(to_api(api, &role)))
     }
 }
@@ -39,7 +39,7 @@ impl Handled for CreateRole {
             asked.what.clone();
         let create = asked.may(action::CreateRole, RoleOf { account: asked.account()?, name })?;
         let new = NewRole { trust: trust_policy, description, max_session_seconds, policies };
-        let role = api.people.create_role(create, new).await?;
+        let role = api.iam.create_role(create, new).await?;
         Ok(Reply::new(to_api(api, &role)))
     }
 }
@@ -55,7 +55,7 @@ impl Handled for ChangeRole {
             policies.map(RoleEdit::Policies),
         ];
         let edits = edits.into_iter().flatten().collect();
-        let role = api.people.edit_role(update, edits, seen).await?;
+        let role = api.iam.edit_role(update, edits, seen).await?;
         Ok(Reply::new(to_api(api, &role)))
     }
 }
@@ -63,14 +63,14 @@ impl Handled for ChangeRole {
 impl Handled for RevokeRoleSessions {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let update = asked.may(action::UpdateRole, target(&asked)?)?;
-        api.people.edit_role(update, vec![RoleEdit::RevokeSessions], None).await?;
+        api.iam.edit_role(update, vec![RoleEdit::RevokeSessions], None).await?;
         Ok(Reply::new(()))
     }
 }
 
 impl Handled for DeleteRole {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        api.people.delete_role(asked.may(action::DeleteRole, target(&asked)?)?).await?;
+        api.iam.delete_role(asked.may(action::DeleteRole, target(&asked)?)?).await?;
         Ok(Reply::new(()))
     }
 }
@@ -87,7 +87,7 @@ impl Handled for AssumeRole {
         };
         let request =
             access::AssumeRole { role_arn, session_name, duration_seconds, policy, external_id };
-        let key = api.people.assume_role(&principal, &visit.sent, &visit.headers, request).await?;
+        let key = api.iam.assume_role(&principal, &visit.sent, &visit.headers, request).await?;
         Ok(Reply::new(TemporaryCredentials {
             access_key: key.id,
             secret_key: Hidden::new(key.secret.expose()),
@@ -109,7 +109,7 @@ fn to_api(api: &Api, role: &access::Role) -> Role {
         description: role.description.clone(),
         trust_policy: role.trust.text().to_owned(),
         policies: role.policies.clone(),
-        inline_policies: api.people.inline_policy_names(&of),
+        inline_policies: api.iam.inline_policy_names(&of),
         max_session_seconds: role.max_session_seconds,
         changed: role.changed,
         warnings: texts(role.trust.warnings()),

@@ -12,7 +12,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for ListSessions {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Sessions>, Failure> {
         let list = asked.may(action::ListSessions, PeopleOf(asked.account()?))?;
-        let sessions = api.people.sessions(&list).into_iter();
+        let sessions = api.iam.sessions(&list).into_iter();
         let sessions =
             sessions.map(|session| shown(session, asked.visit.sent.session.as_ref())).collect();
         Ok(Reply::new(Sessions { sessions }))

@@ -12,7 +12,7 @@ impl Handled for SignIn {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Me>, Failure> {
         let Asked { visit, what: Self { name, password, code, stay }, .. } = asked;
         let factors = factors(&password, code.as_ref());
-        let signed_in = api.people.sign_in(&name, factors, stay, visit).await?;
+        let signed_in = api.iam.sign_in(&name, factors, stay, visit).await?;
         me::welcome(api, signed_in)
     }
 }

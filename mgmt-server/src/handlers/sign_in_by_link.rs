@@ -10,7 +10,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for SignInByLink {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Me>, Failure> {
         let Asked { visit, what, .. } = asked;
-        let signed_in = api.people.sign_in_by_link(what.secret.expose(), visit).await?;
+        let signed_in = api.iam.sign_in_by_link(what.secret.expose(), visit).await?;
         me::welcome(api, signed_in)
     }
 }

@@ -11,7 +11,7 @@ use crate::sign_in_url;
 impl Handled for CreateSignInLink {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<SignInLink>, Failure> {
         let create = asked.may(action::CreateSignInLink, PeopleOf(asked.account()?))?;
-        let link = api.people.create_link(create).await?;
+        let link = api.iam.create_link(create).await?;
         Ok(Reply::new(SignInLink { url: sign_in_url(&api.console, &link), ends: link.ends }))
     }
 }

@@ -10,7 +10,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for SignOut {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let Some(session) = &asked.visit.sent.session else { return Ok(Reply::new(())) };
-        let cookie = api.people.sign_out(session, &asked.visit.sent).await?;
+        let cookie = api.iam.sign_out(session, &asked.visit.sent).await?;
         Ok(Reply::with_cookie((), &cookie))
     }
 }

@@ -72,8 +72,7 @@ async fn start(
     let page = parameter(uri, "to").filter(|page| is_console_page(page));
     let page = page.as_deref().unwrap_or("/");
     let tls = visit.sent.client.tls;
-    let started =
-        api.people.start_redirect(provider, callback_url(api, provider), page, tls).await?;
+    let started = api.iam.start_redirect(provider, callback_url(api, provider), page, tls).await?;
     Ok(redirect(&started.url, &[started.cookie.expose()]))
 }
 
@@ -88,12 +87,12 @@ async fn finish(
         state: parameter(uri, "state").unwrap_or_default(),
         code: parameter(uri, "code").map(Secret::new),
     };
-    let returned = api.people.finish_redirect(provider, callback, visit).await;
+    let returned = api.iam.finish_redirect(provider, callback, visit).await;
     let returned = returned.map_err(|error| with_error_code(error, uri))?;
     let cookies = [returned.signed_in.cookie.expose(), &returned.removal];
     let mut response = redirect(&returned.page, &cookies);
     // For the access log.
-    response.extensions_mut().insert(api.people.actor(&returned.signed_in.principal));
+    response.extensions_mut().insert(api.iam.actor(&returned.signed_in.principal));
     Ok(response)
 }
 

@@ -51,7 +51,7 @@ impl Streamed {
         let cookies = route::text_of(&head.headers, &header::COOKIE);
         let StreamSender { principal, session, body_hash } =
             auth::identify_stream(api, line.needs, &head, &cookies, &sent)?;
-        *actor = api.people.actor(&principal);
+        *actor = api.iam.actor(&principal);
         let name = head.uri.path().rsplit('/').nth(1).unwrap_or_default();
         let name = RepositoryName::from_path(name);
         let name = name.map_err(|why| Failure::path(RepositoryName::INVALID, why))?;

@@ -21,11 +21,10 @@ impl Handled for ListTokens {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Tokens>, Failure> {
         let mut list = ListKeys { account: asked.account()?, user: None };
         if asked.allowed(action::ListAccessKeys, &list).is_err() {
-            list.user = api.people.own_name(&asked.principal);
+            list.user = api.iam.own_name(&asked.principal);
         }
         let list = asked.may(action::ListAccessKeys, list)?;
-        let found =
-            api.people.bearer_tokens(&list, &asked.what.after.unwrap_or_default(), PAGE + 1);
+        let found = api.iam.bearer_tokens(&list, &asked.what.after.unwrap_or_default(), PAGE + 1);
         let next = (found.len() > PAGE).then(|| found[PAGE - 1].token.id.to_string());
         Ok(Reply::new(Tokens { tokens: found.into_iter().take(PAGE).map(to_api).collect(), next }))
     }
@@ -53,14 +52,13 @@ impl Handled for CreateToken {
         };
         let new = access::NewToken {
             account: asked.account()?,
-            user: api.people.own_name(&asked.principal),
+            user: api.iam.own_name(&asked.principal),
             description,
             scope,
             policy: Arc::new(WrittenPolicy::parse(&text)?),
             expires: expires_at,
         };
-        let created =
-            api.people.create_bearer_token(asked.may(action::CreateAccessKey, new)?).await?;
+        let created = api.iam.create_bearer_token(asked.may(action::CreateAccessKey, new)?).await?;
         let token = &created.info.token;
         let jwt = Hidden::new(created.jwt.expose());
         Ok(Reply::new(NewToken { id: token.id, token: jwt, expires_at: token.expires }))
@@ -69,15 +67,15 @@ impl Handled for CreateToken {
 
 impl Handled for RevokeToken {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        let token = api.people.find_bearer_token(asked.account()?, asked.at);
-        api.people.revoke_bearer_token(asked.may(action::DeleteAccessKey, token)?).await?;
+        let token = api.iam.find_bearer_token(asked.account()?, asked.at);
+        api.iam.revoke_bearer_token(asked.may(action::DeleteAccessKey, token)?).await?;
         Ok(Reply::new(()))
     }
 }
 
 impl Handled for ListSigningKeys {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<SigningKeys>, Failure> {
-        Ok(signing_keys(api.people.signing_keys(&asked.may(action::ListSigningKeys, Server)?)))
+        Ok(signing_keys(api.iam.signing_keys(&asked.may(action::ListSigningKeys, Server)?)))
     }
 }
 
@@ -85,7 +83,7 @@ impl Handled for RotateSigningKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<SigningKeys>, Failure> {
         let rotate = asked.may(action::RotateSigningKey, Server)?;
         let overlap = Duration::from_secs(asked.what.overlap_seconds.into());
-        Ok(signing_keys(api.people.rotate_signing_key(rotate, overlap).await?))
+        Ok(signing_keys(api.iam.rotate_signing_key(rotate, overlap).await?))
     }
 }
 

@@ -16,7 +16,7 @@ impl Handled for EnrollTotp {
         let account = asked.principal.account().ok_or_else(Failure::no_password)?.number();
         let label = format!("{}@{account}", own.input().name);
         let label: String = form_urlencoded::byte_serialize(label.as_bytes()).collect();
-        let enrolled = api.people.enroll_totp(own, Secret::new(asked.what.password.expose())).await;
+        let enrolled = api.iam.enroll_totp(own, Secret::new(asked.what.password.expose())).await;
         let secret = enrolled.map_err(at_password)?;
         let uri = format!("otpauth://totp/Coffer:{label}?secret={}&issuer=Coffer", secret.expose());
         Ok(Reply::new(TotpEnrollment {
@@ -28,9 +28,7 @@ impl Handled for EnrollTotp {
 
 impl Handled for ConfirmTotp {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        api.people
-            .confirm_totp(own_password(&asked)?, Secret::new(asked.what.code.expose()))
-            .await?;
+        api.iam.confirm_totp(own_password(&asked)?, Secret::new(asked.what.code.expose())).await?;
         Ok(Reply::new(()))
     }
 }
@@ -38,14 +36,14 @@ impl Handled for ConfirmTotp {
 impl Handled for DisableTotp {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let factors = factors(&asked.what.password, Some(&asked.what.code));
-        api.people.disable_totp(own_password(&asked)?, factors).await.map_err(at_password)?;
+        api.iam.disable_totp(own_password(&asked)?, factors).await.map_err(at_password)?;
         Ok(Reply::new(()))
     }
 }
 
 impl Handled for ResetTotp {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        api.people.reset_totp(asked.may(action::DeactivateMfaDevice, named(&asked)?)?).await?;
+        api.iam.reset_totp(asked.may(action::DeactivateMfaDevice, named(&asked)?)?).await?;
         Ok(Reply::new(()))
     }
 }

@@ -27,7 +27,7 @@ impl Handled for TryAccess {
         let Self { who, action, resource } = &asked.what;
         let who = match who.trim() {
             "" => Principal::Anonymous,
-            name => api.people.principal_named(&tries, name)?,
+            name => api.iam.principal_named(&tries, name)?,
         };
         let action = ActionName::find(action.trim()).ok_or_else(|| Failure::no_action(action))?;
         // Package tools do not sign their requests.

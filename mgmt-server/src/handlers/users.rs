@@ -26,7 +26,7 @@ impl Handled for ListUsers {
         let Self { prefix, group, after } = asked.what.clone();
         let account = asked.account()?;
         let list = access::ListUsers { account, prefix, group, after, limit: PAGE };
-        let (users, more) = api.people.users(&asked.may(action::ListUsers, list)?);
+        let (users, more) = api.iam.users(&asked.may(action::ListUsers, list)?);
         let users: Vec<User> = users.into_iter().map(|user| shown(api, &asked, user)).collect();
         let next = users.last().filter(|_| more).map(|user| user.name.clone());
         Ok(Reply::new(Users { users, next }))
@@ -36,7 +36,7 @@ impl Handled for ListUsers {
 impl Handled for GetUser {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<User>, Failure> {
         let get = asked.may(action::GetUser, named(&asked)?)?;
-        Ok(Reply::new(shown(api, &asked, api.people.user(&get)?)))
+        Ok(Reply::new(shown(api, &asked, api.iam.user(&get)?)))
     }
 }
 
@@ -51,7 +51,7 @@ impl Handled for CreateUser {
             bucket_access: compile_grants(&grants)?,
             with_key: create_key,
         };
-        let created = api.people.create_user(asked.may(action::CreateUser, user)?).await?;
+        let created = api.iam.create_user(asked.may(action::CreateUser, user)?).await?;
         let key = created.key.as_deref().map(with_secret);
         Ok(Reply::new(CreatedUser { user: shown(api, &asked, created.info), key }))
     }
@@ -69,14 +69,14 @@ impl Handled for ChangeUser {
         };
         let change =
             UserChange { active, attached: Attached { policies, groups }, bucket_access, seen };
-        Ok(Reply::new(shown(api, &asked, api.people.change_user(update, change).await?)))
+        Ok(Reply::new(shown(api, &asked, api.iam.change_user(update, change).await?)))
     }
 }
 
 impl Handled for ExportIam {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<IamExport>, Failure> {
         let list = asked.may(action::ListUsers, PeopleOf(asked.account()?))?;
-        let Export { policies, groups, users } = api.people.export(&list)?;
+        let Export { policies, groups, users } = api.iam.export(&list)?;
         let policies = policies.into_iter().map(|policy| ExportedPolicy {
             text: policy.written.text().to_owned(),
             name: policy.name,
@@ -98,7 +98,7 @@ impl Handled for ExportIam {
 
 impl Handled for DeleteUser {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
-        api.people.delete_user(asked.may(action::DeleteUser, named(&asked)?)?).await?;
+        api.iam.delete_user(asked.may(action::DeleteUser, named(&asked)?)?).await?;
         Ok(Reply::new(()))
     }
 }
@@ -106,7 +106,7 @@ impl Handled for DeleteUser {
 impl Handled for SetPassword {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let set = asked.may(action::UpdateLoginProfile, named(&asked)?)?;
-        api.people.set_password(set, &Secret::new(asked.what.password.expose())).await?;
+        api.iam.set_password(set, &Secret::new(asked.what.password.expose())).await?;
         Ok(Reply::new(()))
     }
 }
@@ -116,7 +116,7 @@ impl Handled for ChangePassword {
         let change = own_password(&asked)?;
         let Self { old, new, code } = &asked.what;
         let (old, new) = (factors(old, code.as_ref()), Secret::new(new.expose()));
-        api.people.change_password(change, asked.visit.sent.session, old, &new).await?;
+        api.iam.change_password(change, asked.visit.sent.session, old, &new).await?;
         Ok(Reply::new(()))
     }
 }

@@ -38,7 +38,7 @@ pub(crate) async fn create_bucket(
     };
     let create = asked.may(action::CreateBucket, new.clone())?;
     let is_own = || api.store.bucket(&name).is_ok_and(|existing| existing.owner == owner);
-    match api.people.create_bucket(create, &asked.headers).await {
+    match api.bucket_settings.create_bucket(&api.store, create, &asked.headers).await {
         Ok(_) => {}
         // The defaults for new buckets say nothing about one that exists. Before it uploads, rclone
         // creates the bucket with the ACL of its objects, and expects to be told that it has it.

@@ -16,6 +16,6 @@ pub(crate) async fn delete_bucket(
     let bucket = api.bucket(&request.input.bucket)?;
     let delete = asked.may(action::DeleteBucket, BucketRef::from(&bucket))?;
     api.store.delete_bucket(&delete).await?;
-    api.people.forget_bucket(delete).await?;
+    api.bucket_settings.forget_bucket(delete).await?;
     Ok(S3Response::new(DeleteBucketOutput::default()))
 }

@@ -15,6 +15,6 @@ pub(crate) async fn delete_bucket_cors(
     let asked = api.asked(&request)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let delete = asked.may(BucketSetting::PutBucketCors, BucketRef::from(&bucket))?;
-    api.people.put_bucket_cors(delete, None).await?;
+    api.bucket_settings.put_bucket_cors(delete, None).await?;
     Ok(S3Response::new(DeleteBucketCorsOutput::default()))
 }

@@ -15,6 +15,6 @@ pub(crate) async fn delete_bucket_policy(
     let asked = api.asked(&request)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let delete = asked.may(BucketSetting::DeleteBucketPolicy, BucketRef::from(&bucket))?;
-    api.people.delete_bucket_policy(delete, asked.seen_policy(&request.headers)).await?;
+    api.bucket_settings.delete_bucket_policy(delete, asked.seen_policy(&request.headers)).await?;
     Ok(S3Response::new(DeleteBucketPolicyOutput::default()))
 }

@@ -16,6 +16,6 @@ pub(crate) async fn delete_bucket_tagging(
     let asked = api.asked(&request)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let delete = asked.may(BucketSetting::PutBucketTagging, BucketRef::from(&bucket))?;
-    api.people.put_bucket_tags(delete, None).await?;
+    api.bucket_settings.put_bucket_tags(delete, None).await?;
     Ok(S3Response::new(DeleteBucketTaggingOutput::default()))
 }

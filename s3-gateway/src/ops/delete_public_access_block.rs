@@ -15,6 +15,6 @@ pub(crate) async fn delete_public_access_block(
     let asked = api.asked(&request)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let delete = asked.may(BucketSetting::PutBucketPublicAccessBlock, BucketRef::from(&bucket))?;
-    api.people.put_public_access_block(delete, None).await?;
+    api.bucket_settings.put_public_access_block(delete, None).await?;
     Ok(S3Response::new(DeletePublicAccessBlockOutput::default()))
 }

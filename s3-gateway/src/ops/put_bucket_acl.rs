@@ -19,6 +19,6 @@ pub(crate) async fn put_bucket_acl(
     let bucket = api.bucket(&request.input.bucket)?;
     let acl = acl::replacement(&request.headers, request.input.access_control_policy.as_ref())?;
     let set = SetBucketAcl { bucket: (&bucket).into(), acl };
-    api.people.put_bucket_acl(asked.may(BucketSetting::PutBucketAcl, set)?).await?;
+    api.bucket_settings.put_bucket_acl(asked.may(BucketSetting::PutBucketAcl, set)?).await?;
     Ok(S3Response::new(PutBucketAclOutput::default()))
 }

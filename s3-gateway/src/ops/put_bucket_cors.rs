@@ -19,6 +19,6 @@ pub(crate) async fn put_bucket_cors(
     let bucket = api.bucket(&request.input.bucket)?;
     let put = asked.may(BucketSetting::PutBucketCors, BucketRef::from(&bucket))?;
     let cors = cors::document::parse(request.input.cors_configuration)?;
-    api.people.put_bucket_cors(put, Some(cors)).await?;
+    api.bucket_settings.put_bucket_cors(put, Some(cors)).await?;
     Ok(S3Response::new(PutBucketCorsOutput::default()))
 }

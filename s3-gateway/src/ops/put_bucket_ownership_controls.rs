@@ -23,6 +23,6 @@ pub(crate) async fn put_bucket_ownership_controls(
         _ => None,
     };
     let ownership = ownership.ok_or_else(|| Failure::of(Code::MalformedXml))?;
-    api.people.put_bucket_ownership(put, Some(ownership)).await?;
+    api.bucket_settings.put_bucket_ownership(put, Some(ownership)).await?;
     Ok(S3Response::new(PutBucketOwnershipControlsOutput::default()))
 }

@@ -18,7 +18,7 @@ pub(crate) async fn put_bucket_policy(
     document::verify(&asked.state, &request.headers, document::Digest::Optional)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let put = asked.may(BucketSetting::PutBucketPolicy, BucketRef::from(&bucket))?;
-    api.people
+    api.bucket_settings
         .put_bucket_policy(put, &request.input.policy, asked.seen_policy(&request.headers))
         .await?;
     Ok(S3Response::with_status(PutBucketPolicyOutput::default(), StatusCode::NO_CONTENT))

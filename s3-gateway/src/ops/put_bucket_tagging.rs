@@ -20,6 +20,6 @@ pub(crate) async fn put_bucket_tagging(
     let put = asked.may(BucketSetting::PutBucketTagging, BucketRef::from(&bucket))?;
     let tags = tagging::of_bucket(request.input.tagging.tag_set)?;
     // An empty set removes the setting, so that a read finds none.
-    api.people.put_bucket_tags(put, (!tags.is_empty()).then_some(tags)).await?;
+    api.bucket_settings.put_bucket_tags(put, (!tags.is_empty()).then_some(tags)).await?;
     Ok(S3Response::new(PutBucketTaggingOutput::default()))
 }

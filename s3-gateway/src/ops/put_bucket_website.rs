@@ -19,6 +19,6 @@ pub(crate) async fn put_bucket_website(
     let bucket = api.bucket(&request.input.bucket)?;
     let put = asked.may(BucketSetting::PutBucketWebsite, BucketRef::from(&bucket))?;
     let website = website::document::parse(request.input.website_configuration)?;
-    api.people.put_bucket_website(put, Some(website)).await?;
+    api.bucket_settings.put_bucket_website(put, Some(website)).await?;
     Ok(S3Response::new(PutBucketWebsiteOutput::default()))
 }

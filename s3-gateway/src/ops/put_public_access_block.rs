@@ -26,6 +26,6 @@ pub(crate) async fn put_public_access_block(
         policy: wanted.block_public_policy.unwrap_or_default(),
         restrict: wanted.restrict_public_buckets.unwrap_or_default(),
     };
-    api.people.put_public_access_block(put, Some(block)).await?;
+    api.bucket_settings.put_public_access_block(put, Some(block)).await?;
     Ok(S3Response::new(PutPublicAccessBlockOutput::default()))
 }

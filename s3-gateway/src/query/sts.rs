@@ -36,7 +36,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
                 policy: params.optional("Policy").map(str::to_owned),
                 external_id: params.optional("ExternalId").map(str::to_owned),
             };
-            let key = api.people.assume_role(principal, sent, &call.headers, request).await?;
+            let key = api.iam.assume_role(principal, sent, &call.headers, request).await?;
             write_credentials(&key, out);
             let session = Principal::Temporary(key);
             out.element("AssumedRoleUser", |out| {
@@ -45,7 +45,7 @@ pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
         }
         "GetSessionToken" => {
             params.reject(&["Policy"])?;
-            let key = api.people.session_token(principal, sent, duration_seconds).await?;
+            let key = api.iam.session_token(principal, sent, duration_seconds).await?;
             write_credentials(&key, out);
         }
         _ => {
@@ -78,7 +78,7 @@ pub(super) fn write_identity(
         out.text("Arn", format!("arn:aws:sts::{number}:assumed-role/{}/{session}", role.name));
         out.text(id_element, format!("{}:{session}", role.id));
     } else if let Some(id) = principal.user_id() {
-        let user = api.people.own_name(principal).map(|name| Entity::User(name).of(account.id));
+        let user = api.iam.own_name(principal).map(|name| Entity::User(name).of(account.id));
         out.text("Arn", user.map(|user| api.access.arn_of(&user)).unwrap_or_default());
         out.text(id_element, id);
     } else {

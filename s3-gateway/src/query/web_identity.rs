@@ -31,7 +31,7 @@ pub(super) async fn run(
     };
     let token = params.required("WebIdentityToken")?;
     let identity = api.access.authenticate_web_identity(token, sent).await?;
-    let key = api.people.assume_role_with_web_identity(&identity, sent, headers, request).await?;
+    let key = api.iam.assume_role_with_web_identity(&identity, sent, headers, request).await?;
     write_credentials(&key, out);
     let session = Principal::Temporary(Arc::clone(&key));
     out.element("AssumedRoleUser", |out| write_identity(api, &session, "AssumedRoleId", out));

@@ -28,7 +28,10 @@ mod versions;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use coffer_access::{Access, BootstrapAccount, Credentials, People, Secret, Store};
+use coffer_access::{
+    Access, BootstrapAccount, BucketDefaults, BucketSettings, ChangeQueue, Credentials, Iam,
+    Secret, Store,
+};
 use coffer_runtime::{SystemClock, TokioRuntime, system_world};
 use coffer_storage_engine::Engine;
 use coffer_types::{AccountId, AccountName, Rand};
@@ -79,9 +82,11 @@ async fn stand_on<G>(
     let mut config = GatewayConfig::new(rand, Arc::new(TokioRuntime::current()), clock);
     configure(&mut config);
     let access = Arc::new(access);
-    let people = People::new(engine.clone(), Arc::clone(&access), system_world());
+    let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), system_world());
+    let iam = Iam::new(changes.clone());
+    let bucket_settings = BucketSettings::new(changes, BucketDefaults::default());
     let store = Store::new(engine, Arc::clone(&access));
-    let gateway = S3Gateway::new(config, store, Arc::clone(&access), people);
+    let gateway = S3Gateway::new(config, store, Arc::clone(&access), iam, bucket_settings);
     Stand {
         main: Client::new(&gateway, "main-key", "secret-of-main"),
         other: Client::new(&gateway, "other-key", "secret-of-other"),

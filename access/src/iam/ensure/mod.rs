@@ -63,7 +63,7 @@ impl Access {
     /// Credentials that a rotation has replaced are ignored.
     pub async fn ensure_root(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         rand: &dyn Rand,
         given: Option<Credentials>,
     ) -> Result<EnsuredKey, AccessError> {
@@ -95,7 +95,7 @@ impl Access {
     /// Removes a previous root key whose id the settings use again, with another secret.
     async fn free_retired_id(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         id: &str,
     ) -> Result<(), AccessError> {
         if let Some(key) = self.key(id).filter(|key| key.origin == KeyOrigin::Made)
@@ -127,7 +127,7 @@ impl Access {
     /// as their owner.
     pub async fn restore_root(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         id: AccountId,
     ) -> Result<(), AccessError> {
         self.put_account(store, root_account(id)).await.map(drop)
@@ -137,7 +137,7 @@ impl Access {
     /// one.
     pub async fn ensure_account(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         wanted: BootstrapAccount,
     ) -> Result<EnsuredKey, AccessError> {
         wanted.credentials.check()?;
@@ -160,7 +160,7 @@ impl Access {
     /// accounts that it no longer names. Those accounts stay, because they may own buckets.
     pub async fn ensure_accounts(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         wanted: Vec<BootstrapAccount>,
     ) -> Result<(), AccessError> {
         let named: Vec<AccountId> = wanted.iter().map(|account| account.id).collect();
@@ -180,7 +180,7 @@ impl Access {
 
     async fn create_root(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         rand: &dyn Rand,
     ) -> Result<Arc<Account>, AccessError> {
         let mut id = [0; 32];
@@ -190,7 +190,7 @@ impl Access {
 
     async fn put_account(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         account: Account,
     ) -> Result<Arc<Account>, AccessError> {
         let put = documents::write(ACCOUNT, account.id, record::encode_account(&account));
@@ -207,7 +207,7 @@ impl Access {
     /// Stores a key and removes the others of the same account and origin.
     async fn replace_key(
         &self,
-        store: &impl DocumentStore,
+        store: &dyn DocumentStore,
         account: Arc<Account>,
         origin: KeyOrigin,
         credentials: Credentials,

@@ -7,8 +7,10 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::Asker;
+use futures::future::BoxFuture;
 
 use super::*;
+use crate::documents::Documents;
 
 /// Revision, bytes, and whether they are sealed.
 type Stored = (u64, Vec<u8>, bool);
@@ -32,12 +34,16 @@ impl Memory {
 }
 
 impl DocumentStore for Memory {
-    fn asked_by(&self, _asker: Asker) -> Self {
-        self.clone()
+    fn urgent(&self) -> Documents {
+        Arc::new(self.clone())
     }
 
-    fn audited(&self, _entry: AuditEntry) -> Self {
-        self.clone()
+    fn asked_by(&self, _asker: Asker) -> Documents {
+        Arc::new(self.clone())
+    }
+
+    fn audited(&self, _entry: AuditEntry) -> Documents {
+        Arc::new(self.clone())
     }
 
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
@@ -51,26 +57,26 @@ impl DocumentStore for Memory {
         Ok(of_kind.map(document).collect())
     }
 
-    // The port is asynchronous; memory is not.
-    #[allow(clippy::unused_async_trait_impl)]
-    async fn put_documents(&self, puts: Vec<PutDocument>) -> Result<(), DocumentError> {
-        if let Some(left) = self.writes_left.lock().expect("not poisoned").as_mut() {
-            *left = left.checked_sub(1).ok_or(DocumentError::Metadata(
-                coffer_storage_engine::metadata::MetadataError::Unavailable,
-            ))?;
-        }
-        let mut documents = self.documents.lock().expect("not poisoned");
-        for put in puts {
-            let at = (put.kind.to_owned(), put.name);
-            let revision = documents.get(&at).map_or(0, |present| present.0) + 1;
-            match put.bytes {
-                None => drop(documents.remove(&at)),
-                Some(bytes) => {
-                    documents.insert(at, (revision, bytes.to_vec(), put.secret));
+    fn put_documents(&self, puts: Vec<PutDocument>) -> BoxFuture<'_, Result<(), DocumentError>> {
+        Box::pin(async move {
+            if let Some(left) = self.writes_left.lock().expect("not poisoned").as_mut() {
+                *left = left.checked_sub(1).ok_or(DocumentError::Metadata(
+                    coffer_storage_engine::metadata::MetadataError::Unavailable,
+                ))?;
+            }
+            let mut documents = self.documents.lock().expect("not poisoned");
+            for put in puts {
+                let at = (put.kind.to_owned(), put.name);
+                let revision = documents.get(&at).map_or(0, |present| present.0) + 1;
+                match put.bytes {
+                    None => drop(documents.remove(&at)),
+                    Some(bytes) => {
+                        documents.insert(at, (revision, bytes.to_vec(), put.secret));
+                    }
                 }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 }
 

@@ -4,11 +4,9 @@ use std::sync::Arc;
 
 use super::{EntityError, EntityInfo};
 use crate::iam::target::Target;
-use crate::iam::{Inner, People};
+use crate::iam::{Iam, Inner};
 use crate::policy::WrittenPolicy;
-use crate::{
-    Authorized, DocumentStore, Entity, GroupOf, Labels, NewRole, NewUser, PolicyOf, RoleOf, action,
-};
+use crate::{Authorized, Entity, GroupOf, Labels, NewRole, NewUser, PolicyOf, RoleOf, action};
 
 /// An entity that the caller may create.
 pub enum NewEntity {
@@ -22,7 +20,7 @@ pub enum NewEntity {
     Policy(Authorized<action::CreatePolicy, PolicyOf>, Arc<WrittenPolicy>),
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Creates an entity.
     pub async fn create_entity(
         &self,
@@ -33,7 +31,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_entity(
         self: Arc<Self>,
         new: NewEntity,

@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use super::read::View;
 use super::{EntityError, Proof, expect_action};
-use crate::DocumentStore;
 use crate::iam::target::Target;
-use crate::iam::{Inner, People, group, policy, user};
+use crate::iam::{Iam, Inner, group, policy, user};
 use crate::model::identity::{Entity, EntityOf, GroupOf, PolicyOf, UserOf};
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Deletes an entity, unless something would be deleted or detached with it.
     pub async fn delete_entity(&self, proof: Proof) -> Result<(), EntityError> {
         expect_action(&proof, &format!("Delete{}", proof.input().entity.kind()));
@@ -17,7 +16,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn remove_entity(self: Arc<Self>, proof: Proof) -> Result<(), EntityError> {
         let EntityOf { account, entity } = proof.input().clone();
         let mut draft = self.draft();

@@ -7,17 +7,17 @@ use coffer_types::{AccountId, GroupName, PolicyName, UserName};
 
 use super::read::View;
 use super::{EntityError, EntityInfo, Proof, expect_action, labels};
+use crate::Secret;
 use crate::action::Action;
 use crate::authorize::Labeled;
 use crate::iam::draft::{Draft, next};
 use crate::iam::target::Target;
 use crate::iam::user::{ATTACHED_MAX, check_policies};
-use crate::iam::{Inner, People, PeopleError, group, user};
+use crate::iam::{Iam, Inner, PeopleError, group, user};
 use crate::model::identity::{
     Entity, EntityKind, Group, GroupOf, InlinePolicies, LabelChange, Role, User, UserOf, Who,
 };
 use crate::policy::{BYTES_MAX, WrittenPolicy};
-use crate::{DocumentStore, Secret};
 
 /// A change of an entity.
 #[derive(Debug)]
@@ -92,7 +92,7 @@ fn check_inline(inline: &InlinePolicies) -> Result<(), PeopleError> {
     Ok(())
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Changes an entity. The proof must be for the action of the edit.
     pub async fn edit_entity(&self, proof: Proof, edit: EntityEdit) -> Result<(), EntityError> {
         expect_action(&proof, &edit.action(proof.input().entity.kind()));
@@ -139,7 +139,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_entity_edit(
         self: Arc<Self>,
         proof: Proof,

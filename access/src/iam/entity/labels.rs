@@ -7,7 +7,7 @@ use crate::authorize::Labeled;
 use crate::iam::draft::Draft;
 use crate::iam::{Inner, PeopleError};
 use crate::model::identity::{Entity, EntityDetails, EntityKind, LabelChange, Labels};
-use crate::{Authorized, DocumentStore, Subject};
+use crate::{Authorized, Subject};
 
 const TAGS_MAX: usize = 50;
 
@@ -43,7 +43,7 @@ pub(super) fn check(labels: &Labels) -> Result<(), PeopleError> {
     Ok(())
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     /// Adds the labels of a new entity to the draft that creates it.
     pub(in crate::iam) fn label_new<A: Action, T: Subject>(
         &self,

@@ -9,11 +9,11 @@ use sha2::{Digest, Sha256};
 use super::{EntityError, Proof};
 use crate::action::IamAction;
 use crate::directory::Directory;
-use crate::iam::{Inner, People};
+use crate::iam::{Iam, Inner};
 use crate::model::identity::{
     Entity, EntityDetails, EntityKind, EntityOf, Group, InlinePolicies, PeopleOf, Role, User,
 };
-use crate::{Authorized, DocumentStore, model::grant};
+use crate::{Authorized, model::grant};
 
 /// An entity of any kind. What its kind does not have is empty.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub struct PolicyState {
     pub attachments: usize,
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// A name as it is stored, or as given if nobody has it. IAM finds users, groups and roles in any
     /// case, but policies compare names exactly, so this comes before authorization.
     pub fn stored_name(&self, account: AccountId, kind: EntityKind, name: &str) -> String {
@@ -114,7 +114,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     pub(super) fn describe(&self, of: &EntityOf) -> Result<EntityInfo, EntityError> {
         let directory = self.access.snapshot();
         let view = View { directory: &directory, account: of.account };

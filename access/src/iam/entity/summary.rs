@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use crate::Authorized;
 use crate::action::IamAction;
-use crate::iam::{People, group, key, policy, role, user};
+use crate::iam::{Iam, group, key, policy, role, user};
 use crate::model::identity::PeopleOf;
-use crate::{Authorized, DocumentStore};
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// Counts and limits, under the names that `GetAccountSummary` gives them.
     pub fn account_summary(
         &self,

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use coffer_types::Timestamp;
 
 use super::{EntityError, Proof, expect_action};
-use crate::DocumentStore;
 use crate::iam::draft::next;
 use crate::iam::target::Target;
-use crate::iam::{Inner, People, PeopleError, policy};
+use crate::iam::{Iam, Inner, PeopleError, policy};
 use crate::model::identity::{Entity, NamedPolicy, PolicyHistory, PolicyOf, PolicyVersion};
 use crate::policy::WrittenPolicy;
 
@@ -32,7 +31,7 @@ pub enum VersionEdit {
     Delete(u64),
 }
 
-impl<S: DocumentStore> People<S> {
+impl Iam {
     /// All versions of a policy. The first is the one in effect.
     pub fn numbered_versions(&self, proof: &Proof) -> Result<Vec<PolicyVersion>, EntityError> {
         let named = policy_of(proof);
@@ -62,7 +61,7 @@ impl<S: DocumentStore> People<S> {
     }
 }
 
-impl<S: DocumentStore> Inner<S> {
+impl Inner {
     async fn store_versions(
         self: Arc<Self>,
         proof: Proof,

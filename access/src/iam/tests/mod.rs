@@ -4,7 +4,6 @@
 mod changes;
 mod policies;
 mod registration;
-mod rules;
 mod sign_in;
 mod temporary;
 pub(crate) mod world;

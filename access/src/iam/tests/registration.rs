@@ -31,7 +31,7 @@ async fn open_repository(house: &House) -> Arc<Repository> {
     let target = PackageOf { repository: Arc::clone(&repository), package: None };
     let proof =
         house.access.authorize(&house.root(), (&sent(), &()), action::AdministerRepository, target);
-    house.people.create_repository(proof.unwrap()).await.unwrap();
+    house.repositories.create_repository(proof.unwrap()).await.unwrap();
     repository
 }
 

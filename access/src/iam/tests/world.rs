@@ -12,11 +12,11 @@ use sha2::{Digest, Sha256};
 
 use crate::action::Action;
 use crate::iam::ensure::tests::{Memory, credentials};
-use crate::iam::{People, PeopleError, SignInError, SignedIn, Visit};
+use crate::iam::{Iam, PeopleError, SignInError, SignedIn, Visit};
 use crate::model::identity::{Attached, NewKey, NewUser, PeopleOf, User};
 use crate::{
-    Access, Authorized, BootstrapAccount, Client, Credentials, KeyTerms, Principal, Secret, Sent,
-    Subject, action,
+    Access, Authorized, BootstrapAccount, BucketDefaults, BucketSettings, ChangeQueue, Client,
+    Credentials, KeyTerms, Principal, Repositories, Secret, Sent, Subject, action,
 };
 
 /// The id of the root account's key.
@@ -83,7 +83,9 @@ impl Clock for TestClock {
 pub(crate) struct House {
     pub(crate) memory: Memory,
     pub(crate) access: Arc<Access>,
-    pub(crate) people: People<Memory>,
+    pub(crate) people: Iam,
+    pub(crate) bucket_settings: BucketSettings,
+    pub(crate) repositories: Repositories,
     clock: Arc<TestClock>,
     rand: Arc<TestRand>,
 }
@@ -118,8 +120,11 @@ impl House {
             clock: Arc::clone(&clock) as Arc<dyn Clock>,
             rand: Arc::clone(&rand) as Arc<dyn Rand>,
         };
-        let people = People::new(memory.clone(), Arc::clone(&access), world);
-        Self { memory, access, people, clock, rand }
+        let changes = ChangeQueue::new(memory.clone(), Arc::clone(&access), world);
+        let people = Iam::new(changes.clone());
+        let bucket_settings = BucketSettings::new(changes.clone(), BucketDefaults::default());
+        let repositories = Repositories::new(changes);
+        Self { memory, access, people, bucket_settings, repositories, clock, rand }
     }
 
     /// Lets time pass.

@@ -103,7 +103,7 @@ impl Shares {
         let password_hash = match new.password {
             None => None,
             Some(password) if (1..=PASSWORD_BYTES_MAX).contains(&password.expose().len()) => {
-                let hash = inner.people.hash_password(by.sent.client.address, password).await;
+                let hash = inner.iam.hash_password(by.sent.client.address, password).await;
                 Some(hash.ok_or(ShareError::Busy)?)
             }
             Some(_) => return Err(ShareError::InvalidPassword),

@@ -19,6 +19,7 @@
 mod creator;
 mod download;
 mod error;
+mod expired;
 mod headers;
 mod manage;
 mod password;
@@ -45,7 +46,7 @@ use self::resume::Transfers;
 pub use self::visit::Visit;
 pub(crate) use crate::model::share_state::Creator;
 pub use crate::model::share_state::{Limits, Scope, Share, ShareId, Usage};
-use crate::{Access, People, Store};
+use crate::{Access, Iam, Store};
 
 /// The number of locks over which updates are spread.
 const UPDATE_LOCKS: usize = 16;
@@ -58,7 +59,7 @@ struct Inner {
     engine: Engine,
     store: Store,
     access: Arc<Access>,
-    people: People,
+    iam: Iam,
     world: World,
     throttle: PasswordThrottle,
     transfers: Transfers,
@@ -69,19 +70,22 @@ struct Inner {
 }
 
 impl Shares {
-    /// For an open store whose accounts are loaded.
-    pub fn new(engine: Engine, access: Arc<Access>, people: People, world: World) -> Self {
-        Self(Arc::new(Inner {
+    /// For an open store whose accounts are loaded. Starts the task that removes expired shares.
+    pub fn new(engine: Engine, access: Arc<Access>, iam: Iam, world: World) -> Self {
+        let inner = Arc::new(Inner {
             store: Store::new(engine.clone(), Arc::clone(&access)),
             engine,
             access,
-            people,
+            iam,
             world,
             throttle: PasswordThrottle::new(),
             transfers: Transfers::default(),
             update_locks: Default::default(),
             create_lock: Mutex::default(),
-        }))
+        });
+        let cleanup = expired::remove_periodically(Arc::downgrade(&inner));
+        inner.world.runtime.spawn("share-cleanup", Box::pin(cleanup));
+        Self(inner)
     }
 }
 

@@ -89,7 +89,7 @@ impl Inner {
         if password.expose().len() > PASSWORD_BYTES_MAX {
             return Err(VisitError::WrongPassword);
         }
-        let outcome = match self.people.verify_password(address, password, hash.clone()).await {
+        let outcome = match self.iam.verify_password(address, password, hash.clone()).await {
             Some(false) => return Err(VisitError::WrongPassword),
             Some(true) => Ok(()),
             None => Err(VisitError::Busy),

@@ -20,7 +20,7 @@ use futures::{StreamExt, TryStreamExt};
 use sha2::{Digest, Sha256};
 
 use super::ShareId;
-use crate::iam::network;
+use crate::model::client::network;
 
 /// How long after its start a download can be resumed.
 const RESUME_WINDOW: Duration = Duration::from_hours(24);

@@ -18,7 +18,7 @@ impl Handled for SetOwnership {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketOwnershipControls)?;
         let ownership = acl::parse_ownership(asked.what.ownership);
-        api.people.put_bucket_ownership(put, Some(ownership)).await?;
+        api.bucket_settings.put_bucket_ownership(put, Some(ownership)).await?;
         Ok(Reply::new(()))
     }
 }
@@ -26,7 +26,7 @@ impl Handled for SetOwnership {
 impl Handled for DeleteOwnership {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketOwnershipControls)?;
-        api.people.put_bucket_ownership(put, None).await?;
+        api.bucket_settings.put_bucket_ownership(put, None).await?;
         Ok(Reply::new(()))
     }
 }
@@ -47,7 +47,9 @@ impl Handled for DeleteBucketAcl {
 impl Handled for SetPublicAccessBlock {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketPublicAccessBlock)?;
-        api.people.put_public_access_block(put, Some(acl::parse_block(asked.what.block))).await?;
+        api.bucket_settings
+            .put_public_access_block(put, Some(acl::parse_block(asked.what.block)))
+            .await?;
         Ok(Reply::new(()))
     }
 }
@@ -59,6 +61,6 @@ async fn set_acl<E: Endpoint<At = BucketName> + Sync>(
 ) -> Result<Reply<()>, Failure> {
     let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
     let put = asked.may(BucketSetting::PutBucketAcl, model::SetBucketAcl { bucket, acl })?;
-    api.people.put_bucket_acl(put).await?;
+    api.bucket_settings.put_bucket_acl(put).await?;
     Ok(Reply::new(()))
 }

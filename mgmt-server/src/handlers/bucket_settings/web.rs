@@ -16,7 +16,7 @@ impl Handled for SetBucketTags {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketTagging)?;
         let tags = tags::parse(&asked.what.tags, Tags::of_bucket)?;
-        api.people.put_bucket_tags(put, Some(tags)).await?;
+        api.bucket_settings.put_bucket_tags(put, Some(tags)).await?;
         Ok(Reply::new(()))
     }
 }
@@ -24,7 +24,7 @@ impl Handled for SetBucketTags {
 impl Handled for DeleteBucketTags {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketTagging)?;
-        api.people.put_bucket_tags(put, None).await?;
+        api.bucket_settings.put_bucket_tags(put, None).await?;
         Ok(Reply::new(()))
     }
 }
@@ -32,7 +32,7 @@ impl Handled for DeleteBucketTags {
 impl Handled for SetCors {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketCors)?;
-        api.people.put_bucket_cors(put, Some(cors::parse(&asked.what.rules)?)).await?;
+        api.bucket_settings.put_bucket_cors(put, Some(cors::parse(&asked.what.rules)?)).await?;
         Ok(Reply::new(()))
     }
 }
@@ -40,7 +40,7 @@ impl Handled for SetCors {
 impl Handled for DeleteCors {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketCors)?;
-        api.people.put_bucket_cors(put, None).await?;
+        api.bucket_settings.put_bucket_cors(put, None).await?;
         Ok(Reply::new(()))
     }
 }
@@ -48,7 +48,9 @@ impl Handled for DeleteCors {
 impl Handled for SetWebsite {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let put = authorize(api, &asked, BucketSetting::PutBucketWebsite)?;
-        api.people.put_bucket_website(put, Some(website::parse(asked.what.website)?)).await?;
+        api.bucket_settings
+            .put_bucket_website(put, Some(website::parse(asked.what.website)?))
+            .await?;
         Ok(Reply::new(()))
     }
 }
@@ -56,7 +58,7 @@ impl Handled for SetWebsite {
 impl Handled for DeleteWebsite {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let delete = authorize(api, &asked, BucketSetting::DeleteBucketWebsite)?;
-        api.people.put_bucket_website(delete, None).await?;
+        api.bucket_settings.put_bucket_website(delete, None).await?;
         Ok(Reply::new(()))
     }
 }

@@ -47,7 +47,7 @@ pub(super) async fn create(
             )
         }
     };
-    let created = call.api.people.create_entity(new, labels).await?;
+    let created = call.api.iam.create_entity(new, labels).await?;
     output::entity(call, out, &created);
     Ok(())
 }
@@ -57,9 +57,9 @@ pub(super) fn get(call: &Call<'_>, kind: EntityKind, out: &mut Xml) -> Result<()
         return users::get(call, out);
     }
     let proof = call.about(kind)?;
-    output::entity(call, out, &call.api.people.entity(&proof)?);
+    output::entity(call, out, &call.api.iam.entity(&proof)?);
     if kind == EntityKind::Group {
-        output::entities(call, out, EntityKind::User, call.api.people.related_entities(&proof)?)?;
+        output::entities(call, out, EntityKind::User, call.api.iam.related_entities(&proof)?)?;
     }
     Ok(())
 }
@@ -79,16 +79,11 @@ pub(super) fn list(call: &Call<'_>, kind: EntityKind, out: &mut Xml) -> Result<(
             && (!only_attached || info.policy.is_some_and(|policy| policy.attachments > 0))
             && !only_boundaries
     };
-    output::entities(
-        call,
-        out,
-        kind,
-        call.api.people.entities(&list, kind, is_wanted, page.size + 1)?,
-    )
+    output::entities(call, out, kind, call.api.iam.entities(&list, kind, is_wanted, page.size + 1)?)
 }
 
 pub(super) async fn delete(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
-    Ok(call.api.people.delete_entity(call.about(kind)?).await?)
+    Ok(call.api.iam.delete_entity(call.about(kind)?).await?)
 }
 
 /// `UpdateUser` and `UpdateGroup`.
@@ -109,20 +104,20 @@ pub(super) async fn set_path(call: &Call<'_>, kind: EntityKind) -> Result<(), Qu
 pub(super) async fn tag(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
     let change = LabelChange { tags: call.tags()?, ..LabelChange::default() };
     let proof = call.authorize_labeled(call.iam_action(), call.named_entity(kind)?, &change)?;
-    Ok(call.api.people.edit_entity(proof, EntityEdit::Tag(change.tags)).await?)
+    Ok(call.api.iam.edit_entity(proof, EntityEdit::Tag(change.tags)).await?)
 }
 
 pub(super) async fn untag(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
     let removed_tags = call.params.members("TagKeys", "").into_iter().map(str::to_owned).collect();
     let change = LabelChange { removed_tags, ..LabelChange::default() };
     let proof = call.authorize_labeled(call.iam_action(), call.named_entity(kind)?, &change)?;
-    Ok(call.api.people.edit_entity(proof, EntityEdit::Untag(change.removed_tags)).await?)
+    Ok(call.api.iam.edit_entity(proof, EntityEdit::Untag(change.removed_tags)).await?)
 }
 
 pub(super) fn summary(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
     let proof = call.authorize(call.iam_action(), PeopleOf(call.account.id))?;
     out.element("SummaryMap", |out| {
-        for (key, value) in call.api.people.account_summary(&proof) {
+        for (key, value) in call.api.iam.account_summary(&proof) {
             out.element("entry", |out| {
                 out.text("key", key);
                 out.text("value", value);

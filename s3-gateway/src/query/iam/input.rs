@@ -35,15 +35,15 @@ impl Call<'_> {
     /// `UserName`, `GroupName` or `RoleName`, in the case in which it is stored.
     pub(super) fn name_of(&self, kind: EntityKind) -> Result<String, QueryError> {
         let given = self.params.required(&format!("{kind}Name"))?;
-        Ok(self.api.people.stored_name(self.account.id, kind, given))
+        Ok(self.api.iam.stored_name(self.account.id, kind, given))
     }
 
     pub(super) fn read(&self, kind: EntityKind) -> Result<EntityInfo, QueryError> {
-        Ok(self.api.people.entity(&self.about(kind)?)?)
+        Ok(self.api.iam.entity(&self.about(kind)?)?)
     }
 
     pub(super) async fn edit(&self, kind: EntityKind, edit: EntityEdit) -> Result<(), QueryError> {
-        Ok(self.api.people.edit_entity(self.about(kind)?, edit).await?)
+        Ok(self.api.iam.edit_entity(self.about(kind)?, edit).await?)
     }
 
     pub(super) fn entity_arn(&self, entity: &Entity) -> String {
@@ -92,7 +92,7 @@ impl Call<'_> {
                 "Must specify userName when calling with non-User credentials",
             ));
         }
-        Ok(self.api.people.own_name(&self.principal))
+        Ok(self.api.iam.own_name(&self.principal))
     }
 
     pub(super) fn tags(&self) -> Result<BTreeMap<String, String>, QueryError> {

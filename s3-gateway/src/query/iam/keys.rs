@@ -15,8 +15,7 @@ pub(super) async fn create(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryEr
         terms: KeyTerms::default(),
         replaces: Vec::new(),
     };
-    let key =
-        call.api.people.create_access_key(call.authorize(action::CreateAccessKey, new)?).await?;
+    let key = call.api.iam.create_access_key(call.authorize(action::CreateAccessKey, new)?).await?;
     let created = call.api.access.key(&key.access_key).map_or(call.sent.time, |key| key.created);
     out.element("AccessKey", |out| {
         if let Some(user) = user {
@@ -31,14 +30,14 @@ pub(super) async fn create(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryEr
 }
 
 pub(super) fn list(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let people = &call.api.people;
+    let iam = &call.api.iam;
     let account = call.account.id;
     let user = call.user_or_caller()?;
     let list = call.authorize(action::ListAccessKeys, ListKeys { account, user: user.clone() })?;
-    if user.as_ref().is_some_and(|name| people.user_id(account, name.as_str()).is_none()) {
+    if user.as_ref().is_some_and(|name| iam.user_id(account, name.as_str()).is_none()) {
         return Err(PeopleError::Missing(Missing::User).into());
     }
-    let keys = people.keys(&list).into_iter().filter(|info| info.user == user);
+    let keys = iam.keys(&list).into_iter().filter(|info| info.user == user);
     let page = Page::of(call)?.cut(out, keys, |info| info.key.id.to_string());
     out.list("AccessKeyMetadata", page, |out, info| {
         if let Some(user) = &info.user {
@@ -55,18 +54,18 @@ pub(super) async fn update(call: &Call<'_>) -> Result<(), QueryError> {
     let update = owned_key(call, action::UpdateAccessKey)?;
     call.params.choice("Status", &["Active", "Inactive"])?;
     let active = call.params.required("Status")? == "Active";
-    let key = call.api.people.key_info(&update)?.key;
+    let key = call.api.iam.key_info(&update)?.key;
     let terms = KeyTerms { active, ..key.terms.clone() };
-    call.api.people.change_access_key(update, terms, Some(key.changed)).await?;
+    call.api.iam.change_access_key(update, terms, Some(key.changed)).await?;
     Ok(())
 }
 
 pub(super) async fn delete(call: &Call<'_>) -> Result<(), QueryError> {
-    Ok(call.api.people.delete_access_key(owned_key(call, action::DeleteAccessKey)?).await?)
+    Ok(call.api.iam.delete_access_key(owned_key(call, action::DeleteAccessKey)?).await?)
 }
 
 pub(super) fn last_used(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let info = call.api.people.key_info(&call.authorize(call.iam_action(), named_key(call)?)?)?;
+    let info = call.api.iam.key_info(&call.authorize(call.iam_action(), named_key(call)?)?)?;
     if let Some(user) = &info.user {
         out.text("UserName", user);
     }
@@ -84,7 +83,7 @@ fn named_key(call: &Call<'_>) -> Result<KeyOf, QueryError> {
     let id = AccessKeyId::parse(call.params.required("AccessKeyId")?);
     let id =
         id.map_err(|_| QueryError::validation("AccessKeyId is not the ID of an access key"))?;
-    Ok(call.api.people.find_key(call.account.id, id))
+    Ok(call.api.iam.find_key(call.account.id, id))
 }
 
 /// Authorizes an action on the named user, and checks that the key is that user's.

@@ -11,7 +11,7 @@ pub(super) fn list_attached(
     kind: EntityKind,
     out: &mut Xml,
 ) -> Result<(), QueryError> {
-    let mut attached = call.api.people.attached_policies(&call.about(kind)?)?;
+    let mut attached = call.api.iam.attached_policies(&call.about(kind)?)?;
     attached.retain(|policy| call.wants_path(&policy.details.labels.path));
     let page = Page::of(call)?.cut(out, attached, |policy| policy.entity.name().to_owned());
     out.list("AttachedPolicies", page, |out, policy| {
@@ -29,7 +29,7 @@ pub(super) fn wants_boundaries(call: &Call<'_>) -> Result<bool, QueryError> {
 }
 
 pub(super) fn list_entities(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let mut all = call.api.people.related_entities(&call.about(EntityKind::Policy)?)?;
+    let mut all = call.api.iam.related_entities(&call.about(EntityKind::Policy)?)?;
     let filter = call.params.choice("EntityFilter", &["User", "Group", "Role"])?;
     let only_boundaries = wants_boundaries(call)?;
     all.retain(|info| {
@@ -48,7 +48,7 @@ pub(super) fn list_entities(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryE
 pub(super) async fn put_inline(call: &Call<'_>, kind: EntityKind) -> Result<(), QueryError> {
     let proof = call.about(kind)?;
     let edit = EntityEdit::PutInline(call.policy_name()?, call.policy_document()?);
-    Ok(call.api.people.edit_entity(proof, edit).await?)
+    Ok(call.api.iam.edit_entity(proof, edit).await?)
 }
 
 pub(super) fn get_inline(

@@ -25,7 +25,7 @@ pub(super) async fn update(call: &Call<'_>) -> Result<(), QueryError> {
         call.params.optional("Description").map(|text| RoleEdit::Description(text.to_owned())),
     );
     edits.extend(max_session_seconds(call)?.map(RoleEdit::MaxSessionSeconds));
-    call.api.people.edit_role(proof, edits, None).await?;
+    call.api.iam.edit_role(proof, edits, None).await?;
     Ok(())
 }
 
@@ -33,7 +33,7 @@ pub(super) async fn update_description(call: &Call<'_>, out: &mut Xml) -> Result
     let info = call.read(EntityKind::Role)?;
     let proof = call.authorize(call.iam_action(), named(call)?)?;
     let edit = RoleEdit::Description(call.params.required("Description")?.to_owned());
-    let role = call.api.people.edit_role(proof, vec![edit], None).await?;
+    let role = call.api.iam.edit_role(proof, vec![edit], None).await?;
     output::entity(call, out, &EntityInfo { role: Some(role), ..info });
     Ok(())
 }
@@ -41,7 +41,7 @@ pub(super) async fn update_description(call: &Call<'_>, out: &mut Xml) -> Result
 pub(super) async fn update_trust(call: &Call<'_>) -> Result<(), QueryError> {
     let proof = call.authorize(call.iam_action(), named(call)?)?;
     let edit = RoleEdit::Trust(call.params.required("PolicyDocument")?.to_owned());
-    call.api.people.edit_role(proof, vec![edit], None).await?;
+    call.api.iam.edit_role(proof, vec![edit], None).await?;
     Ok(())
 }
 

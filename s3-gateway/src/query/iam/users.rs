@@ -9,7 +9,7 @@ use crate::query::{Call, QueryError, Xml};
 pub(super) fn get(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
     if let Some(name) = call.user_or_caller()? {
         let proof = call.authorize(call.iam_action(), Entity::User(name).of(call.account.id))?;
-        output::entity(call, out, &call.api.people.entity(&proof)?);
+        output::entity(call, out, &call.api.iam.entity(&proof)?);
         return Ok(());
     }
     // Tools find the number of their account this way.
@@ -25,11 +25,11 @@ pub(super) fn get(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
 
 pub(super) async fn set_member(call: &Call<'_>, is_member: bool) -> Result<(), QueryError> {
     let user = UserName::parse(&call.name_of(EntityKind::User)?)?;
-    Ok(call.api.people.set_group_member(call.about(EntityKind::Group)?, user, is_member).await?)
+    Ok(call.api.iam.set_group_member(call.about(EntityKind::Group)?, user, is_member).await?)
 }
 
 pub(super) fn list_groups(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let groups = call.api.people.related_entities(&call.about(EntityKind::User)?)?;
+    let groups = call.api.iam.related_entities(&call.about(EntityKind::User)?)?;
     output::entities(call, out, EntityKind::Group, groups)
 }
 
@@ -39,9 +39,9 @@ pub(super) async fn set_login(call: &Call<'_>, out: &mut Xml) -> Result<(), Quer
     if call.params.flag("PasswordResetRequired")? {
         call.params.reject(&["PasswordResetRequired"])?;
     }
-    login_profile(out, &call.api.people.entity(&proof)?);
+    login_profile(out, &call.api.iam.entity(&proof)?);
     let password = Secret::new(call.params.required("Password")?);
-    Ok(call.api.people.set_login_profile(proof, Some(password)).await?)
+    Ok(call.api.iam.set_login_profile(proof, Some(password)).await?)
 }
 
 pub(super) fn get_login(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
@@ -54,7 +54,7 @@ pub(super) fn get_login(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError
 }
 
 pub(super) async fn delete_login(call: &Call<'_>) -> Result<(), QueryError> {
-    Ok(call.api.people.set_login_profile(call.about(EntityKind::User)?, None).await?)
+    Ok(call.api.iam.set_login_profile(call.about(EntityKind::User)?, None).await?)
 }
 
 fn login_profile(out: &mut Xml, user: &EntityInfo) {

@@ -10,18 +10,18 @@ pub(super) async fn create(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryEr
     let proof = call.about(EntityKind::Policy)?;
     let is_default = call.params.flag("SetAsDefault")?;
     let edit = VersionEdit::Create { policy: call.policy_document()?, is_default };
-    let version = call.api.people.edit_versions(proof, edit).await?;
+    let version = call.api.iam.edit_versions(proof, edit).await?;
     out.element("PolicyVersion", |out| summary(out, &version, is_default));
     Ok(())
 }
 
 pub(super) async fn edit(call: &Call<'_>, edit: fn(u64) -> VersionEdit) -> Result<(), QueryError> {
-    call.api.people.edit_versions(call.about(EntityKind::Policy)?, edit(number(call)?)).await?;
+    call.api.iam.edit_versions(call.about(EntityKind::Policy)?, edit(number(call)?)).await?;
     Ok(())
 }
 
 pub(super) fn get(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let versions = call.api.people.numbered_versions(&call.about(EntityKind::Policy)?)?;
+    let versions = call.api.iam.numbered_versions(&call.about(EntityKind::Policy)?)?;
     let number = number(call)?;
     let position = versions.iter().position(|version| version.number == number);
     let position = position
@@ -34,7 +34,7 @@ pub(super) fn get(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
 }
 
 pub(super) fn list(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let versions = call.api.people.numbered_versions(&call.about(EntityKind::Policy)?)?;
+    let versions = call.api.iam.numbered_versions(&call.about(EntityKind::Policy)?)?;
     let default = versions[0].number;
     let newest_first = |version: &PolicyVersion| format!("{:020}", u64::MAX - version.number);
     let page = Page::of(call)?.cut(out, versions, newest_first);

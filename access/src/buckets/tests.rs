@@ -3,9 +3,9 @@
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
 use coffer_types::{BucketId, BucketName, GroupId, Timestamp, WriterEpoch};
 
-use super::world::{House, ROOT, SECRET, sent};
 use crate::acl::Ownership;
 use crate::action::{self, BucketSetting};
+use crate::iam::tests::world::{House, ROOT, SECRET, sent};
 use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP};
 use crate::{Authorized, DocumentStore, documents};
 
@@ -46,9 +46,9 @@ async fn an_ownership_that_was_deleted_earlier_enables_no_lists() {
         let rules = house.access.rules_of(ID);
         assert_eq!((rules.ownership, rules.has_acls()), (None, false));
         let delete = proof(&house, BucketSetting::PutBucketOwnershipControls);
-        house.people.put_bucket_ownership(delete, None).await.expect("stored");
+        house.bucket_settings.put_bucket_ownership(delete, None).await.expect("stored");
         let lift = proof(&house, BucketSetting::PutBucketPublicAccessBlock);
-        house.people.put_public_access_block(lift, None).await.expect("stored");
+        house.bucket_settings.put_public_access_block(lift, None).await.expect("stored");
         house = house.restart(SECRET, vec![]).await;
     }
 }
@@ -57,15 +57,27 @@ async fn an_ownership_that_was_deleted_earlier_enables_no_lists() {
 async fn a_new_ownership_replaces_the_deleted_one() {
     let house = upgraded().await;
     let put = proof(&house, BucketSetting::PutBucketOwnershipControls);
-    house.people.put_bucket_ownership(put, Some(Ownership::ObjectWriter)).await.expect("stored");
+    house
+        .bucket_settings
+        .put_bucket_ownership(put, Some(Ownership::ObjectWriter))
+        .await
+        .expect("stored");
     assert!(house.restart(SECRET, vec![]).await.access.rules_of(ID).has_acls());
-    house.people.forget_bucket(proof(&house, action::DeleteBucket)).await.expect("removed");
+    house
+        .bucket_settings
+        .forget_bucket(proof(&house, action::DeleteBucket))
+        .await
+        .expect("removed");
     assert_eq!(house.memory.names(BUCKET_RULES), [""; 0]);
 }
 
 #[tokio::test]
 async fn deleting_a_bucket_removes_the_old_document() {
     let house = upgraded().await;
-    house.people.forget_bucket(proof(&house, action::DeleteBucket)).await.expect("removed");
+    house
+        .bucket_settings
+        .forget_bucket(proof(&house, action::DeleteBucket))
+        .await
+        .expect("removed");
     assert_eq!(house.memory.names(DELETED_DEFAULT), [""; 0]);
 }

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::AuditTopic;
 
-use super::{Inner, People, RepositoryError};
+use super::{Repositories, RepositoryError};
 use crate::action::{AdministerRepository, ApproveUpstream};
 use crate::model::connections::{Approval, ConnectionChange, RepositoryConnections};
 use crate::model::entry::Entry;
 use crate::model::repository::{PackageOf, Repository};
 use crate::model::resource::Resource;
 use crate::record::{self, CONNECTIONS};
-use crate::{Access, Authorized, DocumentStore, Server, documents};
+use crate::{Access, Authorized, Server, documents};
 
-impl<S: DocumentStore> People<S> {
+impl Repositories {
     /// Changes the connections of the repository of this proof.
     pub async fn change_connections(
         &self,
@@ -22,9 +22,12 @@ impl<S: DocumentStore> People<S> {
         change: ConnectionChange,
     ) -> Result<(), RepositoryError> {
         let repository = Arc::clone(&proof.input().repository);
-        let (asker, entry) = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
+        let (asker, entry) =
+            (proof.asker(), self.changes.access.entry(AuditTopic::Buckets, &proof));
         let edit = move |connections: &mut RepositoryConnections| connections.apply(change);
-        self.0.in_order(move |it| it.store_connections(repository, asker, entry, edit)).await
+        self.changes
+            .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
+            .await
     }
 
     /// Gives or withdraws a permission, for a repository of any account. The entry goes to the
@@ -36,22 +39,23 @@ impl<S: DocumentStore> People<S> {
         approval: Approval,
     ) -> Result<(), RepositoryError> {
         let target = Resource::Package(&repository, None).target();
-        let entry = Entry { target, ..self.0.access.entry(AuditTopic::Buckets, &proof) };
+        let entry = Entry { target, ..self.changes.access.entry(AuditTopic::Buckets, &proof) };
         let asker = proof.asker();
         let edit = move |connections: &mut RepositoryConnections| connections.approve(approval);
-        self.0.in_order(move |it| it.store_connections(repository, asker, entry, edit)).await
+        self.changes
+            .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
+            .await
     }
-}
 
-impl<S: DocumentStore> Inner<S> {
     async fn store_connections(
-        self: Arc<Self>,
+        self,
         repository: Arc<Repository>,
         asker: Asker,
         mut entry: Entry,
         edit: impl FnOnce(&mut RepositoryConnections),
     ) -> Result<(), RepositoryError> {
-        let old = self.access.current_connections(&repository).ok_or(RepositoryError::Changed)?;
+        let old =
+            self.changes.access.current_connections(&repository).ok_or(RepositoryError::Changed)?;
         let mut new = RepositoryConnections::clone(&old);
         edit(&mut new);
         if new == *old {
@@ -63,8 +67,8 @@ impl<S: DocumentStore> Inner<S> {
         (entry.before, entry.after) = (old.properties(&old), new.properties(&old));
         let put = documents::write(CONNECTIONS, &repository.name, record::encode_connections(&new));
         // Withdrawing a permission or a secret must also work on a full drive.
-        self.store.asked_by(asker).urgent().commit(vec![put], &entry).await?;
-        self.access.change(|directory| {
+        self.changes.store.asked_by(asker).urgent().commit(vec![put], &entry).await?;
+        self.changes.access.change(|directory| {
             let all = Arc::make_mut(&mut directory.connections);
             all.insert(repository.name.to_string(), Arc::new(new));
         });

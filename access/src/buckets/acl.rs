@@ -5,17 +5,18 @@ use std::sync::Arc;
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::BucketRef;
 
-use super::{People, RulesError};
+use super::BucketSettings;
+use crate::Authorized;
 use crate::acl::{Acl, AclError, Ownership, SetBucketAcl};
 use crate::action::BucketSetting;
+use crate::error::RulesError;
 use crate::model::rules::BucketRules;
 use crate::setting::cors::Cors;
 use crate::setting::website::Website;
-use crate::{Authorized, DocumentStore};
 
 type Proof = Authorized<BucketSetting, BucketRef>;
 
-impl<S: DocumentStore> People<S> {
+impl BucketSettings {
     /// Replaces the tags of a bucket. `None` or an empty set removes them.
     pub async fn put_bucket_tags(&self, put: Proof, tags: Option<Tags>) -> Result<(), RulesError> {
         put.expect_action(BucketSetting::PutBucketTagging);
@@ -53,7 +54,7 @@ impl<S: DocumentStore> People<S> {
         put.expect_action(BucketSetting::PutBucketAcl);
         let SetBucketAcl { bucket, acl: request } = put.input().clone();
         let owner = bucket.owner().expect("an authorized bucket was looked up");
-        let access = Arc::clone(&self.0.access);
+        let access = Arc::clone(&self.changes.access);
         self.change_rules(put, move |mut rules| {
             if rules.has_acls() {
                 rules.set_acl(access.resolve_acl(&request, &rules, owner, owner)?);

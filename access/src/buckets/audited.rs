@@ -8,18 +8,19 @@ use std::sync::Arc;
 
 use coffer_types::{AuditTopic, BucketName};
 
-use super::{Inner, People, PeopleError};
+use super::BucketSettings;
 use crate::action::{ListAuditFiles, SetBucketAudit};
+use crate::iam::PeopleError;
 use crate::model::entry::properties;
 use crate::record::audit_file::{AUDITED_BUCKETS, encode_buckets};
-use crate::{Authorized, DocumentStore, Server, documents};
+use crate::{Authorized, Server, documents};
 
 const BUCKETS_MAX: usize = 1_000;
 
-impl<S: DocumentStore> People<S> {
+impl BucketSettings {
     /// The buckets whose object writes are audited.
     pub fn audited_buckets(&self, _: &Authorized<ListAuditFiles, Server>) -> Vec<BucketName> {
-        self.0.access.glance().audited_buckets.iter().cloned().collect()
+        self.changes.access.glance().audited_buckets.iter().cloned().collect()
     }
 
     /// Turns the auditing of object writes on or off, for a bucket of any account.
@@ -29,20 +30,18 @@ impl<S: DocumentStore> People<S> {
         bucket: BucketName,
         enabled: bool,
     ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.store_bucket_audit(set, bucket, enabled)).await
+        self.changes.run(Box::pin(self.clone().store_bucket_audit(set, bucket, enabled))).await
     }
-}
 
-impl<S: DocumentStore> Inner<S> {
     async fn store_bucket_audit(
-        self: Arc<Self>,
+        self,
         set: Authorized<SetBucketAudit, Server>,
         bucket: BucketName,
         enabled: bool,
     ) -> Result<(), PeopleError> {
-        let mut buckets = BTreeSet::clone(&self.access.snapshot().audited_buckets);
+        let mut buckets = BTreeSet::clone(&self.changes.access.snapshot().audited_buckets);
         let was_enabled = buckets.remove(&bucket);
-        let mut entry = self.access.entry(AuditTopic::Settings, &set);
+        let mut entry = self.changes.access.entry(AuditTopic::Settings, &set);
         entry.target = format!("bucket/{bucket}");
         entry.before = properties([("writes", was_enabled.to_string())]);
         entry.after = properties([("writes", enabled.to_string())]);
@@ -51,8 +50,8 @@ impl<S: DocumentStore> Inner<S> {
             return Err(PeopleError::TooMany("audited buckets", BUCKETS_MAX));
         }
         let put = documents::write(AUDITED_BUCKETS, "all", encode_buckets(&buckets));
-        self.store.asked_by(set.asker()).urgent().commit(vec![put], &entry).await?;
-        self.access.change(|directory| directory.audited_buckets = Arc::new(buckets));
+        self.changes.store.asked_by(set.asker()).urgent().commit(vec![put], &entry).await?;
+        self.changes.access.change(|directory| directory.audited_buckets = Arc::new(buckets));
         Ok(())
     }
 }

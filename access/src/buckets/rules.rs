@@ -2,51 +2,17 @@
 
 use std::sync::Arc;
 
-use coffer_storage_engine::bucket::{BucketError, BucketRef};
+use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
-use coffer_types::{AuditTopic, RepositoryName};
+use coffer_types::AuditTopic;
 
-use super::{Inner, People};
-use crate::acl::AclError;
+use super::BucketSettings;
 use crate::action::{BucketSetting, DeleteBucket};
+use crate::error::RulesError;
 use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
-use crate::policy::PolicyError;
 use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, PUBLIC_ACCESS};
-use crate::{Authorized, DocumentStore, Entry, Subject, documents};
-
-/// Why the rules of a bucket were not changed.
-#[derive(Debug, thiserror::Error)]
-pub enum RulesError {
-    /// The text is not a policy for this bucket.
-    #[error(transparent)]
-    Policy(#[from] PolicyError),
-    /// The policy is public, and the bucket blocks such policies.
-    #[error(
-        "the policy would make the bucket public, which its block of public access prevents. \
-         Name who may do what, or lift the block first: run `aws s3api delete-public-access-block \
-         --bucket BUCKET`, or clear \"Block public access\" in the console"
-    )]
-    Public,
-    /// The policy is not the one that the caller has read.
-    #[error("the policy was modified after you loaded it")]
-    Changed,
-    /// The access control list or the ownership is rejected.
-    #[error(transparent)]
-    Acl(#[from] AclError),
-    /// Object lock was requested for the bucket of a repository.
-    #[error(
-        "the bucket holds the package repository {0}, which has to delete its own files: use \
-         another bucket for object lock"
-    )]
-    Repository(RepositoryName),
-    /// The engine did not create or change the bucket.
-    #[error(transparent)]
-    Bucket(#[from] BucketError),
-    /// The change could not be stored.
-    #[error(transparent)]
-    Store(#[from] DocumentError),
-}
+use crate::{Authorized, Entry, Subject, documents};
 
 /// Which policy a change of it expects to find.
 #[derive(Clone, Debug)]
@@ -66,7 +32,7 @@ impl SeenPolicy {
     }
 }
 
-impl<S: DocumentStore> People<S> {
+impl BucketSettings {
     /// Gives a new bucket its first rules, unless a client has been faster.
     pub(crate) async fn initialize_rules(
         &self,
@@ -75,7 +41,7 @@ impl<S: DocumentStore> People<S> {
         by: (Asker, Entry),
     ) -> Result<(), RulesError> {
         let change = |now: BucketRules| Ok(if now == BucketRules::NEW { first } else { now });
-        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
+        self.changes.run(Box::pin(self.clone().store_rules(bucket, by, change))).await
     }
 
     /// Replaces the policy of a bucket.
@@ -125,7 +91,7 @@ impl<S: DocumentStore> People<S> {
         &self,
         deleted: Authorized<DeleteBucket, BucketRef>,
     ) -> Result<(), DocumentError> {
-        self.0.in_order(move |people| people.remove_rules(deleted)).await
+        self.changes.run(Box::pin(self.clone().remove_rules(deleted))).await
     }
 
     pub(super) async fn change_rules(
@@ -133,20 +99,18 @@ impl<S: DocumentStore> People<S> {
         proof: Authorized<BucketSetting, impl Subject>,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
     ) -> Result<(), RulesError> {
-        let by = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
+        let by = (proof.asker(), self.changes.access.entry(AuditTopic::Buckets, &proof));
         let bucket = proof.input().resource().bucket().expect("a setting has a bucket").clone();
         drop(proof);
-        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
+        self.changes.run(Box::pin(self.clone().store_rules(bucket, by, change))).await
     }
-}
 
-impl<S: DocumentStore> Inner<S> {
     async fn remove_rules(
-        self: Arc<Self>,
+        self,
         deleted: Authorized<DeleteBucket, BucketRef>,
     ) -> Result<(), DocumentError> {
         let Some(id) =
-            deleted.input().id().filter(|id| self.access.glance().rules.get(*id).is_some())
+            deleted.input().id().filter(|id| self.changes.access.glance().rules.get(*id).is_some())
         else {
             return Ok(());
         };
@@ -155,15 +119,15 @@ impl<S: DocumentStore> Inner<S> {
             documents::remove(DELETED_DEFAULT, record::deleted_default(id, OWNERSHIP)),
             documents::remove(DELETED_DEFAULT, record::deleted_default(id, PUBLIC_ACCESS)),
         ];
-        self.store.asked_by(deleted.asker()).put_documents(removals).await?;
-        self.access.change(|directory| {
+        self.changes.store.asked_by(deleted.asker()).put_documents(removals).await?;
+        self.changes.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).remove(id);
         });
         Ok(())
     }
 
     async fn store_rules(
-        self: Arc<Self>,
+        self,
         bucket: BucketRef,
         (asker, mut entry): (Asker, Entry),
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send,
@@ -172,9 +136,9 @@ impl<S: DocumentStore> Inner<S> {
         let Some(id) = bucket.id() else {
             return Ok(());
         };
-        let before = self.access.rules_of(id);
+        let before = self.changes.access.rules_of(id);
         let after = change(BucketRules::clone(&before))?;
-        if after == *before && self.store.is_settled() {
+        if after == *before && self.changes.store.is_settled() {
             return Ok(());
         }
         let bytes = record::encode_rules(bucket.name(), &after);
@@ -190,10 +154,10 @@ impl<S: DocumentStore> Inner<S> {
         entry.before.retain(|property| !is_large(&property.0) || !new.contains(property));
         entry.after.retain(|property| !is_large(&property.0) || !old.contains(property));
         // A bucket has to be closed to the public on a full drive, too.
-        let store = self.store.asked_by(asker);
+        let store = self.changes.store.asked_by(asker);
         let store = if adds_document(&before, &after) { store } else { store.urgent() };
         store.commit(puts, &entry).await?;
-        self.access.change(|directory| {
+        self.changes.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
         });
         Ok(())

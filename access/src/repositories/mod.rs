@@ -1,16 +1,18 @@
 //! Creating, changing and deleting repositories.
 
+mod connections;
+
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::{AccountId, AuditTopic, BucketName, RepositoryName};
+use coffer_types::{AuditTopic, BucketName, RepositoryName};
 
-use super::{Inner, People, RulesError};
 use crate::action::AdministerRepository;
+use crate::changes::ChangeQueue;
 use crate::model::connections::RepositoryConnections;
-use crate::model::repository::{PackageOf, Repositories, Repository};
+use crate::model::repository::{PackageOf, Repository, RepositoryIndex};
 use crate::record::{self, CONNECTIONS, REPOSITORY};
-use crate::{Access, Authorized, DocumentStore, documents};
+use crate::{Access, Authorized, documents};
 
 /// How many repositories an account may have.
 const REPOSITORIES_MAX: usize = 1_000;
@@ -53,17 +55,29 @@ pub enum RepositoryError {
     Store(#[from] DocumentError),
 }
 
-impl<S: DocumentStore> People<S> {
+/// Creates, changes and deletes package repositories. Cheap to clone. A change that has begun is
+/// finished even if its future is dropped.
+#[derive(Clone)]
+pub struct Repositories {
+    changes: ChangeQueue,
+}
+
+impl Repositories {
+    /// For the store of this queue.
+    pub fn new(changes: ChangeQueue) -> Self {
+        Self { changes }
+    }
+
     /// Whether the repository of this proof could be created now.
     pub fn check_new_repository(&self, create: &Proof) -> Result<(), RepositoryError> {
-        self.0.access.check_no_lock(&create.input().repository)?;
-        check(&self.0.access.snapshot().repositories, None, Some(&create.input().repository))
+        self.changes.access.check_no_lock(&create.input().repository)?;
+        check(&self.changes.access.snapshot().repositories, None, Some(&create.input().repository))
     }
 
     /// Stores the repository of this proof as a new one.
     pub async fn create_repository(&self, create: Proof) -> Result<(), RepositoryError> {
         let new = Some(Arc::clone(&create.input().repository));
-        self.0.in_order(move |people| people.store_repository(create, None, new)).await
+        self.changes.run(Box::pin(self.clone().store_repository(create, None, new))).await
     }
 
     /// Gives a repository other terms, and returns it.
@@ -75,32 +89,32 @@ impl<S: DocumentStore> People<S> {
         let old = Arc::clone(&change.input().repository);
         let new = Arc::new(Repository { terms, ..Repository::clone(&old) });
         let stored = Some(Arc::clone(&new));
-        self.0.in_order(move |people| people.store_repository(change, Some(old), stored)).await?;
+        self.changes
+            .run(Box::pin(self.clone().store_repository(change, Some(old), stored)))
+            .await?;
         Ok(new)
     }
 
     /// Removes a repository with its connections. Its objects stay.
     pub async fn delete_repository(&self, delete: Proof) -> Result<(), RepositoryError> {
         let old = Some(Arc::clone(&delete.input().repository));
-        self.0.in_order(move |people| people.store_repository(delete, old, None)).await
+        self.changes.run(Box::pin(self.clone().store_repository(delete, old, None))).await
     }
-}
 
-impl<S: DocumentStore> Inner<S> {
     async fn store_repository(
-        self: Arc<Self>,
+        self,
         proof: Proof,
         old: Option<Arc<Repository>>,
         new: Option<Arc<Repository>>,
     ) -> Result<(), RepositoryError> {
-        let _exclusive = self.access.lock_or_repository.lock().await;
+        let _exclusive = self.changes.access.lock_or_repository.lock().await;
         if old.is_none() {
-            self.access.check_no_lock(&proof.input().repository)?;
+            self.changes.access.check_no_lock(&proof.input().repository)?;
         }
-        let all = Arc::clone(&self.access.snapshot().repositories);
+        let all = Arc::clone(&self.changes.access.snapshot().repositories);
         check(&all, old.as_deref(), new.as_deref())?;
         let name = &proof.input().repository.name;
-        let mut entry = self.access.entry(AuditTopic::Buckets, &proof);
+        let mut entry = self.changes.access.entry(AuditTopic::Buckets, &proof);
         let shown =
             |it: &Option<Arc<Repository>>| it.iter().flat_map(|it| it.properties()).collect();
         (entry.before, entry.after) = (shown(&old), shown(&new));
@@ -110,12 +124,12 @@ impl<S: DocumentStore> Inner<S> {
             None => [REPOSITORY, CONNECTIONS].map(|kind| documents::remove(kind, name)).into(),
         };
         // A repository has to be closed to the public on a full drive, too.
-        let store = self.store.asked_by(proof.asker());
+        let store = self.changes.store.asked_by(proof.asker());
         let store = if old.is_some() { store.urgent() } else { store };
         store.commit(puts, &entry).await?;
         let others = all.by_name.values().filter(|it| it.name != *name).cloned();
         let all = Arc::new(others.chain(new).collect());
-        self.access.change(|directory| {
+        self.changes.access.change(|directory| {
             directory.repositories = all;
             if is_deleted {
                 Arc::make_mut(&mut directory.connections).remove(name.as_str());
@@ -134,22 +148,11 @@ impl Access {
         }
         Ok(())
     }
-
-    /// Fails if a bucket cannot get object lock, because a repository uses it.
-    pub(crate) fn check_no_repository(
-        &self,
-        bucket: &BucketName,
-        owner: AccountId,
-    ) -> Result<(), RulesError> {
-        let directory = self.glance();
-        let found = directory.repositories.in_bucket(bucket).iter().find(|it| it.owner == owner);
-        found.map_or(Ok(()), |repository| Err(RulesError::Repository(repository.name.clone())))
-    }
 }
 
 /// Whether `new` can take the place of `old`.
 fn check(
-    all: &Repositories,
+    all: &RepositoryIndex,
     old: Option<&Repository>,
     new: Option<&Repository>,
 ) -> Result<(), RepositoryError> {

@@ -1,23 +1,42 @@
 //! Removes the documents of expired share links.
 
 use std::collections::VecDeque;
+use std::sync::Weak;
 use std::time::Duration;
 
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_types::Timestamp;
 
+use super::Inner;
 use crate::documents::{self, DocumentStore};
 use crate::record::share::{self as record, SHARE};
 
 /// An expired share is kept this long, so that its visitors are told that it expired.
 const KEEP_EXPIRED: Duration = Duration::from_hours(24);
+const INTERVAL: Duration = Duration::from_hours(1);
 /// The documents that one command removes.
 const REMOVE_BATCH: usize = 100;
+
+/// Runs until all clones of `Shares` are gone. Between its rounds it keeps nothing alive.
+pub(super) async fn remove_periodically(shares: Weak<Inner>) {
+    let mut history = ClockHistory::default();
+    while let Some(inner) = shares.upgrade() {
+        if let Some(cutoff) = history.record(inner.now(), inner.world.clock.monotonic())
+            && let Some(Err(error)) =
+                inner.access.if_leader(remove_expired(&inner.engine, cutoff)).await
+        {
+            tracing::debug!(%error, "expired share links are removed later");
+        }
+        let pause = inner.world.runtime.sleep(INTERVAL);
+        drop(inner);
+        pause.await;
+    }
+}
 
 /// The readings of the wall clock during the last day, with the monotonic time of each. A link cannot
 /// be recreated, so a clock that is ahead for a while must not remove it.
 #[derive(Default)]
-pub(super) struct ClockHistory(VecDeque<Reading>);
+struct ClockHistory(VecDeque<Reading>);
 
 struct Reading {
     wall: Timestamp,
@@ -26,7 +45,7 @@ struct Reading {
 
 impl ClockHistory {
     /// Adds a reading, and returns a time that the clock has been past for a whole day, if any.
-    pub(super) fn record(&mut self, wall: Timestamp, uptime: Duration) -> Option<Timestamp> {
+    fn record(&mut self, wall: Timestamp, uptime: Duration) -> Option<Timestamp> {
         self.0.push_back(Reading { wall, uptime });
         let is_old = |reading: &Reading| reading.uptime + KEEP_EXPIRED <= uptime;
         let newest_old = self.0.iter().rposition(is_old)?;
@@ -36,10 +55,7 @@ impl ClockHistory {
 }
 
 /// Removes the shares that had expired by `cutoff`. One that does not decode is kept.
-pub(super) async fn remove_expired(
-    store: &impl DocumentStore,
-    cutoff: Timestamp,
-) -> Result<(), DocumentError> {
+async fn remove_expired(store: &dyn DocumentStore, cutoff: Timestamp) -> Result<(), DocumentError> {
     let mut old = store.documents(SHARE)?;
     old.retain(|document| {
         record::decode(&document.bytes).is_ok_and(|share| share.expires_at <= cutoff)
