@@ -90,7 +90,7 @@ pub use repositories::{Repositories, RepositoryError};
 pub use services::audit::{Audit, AuditFilter, ListedEntry};
 pub use services::backups::BackupBook;
 pub use services::{acme, audit_export, job, share};
-pub use setting::{cors, website};
+pub use setting::{SettingField, SimpleSetting, SimpleSettings, cors, website};
 pub use store::store_key::StoreKeyReport;
 pub use store::{
     FoundAcl, ObjectAclError, OwnUpload, Owners, RepositoryReader, RepositoryWriter, Store,

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
+use coffer_access::cors::Cors;
+use coffer_access::website::Website;
 use coffer_http_common::boxed_in_place;
+use coffer_storage_engine::attributes::Tags;
 // All of them: inputs and outputs of the operations below.
 #[allow(clippy::wildcard_imports)]
 use s3s::dto::*;
@@ -20,10 +23,11 @@ pub(crate) struct Operations(pub(crate) Arc<Api>);
 
 /// Declares the operations with their input and output. Each is implemented by the file of its name
 /// in `ops/`, except those about settings that cannot be changed: [`settings::answer`] implements
-/// all of them.
+/// all of them. Those on simple settings name their function in [`ops::simple_setting`].
 macro_rules! operations {
     (
         settings { $($setting:ident($setting_input:ident) -> $setting_output:ident;)+ }
+        simple { $($simple:ident($simple_input:ident) -> $simple_output:ident = $verb:ident::<$document:ident>;)+ }
         $($operation:ident($input:ident) -> $output:ident;)+
     ) => {
         #[async_trait::async_trait]
@@ -41,6 +45,22 @@ macro_rules! operations {
                     let operation = || ops::$operation::$operation(&self.0, request);
                     let done = boxed_in_place(operation).await;
                     done.map_err(|failure| failure.into_s3(&state))
+                }
+            )+
+            $(
+                async fn $simple(
+                    &self,
+                    mut request: S3Request<$simple_input>,
+                ) -> S3Result<S3Response<$simple_output>> {
+                    let state = RequestState::of(&request.extensions);
+                    state.begin();
+                    if state.verified().is_some() {
+                        reread::restore(&mut request);
+                    }
+                    let bucket = request.input.bucket.clone();
+                    let done = ops::simple_setting::$verb::<$document>(&self.0, &bucket, request);
+                    done.await.map_err(|failure| failure.into_s3(&state))?;
+                    Ok(S3Response::new(Default::default()))
                 }
             )+
             $(
@@ -93,34 +113,39 @@ operations! {
         put_bucket_notification_configuration(PutBucketNotificationConfigurationInput) -> PutBucketNotificationConfigurationOutput;
         put_bucket_request_payment(PutBucketRequestPaymentInput) -> PutBucketRequestPaymentOutput;
     }
+    simple {
+        get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput = get::<Cors>;
+        put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput = put::<Cors>;
+        delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput = delete::<Cors>;
+        get_bucket_tagging(GetBucketTaggingInput) -> GetBucketTaggingOutput = get::<Tags>;
+        put_bucket_tagging(PutBucketTaggingInput) -> PutBucketTaggingOutput = put::<Tags>;
+        delete_bucket_tagging(DeleteBucketTaggingInput) -> DeleteBucketTaggingOutput = delete::<Tags>;
+        get_bucket_website(GetBucketWebsiteInput) -> GetBucketWebsiteOutput = get::<Website>;
+        put_bucket_website(PutBucketWebsiteInput) -> PutBucketWebsiteOutput = put::<Website>;
+        delete_bucket_website(DeleteBucketWebsiteInput) -> DeleteBucketWebsiteOutput = delete::<Website>;
+    }
     abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
     complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
     copy_object(CopyObjectInput) -> CopyObjectOutput;
     create_bucket(CreateBucketInput) -> CreateBucketOutput;
     create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
     delete_bucket(DeleteBucketInput) -> DeleteBucketOutput;
-    delete_bucket_cors(DeleteBucketCorsInput) -> DeleteBucketCorsOutput;
     delete_bucket_encryption(DeleteBucketEncryptionInput) -> DeleteBucketEncryptionOutput;
     delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput;
     delete_bucket_ownership_controls(DeleteBucketOwnershipControlsInput) -> DeleteBucketOwnershipControlsOutput;
     delete_bucket_policy(DeleteBucketPolicyInput) -> DeleteBucketPolicyOutput;
-    delete_bucket_tagging(DeleteBucketTaggingInput) -> DeleteBucketTaggingOutput;
-    delete_bucket_website(DeleteBucketWebsiteInput) -> DeleteBucketWebsiteOutput;
     delete_object(DeleteObjectInput) -> DeleteObjectOutput;
     delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
     delete_objects(DeleteObjectsInput) -> DeleteObjectsOutput;
     delete_public_access_block(DeletePublicAccessBlockInput) -> DeletePublicAccessBlockOutput;
     get_bucket_acl(GetBucketAclInput) -> GetBucketAclOutput;
-    get_bucket_cors(GetBucketCorsInput) -> GetBucketCorsOutput;
     get_bucket_encryption(GetBucketEncryptionInput) -> GetBucketEncryptionOutput;
     get_bucket_lifecycle_configuration(GetBucketLifecycleConfigurationInput) -> GetBucketLifecycleConfigurationOutput;
     get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput;
     get_bucket_ownership_controls(GetBucketOwnershipControlsInput) -> GetBucketOwnershipControlsOutput;
     get_bucket_policy(GetBucketPolicyInput) -> GetBucketPolicyOutput;
     get_bucket_policy_status(GetBucketPolicyStatusInput) -> GetBucketPolicyStatusOutput;
-    get_bucket_tagging(GetBucketTaggingInput) -> GetBucketTaggingOutput;
     get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput;
-    get_bucket_website(GetBucketWebsiteInput) -> GetBucketWebsiteOutput;
     get_object_acl(GetObjectAclInput) -> GetObjectAclOutput;
     get_object_attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput;
     get_object_legal_hold(GetObjectLegalHoldInput) -> GetObjectLegalHoldOutput;
@@ -136,14 +161,11 @@ operations! {
     list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output;
     list_parts(ListPartsInput) -> ListPartsOutput;
     put_bucket_acl(PutBucketAclInput) -> PutBucketAclOutput;
-    put_bucket_cors(PutBucketCorsInput) -> PutBucketCorsOutput;
     put_bucket_encryption(PutBucketEncryptionInput) -> PutBucketEncryptionOutput;
     put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput;
     put_bucket_ownership_controls(PutBucketOwnershipControlsInput) -> PutBucketOwnershipControlsOutput;
     put_bucket_policy(PutBucketPolicyInput) -> PutBucketPolicyOutput;
-    put_bucket_tagging(PutBucketTaggingInput) -> PutBucketTaggingOutput;
     put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput;
-    put_bucket_website(PutBucketWebsiteInput) -> PutBucketWebsiteOutput;
     put_object(PutObjectInput) -> PutObjectOutput;
     put_object_acl(PutObjectAclInput) -> PutObjectAclOutput;
     put_object_legal_hold(PutObjectLegalHoldInput) -> PutObjectLegalHoldOutput;

@@ -1,8 +1,7 @@
-//! Changing the tags, CORS rules, website, access control list and object ownership of a bucket.
+//! Changing the access control list and object ownership of a bucket.
 
 use std::sync::Arc;
 
-use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::BucketRef;
 
 use super::BucketSettings;
@@ -11,40 +10,10 @@ use crate::acl::{Acl, AclError, Ownership, SetBucketAcl};
 use crate::action::BucketSetting;
 use crate::error::RulesError;
 use crate::model::rules::BucketRules;
-use crate::setting::cors::Cors;
-use crate::setting::website::Website;
 
 type Proof = Authorized<BucketSetting, BucketRef>;
 
 impl BucketSettings {
-    /// Replaces the tags of a bucket. `None` or an empty set removes them.
-    pub async fn put_bucket_tags(&self, put: Proof, tags: Option<Tags>) -> Result<(), RulesError> {
-        put.expect_action(BucketSetting::PutBucketTagging);
-        let tags = tags.filter(|tags| !tags.is_empty());
-        self.change_rules(put, move |rules| Ok(BucketRules { tags, ..rules })).await
-    }
-
-    /// Replaces or removes the CORS rules of a bucket.
-    pub async fn put_bucket_cors(&self, put: Proof, cors: Option<Cors>) -> Result<(), RulesError> {
-        put.expect_action(BucketSetting::PutBucketCors);
-        let cors = cors.map(Arc::new);
-        self.change_rules(put, move |rules| Ok(BucketRules { cors, ..rules })).await
-    }
-
-    /// Replaces or removes the website of a bucket. Removing it has an action of its own.
-    pub async fn put_bucket_website(
-        &self,
-        put: Proof,
-        website: Option<Website>,
-    ) -> Result<(), RulesError> {
-        put.expect_action(match website {
-            Some(_) => BucketSetting::PutBucketWebsite,
-            None => BucketSetting::DeleteBucketWebsite,
-        });
-        let website = website.map(Arc::new);
-        self.change_rules(put, move |rules| Ok(BucketRules { website, ..rules })).await
-    }
-
     /// Replaces the access control list of a bucket. Where lists are disabled, a private one is
     /// accepted and changes nothing.
     pub async fn put_bucket_acl(

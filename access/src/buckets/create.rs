@@ -1,5 +1,6 @@
 //! Creating a bucket together with its rules.
 
+use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_types::AuditTopic;
 
@@ -10,6 +11,7 @@ use crate::directory::Access;
 use crate::error::RulesError;
 use crate::model::entry::Entry;
 use crate::model::rules::BucketRules;
+use crate::setting::SettingField;
 use crate::{Authorized, Headers, NewBucket, Store};
 
 impl Access {
@@ -20,7 +22,8 @@ impl Access {
         (!new.bucket.object_lock || existing.lock.is_some())
             && new.ownership.is_none_or(|ownership| ownership == rules.effective_ownership())
             && new.acl.as_ref().is_none_or(|request| request.expand(owner, owner) == acl)
-            && (new.tags.is_empty() || rules.tags.as_ref() == Some(&new.tags))
+            && (new.tags.is_empty()
+                || rules.setting::<Tags>().is_some_and(|tags| **tags == new.tags))
     }
 }
 
@@ -59,7 +62,7 @@ impl BucketSettings {
             rules.block = None;
         }
         rules.ownership = Some(new.ownership.unwrap_or(self.defaults.ownership));
-        rules.tags = Some(new.tags.clone()).filter(|tags| !tags.is_empty());
+        Tags::set(&mut rules.simple, Some(new.tags.clone()));
         let owner = new.bucket.owner;
         if let Some(request) = new.acl.as_ref().filter(|acl| !acl.is_owner_only(owner)) {
             if !rules.has_acls() {

@@ -1,11 +1,12 @@
 //! The settings of buckets that this crate stores: policy, block of public access, object
-//! ownership, access control list, and the [simple settings](crate::setting). Those that the
+//! ownership, access control list, and the [simple settings](crate::SimpleSetting). Those that the
 //! engine enforces are changed through [`Store`](crate::Store).
 
 mod acl;
 mod audited;
 mod create;
 mod rules;
+mod simple;
 
 pub use self::rules::SeenPolicy;
 use crate::acl::Ownership;

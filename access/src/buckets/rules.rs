@@ -6,12 +6,14 @@ use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::BucketSettings;
 use crate::action::{BucketSetting, DeleteBucket};
 use crate::error::RulesError;
 use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, PUBLIC_ACCESS};
+use crate::setting::SimpleSettings;
 use crate::{Authorized, Entry, Subject, documents};
 
 /// Which policy a change of it expects to find.
@@ -22,6 +24,9 @@ pub enum SeenPolicy {
     /// The one with this [tag](BucketRules::policy_tag).
     Tagged(Option<String>),
 }
+
+/// An edit of a bucket's rules. It is boxed so that storing them is compiled once.
+type Change = Box<dyn FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send>;
 
 impl SeenPolicy {
     fn check(&self, rules: &BucketRules) -> Result<(), RulesError> {
@@ -41,7 +46,7 @@ impl BucketSettings {
         by: (Asker, Entry),
     ) -> Result<(), RulesError> {
         let change = |now: BucketRules| Ok(if now == BucketRules::NEW { first } else { now });
-        self.changes.run(Box::pin(self.clone().store_rules(bucket, by, change))).await
+        self.enqueue_rules(bucket, by, Box::new(change)).await
     }
 
     /// Replaces the policy of a bucket.
@@ -94,15 +99,24 @@ impl BucketSettings {
         self.changes.run(Box::pin(self.clone().remove_rules(deleted))).await
     }
 
-    pub(super) async fn change_rules(
+    pub(super) fn change_rules(
         &self,
         proof: Authorized<BucketSetting, impl Subject>,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
-    ) -> Result<(), RulesError> {
+    ) -> BoxFuture<'_, Result<(), RulesError>> {
         let by = (proof.asker(), self.changes.access.entry(AuditTopic::Buckets, &proof));
         let bucket = proof.input().resource().bucket().expect("a setting has a bucket").clone();
         drop(proof);
-        self.changes.run(Box::pin(self.clone().store_rules(bucket, by, change))).await
+        self.enqueue_rules(bucket, by, Box::new(change))
+    }
+
+    fn enqueue_rules(
+        &self,
+        bucket: BucketRef,
+        by: (Asker, Entry),
+        change: Change,
+    ) -> BoxFuture<'_, Result<(), RulesError>> {
+        self.changes.run(Box::pin(self.clone().store_rules(bucket, by, change)))
     }
 
     async fn remove_rules(
@@ -130,7 +144,7 @@ impl BucketSettings {
         self,
         bucket: BucketRef,
         (asker, mut entry): (Asker, Entry),
-        change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send,
+        change: Change,
     ) -> Result<(), RulesError> {
         // Whoever is allowed something on a bucket has looked it up.
         let Some(id) = bucket.id() else {
@@ -150,7 +164,7 @@ impl BucketSettings {
         (entry.before, entry.after) = (before.properties(), after.properties());
         // These documents can be long, so only the entry that changes one repeats it.
         let (old, new) = (entry.before.clone(), entry.after.clone());
-        let is_large = |name: &str| ["tags", "cors", "website"].contains(&name);
+        let is_large = |name: &str| SimpleSettings::NAMES.contains(&name);
         entry.before.retain(|property| !is_large(&property.0) || !new.contains(property));
         entry.after.retain(|property| !is_large(&property.0) || !old.contains(property));
         // A bucket has to be closed to the public on a full drive, too.
@@ -164,10 +178,8 @@ impl BucketSettings {
     }
 }
 
-/// Whether a change writes a new policy, new tags, new CORS rules or a new website.
+/// Whether a change writes a new policy or a new simple setting.
 fn adds_document(before: &BucketRules, after: &BucketRules) -> bool {
     (after.policy.is_some() && after.policy != before.policy)
-        || (after.tags.is_some() && after.tags != before.tags)
-        || (after.cors.is_some() && after.cors != before.cors)
-        || (after.website.is_some() && after.website != before.website)
+        || after.simple.adds_to(&before.simple)
 }

@@ -182,12 +182,12 @@ impl Access {
 
     /// The CORS rules of a bucket. This needs no proof: browsers ask without credentials.
     pub fn cors_of(&self, bucket: &BucketRef) -> Option<Arc<Cors>> {
-        self.glance().rules_of(Resource::Bucket(bucket))?.cors.clone()
+        self.glance().rules_of(Resource::Bucket(bucket))?.setting().cloned()
     }
 
     /// The website of a bucket. This needs no proof: each of its objects is authorized.
     pub fn website_of(&self, bucket: &BucketRef) -> Option<Arc<Website>> {
-        self.glance().rules_of(Resource::Bucket(bucket))?.website.clone()
+        self.glance().rules_of(Resource::Bucket(bucket))?.setting().cloned()
     }
 
     /// The directory for a moment, which costs less than a snapshot.

@@ -6,6 +6,7 @@ use coffer_types::ObjectKey;
 
 use crate::directory::Access;
 use crate::model::resource::Resource;
+use crate::setting::website::Website;
 
 impl Access {
     /// Whether a website whose objects can be public by their ACLs has no such object. A missing
@@ -15,7 +16,7 @@ impl Access {
         let applies = self
             .glance()
             .rules_of(Resource::Bucket(bucket))
-            .map(|rules| rules.website.is_some() && rules.honors_public_acls());
+            .map(|rules| rules.setting::<Website>().is_some() && rules.honors_public_acls());
         let lookup = self.lookup().filter(|_| applies == Some(true));
         let found = lookup.map(|lookup| lookup.version(bucket, key, None));
         matches!(found, Some(Err(ObjectError::NoSuchKey { .. })))

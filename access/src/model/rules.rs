@@ -1,5 +1,5 @@
 //! The settings of a bucket that the engine does not need: its policy, the block of public access,
-//! its object ownership and access control list, its tags, its CORS rules and its website.
+//! its object ownership and access control list, and its simple settings.
 //!
 //! Nobody else can be given access to a new bucket by mistake: it blocks public policies until its
 //! owner says otherwise.
@@ -7,7 +7,6 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_types::{BucketId, BucketName};
 use serde::{Deserialize, Serialize};
@@ -19,8 +18,7 @@ use crate::policy::{
     AccountNumber, ActionName, Effect, Kind, Policy, PolicyError, Principal, Statement, Warning,
     without_bom,
 };
-use crate::setting::cors::Cors;
-use crate::setting::website::Website;
+use crate::setting::{SimpleSetting, SimpleSettings};
 
 /// The rules of all buckets that have other ones than a new bucket.
 #[derive(Clone, Debug, Default)]
@@ -69,12 +67,8 @@ pub struct BucketRules {
     pub(crate) predates_acls: bool,
     /// Its access control list, unless that is private.
     pub acl: Option<Acl>,
-    /// Its tags, if it has any.
-    pub tags: Option<Tags>,
-    /// Its CORS rules, if it has any.
-    pub cors: Option<Arc<Cors>>,
-    /// Its website, if it has one.
-    pub website: Option<Arc<Website>>,
+    /// Its tags, CORS rules, website and the like.
+    pub(crate) simple: SimpleSettings,
 }
 
 /// The policy of a bucket.
@@ -115,9 +109,7 @@ impl BucketRules {
         ownership: Some(Ownership::BucketOwnerEnforced),
         predates_acls: false,
         acl: None,
-        tags: None,
-        cors: None,
-        website: None,
+        simple: SimpleSettings::NONE,
     };
 
     /// Whether its policy or its own access control list lets everybody do something. Single
@@ -151,10 +143,14 @@ impl BucketRules {
         self.honors_public_acls() && self.acl.as_ref().is_some_and(Acl::is_public)
     }
 
-    /// The same tags, CORS rules and website, in a bucket that is closed to everybody else.
+    /// A simple setting, if it is set.
+    pub(crate) fn setting<S: SimpleSetting>(&self) -> Option<&Arc<S>> {
+        S::get(&self.simple)
+    }
+
+    /// The same simple settings, in a bucket that is closed to everybody else.
     pub(crate) fn without_access(&self) -> Self {
-        let Self { tags, cors, website, .. } = self.clone();
-        Self { tags, cors, website, ..Self::NEW }
+        Self { simple: self.simple.clone(), ..Self::NEW }
     }
 
     pub(crate) fn set_acl(&mut self, acl: Acl) {
@@ -230,25 +226,16 @@ impl BucketRules {
             Some(ownership) => ownership.name(),
             None => "deleted",
         };
-        let tags = self.tags.iter().flat_map(|tags| tags.iter());
-        let tags: Vec<_> = tags.map(|tag| format!("{}={}", tag.key, tag.value)).collect();
         let others = [
             ("ownership", ownership.to_owned()),
             ("acl", self.acl.as_ref().map(Acl::to_string).unwrap_or_default()),
-            ("tags", tags.join(", ")),
-            ("cors", json(self.cors.as_deref())),
-            ("website", json(self.website.as_deref())),
         ];
-        properties(policy.chain(switches).chain(others))
+        properties(policy.chain(switches).chain(others).chain(self.simple.audit_values()))
     }
 
     fn is_restricted(&self) -> bool {
         self.block.is_some_and(|block| block.restrict)
     }
-}
-
-fn json(setting: Option<&impl Serialize>) -> String {
-    setting.and_then(|setting| serde_json::to_string(setting).ok()).unwrap_or_default()
 }
 
 impl BucketPolicy {

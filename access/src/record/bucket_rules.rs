@@ -2,12 +2,11 @@
 //! booleans. The document is named by the id of the bucket, which no other bucket ever gets.
 //!
 //! Version 2 appends: ownership: 0, or 1 and its number · whether it was deleted before ACLs
-//! existed: boolean · and four options: ACL · tags · CORS rules · website. Rules that need none of
-//! this are still written as version 1, which earlier releases read.
+//! existed: boolean · ACL: an option · the simple settings, as `setting::table` lists them. Rules
+//! are written in the oldest version that can hold them, which earlier releases read.
 
 use std::sync::Arc;
 
-use coffer_storage_engine::attributes::Tags;
 use coffer_types::{BucketId, BucketName, WriterEpoch};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -15,8 +14,7 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::acl::{Acl, Ownership};
 use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
-use crate::setting::cors::Cors;
-use crate::setting::website::Website;
+use crate::setting::SimpleSettings;
 
 #[derive(Serialize, Deserialize)]
 struct RulesV1 {
@@ -31,9 +29,6 @@ struct RulesV2 {
     ownership: Option<Ownership>,
     predates_acls: bool,
     acl: Option<Acl>,
-    tags: Option<Tags>,
-    cors: Option<Cors>,
-    website: Option<Website>,
 }
 
 /// The name of the document which says that a setting was deleted from a bucket.
@@ -58,25 +53,29 @@ pub(crate) fn bucket_of(name: &str) -> Option<BucketId> {
 pub(crate) fn encode_rules(bucket: &BucketName, rules: &BucketRules) -> Zeroizing<Vec<u8>> {
     let policy = rules.policy.as_ref().map(|policy| policy.text.clone());
     let first = RulesV1 { bucket: bucket.clone(), policy, block: rules.block };
-    let BucketRules { policy, block, ownership, predates_acls, acl, tags, cors, website } =
-        rules.clone();
+    let BucketRules { policy, block, ownership, predates_acls, acl, simple } = rules.clone();
     if *rules == (BucketRules { policy, block, ..BucketRules::NEW }) {
         return super::encode(1, &first);
     }
-    let (cors, website) = (cors.as_deref().cloned(), website.as_deref().cloned());
-    super::encode(2, &RulesV2 { first, ownership, predates_acls, acl, tags, cors, website })
+    let version = simple.version().unwrap_or(2);
+    let mut bytes = super::encode(version, &RulesV2 { first, ownership, predates_acls, acl });
+    bytes.extend(simple.encode(version).expect("settings hold only plain fields"));
+    bytes
 }
 
 /// Decodes them, and compiles the policy.
 pub(crate) fn decode_rules(bytes: &[u8]) -> Result<BucketRules, RecordError> {
-    let (version, record) = super::versioned(bytes, 2)?;
+    let (version, record) = super::versioned(bytes, SimpleSettings::NEWEST_VERSION)?;
     if version == 1 {
         return compile(super::parse(record)?);
     }
-    let RulesV2 { first, ownership, predates_acls, acl, tags, cors, website } =
-        super::parse(record)?;
-    let (cors, website) = (cors.map(Arc::new), website.map(Arc::new));
-    Ok(BucketRules { ownership, predates_acls, acl, tags, cors, website, ..compile(first)? })
+    let (RulesV2 { first, ownership, predates_acls, acl }, mut rest) =
+        postcard::take_from_bytes(record).map_err(RecordError::Decode)?;
+    let simple = SimpleSettings::decode(version, &mut rest).map_err(RecordError::Decode)?;
+    if !rest.is_empty() {
+        return Err(RecordError::Trailing(rest.len()));
+    }
+    Ok(BucketRules { ownership, predates_acls, acl, simple, ..compile(first)? })
 }
 
 fn compile(RulesV1 { bucket, policy, block }: RulesV1) -> Result<BucketRules, RecordError> {
@@ -86,13 +85,14 @@ fn compile(RulesV1 { bucket, policy, block }: RulesV1) -> Result<BucketRules, Re
 
 #[cfg(test)]
 mod tests {
-    use coffer_storage_engine::attributes::Tag;
+    use coffer_storage_engine::attributes::{Tag, Tags};
     use coffer_types::AccountId;
 
     use super::*;
     use crate::acl::CannedAcl;
-    use crate::setting::cors::CorsRule;
-    use crate::setting::website::WebsiteSettings;
+    use crate::setting::SettingField;
+    use crate::setting::cors::{Cors, CorsRule};
+    use crate::setting::website::{Website, WebsiteSettings};
 
     const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*",
         "Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}}"#;
@@ -132,13 +132,15 @@ mod tests {
             max_age_seconds: Some(9),
         };
         let website = WebsiteSettings { index_document: Some("i".into()), ..Default::default() };
+        let mut simple = SimpleSettings::NONE;
+        Tags::set(&mut simple, Some(Tags::of_bucket(vec![tag]).expect("valid")));
+        Cors::set(&mut simple, Some(Cors::new(vec![cors]).expect("valid")));
+        Website::set(&mut simple, Some(Website::new(website).expect("valid")));
         let rules = BucketRules {
             block: None,
             ownership: Some(Ownership::ObjectWriter),
             acl: Some(CannedAcl::PublicRead.expand(owner, owner)),
-            tags: Some(Tags::of_bucket(vec![tag]).expect("valid")),
-            cors: Some(Arc::new(Cors::new(vec![cors]).expect("valid"))),
-            website: Some(Arc::new(Website::new(website).expect("valid"))),
+            simple,
             ..BucketRules::NEW
         };
         let golden = [

@@ -6,7 +6,7 @@
 use coffer_access::action::{self, BucketSetting};
 use coffer_access::cors::Cors;
 use coffer_access::website::Website;
-use coffer_access::{NewBucket, RulesError};
+use coffer_access::{NewBucket, RulesError, SimpleSetting};
 use coffer_mgmt_api::{Bucket, CreateBucket};
 use coffer_storage_engine::attributes::LockConfiguration;
 use coffer_storage_engine::bucket::{self, BucketError, BucketInfo, BucketRef, Versioning};
@@ -73,9 +73,9 @@ fn copy(
 ) -> Result<Settings, Failure> {
     let source = api.store.bucket(source)?;
     let may = |action| asked.may_also(action, BucketRef::from(&source));
-    let rules = |action| may(action).map(|get| api.access.bucket_rules(&get));
-    new.tags = rules(BucketSetting::GetBucketTagging)?.tags.clone().unwrap_or_default();
-    new.ownership = Some(rules(BucketSetting::GetBucketOwnershipControls)?.effective_ownership());
+    new.tags = setting(api, asked, &source)?.unwrap_or_default();
+    let rules = api.access.bucket_rules(&may(BucketSetting::GetBucketOwnershipControls)?);
+    new.ownership = Some(rules.effective_ownership());
     drop(asked.may_also(action::GetBucketVersioning, BucketRef::from(&source))?);
     drop(may(BucketSetting::GetEncryptionConfiguration)?);
     let lock = if new.bucket.object_lock {
@@ -87,10 +87,19 @@ fn copy(
         versioning: source.versioning == Versioning::Enabled,
         lock: lock.unwrap_or_default(),
         encryption: source.encryption.clone(),
-        cors: rules(BucketSetting::GetBucketCors)?.cors.as_deref().cloned(),
-        website: rules(BucketSetting::GetBucketWebsite)?.website.as_deref().cloned(),
+        cors: setting(api, asked, &source)?,
+        website: setting(api, asked, &source)?,
         lifecycle: api.store.lifecycle(&may(BucketSetting::GetLifecycleConfiguration)?)?,
     })
+}
+
+fn setting<S: SimpleSetting + Clone>(
+    api: &Api,
+    asked: &Asked<CreateBucket>,
+    source: &BucketInfo,
+) -> Result<Option<S>, Failure> {
+    let get = asked.may_also(S::GET, BucketRef::from(source))?;
+    Ok(api.bucket_settings.get::<S>(&get).as_deref().cloned())
 }
 
 impl Settings {
@@ -126,14 +135,11 @@ impl Settings {
             let put = asked.may_also(action::PutBucketVersioning, BucketRef::from(bucket))?;
             api.store.set_versioning(put, Versioning::Enabled).await?;
         }
-        if self.cors.is_some() {
-            api.bucket_settings
-                .put_bucket_cors(may(BucketSetting::PutBucketCors)?, self.cors)
-                .await?;
+        if let Some(cors) = self.cors {
+            api.bucket_settings.put(may(Cors::PUT)?, cors).await?;
         }
-        if self.website.is_some() {
-            let put = may(BucketSetting::PutBucketWebsite)?;
-            api.bucket_settings.put_bucket_website(put, self.website).await?;
+        if let Some(website) = self.website {
+            api.bucket_settings.put(may(Website::PUT)?, website).await?;
         }
         if self.lifecycle.is_some() {
             let put = may(BucketSetting::PutLifecycleConfiguration)?;

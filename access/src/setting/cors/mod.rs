@@ -7,6 +7,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::SimpleSetting;
+use crate::action::BucketSetting;
+
 /// The maximum number of rules.
 pub const RULES_MAX: usize = 100;
 /// The maximum size of all values together, in bytes.
@@ -19,6 +22,11 @@ const ID_MAX: usize = 255;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cors {
     rules: Vec<CorsRule>,
+}
+
+impl SimpleSetting for Cors {
+    const GET: BucketSetting = BucketSetting::GetBucketCors;
+    const PUT: BucketSetting = BucketSetting::PutBucketCors;
 }
 
 /// One rule. [`Cors::new`] validates it.

@@ -10,6 +10,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 pub use self::validate::{WebsiteError, WebsiteField, WebsiteProblem};
+use super::SimpleSetting;
+use crate::action::BucketSetting;
 
 /// The maximum number of routing rules.
 pub const RULES_MAX: usize = 50;
@@ -18,6 +20,12 @@ pub const RULES_MAX: usize = 50;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Website {
     settings: WebsiteSettings,
+}
+
+impl SimpleSetting for Website {
+    const GET: BucketSetting = BucketSetting::GetBucketWebsite;
+    const PUT: BucketSetting = BucketSetting::PutBucketWebsite;
+    const DELETE: BucketSetting = BucketSetting::DeleteBucketWebsite;
 }
 
 /// The contents of a configuration: either `redirect_all` alone, or an index document with an

@@ -4,7 +4,7 @@ mod access;
 mod lifecycle;
 mod protection;
 mod read;
-mod web;
+mod simple;
 
 use coffer_access::Authorized;
 use coffer_access::action::BucketSetting;

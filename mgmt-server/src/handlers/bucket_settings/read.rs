@@ -3,6 +3,7 @@
 use coffer_access::acl::Acl;
 use coffer_access::action::{Action, BucketSetting};
 use coffer_mgmt_api::{BucketSettingName, BucketSettings, GetBucketSettings};
+use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 
 use super::SettingProof;
@@ -74,13 +75,18 @@ fn fill_in(
     let rules = api.access.bucket_rules(get);
     match name {
         BucketSettingName::Tags => {
-            settings.tags = rules.tags.as_deref().map(tags::shown).unwrap_or_default();
+            settings.tags = api
+                .bucket_settings
+                .get::<Tags>(get)
+                .map(|set| tags::shown(&set))
+                .unwrap_or_default();
         }
         BucketSettingName::Cors => {
-            settings.cors = rules.cors.as_deref().map(cors::shown).unwrap_or_default();
+            settings.cors =
+                api.bucket_settings.get(get).as_deref().map(cors::shown).unwrap_or_default();
         }
         BucketSettingName::Website => {
-            settings.website = rules.website.as_deref().map(website::shown);
+            settings.website = api.bucket_settings.get(get).as_deref().map(website::shown);
         }
         BucketSettingName::Ownership => {
             // A bucket whose controls were deleted before ACLs existed still has them disabled.
