@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_types::{AuditTopic, BucketName};
+use futures::future::BoxFuture;
 
 use super::BucketSettings;
 use crate::action::{ListAuditFiles, SetBucketAudit};
@@ -24,13 +25,13 @@ impl BucketSettings {
     }
 
     /// Turns the auditing of object writes on or off, for a bucket of any account.
-    pub async fn set_bucket_audit(
+    pub fn set_bucket_audit(
         &self,
         set: Authorized<SetBucketAudit, Server>,
         bucket: BucketName,
         enabled: bool,
-    ) -> Result<(), PeopleError> {
-        self.changes.run(Box::pin(self.clone().store_bucket_audit(set, bucket, enabled))).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.changes.run(Box::pin(self.clone().store_bucket_audit(set, bucket, enabled)))
     }
 
     async fn store_bucket_audit(

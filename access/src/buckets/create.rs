@@ -3,6 +3,7 @@
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::BucketSettings;
 use crate::acl::{Acl, AclError};
@@ -30,21 +31,23 @@ impl Access {
 impl BucketSettings {
     /// Creates a bucket. Its rules are checked first and stored afterwards; if the server stops in
     /// between, the bucket has the strictest ones.
-    pub async fn create_bucket(
-        &self,
-        store: &Store,
+    pub fn create_bucket<'a>(
+        &'a self,
+        store: &'a Store,
         create: Authorized<action::CreateBucket, NewBucket>,
-        headers: &dyn Headers,
-    ) -> Result<BucketInfo, RulesError> {
-        let rules = self.initial_rules(&create, headers)?;
-        let actor = create.asker();
-        let entry = self.changes.access.entry(AuditTopic::Buckets, &create);
-        let bucket = store.create_bucket(create, entry.clone()).await?;
-        if rules != BucketRules::NEW {
-            let entry = Entry { action: action_for(&rules).to_owned(), ..entry };
-            self.initialize_rules((&bucket).into(), rules, (actor, entry)).await?;
-        }
-        Ok(bucket)
+        headers: &'a dyn Headers,
+    ) -> BoxFuture<'a, Result<BucketInfo, RulesError>> {
+        Box::pin(async move {
+            let rules = self.initial_rules(&create, headers)?;
+            let actor = create.asker();
+            let entry = self.changes.access.entry(AuditTopic::Buckets, &create);
+            let bucket = store.create_bucket(create, entry.clone()).await?;
+            if rules != BucketRules::NEW {
+                let entry = Entry { action: action_for(&rules).to_owned(), ..entry };
+                self.initialize_rules((&bucket).into(), rules, (actor, entry)).await?;
+            }
+            Ok(bucket)
+        })
     }
 
     fn initial_rules(

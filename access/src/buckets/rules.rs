@@ -50,53 +50,59 @@ impl BucketSettings {
     }
 
     /// Replaces the policy of a bucket.
-    pub async fn put_bucket_policy(
-        &self,
+    pub fn put_bucket_policy<'a>(
+        &'a self,
         put: Authorized<BucketSetting, BucketRef>,
-        text: &str,
+        text: &'a str,
         seen: SeenPolicy,
-    ) -> Result<(), RulesError> {
-        put.expect_action(BucketSetting::PutBucketPolicy);
-        let policy = Arc::new(BucketPolicy::parse(text, put.input())?);
-        self.change_rules(put, move |rules| {
-            seen.check(&rules)?;
-            if policy.is_public && rules.block.is_some_and(|block| block.policy) {
-                return Err(RulesError::Public);
-            }
-            Ok(BucketRules { policy: Some(policy), ..rules })
+    ) -> BoxFuture<'a, Result<(), RulesError>> {
+        Box::pin(async move {
+            put.expect_action(BucketSetting::PutBucketPolicy);
+            let policy = Arc::new(BucketPolicy::parse(text, put.input())?);
+            self.change_rules(put, move |rules| {
+                seen.check(&rules)?;
+                if policy.is_public && rules.block.is_some_and(|block| block.policy) {
+                    return Err(RulesError::Public);
+                }
+                Ok(BucketRules { policy: Some(policy), ..rules })
+            })
+            .await
         })
-        .await
     }
 
     /// Removes the policy of a bucket, if it has one.
-    pub async fn delete_bucket_policy(
+    pub fn delete_bucket_policy(
         &self,
         delete: Authorized<BucketSetting, BucketRef>,
         seen: SeenPolicy,
-    ) -> Result<(), RulesError> {
-        delete.expect_action(BucketSetting::DeleteBucketPolicy);
-        let change =
-            move |rules| seen.check(&rules).map(|()| BucketRules { policy: None, ..rules });
-        self.change_rules(delete, change).await
+    ) -> BoxFuture<'_, Result<(), RulesError>> {
+        Box::pin(async move {
+            delete.expect_action(BucketSetting::DeleteBucketPolicy);
+            let change =
+                move |rules| seen.check(&rules).map(|()| BucketRules { policy: None, ..rules });
+            self.change_rules(delete, change).await
+        })
     }
 
     /// Says which kinds of public access a bucket blocks; with `None`, there is no such setting.
-    pub async fn put_public_access_block(
+    pub fn put_public_access_block(
         &self,
         put: Authorized<BucketSetting, BucketRef>,
         block: Option<PublicAccessBlock>,
-    ) -> Result<(), RulesError> {
-        put.expect_action(BucketSetting::PutBucketPublicAccessBlock);
-        let change = move |rules| Ok(BucketRules { block, ..rules });
-        self.change_rules(put, change).await
+    ) -> BoxFuture<'_, Result<(), RulesError>> {
+        Box::pin(async move {
+            put.expect_action(BucketSetting::PutBucketPublicAccessBlock);
+            let change = move |rules| Ok(BucketRules { block, ..rules });
+            self.change_rules(put, change).await
+        })
     }
 
     /// Removes what is known of a bucket that was deleted.
-    pub async fn forget_bucket(
+    pub fn forget_bucket(
         &self,
         deleted: Authorized<DeleteBucket, BucketRef>,
-    ) -> Result<(), DocumentError> {
-        self.changes.run(Box::pin(self.clone().remove_rules(deleted))).await
+    ) -> BoxFuture<'_, Result<(), DocumentError>> {
+        self.changes.run(Box::pin(self.clone().remove_rules(deleted)))
     }
 
     pub(super) fn change_rules(

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserName};
+use futures::future::BoxFuture;
 
 use super::target::Target;
 use super::{Iam, Inner, Missing, PeopleError};
@@ -66,18 +67,18 @@ impl Iam {
     }
 
     /// Creates a token that acts for the caller.
-    pub async fn create_bearer_token(
+    pub fn create_bearer_token(
         &self,
         create: Authorized<action::CreateAccessKey, NewToken>,
-    ) -> Result<CreatedToken, PeopleError> {
-        self.0.in_order(move |people| people.store_bearer_token(create)).await
+    ) -> BoxFuture<'_, Result<CreatedToken, PeopleError>> {
+        self.0.in_order(move |people| people.store_bearer_token(create))
     }
 
     /// Revokes a token.
-    pub async fn revoke_bearer_token(
+    pub fn revoke_bearer_token(
         &self,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
-    ) -> Result<(), PeopleError> {
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
         let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let KeyOf { account, id, .. } = delete.input();
@@ -88,7 +89,7 @@ impl Iam {
             draft.use_reserve();
             people.commit(&delete, draft, Target::Token(id)).await
         };
-        self.0.in_order(change).await
+        self.0.in_order(change)
     }
 }
 

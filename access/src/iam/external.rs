@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AuditTopic, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::{check_name, next};
 use super::user::{USERS_MAX, check_no_heir};
@@ -20,20 +21,22 @@ const NAME_MAX: usize = 64;
 
 impl Iam {
     /// Starts a session for a person whom the provider has just authenticated.
-    pub async fn sign_in_external(
-        &self,
-        provider: &dyn IdentityProvider,
+    pub fn sign_in_external<'a>(
+        &'a self,
+        provider: &'a dyn IdentityProvider,
         identity: ExternalIdentity,
         stay: bool,
         visit: Visit,
-    ) -> Result<SignedIn, SignInError> {
-        let provider = self.0.access.snapshot().provider(provider.id()).cloned();
-        let provider = provider.ok_or(SignInError::ProviderDown)?;
-        let admitted = self.0.admit(provider, identity, &visit.sent).await;
-        let principal = admitted.inspect_err(|error| {
-            self.0.access.count_failed_authentication(&visit.sent, "", &error.to_string());
-        })?;
-        self.0.begin(principal, stay, visit).await
+    ) -> BoxFuture<'a, Result<SignedIn, SignInError>> {
+        Box::pin(async move {
+            let provider = self.0.access.snapshot().provider(provider.id()).cloned();
+            let provider = provider.ok_or(SignInError::ProviderDown)?;
+            let admitted = self.0.admit(provider, identity, &visit.sent).await;
+            let principal = admitted.inspect_err(|error| {
+                self.0.access.count_failed_authentication(&visit.sent, "", &error.to_string());
+            })?;
+            self.0.begin(principal, stay, visit).await
+        })
     }
 }
 

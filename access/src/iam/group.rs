@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp};
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
@@ -36,30 +37,30 @@ impl Iam {
     }
 
     /// Creates a group.
-    pub async fn create_group(
+    pub fn create_group(
         &self,
         create: Authorized<action::CreateGroup, GroupOf>,
         policies: Vec<PolicyName>,
-    ) -> Result<Arc<Group>, PeopleError> {
-        self.0.in_order(move |people| people.store_group(create, policies, None)).await
+    ) -> BoxFuture<'_, Result<Arc<Group>, PeopleError>> {
+        self.0.in_order(move |people| people.store_group(create, policies, None))
     }
 
     /// Sets the policies of a group. `seen` is the time of the last change that the caller knows.
-    pub async fn change_group(
+    pub fn change_group(
         &self,
         change: Authorized<action::UpdateGroup, GroupOf>,
         policies: Vec<PolicyName>,
         seen: Option<Timestamp>,
-    ) -> Result<(Arc<Group>, u64), PeopleError> {
-        self.0.in_order(move |people| people.change_group(change, policies, seen)).await
+    ) -> BoxFuture<'_, Result<(Arc<Group>, u64), PeopleError>> {
+        self.0.in_order(move |people| people.change_group(change, policies, seen))
     }
 
     /// Deletes a group. Its members stay.
-    pub async fn delete_group(
+    pub fn delete_group(
         &self,
         delete: Authorized<action::DeleteGroup, GroupOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_group(delete)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_group(delete))
     }
 }
 

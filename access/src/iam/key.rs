@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_seen, next};
 use super::target::Target;
@@ -140,38 +141,38 @@ impl Iam {
     }
 
     /// Creates an access key.
-    pub async fn create_access_key(
+    pub fn create_access_key(
         &self,
         create: Authorized<action::CreateAccessKey, NewKey>,
-    ) -> Result<Credentials, PeopleError> {
-        self.0.in_order(move |people| people.store_new_key(create)).await
+    ) -> BoxFuture<'_, Result<Credentials, PeopleError>> {
+        self.0.in_order(move |people| people.store_new_key(create))
     }
 
     /// Changes an access key. `seen` is the time of the last change that the caller knows.
-    pub async fn change_access_key(
+    pub fn change_access_key(
         &self,
         change: Authorized<action::UpdateAccessKey, KeyOf>,
         terms: KeyTerms,
         seen: Option<Timestamp>,
-    ) -> Result<KeyInfo, PeopleError> {
-        self.0.in_order(move |people| people.change_key(change, terms, seen)).await
+    ) -> BoxFuture<'_, Result<KeyInfo, PeopleError>> {
+        self.0.in_order(move |people| people.change_key(change, terms, seen))
     }
 
     /// Deletes an access key.
-    pub async fn delete_access_key(
+    pub fn delete_access_key(
         &self,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_key(delete, Outliving::NeedsAllow)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_key(delete, Outliving::NeedsAllow))
     }
 
     /// Deletes a token on the proof of `Access::log_out`. Every login makes a token that expires
     /// later than the earlier ones, and these must be able to revoke it if it leaks.
-    pub async fn revoke_token(
+    pub fn revoke_token(
         &self,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_key(delete, Outliving::Allowed)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_key(delete, Outliving::Allowed))
     }
 
     /// Keys of the account that nobody has used for 90 days.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::{AuditTopic, RequestId, SessionId, Timestamp};
+use futures::future::BoxFuture;
 
 use super::{Iam, Inner, PeopleError, SignInError, token};
 use crate::action::Action;
@@ -40,24 +41,29 @@ impl UnusedLink {
 
 impl Iam {
     /// Makes a link that signs in whoever asks.
-    pub async fn create_link(
+    pub fn create_link(
         &self,
         create: Authorized<action::CreateSignInLink, PeopleOf>,
-    ) -> Result<Link, PeopleError> {
-        let who = Who::of(create.principal()).expect("the proof is never for an anonymous request");
-        let entry = self.0.access.entry(AuditTopic::Sessions, &create);
-        Ok(self.0.make_link(who, create.asker(), entry).await?)
+    ) -> BoxFuture<'_, Result<Link, PeopleError>> {
+        Box::pin(async move {
+            let who =
+                Who::of(create.principal()).expect("the proof is never for an anonymous request");
+            let entry = self.0.access.entry(AuditTopic::Sessions, &create);
+            Ok(self.0.make_link(who, create.asker(), entry).await?)
+        })
     }
 
     /// For the start message: a link that signs in with the root account's access key.
-    pub async fn welcome_link(&self) -> Result<Link, DocumentError> {
-        let directory = self.0.access.snapshot();
-        let mut keys = directory.keys.values();
-        let key = keys.find(|key| key.account.root && key.origin == KeyOrigin::Root);
-        let key = key.expect("every start ensures that the root account has its key");
-        let (action, target) = (action::CreateSignInLink.name(), format!("key/{}", key.id));
-        let entry = Entry::new(key.account.id, AuditTopic::Sessions, action, target);
-        self.0.make_link(Who::Key(key.id), Asker::default(), entry).await
+    pub fn welcome_link(&self) -> BoxFuture<'_, Result<Link, DocumentError>> {
+        Box::pin(async move {
+            let directory = self.0.access.snapshot();
+            let mut keys = directory.keys.values();
+            let key = keys.find(|key| key.account.root && key.origin == KeyOrigin::Root);
+            let key = key.expect("every start ensures that the root account has its key");
+            let (action, target) = (action::CreateSignInLink.name(), format!("key/{}", key.id));
+            let entry = Entry::new(key.account.id, AuditTopic::Sessions, action, target);
+            self.0.make_link(Who::Key(key.id), Asker::default(), entry).await
+        })
     }
 }
 

@@ -4,6 +4,7 @@
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use crate::AccessError;
 use crate::documents::{DocumentStore, remove};
@@ -26,34 +27,39 @@ pub struct Forgotten {
 
 /// Removes everything that the store's key does not open, and signs everybody out. Returns `None`
 /// and changes nothing if it opens everything. Calling it again finishes an interrupted call.
-pub async fn forget_secrets(engine: &Engine) -> Result<Option<Forgotten>, AccessError> {
-    let mut sealed = Vec::new();
-    for kind in SEALED.iter().copied().chain([KEY_DOCUMENTS]) {
-        sealed.extend(engine.unreadable_documents(kind)?.iter().map(|name| remove(kind, name)));
-    }
-    if sealed.is_empty() {
-        return Ok(None);
-    }
-    let of = |kind| sealed.iter().filter(move |put| put.kind == kind).map(|put| put.name.clone());
-    let forgotten = Forgotten {
-        access_keys: of(ACCESS_KEY).collect(),
-        users: of(USER).count(),
-        encryption_keys: of(KEY_DOCUMENTS).count(),
-    };
-    // Sessions go first: they would be valid for a later key with the same id.
-    let mut puts = Vec::new();
-    for kind in [SESSION, LINK] {
-        puts.extend(engine.documents(kind)?.iter().map(|document| remove(kind, &document.name)));
-    }
-    puts.append(&mut sealed);
-    while puts.len() > AT_ONCE {
-        engine.put_documents(&puts.drain(..AT_ONCE).collect::<Vec<_>>()).await?;
-    }
-    match entry(engine, &forgotten)? {
-        Some(entry) => engine.commit(puts, &entry).await?,
-        None => drop(engine.put_documents(&puts).await?),
-    }
-    Ok(Some(forgotten))
+pub fn forget_secrets(engine: &Engine) -> BoxFuture<'_, Result<Option<Forgotten>, AccessError>> {
+    Box::pin(async move {
+        let mut sealed = Vec::new();
+        for kind in SEALED.iter().copied().chain([KEY_DOCUMENTS]) {
+            sealed.extend(engine.unreadable_documents(kind)?.iter().map(|name| remove(kind, name)));
+        }
+        if sealed.is_empty() {
+            return Ok(None);
+        }
+        let of =
+            |kind| sealed.iter().filter(move |put| put.kind == kind).map(|put| put.name.clone());
+        let forgotten = Forgotten {
+            access_keys: of(ACCESS_KEY).collect(),
+            users: of(USER).count(),
+            encryption_keys: of(KEY_DOCUMENTS).count(),
+        };
+        // Sessions go first: they would be valid for a later key with the same id.
+        let mut puts = Vec::new();
+        for kind in [SESSION, LINK] {
+            puts.extend(
+                engine.documents(kind)?.iter().map(|document| remove(kind, &document.name)),
+            );
+        }
+        puts.append(&mut sealed);
+        while puts.len() > AT_ONCE {
+            engine.put_documents(&puts.drain(..AT_ONCE).collect::<Vec<_>>()).await?;
+        }
+        match entry(engine, &forgotten)? {
+            Some(entry) => engine.commit(puts, &entry).await?,
+            None => drop(engine.put_documents(&puts).await?),
+        }
+        Ok(Some(forgotten))
+    })
 }
 
 /// The entry for the audit of the root account, if there is one.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{UserId, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::next;
 use super::target::Target;
@@ -44,56 +45,59 @@ impl CodePurpose {
 
 impl Iam {
     /// Marks an address as verified, which gives its user permissions.
-    pub async fn verify_email(
+    pub fn verify_email(
         &self,
         repository: Arc<Repository>,
         code: Secret,
         sent: Sent,
-    ) -> Result<UserName, RegistrationError> {
-        // Wrong codes must not queue up in front of real changes.
-        self.0.redeem(&repository, &code, CodePurpose::Verify)?;
-        let verify = move |people: Arc<Inner>| async move {
-            let mut draft = people.draft();
-            let user = draft.put_user(people.redeem(&repository, &code, CodePurpose::Verify)?);
-            let proof = Authorized::self_service(action::UpdateUser, sent, &user);
-            people.commit(&proof, draft, Target::User(&user.name)).await?;
-            Ok(user.name.clone())
-        };
-        self.0.in_order(verify).await
+    ) -> BoxFuture<'_, Result<UserName, RegistrationError>> {
+        Box::pin(async move {
+            // Wrong codes must not queue up in front of real changes.
+            self.0.redeem(&repository, &code, CodePurpose::Verify)?;
+            let verify = move |people: Arc<Inner>| async move {
+                let mut draft = people.draft();
+                let user =
+                    draft.put_user(people.redeem(&repository, &code, CodePurpose::Verify)?);
+                let proof = Authorized::self_service(action::UpdateUser, sent, &user);
+                people.commit(&proof, draft, Target::User(&user.name)).await?;
+                Ok(user.name.clone())
+            };
+            self.0.in_order(verify).await
+        })
     }
 
     /// Issues reset codes for the repository's users with this name or address.
-    pub async fn request_reset(
+    pub fn request_reset(
         &self,
         repository: Arc<Repository>,
         name_or_email: String,
         sent: Sent,
-    ) -> Result<Vec<IssuedCode>, RegistrationError> {
-        self.0
-            .in_order(move |people| people.store_reset_codes(repository, name_or_email, sent))
-            .await
+    ) -> BoxFuture<'_, Result<Vec<IssuedCode>, RegistrationError>> {
+        self.0.in_order(move |people| people.store_reset_codes(repository, name_or_email, sent))
     }
 
     /// Sets a new password, and removes all sessions and access keys: the old one may have leaked.
-    pub async fn reset_password(
-        &self,
+    pub fn reset_password<'a>(
+        &'a self,
         repository: Arc<Repository>,
         code: Secret,
-        password: &Secret,
+        password: &'a Secret,
         sent: Sent,
-    ) -> Result<UserName, RegistrationError> {
-        let name = self.0.redeem(&repository, &code, CodePurpose::Reset)?.name;
-        let hash = self.0.hash_new(sent.client.address, &name, password).await?;
-        let reset = move |people: Arc<Inner>| async move {
-            let user = people.redeem(&repository, &code, CodePurpose::Reset)?;
-            let mut draft = people.draft();
-            draft.revoke_credentials(&user.id);
-            let user = draft.put_user(User { password: Some(hash), ..user });
-            let proof = Authorized::self_service(action::UpdateLoginProfile, sent, &user);
-            people.commit(&proof, draft, Target::User(&name)).await?;
-            Ok(name)
-        };
-        self.0.in_order(reset).await
+    ) -> BoxFuture<'a, Result<UserName, RegistrationError>> {
+        Box::pin(async move {
+            let name = self.0.redeem(&repository, &code, CodePurpose::Reset)?.name;
+            let hash = self.0.hash_new(sent.client.address, &name, password).await?;
+            let reset = move |people: Arc<Inner>| async move {
+                let user = people.redeem(&repository, &code, CodePurpose::Reset)?;
+                let mut draft = people.draft();
+                draft.revoke_credentials(&user.id);
+                let user = draft.put_user(User { password: Some(hash), ..user });
+                let proof = Authorized::self_service(action::UpdateLoginProfile, sent, &user);
+                people.commit(&proof, draft, Target::User(&name)).await?;
+                Ok(name)
+            };
+            self.0.in_order(reset).await
+        })
     }
 
     /// The verified address of a user who registered at this repository.

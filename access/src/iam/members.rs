@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::{GroupName, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, next};
 use super::target::Target;
@@ -17,21 +18,21 @@ const USERS_MAX: usize = 200;
 
 impl Iam {
     /// Adds users to a group. Returns it with its number of members.
-    pub async fn add_members(
+    pub fn add_members(
         &self,
         add: Authorized<action::AddUserToGroup, GroupOf>,
         users: Vec<UserName>,
-    ) -> Result<(Arc<Group>, u64), PeopleError> {
-        self.0.in_order(move |people| people.set_membership(add, users, true)).await
+    ) -> BoxFuture<'_, Result<(Arc<Group>, u64), PeopleError>> {
+        self.0.in_order(move |people| people.set_membership(add, users, true))
     }
 
     /// Removes users from a group. Returns it with its number of members.
-    pub async fn remove_members(
+    pub fn remove_members(
         &self,
         remove: Authorized<action::RemoveUserFromGroup, GroupOf>,
         users: Vec<UserName>,
-    ) -> Result<(Arc<Group>, u64), PeopleError> {
-        self.0.in_order(move |people| people.set_membership(remove, users, false)).await
+    ) -> BoxFuture<'_, Result<(Arc<Group>, u64), PeopleError>> {
+        self.0.in_order(move |people| people.set_membership(remove, users, false))
     }
 }
 

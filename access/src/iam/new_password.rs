@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use coffer_types::{SessionId, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::next;
 use super::target::Target;
@@ -14,35 +15,38 @@ use crate::{Authorized, Secret, action};
 
 impl Iam {
     /// Gives a user another password, and ends all sessions of the user.
-    pub async fn set_password(
-        &self,
+    pub fn set_password<'a>(
+        &'a self,
         set: Authorized<action::UpdateLoginProfile, UserOf>,
-        new: &Secret,
-    ) -> Result<(), PeopleError> {
-        let by = set.sent().client.address;
-        let hash = self.0.hash_new(by, &set.input().name, new).await?;
-        self.0.in_order(move |people| people.store_password(set, hash, None)).await
+        new: &'a Secret,
+    ) -> BoxFuture<'a, Result<(), PeopleError>> {
+        Box::pin(async move {
+            let by = set.sent().client.address;
+            let hash = self.0.hash_new(by, &set.input().name, new).await?;
+            self.0.in_order(move |people| people.store_password(set, hash, None)).await
+        })
     }
 
     /// Gives a user who knows the old password another one, and ends all sessions of the user but
     /// the one that asks.
-    pub async fn change_password(
-        &self,
+    pub fn change_password<'a>(
+        &'a self,
         change: Authorized<action::ChangePassword, UserOf>,
         session: Option<SessionId>,
-        old: impl Into<Factors>,
-        new: &Secret,
-    ) -> Result<(), PeopleError> {
-        let (people, sent) = (&self.0, change.sent());
-        let (by, name) = (sent.client.address, &change.input().name);
-        let old = old.into();
-        if old.code.is_some() {
-            // A weak password should not use the code up.
-            password::check(new.expose(), name)?;
-        }
-        people.reauthenticate(&change, old).await?;
-        let hash = people.hash_new(by, name, new).await?;
-        people.in_order(move |people| people.store_password(change, hash, session)).await
+        old: Factors,
+        new: &'a Secret,
+    ) -> BoxFuture<'a, Result<(), PeopleError>> {
+        Box::pin(async move {
+            let (people, sent) = (&self.0, change.sent());
+            let (by, name) = (sent.client.address, &change.input().name);
+            if old.code.is_some() {
+                // A weak password should not use the code up.
+                password::check(new.expose(), name)?;
+            }
+            people.reauthenticate(&change, old).await?;
+            let hash = people.hash_new(by, name, new).await?;
+            people.in_order(move |people| people.store_password(change, hash, session)).await
+        })
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
@@ -84,32 +85,36 @@ impl Iam {
     }
 
     /// Creates a policy.
-    pub async fn create_policy(
-        &self,
+    pub fn create_policy<'a>(
+        &'a self,
         create: Authorized<action::CreatePolicy, PolicyOf>,
-        text: &str,
-    ) -> Result<PolicyInfo, PeopleError> {
-        let written = Arc::new(WrittenPolicy::parse(text)?);
-        self.0.in_order(move |people| people.store_policy(create, written, None)).await
+        text: &'a str,
+    ) -> BoxFuture<'a, Result<PolicyInfo, PeopleError>> {
+        Box::pin(async move {
+            let written = Arc::new(WrittenPolicy::parse(text)?);
+            self.0.in_order(move |people| people.store_policy(create, written, None)).await
+        })
     }
 
     /// Replaces the text of a policy. `seen` is the time of the last change that the caller knows.
-    pub async fn change_policy(
-        &self,
+    pub fn change_policy<'a>(
+        &'a self,
         change: Authorized<action::CreatePolicyVersion, PolicyOf>,
-        text: &str,
+        text: &'a str,
         seen: Option<Timestamp>,
-    ) -> Result<PolicyInfo, PeopleError> {
-        let written = Arc::new(WrittenPolicy::parse(text)?);
-        self.0.in_order(move |people| people.change_policy(change, written, seen)).await
+    ) -> BoxFuture<'a, Result<PolicyInfo, PeopleError>> {
+        Box::pin(async move {
+            let written = Arc::new(WrittenPolicy::parse(text)?);
+            self.0.in_order(move |people| people.change_policy(change, written, seen)).await
+        })
     }
 
     /// Deletes a policy that is attached to nobody.
-    pub async fn delete_policy(
+    pub fn delete_policy(
         &self,
         delete: Authorized<action::DeletePolicy, PolicyOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_policy(delete)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_policy(delete))
     }
 }
 

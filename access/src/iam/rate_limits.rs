@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::{Iam, Inner, Missing, PeopleError};
 use crate::action::SetRateLimit;
@@ -19,23 +20,26 @@ const BYTES_MIN: u64 = 64 << 10;
 
 impl Iam {
     /// Sets or removes the limit for a subject such as `user:anna` or `address:*`.
-    pub async fn set_rate_limit(
-        &self,
+    pub fn set_rate_limit<'a>(
+        &'a self,
         set: Authorized<SetRateLimit, Server>,
-        subject: &str,
+        subject: &'a str,
         rate: Option<Rate>,
-    ) -> Result<(), PeopleError> {
-        let mut subject = RateSubject::parse(subject).ok_or_else(|| {
-            invalid("a limit is for key:ID, user:NAME, account:NAME or address:IP; the name * means each one")
-        })?;
-        if subject.scope == RateScope::Address && subject.name != EACH {
-            let address = subject.name.parse().map_err(|_| invalid("give one IP address, or *"))?;
-            subject.name = network(address).to_string();
-        }
-        if rate.is_some_and(|rate| (1..BYTES_MIN).contains(&rate.bytes)) {
-            return Err(invalid("a bandwidth limit must be at least 64 KiB per second"));
-        }
-        self.0.in_order(move |people| people.store_rate_limit(set, subject, rate)).await
+    ) -> BoxFuture<'a, Result<(), PeopleError>> {
+        Box::pin(async move {
+            let mut subject = RateSubject::parse(subject).ok_or_else(|| {
+                invalid("a limit is for key:ID, user:NAME, account:NAME or address:IP; the name * means each one")
+            })?;
+            if subject.scope == RateScope::Address && subject.name != EACH {
+                let address =
+                    subject.name.parse().map_err(|_| invalid("give one IP address, or *"))?;
+                subject.name = network(address).to_string();
+            }
+            if rate.is_some_and(|rate| (1..BYTES_MIN).contains(&rate.bytes)) {
+                return Err(invalid("a bandwidth limit must be at least 64 KiB per second"));
+            }
+            self.0.in_order(move |people| people.store_rate_limit(set, subject, rate)).await
+        })
     }
 }
 

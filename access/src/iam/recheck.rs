@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{Timestamp, UserId};
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 use futures::{StreamExt, stream};
 
 use super::{Iam, Inner};
@@ -22,9 +22,12 @@ const FOLLOWER_PAUSE: Duration = Duration::from_secs(1);
 
 impl Iam {
     /// Rechecks users whenever this node leads. Returns only if there is no provider.
-    pub async fn follow_providers(self) {
-        let providers = self.0.access.snapshot().providers().to_vec();
-        join_all(providers.into_iter().map(|provider| Arc::clone(&self.0).follow(provider))).await;
+    pub fn follow_providers(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let providers = self.0.access.snapshot().providers().to_vec();
+            join_all(providers.into_iter().map(|provider| Arc::clone(&self.0).follow(provider)))
+                .await;
+        })
     }
 }
 

@@ -112,49 +112,53 @@ struct Pending {
 
 impl Iam {
     /// Starts a sign-in, after which the console shows `page`.
-    pub async fn start_redirect(
-        &self,
-        provider: &dyn RedirectProvider,
+    pub fn start_redirect<'a>(
+        &'a self,
+        provider: &'a dyn RedirectProvider,
         redirect_url: String,
-        page: &str,
+        page: &'a str,
         tls: bool,
-    ) -> Result<Redirect, RedirectError> {
-        let key = match self.0.current_signing_key() {
-            Some(key) => key,
-            None => self.0.in_order(Inner::ensure_signing_key).await?,
-        };
-        let state = draw_secret(&*self.0.world.rand, 32).expose().to_owned();
-        let expires = self.0.now().plus(LIFETIME).as_secs();
-        let fields =
-            format!("{}.{expires}.{state}.{}", key.id, URL_SAFE_NO_PAD.encode_to_string(page));
-        let value = format!("{fields}.{}", seal(&key, provider, &fields).expose());
-        let url = provider.authorization_url(&challenge(&key, redirect_url, state)).await?;
-        let cookie = self.0.cookie.for_redirect().set_lax(&value, LIFETIME, tls);
-        Ok(Redirect { url, cookie: Secret::new(cookie) })
+    ) -> BoxFuture<'a, Result<Redirect, RedirectError>> {
+        Box::pin(async move {
+            let key = match self.0.current_signing_key() {
+                Some(key) => key,
+                None => self.0.in_order(Inner::ensure_signing_key).await?,
+            };
+            let state = draw_secret(&*self.0.world.rand, 32).expose().to_owned();
+            let expires = self.0.now().plus(LIFETIME).as_secs();
+            let fields =
+                format!("{}.{expires}.{state}.{}", key.id, URL_SAFE_NO_PAD.encode_to_string(page));
+            let value = format!("{fields}.{}", seal(&key, provider, &fields).expose());
+            let url = provider.authorization_url(&challenge(&key, redirect_url, state)).await?;
+            let cookie = self.0.cookie.for_redirect().set_lax(&value, LIFETIME, tls);
+            Ok(Redirect { url, cookie: Secret::new(cookie) })
+        })
     }
 
     /// Finishes a sign-in, in the browser that has started it.
-    pub async fn finish_redirect(
-        &self,
-        provider: &dyn RedirectProvider,
+    pub fn finish_redirect<'a>(
+        &'a self,
+        provider: &'a dyn RedirectProvider,
         callback: Callback,
         visit: Visit,
-    ) -> Result<Returned, RedirectError> {
-        let Callback { redirect_url, state, code } = callback;
-        let count = |error: &RedirectError| {
-            self.0.access.count_failed_authentication(&visit.sent, "", &error.to_string());
-        };
-        let pending = self.0.pending_redirect(provider, &state, &visit);
-        let Pending { key, page } = pending.ok_or(RedirectError::Stale).inspect_err(count)?;
-        let declined =
-            || RedirectError::Rejected("the provider has declined the sign-in".to_owned());
-        let code = code.ok_or_else(declined).inspect_err(count)?;
-        let challenge = challenge(&key, redirect_url, state);
-        let identity = provider.identify(&challenge, code.expose()).await.inspect_err(count)?;
-        let removal =
-            self.0.cookie.for_redirect().set_lax("", Duration::ZERO, visit.sent.client.tls);
-        let signed_in = self.sign_in_external(provider, identity, false, visit).await?;
-        Ok(Returned { signed_in, page, removal })
+    ) -> BoxFuture<'a, Result<Returned, RedirectError>> {
+        Box::pin(async move {
+            let Callback { redirect_url, state, code } = callback;
+            let count = |error: &RedirectError| {
+                self.0.access.count_failed_authentication(&visit.sent, "", &error.to_string());
+            };
+            let pending = self.0.pending_redirect(provider, &state, &visit);
+            let Pending { key, page } = pending.ok_or(RedirectError::Stale).inspect_err(count)?;
+            let declined =
+                || RedirectError::Rejected("the provider has declined the sign-in".to_owned());
+            let code = code.ok_or_else(declined).inspect_err(count)?;
+            let challenge = challenge(&key, redirect_url, state);
+            let identity = provider.identify(&challenge, code.expose()).await.inspect_err(count)?;
+            let removal =
+                self.0.cookie.for_redirect().set_lax("", Duration::ZERO, visit.sent.client.tls);
+            let signed_in = self.sign_in_external(provider, identity, false, visit).await?;
+            Ok(Returned { signed_in, page, removal })
+        })
     }
 }
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use coffer_types::UserName;
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_name};
 use super::mailed_codes::{IssuedCode, VERIFY_WITHIN, is_open};
@@ -49,14 +50,16 @@ pub struct Registered {
 
 impl Iam {
     /// Creates a user and an access key in one commit, if the repository offers registration.
-    pub async fn register(
+    pub fn register(
         &self,
         applicant: Applicant,
         sent: Sent,
-    ) -> Result<Registered, RegistrationError> {
-        let hash =
-            self.0.hash_new(sent.client.address, &applicant.name, &applicant.password).await?;
-        self.0.in_order(move |people| people.store_applicant(applicant, hash, sent)).await
+    ) -> BoxFuture<'_, Result<Registered, RegistrationError>> {
+        Box::pin(async move {
+            let hash =
+                self.0.hash_new(sent.client.address, &applicant.name, &applicant.password).await?;
+            self.0.in_order(move |people| people.store_applicant(applicant, hash, sent)).await
+        })
     }
 }
 

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use coffer_types::{AccountId, PolicyName, Timestamp, UserId};
+use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
@@ -73,28 +74,28 @@ impl Iam {
     }
 
     /// Creates a role.
-    pub async fn create_role(
+    pub fn create_role(
         &self,
         create: Authorized<action::CreateRole, RoleOf>,
         new: NewRole,
-    ) -> Result<Arc<Role>, PeopleError> {
+    ) -> BoxFuture<'_, Result<Arc<Role>, PeopleError>> {
         let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let role = people.add_role(&mut draft, &create, new)?;
             people.commit(&create, draft, Target::Role(&role.name)).await?;
             Ok(role)
         };
-        self.0.in_order(change).await
+        self.0.in_order(change)
     }
 
     /// Applies all edits or none. Each needs the permission for its own action. `seen` is the time
     /// of the last change that the caller knows.
-    pub async fn edit_role<A: Action + Send + Sync + 'static>(
+    pub fn edit_role<A: Action + Send + Sync + 'static>(
         &self,
         proof: Authorized<A, RoleOf>,
         edits: Vec<RoleEdit>,
         seen: Option<Timestamp>,
-    ) -> Result<Arc<Role>, PeopleError> {
+    ) -> BoxFuture<'_, Result<Arc<Role>, PeopleError>> {
         let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let old = find(&draft.directory, proof.input())?;
@@ -111,14 +112,14 @@ impl Iam {
             people.commit(&proof, draft, Target::Role(&role.name)).await?;
             Ok(role)
         };
-        self.0.in_order(change).await
+        self.0.in_order(change)
     }
 
     /// Deletes a role, which ends its sessions.
-    pub async fn delete_role(
+    pub fn delete_role(
         &self,
         delete: Authorized<action::DeleteRole, RoleOf>,
-    ) -> Result<(), PeopleError> {
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
         let change = move |people: Arc<Inner>| async move {
             let mut draft = people.draft();
             let role = find(&draft.directory, delete.input())?;
@@ -126,7 +127,7 @@ impl Iam {
             draft.use_reserve();
             people.commit(&delete, draft, Target::Role(&role.name)).await
         };
-        self.0.in_order(change).await
+        self.0.in_order(change)
     }
 }
 

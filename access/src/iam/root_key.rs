@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::AccessKeyId;
+use futures::future::BoxFuture;
 
 use super::draft::next;
 use super::rotation::OVERLAP_MAX;
@@ -18,18 +19,20 @@ use crate::{
 
 impl Iam {
     /// Makes `given`, or a generated key, the root key. The old one works for `overlap`.
-    pub async fn rotate_root_key(
+    pub fn rotate_root_key(
         &self,
         rotate: Authorized<action::RotateRootKey, Server>,
         given: Option<Credentials>,
         overlap: Duration,
-    ) -> Result<Rotation, PeopleError> {
-        if overlap > OVERLAP_MAX {
-            return Err(PeopleError::Overlap);
-        }
-        let new = given.unwrap_or_else(|| Credentials::generate(&*self.0.world.rand));
-        new.check().map_err(|error| PeopleError::Invalid(error.to_string()))?;
-        self.0.in_order(move |people| people.replace_root_key(rotate, new, overlap)).await
+    ) -> BoxFuture<'_, Result<Rotation, PeopleError>> {
+        Box::pin(async move {
+            if overlap > OVERLAP_MAX {
+                return Err(PeopleError::Overlap);
+            }
+            let new = given.unwrap_or_else(|| Credentials::generate(&*self.0.world.rand));
+            new.check().map_err(|error| PeopleError::Invalid(error.to_string()))?;
+            self.0.in_order(move |people| people.replace_root_key(rotate, new, overlap)).await
+        })
     }
 }
 

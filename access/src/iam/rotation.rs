@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 
 use super::draft::next;
 use super::key::{check_within, find};
@@ -26,15 +27,17 @@ pub struct Rotation {
 
 impl Iam {
     /// Rotates a key in one commit. The caller also has to be allowed to update it.
-    pub async fn rotate_access_key(
+    pub fn rotate_access_key(
         &self,
         rotate: Authorized<action::CreateAccessKey, KeyOf>,
         overlap: Duration,
-    ) -> Result<Rotation, PeopleError> {
-        if overlap > OVERLAP_MAX {
-            return Err(PeopleError::Overlap);
-        }
-        self.0.in_order(move |people| people.rotate_key(rotate, overlap)).await
+    ) -> BoxFuture<'_, Result<Rotation, PeopleError>> {
+        Box::pin(async move {
+            if overlap > OVERLAP_MAX {
+                return Err(PeopleError::Overlap);
+            }
+            self.0.in_order(move |people| people.rotate_key(rotate, overlap)).await
+        })
     }
 }
 

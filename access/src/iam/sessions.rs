@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 
 use super::{Iam, Inner, Missing, PeopleError, SignInError, SignedIn, Visit, token};
 use crate::directory::Directory;
@@ -64,10 +64,16 @@ impl Iam {
 
     /// Ends a session. Returns the `Set-Cookie` that removes its cookie. It can fail only in a
     /// cluster, where the other nodes accept the session until its end is committed.
-    pub async fn sign_out(&self, session: &SessionId, sent: &Sent) -> Result<String, PeopleError> {
-        let (id, from) = (session.clone(), sent.clone());
-        self.0.in_order(move |people| people.end(id, from)).await?;
-        Ok(self.0.cookie.remove(sent.client.tls))
+    pub fn sign_out<'a>(
+        &'a self,
+        session: &'a SessionId,
+        sent: &'a Sent,
+    ) -> BoxFuture<'a, Result<String, PeopleError>> {
+        Box::pin(async move {
+            let (id, from) = (session.clone(), sent.clone());
+            self.0.in_order(move |people| people.end(id, from)).await?;
+            Ok(self.0.cookie.remove(sent.client.tls))
+        })
     }
 
     /// The sessions of an account, the last used first.
@@ -93,11 +99,11 @@ impl Iam {
     /// Ends a session. The next request with its cookie is refused, even if this fails: then a
     /// restart would bring the session back, unless it is ended again before. In a cluster, a
     /// failure leaves the session as it was.
-    pub async fn revoke_session(
+    pub fn revoke_session(
         &self,
         revoke: Authorized<action::RevokeSession, SessionOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.revoke(revoke)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.revoke(revoke))
     }
 }
 

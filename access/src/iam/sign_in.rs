@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::SessionId;
+use futures::future::BoxFuture;
 
 use super::{Iam, Inner, SignInError, token};
 use crate::model::identity::User;
@@ -49,41 +50,47 @@ pub struct SignedIn {
 
 impl Iam {
     /// Signs in by a name and a password, or by an access key and its secret.
-    pub async fn sign_in(
-        &self,
-        name: &str,
-        factors: impl Into<Factors>,
+    pub fn sign_in<'a>(
+        &'a self,
+        name: &'a str,
+        factors: Factors,
         stay: bool,
         visit: Visit,
-    ) -> Result<SignedIn, SignInError> {
-        let found = self.identify(name, factors.into(), &visit.sent).await?;
-        self.0.begin(found, stay, visit).await
+    ) -> BoxFuture<'a, Result<SignedIn, SignInError>> {
+        Box::pin(async move {
+            let found = self.identify(name, factors, &visit.sent).await?;
+            self.0.begin(found, stay, visit).await
+        })
     }
 
     /// Who has this name and this password, or this access key and this secret. No session begins.
-    pub async fn identify(
-        &self,
-        name: &str,
+    pub fn identify<'a>(
+        &'a self,
+        name: &'a str,
         factors: Factors,
-        sent: &Sent,
-    ) -> Result<Principal, SignInError> {
-        let (people, name) = (&self.0, name.trim());
-        people.attempt(name, sent, people.identify(name, factors, sent)).await
+        sent: &'a Sent,
+    ) -> BoxFuture<'a, Result<Principal, SignInError>> {
+        Box::pin(async move {
+            let (people, name) = (&self.0, name.trim());
+            people.attempt(name, sent, people.identify(name, factors, sent)).await
+        })
     }
 
     /// Signs in by the secret of a link, which is used up.
-    pub async fn sign_in_by_link(
-        &self,
-        secret: &str,
+    pub fn sign_in_by_link<'a>(
+        &'a self,
+        secret: &'a str,
         visit: Visit,
-    ) -> Result<SignedIn, SignInError> {
-        let id = token::id_of(secret).ok_or(SignInError::LinkOver)?;
-        let request = visit.sent.id;
-        let principal = self.0.in_order(move |people| people.use_up(id, request)).await;
-        let principal = principal.inspect_err(|why| {
-            self.0.access.count_failed_authentication(&visit.sent, "", &why.to_string());
-        })?;
-        self.0.begin(principal, false, visit).await
+    ) -> BoxFuture<'a, Result<SignedIn, SignInError>> {
+        Box::pin(async move {
+            let id = token::id_of(secret).ok_or(SignInError::LinkOver)?;
+            let request = visit.sent.id;
+            let principal = self.0.in_order(move |people| people.use_up(id, request)).await;
+            let principal = principal.inspect_err(|why| {
+                self.0.access.count_failed_authentication(&visit.sent, "", &why.to_string());
+            })?;
+            self.0.begin(principal, false, visit).await
+        })
     }
 }
 

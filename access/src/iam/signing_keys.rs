@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{AuditTopic, Timestamp};
+use futures::future::BoxFuture;
 
 use super::rotation::OVERLAP_MAX;
 use super::target::Target;
@@ -27,36 +28,41 @@ impl Iam {
     }
 
     /// Creates a key for new tokens. All existing tokens expire after `overlap` at the latest.
-    pub async fn rotate_signing_key(
+    pub fn rotate_signing_key(
         &self,
         rotate: Authorized<action::RotateSigningKey, Server>,
         overlap: Duration,
-    ) -> Result<Vec<SigningKey>, PeopleError> {
-        if overlap > OVERLAP_MAX {
-            return Err(PeopleError::Overlap);
-        }
-        let change = move |people: Arc<Inner>| async move {
-            let mut draft = people.draft();
-            let now = people.now();
-            let deadline = now.plus(overlap);
-            for old in Arc::clone(&draft.directory.signing_keys).values() {
-                let retires = old.retires.map_or(deadline, |earlier| earlier.min(deadline));
-                if now < retires {
-                    draft.put_signing_key(SigningKey { retires: Some(retires), ..old.clone() });
-                } else {
-                    draft.remove_signing_key(&old.id);
+    ) -> BoxFuture<'_, Result<Vec<SigningKey>, PeopleError>> {
+        Box::pin(async move {
+            if overlap > OVERLAP_MAX {
+                return Err(PeopleError::Overlap);
+            }
+            let change = move |people: Arc<Inner>| async move {
+                let mut draft = people.draft();
+                let now = people.now();
+                let deadline = now.plus(overlap);
+                for old in Arc::clone(&draft.directory.signing_keys).values() {
+                    let retires = old.retires.map_or(deadline, |earlier| earlier.min(deadline));
+                    if now < retires {
+                        draft.put_signing_key(SigningKey { retires: Some(retires), ..old.clone() });
+                    } else {
+                        draft.remove_signing_key(&old.id);
+                    }
                 }
-            }
-            if draft.directory.signing_keys.len() > RETIRING_MAX {
-                return Err(PeopleError::TooMany("signing keys in their overlap", RETIRING_MAX));
-            }
-            draft.put_signing_key(SigningKey::generate(&*people.world.rand, now));
-            draft.use_reserve();
-            let keys = working(&draft.directory, now);
-            people.commit(&rotate, draft, Target::SigningKeys).await?;
-            Ok(keys)
-        };
-        self.0.in_order(change).await
+                if draft.directory.signing_keys.len() > RETIRING_MAX {
+                    return Err(PeopleError::TooMany(
+                        "signing keys in their overlap",
+                        RETIRING_MAX,
+                    ));
+                }
+                draft.put_signing_key(SigningKey::generate(&*people.world.rand, now));
+                draft.use_reserve();
+                let keys = working(&draft.directory, now);
+                people.commit(&rotate, draft, Target::SigningKeys).await?;
+                Ok(keys)
+            };
+            self.0.in_order(change).await
+        })
     }
 }
 

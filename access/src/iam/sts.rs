@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::target::date;
 use super::{Iam, Inner, PeopleError};
@@ -32,76 +33,80 @@ pub(super) struct NewSession {
 
 impl Iam {
     /// Issues a key that acts as a role, if the role trusts the caller.
-    pub async fn assume_role(
-        &self,
-        caller: &Principal,
-        sent: &Sent,
-        headers: &ApiHeaders,
+    pub fn assume_role<'a>(
+        &'a self,
+        caller: &'a Principal,
+        sent: &'a Sent,
+        headers: &'a ApiHeaders,
         request: AssumeRole,
-    ) -> Result<Arc<TemporaryKey>, PeopleError> {
-        check_request(&request)?;
-        let (number, name) = parse_arn(&request.role_arn)?;
-        let access = &self.0.access;
-        let directory = access.snapshot();
-        let action = action::AssumeRole.name();
-        let account = access.account_numbered(number);
-        let resource =
-            account.map_or(Resource::Service, |id| Resource::Identity(id, Identity::Role(&name)));
-        let deny = |cause| {
-            access.count_refusal(caller, sent, action, resource, cause);
-            // The caller does not learn whether the role exists.
-            ActionDenied { action, cause: Denied::NotAllowed }
-        };
-        let role = account.and_then(|id| directory.roles.get(&(id, name.clone())));
-        let role = role.ok_or_else(|| deny(Denied::NotAllowed))?;
-        directory.may_assume(caller, (sent, headers), role, &request).map_err(deny)?;
+    ) -> BoxFuture<'a, Result<Arc<TemporaryKey>, PeopleError>> {
+        Box::pin(async move {
+            check_request(&request)?;
+            let (number, name) = parse_arn(&request.role_arn)?;
+            let access = &self.0.access;
+            let directory = access.snapshot();
+            let action = action::AssumeRole.name();
+            let account = access.account_numbered(number);
+            let resource = account
+                .map_or(Resource::Service, |id| Resource::Identity(id, Identity::Role(&name)));
+            let deny = |cause| {
+                access.count_refusal(caller, sent, action, resource, cause);
+                // The caller does not learn whether the role exists.
+                ActionDenied { action, cause: Denied::NotAllowed }
+            };
+            let role = account.and_then(|id| directory.roles.get(&(id, name.clone())));
+            let role = role.ok_or_else(|| deny(Denied::NotAllowed))?;
+            directory.may_assume(caller, (sent, headers), role, &request).map_err(deny)?;
 
-        let mut roles = match caller {
-            Principal::Temporary(key) => key.roles.clone(),
-            _ => Vec::new(),
-        };
-        if roles.len() >= CHAIN_MAX {
-            return Err(PeopleError::TooMany("roles assumed one from another", CHAIN_MAX));
-        }
-        let longest = if roles.is_empty() { role.max_session_seconds.into() } else { HOUR };
-        let seconds = check_duration(request.duration_seconds.unwrap_or(HOUR), longest)?;
-        roles.push(RoleSession {
-            id: role.id.clone(),
-            name: role.name.clone(),
-            session_name: request.session_name,
-            generation: role.generation,
-        });
-        let entry = access.entry_of(AuditTopic::Sessions, caller, sent, action, resource);
-        let web_issuer = match caller {
-            Principal::Temporary(key) => key.web_issuer.clone(),
-            _ => None,
-        };
-        let session = NewSession { seconds, roles, policy: request.policy, web_issuer, entry };
-        self.0.issue_session(caller, sent, session).await
+            let mut roles = match caller {
+                Principal::Temporary(key) => key.roles.clone(),
+                _ => Vec::new(),
+            };
+            if roles.len() >= CHAIN_MAX {
+                return Err(PeopleError::TooMany("roles assumed one from another", CHAIN_MAX));
+            }
+            let longest = if roles.is_empty() { role.max_session_seconds.into() } else { HOUR };
+            let seconds = check_duration(request.duration_seconds.unwrap_or(HOUR), longest)?;
+            roles.push(RoleSession {
+                id: role.id.clone(),
+                name: role.name.clone(),
+                session_name: request.session_name,
+                generation: role.generation,
+            });
+            let entry = access.entry_of(AuditTopic::Sessions, caller, sent, action, resource);
+            let web_issuer = match caller {
+                Principal::Temporary(key) => key.web_issuer.clone(),
+                _ => None,
+            };
+            let session = NewSession { seconds, roles, policy: request.policy, web_issuer, entry };
+            self.0.issue_session(caller, sent, session).await
+        })
     }
 
     /// Issues a key with the caller's own permissions. As on AWS, that needs no permission.
-    pub async fn session_token(
-        &self,
-        caller: &Principal,
-        sent: &Sent,
+    pub fn session_token<'a>(
+        &'a self,
+        caller: &'a Principal,
+        sent: &'a Sent,
         duration_seconds: Option<u64>,
-    ) -> Result<Arc<TemporaryKey>, PeopleError> {
-        let action = "sts:GetSessionToken";
-        let access = &self.0.access;
-        let Principal::Holder(key) = caller else {
-            access.count_refusal(caller, sent, action, Resource::Service, Denied::Temporary);
-            return Err(ActionDenied { action, cause: Denied::Temporary }.into());
-        };
-        let seconds = check_duration(duration_seconds.unwrap_or(12 * HOUR), 36 * HOUR)?;
-        let seconds = if key.user.is_some() { seconds } else { seconds.min(HOUR) };
-        let entry = Entry {
-            target: format!("key/{}", key.id),
-            ..access.entry_of(AuditTopic::Sessions, caller, sent, action, Resource::Service)
-        };
-        let session =
-            NewSession { seconds, roles: Vec::new(), policy: None, web_issuer: None, entry };
-        self.0.issue_session(caller, sent, session).await
+    ) -> BoxFuture<'a, Result<Arc<TemporaryKey>, PeopleError>> {
+        Box::pin(async move {
+            let action = "sts:GetSessionToken";
+            let access = &self.0.access;
+            let Principal::Holder(key) = caller else {
+                access.count_refusal(caller, sent, action, Resource::Service, Denied::Temporary);
+                return Err(ActionDenied { action, cause: Denied::Temporary }.into());
+            };
+            let seconds = check_duration(duration_seconds.unwrap_or(12 * HOUR), 36 * HOUR)?;
+            let seconds = if key.user.is_some() { seconds } else { seconds.min(HOUR) };
+            let entry = Entry {
+                target: format!("key/{}", key.id),
+                ..access.entry_of(AuditTopic::Sessions, caller, sent, action, Resource::Service)
+            };
+            let session =
+                NewSession { seconds, roles: Vec::new(), policy: None, web_issuer: None, entry };
+            self.0.issue_session(caller, sent, session).await
+        })
     }
 }
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::draft::next;
 use super::{Factors, Iam, Inner, PeopleError, SignInError, user};
@@ -15,30 +16,32 @@ use crate::{Authorized, Secret};
 
 impl Iam {
     /// Generates a secret, and returns it in base 32. It has no effect until it is confirmed.
-    pub async fn enroll_totp(
+    pub fn enroll_totp(
         &self,
         own: Authorized<ChangePassword, UserOf>,
         password: Secret,
-    ) -> Result<Secret, PeopleError> {
-        check_not_enabled(user::find(&self.0.access.snapshot(), own.input())?)?;
-        self.0.reauthenticate(&own, password.into()).await?;
-        let enroll = move |people: Arc<Inner>| async move {
-            let user = User::clone(user::find(&people.access.snapshot(), own.input())?);
-            check_not_enabled(&user)?;
-            let totp = Totp::generate(&*people.world.rand);
-            let key = totp.setup_key();
-            people.save_user(User { totp: Some(totp), ..user }).await?;
-            Ok(key)
-        };
-        self.0.in_order(enroll).await
+    ) -> BoxFuture<'_, Result<Secret, PeopleError>> {
+        Box::pin(async move {
+            check_not_enabled(user::find(&self.0.access.snapshot(), own.input())?)?;
+            self.0.reauthenticate(&own, password.into()).await?;
+            let enroll = move |people: Arc<Inner>| async move {
+                let user = User::clone(user::find(&people.access.snapshot(), own.input())?);
+                check_not_enabled(&user)?;
+                let totp = Totp::generate(&*people.world.rand);
+                let key = totp.setup_key();
+                people.save_user(User { totp: Some(totp), ..user }).await?;
+                Ok(key)
+            };
+            self.0.in_order(enroll).await
+        })
     }
 
     /// Turns the second factor on, and ends the user's other sessions, which began without it.
-    pub async fn confirm_totp(
+    pub fn confirm_totp(
         &self,
         own: Authorized<ChangePassword, UserOf>,
         code: Secret,
-    ) -> Result<(), PeopleError> {
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
         let confirm = move |people: Arc<Inner>| async move {
             let user = User::clone(user::find(&people.access.snapshot(), own.input())?);
             check_not_enabled(&user)?;
@@ -47,26 +50,28 @@ impl Iam {
             totp.is_confirmed = true;
             people.store_totp(&own, user, Some(totp)).await
         };
-        self.0.in_order(confirm).await
+        self.0.in_order(confirm)
     }
 
     /// Turns the caller's second factor off. A session alone is not enough for that.
-    pub async fn disable_totp(
+    pub fn disable_totp(
         &self,
         own: Authorized<ChangePassword, UserOf>,
         factors: Factors,
-    ) -> Result<(), PeopleError> {
-        self.0.reauthenticate(&own, factors).await?;
-        self.0.in_order(move |people| people.remove_totp(own)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        Box::pin(async move {
+            self.0.reauthenticate(&own, factors).await?;
+            self.0.in_order(move |people| people.remove_totp(own)).await
+        })
     }
 
     /// Removes the second factor of a user who has lost it. The lost device may be signed in, so
     /// the user's sessions end.
-    pub async fn reset_totp(
+    pub fn reset_totp(
         &self,
         reset: Authorized<DeactivateMfaDevice, UserOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_totp(reset)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_totp(reset))
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName};
+use futures::future::BoxFuture;
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
@@ -92,37 +93,39 @@ impl Iam {
     }
 
     /// Creates a user, with the generated policy and the access key in the same commit.
-    pub async fn create_user(
+    pub fn create_user(
         &self,
         create: Authorized<action::CreateUser, NewUser>,
-    ) -> Result<CreatedUser, PeopleError> {
-        let people = &self.0;
-        let NewUser { name, password, .. } = create.input();
-        // Checked again below. Here it saves the work of hashing the password.
-        people.check_name_free(name)?;
-        let by = create.sent().client.address;
-        let password = match password {
-            None => None,
-            Some(password) => Some(people.hash_new(by, name, password).await?),
-        };
-        people.in_order(move |people| people.store_user(create, password, None)).await
+    ) -> BoxFuture<'_, Result<CreatedUser, PeopleError>> {
+        Box::pin(async move {
+            let people = &self.0;
+            let NewUser { name, password, .. } = create.input();
+            // Checked again below. Here it saves the work of hashing the password.
+            people.check_name_free(name)?;
+            let by = create.sent().client.address;
+            let password = match password {
+                None => None,
+                Some(password) => Some(people.hash_new(by, name, password).await?),
+            };
+            people.in_order(move |people| people.store_user(create, password, None)).await
+        })
     }
 
     /// Changes a user's status and permissions.
-    pub async fn change_user(
+    pub fn change_user(
         &self,
         update: Authorized<action::UpdateUser, UserOf>,
         change: UserChange,
-    ) -> Result<UserInfo, PeopleError> {
-        self.0.in_order(move |people| people.store_change(update, change)).await
+    ) -> BoxFuture<'_, Result<UserInfo, PeopleError>> {
+        self.0.in_order(move |people| people.store_change(update, change))
     }
 
     /// Deletes a user, with all keys and sessions.
-    pub async fn delete_user(
+    pub fn delete_user(
         &self,
         delete: Authorized<action::DeleteUser, UserOf>,
-    ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_user(delete)).await
+    ) -> BoxFuture<'_, Result<(), PeopleError>> {
+        self.0.in_order(move |people| people.remove_user(delete))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::{AccountId, AuditTopic};
+use futures::future::BoxFuture;
 
 use super::sts::{HOUR, NewSession, check_duration, check_request, parse_arn};
 use super::{Iam, PeopleError};
@@ -25,71 +26,77 @@ impl Access {
     }
 
     /// Verifies a token, and counts a failure in the audit log.
-    pub async fn authenticate_web_identity(
-        &self,
-        token: &str,
-        sent: &Sent,
-    ) -> Result<WebIdentity, WebTokenError> {
-        let result = match self.web_issuers() {
-            // SDKs send the token file as it is.
-            Some(issuers) => {
-                issuers.verify(token.trim_start_matches('\u{feff}').trim(), sent.time).await
-            }
-            None => Err(WebTokenError::Invalid(
-                "this server accepts no issuer: set web_identity.issuers".to_owned(),
-            )),
-        };
-        result.inspect_err(|error| self.count_failed_authentication(sent, "", &error.to_string()))
+    pub fn authenticate_web_identity<'a>(
+        &'a self,
+        token: &'a str,
+        sent: &'a Sent,
+    ) -> BoxFuture<'a, Result<WebIdentity, WebTokenError>> {
+        Box::pin(async move {
+            let result = match self.web_issuers() {
+                // SDKs send the token file as it is.
+                Some(issuers) => {
+                    issuers.verify(token.trim_start_matches('\u{feff}').trim(), sent.time).await
+                }
+                None => Err(WebTokenError::Invalid(
+                    "this server accepts no issuer: set web_identity.issuers".to_owned(),
+                )),
+            };
+            result
+                .inspect_err(|error| self.count_failed_authentication(sent, "", &error.to_string()))
+        })
     }
 }
 
 impl Iam {
     /// Issues a key that acts as a role, if the role trusts the identity.
-    pub async fn assume_role_with_web_identity(
-        &self,
-        identity: &WebIdentity,
-        sent: &Sent,
-        headers: &ApiHeaders,
+    pub fn assume_role_with_web_identity<'a>(
+        &'a self,
+        identity: &'a WebIdentity,
+        sent: &'a Sent,
+        headers: &'a ApiHeaders,
         request: AssumeRole,
-    ) -> Result<Arc<TemporaryKey>, PeopleError> {
-        check_request(&request)?;
-        let (number, name) = parse_arn(&request.role_arn)?;
-        let access = &self.0.access;
-        let directory = access.snapshot();
-        let account = access.account_numbered(number);
-        let resource =
-            account.map_or(Resource::Service, |id| Resource::Identity(id, Identity::Role(&name)));
-        let entry = |topic| Entry {
-            after: properties([
-                ("issuer", identity.issuer.clone()),
-                ("subject", identity.subject.clone()),
-            ]),
-            ..access.entry_of(topic, &Principal::Anonymous, sent, WEB_IDENTITY_ACTION, resource)
-        };
-        // The caller does not learn whether the role exists.
-        let role = account
-            .and_then(|id| directory.roles.get(&(id, name.clone())))
-            .filter(|role| directory.trusts_web_identity(role, identity, sent, headers, &request));
-        let Some(role) = role else {
-            let cause = Denied::NotAllowed;
-            let refused = Some(cause.to_string());
-            access.tally.count(sent.time, Entry { refused, ..entry(AuditTopic::Refusals) });
-            return Err(ActionDenied { action: WEB_IDENTITY_ACTION, cause }.into());
-        };
-        let seconds = request.duration_seconds.unwrap_or(HOUR);
-        let session = NewSession {
-            seconds: check_duration(seconds, role.max_session_seconds.into())?,
-            roles: vec![RoleSession {
-                id: role.id.clone(),
-                name: role.name.clone(),
-                session_name: request.session_name,
-                generation: role.generation,
-            }],
-            policy: request.policy,
-            web_issuer: Some(identity.issuer.clone()),
-            entry: entry(AuditTopic::Sessions),
-        };
-        self.0.issue_session(&Principal::Anonymous, sent, session).await
+    ) -> BoxFuture<'a, Result<Arc<TemporaryKey>, PeopleError>> {
+        Box::pin(async move {
+            check_request(&request)?;
+            let (number, name) = parse_arn(&request.role_arn)?;
+            let access = &self.0.access;
+            let directory = access.snapshot();
+            let account = access.account_numbered(number);
+            let resource = account
+                .map_or(Resource::Service, |id| Resource::Identity(id, Identity::Role(&name)));
+            let entry = |topic| Entry {
+                after: properties([
+                    ("issuer", identity.issuer.clone()),
+                    ("subject", identity.subject.clone()),
+                ]),
+                ..access.entry_of(topic, &Principal::Anonymous, sent, WEB_IDENTITY_ACTION, resource)
+            };
+            // The caller does not learn whether the role exists.
+            let role =
+                account.and_then(|id| directory.roles.get(&(id, name.clone()))).filter(|role| {
+                    directory.trusts_web_identity(role, identity, sent, headers, &request)
+                });
+            let Some(role) = role else {
+                let cause = Denied::NotAllowed;
+                let refused = Some(cause.to_string());
+                access.tally.count(sent.time, Entry { refused, ..entry(AuditTopic::Refusals) });
+                return Err(ActionDenied { action: WEB_IDENTITY_ACTION, cause }.into());
+            };
+            let seconds = request.duration_seconds.unwrap_or(HOUR);
+            let session = NewSession {
+                seconds: check_duration(seconds, role.max_session_seconds.into())?,
+                roles: vec![RoleSession {
+                    id: role.id.clone(),
+                    name: role.name.clone(),
+                    session_name: request.session_name,
+                    generation: role.generation,
+                }],
+                policy: request.policy,
+                web_issuer: Some(identity.issuer.clone()),
+                entry: entry(AuditTopic::Sessions),
+            };
+            self.0.issue_session(&Principal::Anonymous, sent, session).await
+        })
     }
 }
 

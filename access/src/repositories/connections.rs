@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::engine::Asker;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::{Repositories, RepositoryError};
 use crate::action::{AdministerRepository, ApproveUpstream};
@@ -16,35 +17,39 @@ use crate::{Access, Authorized, Server, documents};
 
 impl Repositories {
     /// Changes the connections of the repository of this proof.
-    pub async fn change_connections(
+    pub fn change_connections(
         &self,
         proof: Authorized<AdministerRepository, PackageOf>,
         change: ConnectionChange,
-    ) -> Result<(), RepositoryError> {
-        let repository = Arc::clone(&proof.input().repository);
-        let (asker, entry) =
-            (proof.asker(), self.changes.access.entry(AuditTopic::Buckets, &proof));
-        let edit = move |connections: &mut RepositoryConnections| connections.apply(change);
-        self.changes
-            .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
-            .await
+    ) -> BoxFuture<'_, Result<(), RepositoryError>> {
+        Box::pin(async move {
+            let repository = Arc::clone(&proof.input().repository);
+            let (asker, entry) =
+                (proof.asker(), self.changes.access.entry(AuditTopic::Buckets, &proof));
+            let edit = move |connections: &mut RepositoryConnections| connections.apply(change);
+            self.changes
+                .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
+                .await
+        })
     }
 
     /// Gives or withdraws a permission, for a repository of any account. The entry goes to the
     /// audit log of the root account.
-    pub async fn approve_connections(
+    pub fn approve_connections(
         &self,
         proof: Authorized<ApproveUpstream, Server>,
         repository: Arc<Repository>,
         approval: Approval,
-    ) -> Result<(), RepositoryError> {
-        let target = Resource::Package(&repository, None).target();
-        let entry = Entry { target, ..self.changes.access.entry(AuditTopic::Buckets, &proof) };
-        let asker = proof.asker();
-        let edit = move |connections: &mut RepositoryConnections| connections.approve(approval);
-        self.changes
-            .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
-            .await
+    ) -> BoxFuture<'_, Result<(), RepositoryError>> {
+        Box::pin(async move {
+            let target = Resource::Package(&repository, None).target();
+            let entry = Entry { target, ..self.changes.access.entry(AuditTopic::Buckets, &proof) };
+            let asker = proof.asker();
+            let edit = move |connections: &mut RepositoryConnections| connections.approve(approval);
+            self.changes
+                .run(Box::pin(self.clone().store_connections(repository, asker, entry, edit)))
+                .await
+        })
     }
 
     async fn store_connections(

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AuditTopic, BucketName, RepositoryName};
+use futures::future::BoxFuture;
 
 use crate::action::AdministerRepository;
 use crate::changes::ChangeQueue;
@@ -75,30 +76,36 @@ impl Repositories {
     }
 
     /// Stores the repository of this proof as a new one.
-    pub async fn create_repository(&self, create: Proof) -> Result<(), RepositoryError> {
-        let new = Some(Arc::clone(&create.input().repository));
-        self.changes.run(Box::pin(self.clone().store_repository(create, None, new))).await
+    pub fn create_repository(&self, create: Proof) -> BoxFuture<'_, Result<(), RepositoryError>> {
+        Box::pin(async move {
+            let new = Some(Arc::clone(&create.input().repository));
+            self.changes.run(Box::pin(self.clone().store_repository(create, None, new))).await
+        })
     }
 
     /// Gives a repository other terms, and returns it.
-    pub async fn change_repository(
+    pub fn change_repository(
         &self,
         change: Proof,
         terms: crate::RepositoryTerms,
-    ) -> Result<Arc<Repository>, RepositoryError> {
-        let old = Arc::clone(&change.input().repository);
-        let new = Arc::new(Repository { terms, ..Repository::clone(&old) });
-        let stored = Some(Arc::clone(&new));
-        self.changes
-            .run(Box::pin(self.clone().store_repository(change, Some(old), stored)))
-            .await?;
-        Ok(new)
+    ) -> BoxFuture<'_, Result<Arc<Repository>, RepositoryError>> {
+        Box::pin(async move {
+            let old = Arc::clone(&change.input().repository);
+            let new = Arc::new(Repository { terms, ..Repository::clone(&old) });
+            let stored = Some(Arc::clone(&new));
+            self.changes
+                .run(Box::pin(self.clone().store_repository(change, Some(old), stored)))
+                .await?;
+            Ok(new)
+        })
     }
 
     /// Removes a repository with its connections. Its objects stay.
-    pub async fn delete_repository(&self, delete: Proof) -> Result<(), RepositoryError> {
-        let old = Some(Arc::clone(&delete.input().repository));
-        self.changes.run(Box::pin(self.clone().store_repository(delete, old, None))).await
+    pub fn delete_repository(&self, delete: Proof) -> BoxFuture<'_, Result<(), RepositoryError>> {
+        Box::pin(async move {
+            let old = Some(Arc::clone(&delete.input().repository));
+            self.changes.run(Box::pin(self.clone().store_repository(delete, old, None))).await
+        })
     }
 
     async fn store_repository(

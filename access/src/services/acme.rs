@@ -4,6 +4,7 @@
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_types::{AccountId, AuditTopic};
+use futures::future::BoxFuture;
 use zeroize::Zeroizing;
 
 use crate::documents::{self, DocumentStore};
@@ -31,22 +32,24 @@ impl AcmeDocument {
     }
 
     /// Replaces this revision. `issued_for` has the names of a new certificate, for the audit log.
-    pub async fn write(
-        &self,
+    pub fn write<'a>(
+        &'a self,
         revision: u64,
         bytes: Zeroizing<Vec<u8>>,
-        issued_for: Option<&[String]>,
-    ) -> Result<(), DocumentError> {
-        let put = documents::write(ACME, NAME, bytes);
-        let put = PutDocument { expected_revision: Some(revision), ..put };
-        let Some(domains) = issued_for else {
-            return DocumentStore::put_document(&self.engine, put).await;
-        };
-        let action = "coffer:IssueCertificate";
-        let entry = Entry {
-            after: properties([("domains", domains.join(", "))]),
-            ..Entry::new(self.root, AuditTopic::Settings, action, "server".to_owned())
-        };
-        self.engine.commit(vec![put], &entry).await
+        issued_for: Option<&'a [String]>,
+    ) -> BoxFuture<'a, Result<(), DocumentError>> {
+        Box::pin(async move {
+            let put = documents::write(ACME, NAME, bytes);
+            let put = PutDocument { expected_revision: Some(revision), ..put };
+            let Some(domains) = issued_for else {
+                return DocumentStore::put_document(&self.engine, put).await;
+            };
+            let action = "coffer:IssueCertificate";
+            let entry = Entry {
+                after: properties([("domains", domains.join(", "))]),
+                ..Entry::new(self.root, AuditTopic::Settings, action, "server".to_owned())
+            };
+            self.engine.commit(vec![put], &entry).await
+        })
     }
 }

@@ -10,6 +10,7 @@ use coffer_storage_engine::audit::{AuditCursor, Retention};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_types::{AccountId, AuditTopic, Timestamp};
+use futures::future::BoxFuture;
 
 use crate::model::entry::{Actor, Entry, Properties, REPLACES};
 use crate::record::{self, SETTINGS};
@@ -54,6 +55,9 @@ pub struct ListedEntry {
     pub entry: Entry,
 }
 
+/// Entries, and where the next page begins.
+type Page = (Vec<ListedEntry>, Option<AuditCursor>);
+
 /// The audit of all accounts.
 pub struct Audit {
     pub(crate) engine: Engine,
@@ -79,40 +83,42 @@ impl Audit {
 
     /// A page of an account's entries, the newest first, and where the next one begins. A page may
     /// be short, or empty, and still have a next one.
-    pub async fn list(
-        &self,
-        list: &Authorized<action::ListAuditEntries, PeopleOf>,
-        filter: &AuditFilter,
+    pub fn list<'a>(
+        &'a self,
+        list: &'a Authorized<action::ListAuditEntries, PeopleOf>,
+        filter: &'a AuditFilter,
         mut after: Option<AuditCursor>,
         limit: usize,
-    ) -> Result<(Vec<ListedEntry>, Option<AuditCursor>), MetadataError> {
-        let account = list.input().0;
-        let topics = AuditTopic::ALL.into_iter().filter(|topic| filter.has(*topic));
-        let trails: Vec<_> = topics.map(|topic| record::trail(account, topic)).collect();
-        let mut page = if after.is_none() { self.pending(account, filter) } else { Vec::new() };
-        let (mut taken, mut searched) = (0, 0);
-        loop {
-            let step = self.engine.audit(&trails, after, STEP)?;
-            let is_last = step.len() < STEP;
-            for stored in step {
-                let is_full = page.len() >= limit || taken >= PAGE_BYTES;
-                if after.is_some() && (is_full || searched >= SEARCHED_BYTES) {
-                    return Ok((page, after));
+    ) -> BoxFuture<'a, Result<Page, MetadataError>> {
+        Box::pin(async move {
+            let account = list.input().0;
+            let topics = AuditTopic::ALL.into_iter().filter(|topic| filter.has(*topic));
+            let trails: Vec<_> = topics.map(|topic| record::trail(account, topic)).collect();
+            let mut page = if after.is_none() { self.pending(account, filter) } else { Vec::new() };
+            let (mut taken, mut searched) = (0, 0);
+            loop {
+                let step = self.engine.audit(&trails, after, STEP)?;
+                let is_last = step.len() < STEP;
+                for stored in step {
+                    let is_full = page.len() >= limit || taken >= PAGE_BYTES;
+                    if after.is_some() && (is_full || searched >= SEARCHED_BYTES) {
+                        return Ok((page, after));
+                    }
+                    after = Some(stored.cursor);
+                    searched += stored.bytes.len();
+                    let entry = record::decode_entry(&stored.bytes);
+                    let entry = entry.map_err(|_| MetadataError::Row { table: "audit" })?;
+                    if filter.matches(stored.time, &entry) {
+                        taken += stored.bytes.len();
+                        page.push(ListedEntry { cursor: after, time: stored.time, entry });
+                    }
                 }
-                after = Some(stored.cursor);
-                searched += stored.bytes.len();
-                let entry = record::decode_entry(&stored.bytes);
-                let entry = entry.map_err(|_| MetadataError::Row { table: "audit" })?;
-                if filter.matches(stored.time, &entry) {
-                    taken += stored.bytes.len();
-                    page.push(ListedEntry { cursor: after, time: stored.time, entry });
+                if is_last {
+                    return Ok((page, None));
                 }
+                pace::give_way().await;
             }
-            if is_last {
-                return Ok((page, None));
-            }
-            pace::give_way().await;
-        }
+        })
     }
 
     fn pending(&self, account: AccountId, filter: &AuditFilter) -> Vec<ListedEntry> {
@@ -125,40 +131,49 @@ impl Audit {
     /// Removes what is too old or too much, and writes what was counted. Call it once a minute, and
     /// before the store closes. What cannot be written stays counted. In a cluster, the leader
     /// removes, and each node writes its own counts.
-    pub async fn upkeep(&self) -> Result<(), DocumentError> {
-        let _alone = self.writing.lock().await;
-        let trim = self.engine.trim_audit_with_grace(self.keep, self.grace);
-        self.access.if_leader(trim).await.transpose()?;
-        for (_, entry) in self.access.tally.pending() {
-            self.engine.commit(Vec::new(), &entry).await?;
-            self.access.tally.written(&entry);
-        }
-        Ok(())
+    pub fn upkeep(&self) -> BoxFuture<'_, Result<(), DocumentError>> {
+        Box::pin(async move {
+            let _alone = self.writing.lock().await;
+            let trim = self.engine.trim_audit_with_grace(self.keep, self.grace);
+            self.access.if_leader(trim).await.transpose()?;
+            for (_, entry) in self.access.tally.pending() {
+                self.engine.commit(Vec::new(), &entry).await?;
+                self.access.tally.written(&entry);
+            }
+            Ok(())
+        })
     }
 
     /// Records how the settings of this start differ from those of the last one, if they do. No
     /// value may be a secret.
-    pub async fn note_settings(
+    pub fn note_settings(
         &self,
         root: AccountId,
         now: Properties,
-    ) -> Result<(), DocumentError> {
-        let last = self.engine.document(SETTINGS, LAST_START)?;
-        let last = last.and_then(|last| record::decode_settings(&last.bytes).ok());
-        let last = last.unwrap_or_default();
-        if last == now {
-            return Ok(());
-        }
-        let only_in = |these: &Properties, others: &Properties| {
-            these.iter().filter(|one| !others.contains(one)).cloned().collect()
-        };
-        let entry = Entry {
-            before: only_in(&last, &now),
-            after: only_in(&now, &last),
-            ..Entry::new(root, AuditTopic::Settings, "coffer:ChangeSettings", "server".to_owned())
-        };
-        let put = documents::write(SETTINGS, LAST_START, record::encode_settings(&now));
-        self.engine.commit(vec![put], &entry).await
+    ) -> BoxFuture<'_, Result<(), DocumentError>> {
+        Box::pin(async move {
+            let last = self.engine.document(SETTINGS, LAST_START)?;
+            let last = last.and_then(|last| record::decode_settings(&last.bytes).ok());
+            let last = last.unwrap_or_default();
+            if last == now {
+                return Ok(());
+            }
+            let only_in = |these: &Properties, others: &Properties| {
+                these.iter().filter(|one| !others.contains(one)).cloned().collect()
+            };
+            let entry = Entry {
+                before: only_in(&last, &now),
+                after: only_in(&now, &last),
+                ..Entry::new(
+                    root,
+                    AuditTopic::Settings,
+                    "coffer:ChangeSettings",
+                    "server".to_owned(),
+                )
+            };
+            let put = documents::write(SETTINGS, LAST_START, record::encode_settings(&now));
+            self.engine.commit(vec![put], &entry).await
+        })
     }
 }
 

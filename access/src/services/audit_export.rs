@@ -10,6 +10,7 @@ use coffer_storage_engine::audit::{AuditStream, StoredEntry};
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use crate::record::audit_file::{AUDIT_HEAD, decode_head, encode_head};
 use crate::services::audit::{Audit, ListedEntry};
@@ -119,24 +120,31 @@ fn read(name: &str, stream: &AuditStream, number: u64) -> Result<Option<Unwritte
 }
 
 /// Reads this node's head. In a cluster, this waits until the node has caught up.
-pub async fn load_head(engine: &Engine) -> Result<ChainHead, DocumentError> {
-    engine.barrier().await?;
-    let stored = engine.document(AUDIT_HEAD, &engine.node_id().to_string())?;
-    Ok(stored.as_ref().map(decode).transpose()?.unwrap_or_default())
+pub fn load_head(engine: &Engine) -> BoxFuture<'_, Result<ChainHead, DocumentError>> {
+    Box::pin(async move {
+        engine.barrier().await?;
+        let stored = engine.document(AUDIT_HEAD, &engine.node_id().to_string())?;
+        Ok(stored.as_ref().map(decode).transpose()?.unwrap_or_default())
+    })
 }
 
 /// Stores this node's head. Its line must be durable.
-pub async fn save_head(engine: &Engine, head: &ChainHead) -> Result<(), DocumentError> {
-    let node = engine.node_id().to_string();
-    // Only this node writes the document. The condition keeps an attempt that has timed out from
-    // overwriting a later one.
-    let revision = engine.document(AUDIT_HEAD, &node)?.map_or(0, |stored| stored.revision);
-    let put = PutDocument {
-        expected_revision: Some(revision),
-        ..documents::write(AUDIT_HEAD, node, encode_head(head))
-    };
-    // Deletions on a full drive are audited too.
-    DocumentStore::put_document(&Engine::urgent(engine), put).await
+pub fn save_head<'a>(
+    engine: &'a Engine,
+    head: &'a ChainHead,
+) -> BoxFuture<'a, Result<(), DocumentError>> {
+    Box::pin(async move {
+        let node = engine.node_id().to_string();
+        // Only this node writes the document. The condition keeps an attempt that has timed out from
+        // overwriting a later one.
+        let revision = engine.document(AUDIT_HEAD, &node)?.map_or(0, |stored| stored.revision);
+        let put = PutDocument {
+            expected_revision: Some(revision),
+            ..documents::write(AUDIT_HEAD, node, encode_head(head))
+        };
+        // Deletions on a full drive are audited too.
+        DocumentStore::put_document(&Engine::urgent(engine), put).await
+    })
 }
 
 fn decode(stored: &Document) -> Result<ChainHead, MetadataError> {

@@ -13,6 +13,7 @@ use coffer_storage_engine::bucket::{
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketId, BucketName, Timestamp};
+use futures::future::BoxFuture;
 
 use crate::action::{self, Action};
 use crate::directory::each;
@@ -33,11 +34,17 @@ impl LastBackup {
     }
 
     /// Remembers it for later starts.
-    pub async fn store(self, engine: &Engine, target: &str) -> Result<(), DocumentError> {
-        engine
-            .put_document(documents::write(BACKUP, target, record::encode_last(self)))
-            .await
-            .map(drop)
+    pub fn store<'a>(
+        self,
+        engine: &'a Engine,
+        target: &'a str,
+    ) -> BoxFuture<'a, Result<(), DocumentError>> {
+        Box::pin(async move {
+            engine
+                .put_document(documents::write(BACKUP, target, record::encode_last(self)))
+                .await
+                .map(drop)
+        })
     }
 }
 
@@ -67,19 +74,24 @@ impl BackupBook {
     }
 
     /// Sets it.
-    pub async fn set_remote(
-        &self,
-        set: &Authorized<action::SetBackupRemote, Server>,
-        remote: &Remote,
-    ) -> Result<(), AccessError> {
-        let shown = |Remote { url, key, .. }: &Remote| {
-            properties([("url", url.clone()), ("access key", key.access_key.clone())])
-        };
-        let before = self.remote()?.as_ref().map(shown).unwrap_or_default();
-        let entry =
-            Entry { before, after: shown(remote), ..self.access.entry(AuditTopic::Settings, set) };
-        let put = documents::write(BACKUP_REMOTE, "s3", record::encode_remote(remote));
-        Ok(self.engine.asked_by(set.asker()).commit(vec![put], &entry).await?)
+    pub fn set_remote<'a>(
+        &'a self,
+        set: &'a Authorized<action::SetBackupRemote, Server>,
+        remote: &'a Remote,
+    ) -> BoxFuture<'a, Result<(), AccessError>> {
+        Box::pin(async move {
+            let shown = |Remote { url, key, .. }: &Remote| {
+                properties([("url", url.clone()), ("access key", key.access_key.clone())])
+            };
+            let before = self.remote()?.as_ref().map(shown).unwrap_or_default();
+            let entry = Entry {
+                before,
+                after: shown(remote),
+                ..self.access.entry(AuditTopic::Settings, set)
+            };
+            let put = documents::write(BACKUP_REMOTE, "s3", record::encode_remote(remote));
+            Ok(self.engine.asked_by(set.asker()).commit(vec![put], &entry).await?)
+        })
     }
 
     /// A line for each user and access key that somebody would have to make again if the store key
@@ -111,66 +123,71 @@ impl BackupBook {
     /// which its policy names, gets all its rules before any object; under another name, only those
     /// that give nobody access. A bucket that exists keeps its own. If `saved` had a policy, this
     /// also returns whether that is in effect.
-    pub async fn bucket_for(
-        &self,
-        restore: &Authorized<action::RestoreBucket, Server>,
-        (backup, saved): (&Backup, &BucketInfo),
-        (name, prefix): (BucketName, &str),
-    ) -> Result<(BucketInfo, Option<bool>), BackupError> {
-        self.spare_repositories(&name, prefix).await?;
-        let entry = self.access.entry(AuditTopic::Buckets, restore);
-        // The backup of another store has accounts that this one lacks.
-        let is_ours = self.access.account(saved.owner).is_some();
-        let owner = if is_ours { saved.owner } else { entry.owner };
-        let entry = Entry { owner, target: format!("bucket/{name}"), ..entry };
-        let engine = self.engine.asked_by(restore.asker());
-        let create = CreateBucket {
-            name: name.clone(),
-            owner,
-            location: saved.location.clone(),
-            object_lock: saved.lock.is_some(),
-        };
-        let rules = saved_rules(backup, saved.id).await?;
-        let is_returning = is_ours && name == saved.name;
-        if is_returning && engine.bucket(&name).is_err() {
-            self.check_no_heir(&rules, backup.summary().time)?;
-        }
-        let exclusive = self.access.lock_or_repository.lock().await;
-        if create.object_lock && engine.bucket(&name).is_err() {
-            self.access.check_no_repository(&name, owner).map_err(refused)?;
-        }
-        let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
-        drop(exclusive);
-        let is_new = made.is_ok();
-        let made = match made {
-            Err(BucketError::Exists { .. }) => engine.bucket(&name),
-            made => made,
-        };
-        let mut bucket = made.map_err(refused)?;
-        if bucket.owner != owner {
-            return Err(BackupError::Store(format!(
-                "the bucket {name} belongs to another account than the one in the backup: restore \
-                 under another name"
-            )));
-        }
-        if is_new {
-            let first = if is_returning { rules.clone() } else { rules.without_access() };
-            let by = (restore.asker(), entry);
-            self.bucket_settings
-                .initialize_rules((&bucket).into(), first, by)
-                .await
-                .map_err(refused)?;
-            bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
-        }
-        // Clients that wrote to the old bucket may have written to the new one by now.
-        let is_fresh =
-            is_new || engine.bucket_stats(&name).map_err(refused)? == BucketStats::default();
-        if is_fresh && saved.versioning != Versioning::Off {
-            bucket.versioning = Versioning::Enabled;
-            engine.set_versioning(&(&bucket).into(), bucket.versioning).await.map_err(refused)?;
-        }
-        let now = self.access.rules_of(bucket.id).policy_tag();
-        Ok((bucket, rules.policy_tag().map(|then| Some(then) == now)))
+    pub fn bucket_for<'a>(
+        &'a self,
+        restore: &'a Authorized<action::RestoreBucket, Server>,
+        (backup, saved): (&'a Backup, &'a BucketInfo),
+        (name, prefix): (BucketName, &'a str),
+    ) -> BoxFuture<'a, Result<(BucketInfo, Option<bool>), BackupError>> {
+        Box::pin(async move {
+            self.spare_repositories(&name, prefix).await?;
+            let entry = self.access.entry(AuditTopic::Buckets, restore);
+            // The backup of another store has accounts that this one lacks.
+            let is_ours = self.access.account(saved.owner).is_some();
+            let owner = if is_ours { saved.owner } else { entry.owner };
+            let entry = Entry { owner, target: format!("bucket/{name}"), ..entry };
+            let engine = self.engine.asked_by(restore.asker());
+            let create = CreateBucket {
+                name: name.clone(),
+                owner,
+                location: saved.location.clone(),
+                object_lock: saved.lock.is_some(),
+            };
+            let rules = saved_rules(backup, saved.id).await?;
+            let is_returning = is_ours && name == saved.name;
+            if is_returning && engine.bucket(&name).is_err() {
+                self.check_no_heir(&rules, backup.summary().time)?;
+            }
+            let exclusive = self.access.lock_or_repository.lock().await;
+            if create.object_lock && engine.bucket(&name).is_err() {
+                self.access.check_no_repository(&name, owner).map_err(refused)?;
+            }
+            let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
+            drop(exclusive);
+            let is_new = made.is_ok();
+            let made = match made {
+                Err(BucketError::Exists { .. }) => engine.bucket(&name),
+                made => made,
+            };
+            let mut bucket = made.map_err(refused)?;
+            if bucket.owner != owner {
+                return Err(BackupError::Store(format!(
+                    "the bucket {name} belongs to another account than the one in the backup: restore \
+                     under another name"
+                )));
+            }
+            if is_new {
+                let first = if is_returning { rules.clone() } else { rules.without_access() };
+                let by = (restore.asker(), entry);
+                self.bucket_settings
+                    .initialize_rules((&bucket).into(), first, by)
+                    .await
+                    .map_err(refused)?;
+                bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
+            }
+            // Clients that wrote to the old bucket may have written to the new one by now.
+            let is_fresh =
+                is_new || engine.bucket_stats(&name).map_err(refused)? == BucketStats::default();
+            if is_fresh && saved.versioning != Versioning::Off {
+                bucket.versioning = Versioning::Enabled;
+                engine
+                    .set_versioning(&(&bucket).into(), bucket.versioning)
+                    .await
+                    .map_err(refused)?;
+            }
+            let now = self.access.rules_of(bucket.id).policy_tag();
+            Ok((bucket, rules.policy_tag().map(|then| Some(then) == now)))
+        })
     }
 
     /// A restore adds what is missing. Among the objects of a repository, that would be what was deleted

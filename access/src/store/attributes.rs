@@ -7,6 +7,7 @@ use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ObjectError, VersionId};
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::Store;
 use super::bound::{ATTEMPTS_MAX, is_conflict};
@@ -59,43 +60,54 @@ impl Store {
 
     /// Changes the tags, the retention or the legal hold of a version. Changes of its lock are
     /// audited.
-    pub async fn change_attributes(
+    pub fn change_attributes(
         &self,
         proof: Authorized<ObjectSetting, ChangeAttributes>,
-    ) -> Result<FoundAttributes, ObjectError> {
-        assert!(covers(proof.action(), &proof.input().change), "the proof is for another setting");
-        let engine = &self.object_writer(&proof, |_| Vec::new());
-        let author = &self.access.display_name(proof.principal());
-        let entry = &self.access.entry(AuditTopic::Buckets, &proof);
-        let apply = |mut input: ChangeAttributes| async move {
-            if let AttributeChange::LegalHold(hold) = &mut input.change {
-                hold.by.clone_from(author);
-            }
-            if matches!(input.change, AttributeChange::Tags(_)) {
-                return engine.change_attributes(input).await;
-            }
-            let found = engine.object_attributes(&input.bucket, &input.key, input.version);
-            let entry = lock_entry(entry.clone(), found.ok(), &input.change);
-            let engine = engine.audited(crate::record::encode_entry(&entry));
-            engine.change_attributes(input).await.inspect(|_| entry.log())
-        };
-        self.bound(proof, apply).await
+    ) -> BoxFuture<'_, Result<FoundAttributes, ObjectError>> {
+        Box::pin(async move {
+            assert!(
+                covers(proof.action(), &proof.input().change),
+                "the proof is for another setting"
+            );
+            let engine = &self.object_writer(&proof, |_| Vec::new());
+            let author = &self.access.display_name(proof.principal());
+            let entry = &self.access.entry(AuditTopic::Buckets, &proof);
+            let apply = |mut input: ChangeAttributes| async move {
+                if let AttributeChange::LegalHold(hold) = &mut input.change {
+                    hold.by.clone_from(author);
+                }
+                if matches!(input.change, AttributeChange::Tags(_)) {
+                    return engine.change_attributes(input).await;
+                }
+                let found = engine.object_attributes(&input.bucket, &input.key, input.version);
+                let entry = lock_entry(entry.clone(), found.ok(), &input.change);
+                let engine = engine.audited(crate::record::encode_entry(&entry));
+                engine.change_attributes(input).await.inspect(|_| entry.log())
+            };
+            self.bound(proof, apply).await
+        })
     }
 
     /// Replaces the grants of a version, and returns its id. Its owner stays.
-    pub async fn put_object_acl(
+    pub fn put_object_acl(
         &self,
         mut put: Authorized<ObjectSetting, SetObjectAcl>,
-    ) -> Result<VersionId, ObjectAclError> {
-        assert_eq!(put.action(), ObjectSetting::PutObjectAcl, "the proof is for another setting");
-        for _ in 0..ATTEMPTS_MAX {
-            let found = self.find_attributes(&mut put)?;
-            match self.replace_acl(&put, found).await {
-                Err(ObjectAclError::Object(error)) if is_conflict(&error) => {}
-                done => return done,
+    ) -> BoxFuture<'_, Result<VersionId, ObjectAclError>> {
+        Box::pin(async move {
+            assert_eq!(
+                put.action(),
+                ObjectSetting::PutObjectAcl,
+                "the proof is for another setting"
+            );
+            for _ in 0..ATTEMPTS_MAX {
+                let found = self.find_attributes(&mut put)?;
+                match self.replace_acl(&put, found).await {
+                    Err(ObjectAclError::Object(error)) if is_conflict(&error) => {}
+                    done => return done,
+                }
             }
-        }
-        Err(ObjectError::Conflict.into())
+            Err(ObjectError::Conflict.into())
+        })
     }
 
     async fn replace_acl(

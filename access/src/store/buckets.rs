@@ -5,6 +5,7 @@ use coffer_storage_engine::bucket::{
     ListBuckets, SweepProgress, Versioning,
 };
 use coffer_types::{AuditTopic, BucketName};
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::authorize::{Authorized, Headers};
@@ -45,15 +46,24 @@ impl Store {
     }
 
     /// Deletes an empty bucket.
-    pub async fn delete_bucket(
-        &self,
-        bucket: &Authorized<action::DeleteBucket, BucketRef>,
-    ) -> Result<(), BucketError> {
-        let mut entry = self.access.entry(AuditTopic::Buckets, bucket);
-        entry.before.extend(
-            bucket.input().id().into_iter().flat_map(|id| self.access.rules_of(id).properties()),
-        );
-        self.audited(bucket, &entry).delete_bucket(bucket.input()).await.inspect(|()| entry.log())
+    pub fn delete_bucket<'a>(
+        &'a self,
+        bucket: &'a Authorized<action::DeleteBucket, BucketRef>,
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(async move {
+            let mut entry = self.access.entry(AuditTopic::Buckets, bucket);
+            entry.before.extend(
+                bucket
+                    .input()
+                    .id()
+                    .into_iter()
+                    .flat_map(|id| self.access.rules_of(id).properties()),
+            );
+            self.audited(bucket, &entry)
+                .delete_bucket(bucket.input())
+                .await
+                .inspect(|()| entry.log())
+        })
     }
 
     /// Lists the buckets of one account.
@@ -99,57 +109,63 @@ impl Store {
     }
 
     /// Enables or suspends versioning.
-    pub async fn set_versioning(
+    pub fn set_versioning(
         &self,
         bucket: Authorized<action::PutBucketVersioning, BucketRef>,
         versioning: Versioning,
-    ) -> Result<(), BucketError> {
-        let shown = |versioning| {
-            let word = match versioning {
-                Versioning::Off => "off",
-                Versioning::Enabled => "enabled",
-                Versioning::Suspended => "suspended",
+    ) -> BoxFuture<'_, Result<(), BucketError>> {
+        Box::pin(async move {
+            let shown = |versioning| {
+                let word = match versioning {
+                    Versioning::Off => "off",
+                    Versioning::Enabled => "enabled",
+                    Versioning::Suspended => "suspended",
+                };
+                properties([("versioning", word.to_owned())])
             };
-            properties([("versioning", word.to_owned())])
-        };
-        let mut entry = self.access.entry(AuditTopic::Buckets, &bucket);
-        entry.before = shown(self.bucket(bucket.input().name())?.versioning);
-        entry.after = shown(versioning);
-        let engine = self.audited(&bucket, &entry);
-        engine.set_versioning(bucket.input(), versioning).await.inspect(|()| entry.log())
+            let mut entry = self.access.entry(AuditTopic::Buckets, &bucket);
+            entry.before = shown(self.bucket(bucket.input().name())?.versioning);
+            entry.after = shown(versioning);
+            let engine = self.audited(&bucket, &entry);
+            engine.set_versioning(bucket.input(), versioning).await.inspect(|()| entry.log())
+        })
     }
 
     /// Deletes everything whose key begins with `prefix` and that was written up to `until`. The
     /// deletion is durable when this returns.
-    pub async fn empty(
-        &self,
-        bucket: &Authorized<action::EmptyBucket, BucketRef>,
-        prefix: &str,
+    pub fn empty<'a>(
+        &'a self,
+        bucket: &'a Authorized<action::EmptyBucket, BucketRef>,
+        prefix: &'a str,
         until: BucketMoment,
-    ) -> Result<(), BucketError> {
-        let entry = self.empty_entry(bucket, prefix);
-        let engine = self.audited(bucket, &entry);
-        engine
-            .drop_prefix(bucket.input(), prefix, until)
-            .await
-            .inspect(|()| entry.log_emptied(bucket.input().name(), prefix))
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(async move {
+            let entry = self.empty_entry(bucket, prefix);
+            let engine = self.audited(bucket, &entry);
+            engine
+                .drop_prefix(bucket.input(), prefix, until)
+                .await
+                .inspect(|()| entry.log_emptied(bucket.input().name(), prefix))
+        })
     }
 
     /// Deletes everything whose key begins with `prefix`, unless the request with this fingerprint
     /// is a replay.
-    pub async fn empty_once(
-        &self,
-        bucket: &Authorized<action::EmptyBucket, BucketRef>,
-        prefix: &str,
+    pub fn empty_once<'a>(
+        &'a self,
+        bucket: &'a Authorized<action::EmptyBucket, BucketRef>,
+        prefix: &'a str,
         fingerprint: [u8; 32],
-    ) -> Result<DropOnceOutcome, BucketError> {
-        let entry = self.empty_entry(bucket, prefix);
-        let engine = self.audited(bucket, &entry);
-        let outcome = engine.drop_prefix_once(bucket.input(), prefix, fingerprint).await?;
-        if outcome == DropOnceOutcome::Dropped {
-            entry.log_emptied(bucket.input().name(), prefix);
-        }
-        Ok(outcome)
+    ) -> BoxFuture<'a, Result<DropOnceOutcome, BucketError>> {
+        Box::pin(async move {
+            let entry = self.empty_entry(bucket, prefix);
+            let engine = self.audited(bucket, &entry);
+            let outcome = engine.drop_prefix_once(bucket.input(), prefix, fingerprint).await?;
+            if outcome == DropOnceOutcome::Dropped {
+                entry.log_emptied(bucket.input().name(), prefix);
+            }
+            Ok(outcome)
+        })
     }
 
     fn empty_entry(

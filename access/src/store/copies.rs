@@ -3,6 +3,7 @@
 use coffer_storage_engine::attributes::FoundAttributes;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::{CopyDone, CopySource, CopyTarget};
+use futures::future::BoxFuture;
 
 use super::Store;
 use super::bound::{ATTEMPTS_MAX, is_conflict};
@@ -14,12 +15,14 @@ use crate::model::resource::Subject;
 impl Store {
     /// Copies an object. Both rights are proved: to read the source and to write the target. If
     /// tags are copied too, the caller must be allowed to read and to write them.
-    pub async fn copy_object(
+    pub fn copy_object(
         &self,
         source: Authorized<action::GetObject, CopySource>,
         target: Authorized<action::PutObject, CopyTarget>,
-    ) -> Result<CopyDone, ObjectError> {
-        self.bound(source, |source| self.copy_with_tags(source, &target)).await
+    ) -> BoxFuture<'_, Result<CopyDone, ObjectError>> {
+        Box::pin(
+            async move { self.bound(source, |source| self.copy_with_tags(source, &target)).await },
+        )
     }
 
     async fn copy_with_tags(

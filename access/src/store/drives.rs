@@ -4,6 +4,7 @@ use std::path::Path;
 
 use coffer_storage_engine::engine::{Drain, DriveChangeError, EngineStatus};
 use coffer_storage_engine::metadata::MetadataError;
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::{Authorized, Server, action};
@@ -18,50 +19,58 @@ impl Store {
     }
 
     /// Takes a folder into service.
-    pub async fn add_drive(
-        &self,
+    pub fn add_drive<'a>(
+        &'a self,
         add: Authorized<action::AddDrive, Server>,
-        path: &Path,
-    ) -> Result<(), DriveChangeError> {
-        self.engine.add_drive(path).await?;
-        self.audit_job(&add, path.display().to_string()).await;
-        Ok(())
+        path: &'a Path,
+    ) -> BoxFuture<'a, Result<(), DriveChangeError>> {
+        Box::pin(async move {
+            self.engine.add_drive(path).await?;
+            self.audit_job(&add, path.display().to_string()).await;
+            Ok(())
+        })
     }
 
     /// Begins to drain a drive, or only says what that would mean.
-    pub async fn drain_drive(
-        &self,
+    pub fn drain_drive<'a>(
+        &'a self,
         drain: Authorized<action::DrainDrive, Server>,
-        path: &Path,
+        path: &'a Path,
         is_preview: bool,
-    ) -> Result<Drain, DriveChangeError> {
-        if is_preview {
-            return self.engine.preview_drain(path);
-        }
-        let begun = self.engine.drain_drive(path).await?;
-        self.audit_job(&drain, path.display().to_string()).await;
-        Ok(begun)
+    ) -> BoxFuture<'a, Result<Drain, DriveChangeError>> {
+        Box::pin(async move {
+            if is_preview {
+                return self.engine.preview_drain(path);
+            }
+            let begun = self.engine.drain_drive(path).await?;
+            self.audit_job(&drain, path.display().to_string()).await;
+            Ok(begun)
+        })
     }
 
     /// Sets how fast shards are moved.
-    pub async fn set_pace(
+    pub fn set_pace(
         &self,
         set: Authorized<action::SetPace, Server>,
         percent: u8,
-    ) -> Result<(), DriveChangeError> {
-        self.engine.set_pace(percent).await?;
-        self.audit_job(&set, format!("{percent} %")).await;
-        Ok(())
+    ) -> BoxFuture<'_, Result<(), DriveChangeError>> {
+        Box::pin(async move {
+            self.engine.set_pace(percent).await?;
+            self.audit_job(&set, format!("{percent} %")).await;
+            Ok(())
+        })
     }
 
     /// Keeps a drive that is being drained.
-    pub async fn cancel_drain(
-        &self,
+    pub fn cancel_drain<'a>(
+        &'a self,
         cancel: Authorized<action::CancelDrain, Server>,
-        path: &Path,
-    ) -> Result<(), DriveChangeError> {
-        self.engine.cancel_drain(path).await?;
-        self.audit_job(&cancel, path.display().to_string()).await;
-        Ok(())
+        path: &'a Path,
+    ) -> BoxFuture<'a, Result<(), DriveChangeError>> {
+        Box::pin(async move {
+            self.engine.cancel_drain(path).await?;
+            self.audit_job(&cancel, path.display().to_string()).await;
+            Ok(())
+        })
     }
 }

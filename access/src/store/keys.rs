@@ -7,6 +7,7 @@ use coffer_storage_engine::keys::{
 use coffer_storage_engine::multipart::{BeginDone, BeginUpload, UploadRef};
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action::{self, Action, BucketSetting};
@@ -65,60 +66,64 @@ impl Store {
     }
 
     /// Creates a key.
-    pub async fn create_encryption_key(
+    pub fn create_encryption_key(
         &self,
         create: Authorized<action::CreateEncryptionKey, PeopleOf>,
         name: KeyName,
-    ) -> Result<KeyInfo, KeyError> {
-        self.change_key(&create, name, KeyChange::Create).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move { self.change_key(&create, name, KeyChange::Create).await })
     }
 
     /// Gives a key a new version for new objects.
-    pub async fn rotate_encryption_key(
+    pub fn rotate_encryption_key(
         &self,
         rotate: Authorized<action::RotateEncryptionKey, PeopleOf>,
         name: KeyName,
-    ) -> Result<KeyInfo, KeyError> {
-        self.change_key(&rotate, name, KeyChange::Rotate).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move { self.change_key(&rotate, name, KeyChange::Rotate).await })
     }
 
     /// Enables or disables a key.
-    pub async fn set_encryption_key_enabled(
+    pub fn set_encryption_key_enabled(
         &self,
         update: Authorized<action::UpdateEncryptionKey, PeopleOf>,
         name: KeyName,
         is_enabled: bool,
-    ) -> Result<KeyInfo, KeyError> {
-        let change = if is_enabled { KeyChange::Enable } else { KeyChange::Disable };
-        self.change_key(&update, name, change).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move {
+            let change = if is_enabled { KeyChange::Enable } else { KeyChange::Disable };
+            self.change_key(&update, name, change).await
+        })
     }
 
     /// Disables a key, and allows its deletion after a waiting period.
-    pub async fn schedule_encryption_key_deletion(
+    pub fn schedule_encryption_key_deletion(
         &self,
         delete: Authorized<action::DeleteEncryptionKey, PeopleOf>,
         name: KeyName,
         days: u32,
-    ) -> Result<KeyInfo, KeyError> {
-        self.change_key(&delete, name, KeyChange::ScheduleDeletion { days }).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move {
+            self.change_key(&delete, name, KeyChange::ScheduleDeletion { days }).await
+        })
     }
 
     /// Cancels a scheduled deletion. The key stays disabled.
-    pub async fn cancel_encryption_key_deletion(
+    pub fn cancel_encryption_key_deletion(
         &self,
         delete: Authorized<action::DeleteEncryptionKey, PeopleOf>,
         name: KeyName,
-    ) -> Result<KeyInfo, KeyError> {
-        self.change_key(&delete, name, KeyChange::CancelDeletion).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move { self.change_key(&delete, name, KeyChange::CancelDeletion).await })
     }
 
     /// Deletes a key whose waiting period has ended, and returns it as it was.
-    pub async fn delete_encryption_key(
+    pub fn delete_encryption_key(
         &self,
         delete: Authorized<action::DeleteEncryptionKey, PeopleOf>,
         name: KeyName,
-    ) -> Result<KeyInfo, KeyError> {
-        self.change_key(&delete, name, KeyChange::Delete).await
+    ) -> BoxFuture<'_, Result<KeyInfo, KeyError>> {
+        Box::pin(async move { self.change_key(&delete, name, KeyChange::Delete).await })
     }
 
     async fn change_key<A: Action>(

@@ -8,6 +8,7 @@ use coffer_storage_engine::lifecycle::{
     Expiry, LifecycleRules, LifecycleStatus, Preview, PreviewRequest, Rule,
 };
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action::{self, BucketSetting};
@@ -54,20 +55,22 @@ impl Store {
     }
 
     /// Replaces the rules of a bucket, or removes them.
-    pub async fn set_lifecycle(
+    pub fn set_lifecycle(
         &self,
         put: Authorized<BucketSetting, BucketRef>,
         rules: Option<LifecycleRules>,
-    ) -> Result<(), BucketError> {
-        put.expect_action(BucketSetting::PutLifecycleConfiguration);
-        let before = self.engine.lifecycle(put.input())?;
-        if before.is_none() && rules.is_none() && self.engine.is_settled() {
-            return Ok(());
-        }
-        let mut entry = self.access.entry(AuditTopic::Buckets, &put);
-        (entry.before, entry.after) = (describe(before.as_ref()), describe(rules.as_ref()));
-        let engine = self.audited(&put, &entry);
-        engine.set_lifecycle(put.input(), rules).await.inspect(|()| entry.log())
+    ) -> BoxFuture<'_, Result<(), BucketError>> {
+        Box::pin(async move {
+            put.expect_action(BucketSetting::PutLifecycleConfiguration);
+            let before = self.engine.lifecycle(put.input())?;
+            if before.is_none() && rules.is_none() && self.engine.is_settled() {
+                return Ok(());
+            }
+            let mut entry = self.access.entry(AuditTopic::Buckets, &put);
+            (entry.before, entry.after) = (describe(before.as_ref()), describe(rules.as_ref()));
+            let engine = self.audited(&put, &entry);
+            engine.set_lifecycle(put.input(), rules).await.inspect(|()| entry.log())
+        })
     }
 
     /// What draft rules would remove. The result names keys, so it takes the right to list them.

@@ -4,6 +4,7 @@ use coffer_storage_engine::attributes::{LockConfiguration, RetentionPeriod};
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::keys::{BucketEncryption, DefaultEncryption};
 use coffer_types::AuditTopic;
+use futures::future::BoxFuture;
 
 use super::Store;
 use super::attributes::mode_name;
@@ -14,34 +15,40 @@ use crate::model::entry::{Properties, properties};
 
 impl Store {
     /// Enables object lock, or changes the default retention.
-    pub async fn set_object_lock(
+    pub fn set_object_lock(
         &self,
         put: Authorized<BucketSetting, BucketRef>,
         lock: LockConfiguration,
-    ) -> Result<(), RulesError> {
-        put.expect_action(BucketSetting::PutBucketObjectLockConfiguration);
-        let _exclusive = self.access.lock_or_repository.lock().await;
-        let bucket = self.bucket(put.input().name())?;
-        self.access.check_no_repository(&bucket.name, bucket.owner)?;
-        let mut entry = self.access.entry(AuditTopic::Buckets, &put);
-        (entry.before, entry.after) = (lock_properties(bucket.lock), lock_properties(Some(lock)));
-        self.audited(&put, &entry).set_object_lock(put.input(), lock).await?;
-        entry.log();
-        Ok(())
+    ) -> BoxFuture<'_, Result<(), RulesError>> {
+        Box::pin(async move {
+            put.expect_action(BucketSetting::PutBucketObjectLockConfiguration);
+            let _exclusive = self.access.lock_or_repository.lock().await;
+            let bucket = self.bucket(put.input().name())?;
+            self.access.check_no_repository(&bucket.name, bucket.owner)?;
+            let mut entry = self.access.entry(AuditTopic::Buckets, &put);
+            (entry.before, entry.after) =
+                (lock_properties(bucket.lock), lock_properties(Some(lock)));
+            self.audited(&put, &entry).set_object_lock(put.input(), lock).await?;
+            entry.log();
+            Ok(())
+        })
     }
 
     /// Sets or removes the default encryption.
-    pub async fn set_default_encryption(
+    pub fn set_default_encryption(
         &self,
         put: Authorized<BucketSetting, BucketRef>,
         encryption: Option<BucketEncryption>,
-    ) -> Result<(), BucketError> {
-        put.expect_action(BucketSetting::PutEncryptionConfiguration);
-        let mut entry = self.access.entry(AuditTopic::Buckets, &put);
-        entry.before = encryption_properties(self.bucket(put.input().name())?.encryption.as_ref());
-        entry.after = encryption_properties(encryption.as_ref());
-        let engine = self.audited(&put, &entry);
-        engine.set_default_encryption(put.input(), encryption).await.inspect(|()| entry.log())
+    ) -> BoxFuture<'_, Result<(), BucketError>> {
+        Box::pin(async move {
+            put.expect_action(BucketSetting::PutEncryptionConfiguration);
+            let mut entry = self.access.entry(AuditTopic::Buckets, &put);
+            entry.before =
+                encryption_properties(self.bucket(put.input().name())?.encryption.as_ref());
+            entry.after = encryption_properties(encryption.as_ref());
+            let engine = self.audited(&put, &entry);
+            engine.set_default_encryption(put.input(), encryption).await.inspect(|()| entry.log())
+        })
     }
 }
 

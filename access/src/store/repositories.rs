@@ -18,6 +18,7 @@ use coffer_storage_engine::object::{
     ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionInfo, WriteOptions,
 };
 use coffer_types::{AuditTopic, ObjectKey, Timestamp, UploadId};
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action::{self, Action, ChangesPackages};
@@ -213,88 +214,101 @@ impl RepositoryWriter {
     }
 
     /// Receives a body for a commit.
-    pub async fn stage(
-        &self,
+    pub fn stage<'a>(
+        &'a self,
         length: Option<u64>,
-        body: Pin<&mut (dyn Body + '_)>,
-    ) -> Result<Staged, ObjectError> {
-        self.engine.stage(&self.bucket, length, body).await
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
+        Box::pin(async move { self.engine.stage(&self.bucket, length, body).await })
     }
 
     /// Makes all of these changes, or none. Whether they are allowed is decided again, at the time
     /// `now`. `told` goes into the audit with them, unless it is empty.
-    pub async fn commit(
-        &self,
+    pub fn commit<'a>(
+        &'a self,
         changes: Vec<Change>,
-        (now, headers): (Timestamp, &dyn Headers),
-        told: &[(&str, &str)],
-    ) -> Result<(), WriteError> {
-        assert!(changes.iter().all(|it| self.has(target(it))), "a change outside the repository");
-        let (mut engine, mut entry) = (self.engine.clone(), None);
-        if let Some((principal, sent, action, of)) = &self.allowed {
-            let sent = Sent { time: now, ..sent.clone() };
-            self.access.allows_still((principal, action, of), (&sent, headers))?;
-            if !told.is_empty() {
-                let topic = AuditTopic::Packages;
-                let mut new = self.access.entry_of(topic, principal, &sent, action, of.resource());
-                new.after = shown(told);
-                engine = engine.audited(record::encode_entry(&new));
-                entry = Some(new);
+        (now, headers): (Timestamp, &'a dyn Headers),
+        told: &'a [(&'a str, &'a str)],
+    ) -> BoxFuture<'a, Result<(), WriteError>> {
+        Box::pin(async move {
+            assert!(
+                changes.iter().all(|it| self.has(target(it))),
+                "a change outside the repository"
+            );
+            let (mut engine, mut entry) = (self.engine.clone(), None);
+            if let Some((principal, sent, action, of)) = &self.allowed {
+                let sent = Sent { time: now, ..sent.clone() };
+                self.access.allows_still((principal, action, of), (&sent, headers))?;
+                if !told.is_empty() {
+                    let topic = AuditTopic::Packages;
+                    let mut new =
+                        self.access.entry_of(topic, principal, &sent, action, of.resource());
+                    new.after = shown(told);
+                    engine = engine.audited(record::encode_entry(&new));
+                    entry = Some(new);
+                }
             }
-        }
-        // A new one writes its first object before it is stored.
-        let is_new = matches!(&self.allowed, Some((.., of)) if of.package.is_none());
-        let stored = self.access.repository(self.repository.name.as_str());
-        if !is_new && stored.is_none_or(|it| !it.is(&self.repository)) {
-            return Err(WriteError::Gone);
-        }
-        engine.commit_changes(&self.bucket, changes).await?;
-        entry.iter().for_each(crate::Entry::log);
-        Ok(())
+            // A new one writes its first object before it is stored.
+            let is_new = matches!(&self.allowed, Some((.., of)) if of.package.is_none());
+            let stored = self.access.repository(self.repository.name.as_str());
+            if !is_new && stored.is_none_or(|it| !it.is(&self.repository)) {
+                return Err(WriteError::Gone);
+            }
+            engine.commit_changes(&self.bucket, changes).await?;
+            entry.iter().for_each(crate::Entry::log);
+            Ok(())
+        })
     }
 
     /// Begins an upload whose object will have these headers.
-    pub async fn begin_upload(
+    pub fn begin_upload(
         &self,
         key: ObjectKey,
         headers: Vec<StoredHeader>,
-    ) -> Result<UploadId, ObjectError> {
-        assert!(self.has(key.as_str()), "an upload outside the repository");
-        let (bucket, user_metadata) = (self.bucket.clone(), Vec::new());
-        let begin = BeginUpload {
-            bucket,
-            key,
-            headers,
-            user_metadata,
-            class: 0,
-            checksum: None,
-            options: WriteOptions::default(),
-        };
-        self.engine.begin_upload(begin).await
+    ) -> BoxFuture<'_, Result<UploadId, ObjectError>> {
+        Box::pin(async move {
+            assert!(self.has(key.as_str()), "an upload outside the repository");
+            let (bucket, user_metadata) = (self.bucket.clone(), Vec::new());
+            let begin = BeginUpload {
+                bucket,
+                key,
+                headers,
+                user_metadata,
+                class: 0,
+                checksum: None,
+                options: WriteOptions::default(),
+            };
+            self.engine.begin_upload(begin).await
+        })
     }
 
     /// Drops all open uploads of a key.
-    pub async fn abort_uploads(&self, key: &ObjectKey) -> Result<(), ObjectError> {
-        use coffer_storage_engine::multipart::ListUploads;
-        use coffer_storage_engine::object::list::ListEntry;
-        assert!(self.has(key.as_str()), "an upload outside the repository");
-        let (bucket, prefix) = (self.bucket.clone(), key.as_str().to_owned());
-        let list =
-            ListUploads { bucket, prefix, delimiter: String::new(), after: None, limit: 1_000 };
-        for entry in self.engine.list_uploads(list).await?.entries {
-            let ListEntry::Item(open) = entry else { continue };
-            let upload = UploadRef {
-                bucket: self.bucket.clone(),
-                key: open.key,
-                upload: open.upload,
-                customer_key: None,
-            };
-            match self.engine.abort_upload(upload).await {
-                Ok(()) | Err(ObjectError::NoSuchUpload) => {}
-                Err(error) => return Err(error),
+    pub fn abort_uploads<'a>(
+        &'a self,
+        key: &'a ObjectKey,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(async move {
+            use coffer_storage_engine::multipart::ListUploads;
+            use coffer_storage_engine::object::list::ListEntry;
+            assert!(self.has(key.as_str()), "an upload outside the repository");
+            let (bucket, prefix) = (self.bucket.clone(), key.as_str().to_owned());
+            let list =
+                ListUploads { bucket, prefix, delimiter: String::new(), after: None, limit: 1_000 };
+            for entry in self.engine.list_uploads(list).await?.entries {
+                let ListEntry::Item(open) = entry else { continue };
+                let upload = UploadRef {
+                    bucket: self.bucket.clone(),
+                    key: open.key,
+                    upload: open.upload,
+                    customer_key: None,
+                };
+                match self.engine.abort_upload(upload).await {
+                    Ok(()) | Err(ObjectError::NoSuchUpload) => {}
+                    Err(error) => return Err(error),
+                }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 
     /// Deletes all objects of the repository for good.

@@ -2,6 +2,7 @@
 
 use coffer_storage_engine::engine::Scrub;
 use coffer_storage_engine::metadata::MetadataError;
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::{Authorized, Server, action};
@@ -16,20 +17,24 @@ impl Store {
     }
 
     /// Asks for a pass now.
-    pub async fn begin_scrub(
+    pub fn begin_scrub(
         &self,
         begin: Authorized<action::BeginScrub, Server>,
-    ) -> Result<Scrub, MetadataError> {
-        self.audit_job(&begin, "Scrub".to_owned()).await;
-        self.engine.begin_scrub()
+    ) -> BoxFuture<'_, Result<Scrub, MetadataError>> {
+        Box::pin(async move {
+            self.audit_job(&begin, "Scrub".to_owned()).await;
+            self.engine.begin_scrub()
+        })
     }
 
     /// Ends the running pass.
-    pub async fn cancel_scrub(
+    pub fn cancel_scrub(
         &self,
         cancel: Authorized<action::CancelScrub, Server>,
-    ) -> Result<Scrub, MetadataError> {
-        self.audit_job(&cancel, "Scrub".to_owned()).await;
-        self.engine.cancel_scrub()
+    ) -> BoxFuture<'_, Result<Scrub, MetadataError>> {
+        Box::pin(async move {
+            self.audit_job(&cancel, "Scrub".to_owned()).await;
+            self.engine.cancel_scrub()
+        })
     }
 }

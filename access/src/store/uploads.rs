@@ -10,6 +10,7 @@ use coffer_storage_engine::multipart::{
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::body::Body;
 use coffer_storage_engine::object::copy::CopySource;
+use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action;
@@ -37,14 +38,16 @@ impl OwnUpload {
 
 impl Store {
     /// Begins an upload that the server performs for the caller.
-    pub async fn begin_own_upload(
+    pub fn begin_own_upload(
         &self,
         begin: Authorized<action::PutObject, BeginUpload>,
-    ) -> Result<OwnUpload, ObjectError> {
-        let engine = self.changed_by(&begin);
-        let (bucket, key) = (begin.input().bucket.clone(), begin.input().key.clone());
-        let upload = engine.begin_upload(self.attributed(begin)).await?;
-        Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload, customer_key: None } })
+    ) -> BoxFuture<'_, Result<OwnUpload, ObjectError>> {
+        Box::pin(async move {
+            let engine = self.changed_by(&begin);
+            let (bucket, key) = (begin.input().bucket.clone(), begin.input().key.clone());
+            let upload = engine.begin_upload(self.attributed(begin)).await?;
+            Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload, customer_key: None } })
+        })
     }
 
     /// The input of the proof, with the caller as the owner and the author of a legal hold.
@@ -69,13 +72,15 @@ impl Store {
 
     /// Makes a part from stored bytes. Both rights are proved: to read the source and to write the
     /// target.
-    pub async fn copy_part(
+    pub fn copy_part(
         &self,
         source: Authorized<action::GetObject, CopySource>,
         copy: Authorized<action::PutObject, CopyPart>,
-    ) -> Result<PartDone, ObjectError> {
-        let engine = self.changed_by(&copy);
-        self.bound(source, |source| engine.copy_part(source, copy.input().clone())).await
+    ) -> BoxFuture<'_, Result<PartDone, ObjectError>> {
+        Box::pin(async move {
+            let engine = self.changed_by(&copy);
+            self.bound(source, |source| engine.copy_part(source, copy.input().clone())).await
+        })
     }
 
     /// Makes an object from the parts of an upload.

@@ -32,7 +32,7 @@ impl Handled for CreateJob {
             description: plan.description(request),
             frees_space: matches!(request.kind, JobKind::Delete | JobKind::DeleteVersions),
         };
-        let job = api.jobs.start(new, |job| run(plan, job).boxed()).await?;
+        let job = api.jobs.start(new, Box::new(|job| run(plan, job).boxed())).await?;
         shown(&job).map(Reply::new).ok_or_else(not_found)
     }
 }

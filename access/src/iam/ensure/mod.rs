@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::documents::PutDocument;
 use coffer_types::{AccessKeyId, AccountId, AccountName, AuditTopic, Rand};
+use futures::future::BoxFuture;
 
 use crate::AccessError;
 use crate::action::{Action, CreateAccessKey, DeleteAccessKey};
@@ -61,35 +62,37 @@ impl Access {
     /// Ensures that the root account and its key exist. If credentials are `given`, they become the
     /// only key of the root account. Otherwise the present key stays, or a new one is generated.
     /// Credentials that a rotation has replaced are ignored.
-    pub async fn ensure_root(
-        &self,
-        store: &dyn DocumentStore,
-        rand: &dyn Rand,
+    pub fn ensure_root<'a>(
+        &'a self,
+        store: &'a dyn DocumentStore,
+        rand: &'a dyn Rand,
         given: Option<Credentials>,
-    ) -> Result<EnsuredKey, AccessError> {
-        if let Some(given) = &given {
-            given.check()?;
-        }
-        let account = match self.snapshot().root() {
-            Some(root) => Arc::clone(root),
-            None => self.create_root(store, rand).await?,
-        };
-        let present = self.keys_of(account.id, KeyOrigin::Root);
-        match (given, present.first()) {
-            (Some(given), Some(key)) if is_retired_root_key(store, &given)? => {
-                Ok(ensured(key, KeyChange::Unchanged))
+    ) -> BoxFuture<'a, Result<EnsuredKey, AccessError>> {
+        Box::pin(async move {
+            if let Some(given) = &given {
+                given.check()?;
             }
-            (Some(given), _) => {
-                self.free_retired_id(store, &given.access_key).await?;
-                self.replace_key(store, account, KeyOrigin::Root, given).await
+            let account = match self.snapshot().root() {
+                Some(root) => Arc::clone(root),
+                None => self.create_root(store, rand).await?,
+            };
+            let present = self.keys_of(account.id, KeyOrigin::Root);
+            match (given, present.first()) {
+                (Some(given), Some(key)) if is_retired_root_key(store, &given)? => {
+                    Ok(ensured(key, KeyChange::Unchanged))
+                }
+                (Some(given), _) => {
+                    self.free_retired_id(store, &given.access_key).await?;
+                    self.replace_key(store, account, KeyOrigin::Root, given).await
+                }
+                (None, Some(key)) => Ok(ensured(key, KeyChange::Unchanged)),
+                (None, None) => {
+                    let drawn = Credentials::generate(rand);
+                    let key = self.replace_key(store, account, KeyOrigin::Root, drawn).await?;
+                    Ok(EnsuredKey { change: KeyChange::Generated, ..key })
+                }
             }
-            (None, Some(key)) => Ok(ensured(key, KeyChange::Unchanged)),
-            (None, None) => {
-                let drawn = Credentials::generate(rand);
-                let key = self.replace_key(store, account, KeyOrigin::Root, drawn).await?;
-                Ok(EnsuredKey { change: KeyChange::Generated, ..key })
-            }
-        }
+        })
     }
 
     /// Removes a previous root key whose id the settings use again, with another secret.
@@ -125,57 +128,62 @@ impl Access {
 
     /// Creates the root account again after its record was lost, with the id that its buckets name
     /// as their owner.
-    pub async fn restore_root(
-        &self,
-        store: &dyn DocumentStore,
+    pub fn restore_root<'a>(
+        &'a self,
+        store: &'a dyn DocumentStore,
         id: AccountId,
-    ) -> Result<(), AccessError> {
-        self.put_account(store, root_account(id)).await.map(drop)
+    ) -> BoxFuture<'a, Result<(), AccessError>> {
+        Box::pin(async move { self.put_account(store, root_account(id)).await.map(drop) })
     }
 
     /// Ensures that an account that the configuration names exists, with the given key as its only
     /// one.
-    pub async fn ensure_account(
-        &self,
-        store: &dyn DocumentStore,
+    pub fn ensure_account<'a>(
+        &'a self,
+        store: &'a dyn DocumentStore,
         wanted: BootstrapAccount,
-    ) -> Result<EnsuredKey, AccessError> {
-        wanted.credentials.check()?;
-        let directory = self.snapshot();
-        let BootstrapAccount { name, id, credentials } = wanted;
-        let same_name = |other: &&Arc<Account>| other.name == name && other.id != id;
-        if let Some(other) = directory.accounts.values().find(same_name) {
-            return Err(AccessError::NameTaken { id: other.id, name });
-        }
-        self.check_key_free(&credentials.access_key, id, KeyOrigin::Bootstrap)?;
-        let account = match directory.accounts.get(&id) {
-            Some(present) if present.root => return Err(AccessError::IsRoot(id)),
-            Some(present) if present.name == name => Arc::clone(present),
-            Some(_) | None => self.put_account(store, Account { id, name, root: false }).await?,
-        };
-        self.replace_key(store, account, KeyOrigin::Bootstrap, credentials).await
+    ) -> BoxFuture<'a, Result<EnsuredKey, AccessError>> {
+        Box::pin(async move {
+            wanted.credentials.check()?;
+            let directory = self.snapshot();
+            let BootstrapAccount { name, id, credentials } = wanted;
+            let same_name = |other: &&Arc<Account>| other.name == name && other.id != id;
+            if let Some(other) = directory.accounts.values().find(same_name) {
+                return Err(AccessError::NameTaken { id: other.id, name });
+            }
+            self.check_key_free(&credentials.access_key, id, KeyOrigin::Bootstrap)?;
+            let account = match directory.accounts.get(&id) {
+                Some(present) if present.root => return Err(AccessError::IsRoot(id)),
+                Some(present) if present.name == name => Arc::clone(present),
+                Some(_) | None => {
+                    self.put_account(store, Account { id, name, root: false }).await?
+                }
+            };
+            self.replace_key(store, account, KeyOrigin::Bootstrap, credentials).await
+        })
     }
 
     /// Ensures that all accounts that the configuration names exist, and removes the keys of
     /// accounts that it no longer names. Those accounts stay, because they may own buckets.
-    pub async fn ensure_accounts(
-        &self,
-        store: &dyn DocumentStore,
+    pub fn ensure_accounts<'a>(
+        &'a self,
+        store: &'a dyn DocumentStore,
         wanted: Vec<BootstrapAccount>,
-    ) -> Result<(), AccessError> {
-        let named: Vec<AccountId> = wanted.iter().map(|account| account.id).collect();
-        for account in wanted {
-            self.ensure_account(store, account).await?;
-        }
-        let directory = self.snapshot();
-        let stale = directory
-            .keys
-            .values()
-            .filter(|key| key.origin == KeyOrigin::Bootstrap && !named.contains(&key.account.id));
-        for key in stale {
-            store.commit(self.removal(key.id), &entry(DeleteAccessKey, key)).await?;
-        }
-        self.reload(store)
+    ) -> BoxFuture<'a, Result<(), AccessError>> {
+        Box::pin(async move {
+            let named: Vec<AccountId> = wanted.iter().map(|account| account.id).collect();
+            for account in wanted {
+                self.ensure_account(store, account).await?;
+            }
+            let directory = self.snapshot();
+            let stale = directory.keys.values().filter(|key| {
+                key.origin == KeyOrigin::Bootstrap && !named.contains(&key.account.id)
+            });
+            for key in stale {
+                store.commit(self.removal(key.id), &entry(DeleteAccessKey, key)).await?;
+            }
+            self.reload(store)
+        })
     }
 
     async fn create_root(

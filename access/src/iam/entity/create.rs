@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
+
 use super::{EntityError, EntityInfo};
 use crate::iam::target::Target;
 use crate::iam::{Iam, Inner};
@@ -22,12 +24,12 @@ pub enum NewEntity {
 
 impl Iam {
     /// Creates an entity.
-    pub async fn create_entity(
+    pub fn create_entity(
         &self,
         new: NewEntity,
         labels: Labels,
-    ) -> Result<EntityInfo, EntityError> {
-        self.0.in_order(move |people| people.store_entity(new, labels)).await
+    ) -> BoxFuture<'_, Result<EntityInfo, EntityError>> {
+        self.0.in_order(move |people| people.store_entity(new, labels))
     }
 }
 

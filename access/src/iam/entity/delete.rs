@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
+
 use super::read::View;
 use super::{EntityError, Proof, expect_action};
 use crate::iam::target::Target;
@@ -10,9 +12,11 @@ use crate::model::identity::{Entity, EntityOf, GroupOf, PolicyOf, UserOf};
 
 impl Iam {
     /// Deletes an entity, unless something would be deleted or detached with it.
-    pub async fn delete_entity(&self, proof: Proof) -> Result<(), EntityError> {
-        expect_action(&proof, &format!("Delete{}", proof.input().entity.kind()));
-        self.0.in_order(move |people| people.remove_entity(proof)).await
+    pub fn delete_entity(&self, proof: Proof) -> BoxFuture<'_, Result<(), EntityError>> {
+        Box::pin(async move {
+            expect_action(&proof, &format!("Delete{}", proof.input().entity.kind()));
+            self.0.in_order(move |people| people.remove_entity(proof)).await
+        })
     }
 }
 

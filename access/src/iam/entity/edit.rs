@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, UserName};
+use futures::future::BoxFuture;
 
 use super::read::View;
 use super::{EntityError, EntityInfo, Proof, expect_action, labels};
@@ -94,48 +95,58 @@ fn check_inline(inline: &InlinePolicies) -> Result<(), PeopleError> {
 
 impl Iam {
     /// Changes an entity. The proof must be for the action of the edit.
-    pub async fn edit_entity(&self, proof: Proof, edit: EntityEdit) -> Result<(), EntityError> {
-        expect_action(&proof, &edit.action(proof.input().entity.kind()));
-        self.0.in_order(move |people| people.store_entity_edit(proof, edit)).await
+    pub fn edit_entity(
+        &self,
+        proof: Proof,
+        edit: EntityEdit,
+    ) -> BoxFuture<'_, Result<(), EntityError>> {
+        Box::pin(async move {
+            expect_action(&proof, &edit.action(proof.input().entity.kind()));
+            self.0.in_order(move |people| people.store_entity_edit(proof, edit)).await
+        })
     }
 
     /// `AddUserToGroup` or `RemoveUserFromGroup`.
-    pub async fn set_group_member(
+    pub fn set_group_member(
         &self,
         proof: Proof,
         user: UserName,
         is_member: bool,
-    ) -> Result<(), EntityError> {
-        expect_action(&proof, if is_member { "AddUserToGroup" } else { "RemoveUserFromGroup" });
-        let Entity::Group(group) = proof.input().entity.clone() else {
-            unreachable!("these actions are about a group")
-        };
-        self.0.in_order(move |people| people.store_member(proof, group, user, is_member)).await
+    ) -> BoxFuture<'_, Result<(), EntityError>> {
+        Box::pin(async move {
+            expect_action(&proof, if is_member { "AddUserToGroup" } else { "RemoveUserFromGroup" });
+            let Entity::Group(group) = proof.input().entity.clone() else {
+                unreachable!("these actions are about a group")
+            };
+            self.0.in_order(move |people| people.store_member(proof, group, user, is_member)).await
+        })
     }
 
     /// `CreateLoginProfile` or `UpdateLoginProfile`; without a password, `DeleteLoginProfile`.
-    pub async fn set_login_profile(
+    pub fn set_login_profile(
         &self,
         proof: Proof,
         password: Option<Secret>,
-    ) -> Result<(), EntityError> {
-        let Entity::User(name) = proof.input().entity.clone() else {
-            unreachable!("these actions are about a user")
-        };
-        let is_first = proof.action().name() == "iam:CreateLoginProfile";
-        if !is_first {
-            expect_action(
-                &proof,
-                if password.is_some() { "UpdateLoginProfile" } else { "DeleteLoginProfile" },
-            );
-        }
-        let hash = match password {
-            Some(password) => {
-                Some(self.0.hash_new(proof.sent().client.address, &name, &password).await?)
+    ) -> BoxFuture<'_, Result<(), EntityError>> {
+        Box::pin(async move {
+            let Entity::User(name) = proof.input().entity.clone() else {
+                unreachable!("these actions are about a user")
+            };
+            let is_first = proof.action().name() == "iam:CreateLoginProfile";
+            if !is_first {
+                expect_action(
+                    &proof,
+                    if password.is_some() { "UpdateLoginProfile" } else { "DeleteLoginProfile" },
+                );
             }
-            None => None,
-        };
-        self.0.in_order(move |people| people.store_login(proof, name, hash, is_first)).await
+            let hash = match password {
+                Some(password) => {
+                    Some(self.0.hash_new(proof.sent().client.address, &name, &password).await?)
+                }
+                None => None,
+            };
+            self.0.in_order(move |people| people.store_login(proof, name, hash, is_first)).await
+        })
     }
 }
 

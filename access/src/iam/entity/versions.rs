@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 
 use super::{EntityError, Proof, expect_action};
 use crate::iam::draft::next;
@@ -46,18 +47,20 @@ impl Iam {
     }
 
     /// Changes the versions of a policy, and returns the one that the edit is about.
-    pub async fn edit_versions(
+    pub fn edit_versions(
         &self,
         proof: Proof,
         edit: VersionEdit,
-    ) -> Result<PolicyVersion, EntityError> {
-        let action = match edit {
-            VersionEdit::Create { .. } => "CreatePolicyVersion",
-            VersionEdit::SetDefault(_) => "SetDefaultPolicyVersion",
-            VersionEdit::Delete(_) => "DeletePolicyVersion",
-        };
-        expect_action(&proof, action);
-        self.0.in_order(move |people| people.store_versions(proof, edit)).await
+    ) -> BoxFuture<'_, Result<PolicyVersion, EntityError>> {
+        Box::pin(async move {
+            let action = match edit {
+                VersionEdit::Create { .. } => "CreatePolicyVersion",
+                VersionEdit::SetDefault(_) => "SetDefaultPolicyVersion",
+                VersionEdit::Delete(_) => "DeletePolicyVersion",
+            };
+            expect_action(&proof, action);
+            self.0.in_order(move |people| people.store_versions(proof, edit)).await
+        })
     }
 }
 

@@ -286,7 +286,7 @@ async fn a_new_password_ends_the_other_sessions() {
         let (session, old) = (Some(one.session.clone()), Secret::new(old));
         let new = Secret::new("another horse battery");
         let (people, own) = (house.people.clone(), own.expect("everybody may"));
-        async move { people.change_password(own, session, old, &new).await }
+        async move { people.change_password(own, session, old.into(), &new).await }
     };
     let wrong = change("not the old one").await;
     assert!(matches!(wrong, Err(PeopleError::OldPassword(SignInError::Wrong))));

@@ -92,7 +92,8 @@ async fn a_restart_signs_nobody_out_but_another_root_key_does() {
 async fn a_browser_has_one_session_and_a_person_a_hundred() {
     let house = House::build().await;
     let first = house.sign_in(ROOT, SECRET).await.expect("right");
-    let again = house.people.sign_in(ROOT, Secret::new(SECRET), true, visit(&cookie(&first))).await;
+    let again =
+        house.people.sign_in(ROOT, Secret::new(SECRET).into(), true, visit(&cookie(&first))).await;
     let again = again.expect("right");
     assert!(house.resume(&first).is_none());
     assert!(house.resume(&again).is_some());

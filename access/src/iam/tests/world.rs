@@ -139,7 +139,7 @@ impl House {
         name: &str,
         password: &str,
     ) -> Result<SignedIn, SignInError> {
-        self.people.sign_in(name, Secret::new(password), false, visit("")).await
+        self.people.sign_in(name, Secret::new(password).into(), false, visit("")).await
     }
 
     /// The holder of the root account's key.

@@ -43,6 +43,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Separates a job's start from every later write on a clock that counts milliseconds.
 const CLOCK_TICK: Duration = Duration::from_millis(2);
 
+type Work = Box<dyn FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send>;
+
 /// A job to start.
 pub struct NewJob {
     /// Its creator.
@@ -130,42 +132,40 @@ impl Jobs {
 
     /// Stores a job and runs `work`, which returns whether it reached the end of its selection, or
     /// the error that stopped it. The job goes on if this future is dropped.
-    pub async fn start(
-        &self,
-        new: NewJob,
-        work: impl FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send + 'static,
-    ) -> Result<Arc<Job>, StartError> {
-        let (principal, sent) = new.creator.now()?;
-        let account = new.creator.account();
-        let (topic, resource) = (AuditTopic::Objects, Resource::Bucket(&new.bucket));
-        let mut entry =
-            self.0.access.entry_of(topic, &principal, &sent, "coffer:CreateJob", resource);
-        let user = entry.actor.user.as_ref().map(ToString::to_string);
-        let job = self.0.admit(Origin {
-            account,
-            user: new.creator.user().cloned(),
-            who: new.creator.who,
-            created_by: user.or(entry.actor.key.map(|key| key.to_string())).unwrap_or_default(),
-            created_at: sent.time,
-            bucket: new.bucket.name().clone(),
-            request: new.request,
-        })?;
-        entry.after = properties([("job", name(job.id))]);
-        entry.after.extend(new.description);
-        let engine = self.0.engine.asked_by(principal.asker(sent.id));
-        let engine = if new.frees_space { engine.urgent() } else { engine };
-        let (shared, (reply, started)) = (Arc::clone(&self.0), oneshot::channel());
-        let task = async move {
-            let stored = shared.store_new(&engine, &job, &entry).await;
-            let is_stored = stored.is_ok();
-            // The client may have disconnected.
-            reply.send(stored.map(|()| Arc::clone(&job))).ok();
-            if is_stored {
-                shared.run(&job, work(Arc::clone(&job))).await;
-            }
-        };
-        self.0.world.runtime.spawn("job", Box::pin(LeaderTerm::inherit(task)));
-        Ok(started.await.map_err(|_| StartError::Stopping)??)
+    pub fn start(&self, new: NewJob, work: Work) -> BoxFuture<'_, Result<Arc<Job>, StartError>> {
+        Box::pin(async move {
+            let (principal, sent) = new.creator.now()?;
+            let account = new.creator.account();
+            let (topic, resource) = (AuditTopic::Objects, Resource::Bucket(&new.bucket));
+            let mut entry =
+                self.0.access.entry_of(topic, &principal, &sent, "coffer:CreateJob", resource);
+            let user = entry.actor.user.as_ref().map(ToString::to_string);
+            let job = self.0.admit(Origin {
+                account,
+                user: new.creator.user().cloned(),
+                who: new.creator.who,
+                created_by: user.or(entry.actor.key.map(|key| key.to_string())).unwrap_or_default(),
+                created_at: sent.time,
+                bucket: new.bucket.name().clone(),
+                request: new.request,
+            })?;
+            entry.after = properties([("job", name(job.id))]);
+            entry.after.extend(new.description);
+            let engine = self.0.engine.asked_by(principal.asker(sent.id));
+            let engine = if new.frees_space { engine.urgent() } else { engine };
+            let (shared, (reply, started)) = (Arc::clone(&self.0), oneshot::channel());
+            let task = async move {
+                let stored = shared.store_new(&engine, &job, &entry).await;
+                let is_stored = stored.is_ok();
+                // The client may have disconnected.
+                reply.send(stored.map(|()| Arc::clone(&job))).ok();
+                if is_stored {
+                    shared.run(&job, work(Arc::clone(&job))).await;
+                }
+            };
+            self.0.world.runtime.spawn("job", Box::pin(LeaderTerm::inherit(task)));
+            Ok(started.await.map_err(|_| StartError::Stopping)??)
+        })
     }
 
     /// The jobs of an account that `viewer` started, or all of them with `coffer:ListJobs`. The
@@ -185,41 +185,49 @@ impl Jobs {
     }
 
     /// Tells a job to stop. Canceling the job of another user requires `coffer:CancelJob`.
-    pub async fn cancel(&self, job: &Job, by: &Delegate) -> Result<(), DelegateError> {
-        if !by.owns(&job.origin) {
-            by.authorize(action::CancelJob, PeopleOf(job.account()))?;
-        }
-        let (principal, sent) = by.now()?;
-        if !job.is_running() || job.stop.set(Status::Canceled).is_err() {
-            return Ok(());
-        }
-        let (topic, action) = (AuditTopic::Objects, action::CancelJob.name());
-        let entry = Entry {
-            target: format!("bucket/{}", job.bucket()),
-            after: properties([("job", name(job.id))]),
-            ..self.0.access.entry_of(topic, &principal, &sent, action, Resource::Service)
-        };
-        // A full or failing drive must not prevent a cancellation.
-        let engine = self.0.engine.asked_by(principal.asker(sent.id));
-        if engine.commit(Vec::new(), &entry).await.is_err() {
-            entry.log();
-        }
-        Ok(())
+    pub fn cancel<'a>(
+        &'a self,
+        job: &'a Job,
+        by: &'a Delegate,
+    ) -> BoxFuture<'a, Result<(), DelegateError>> {
+        Box::pin(async move {
+            if !by.owns(&job.origin) {
+                by.authorize(action::CancelJob, PeopleOf(job.account()))?;
+            }
+            let (principal, sent) = by.now()?;
+            if !job.is_running() || job.stop.set(Status::Canceled).is_err() {
+                return Ok(());
+            }
+            let (topic, action) = (AuditTopic::Objects, action::CancelJob.name());
+            let entry = Entry {
+                target: format!("bucket/{}", job.bucket()),
+                after: properties([("job", name(job.id))]),
+                ..self.0.access.entry_of(topic, &principal, &sent, action, Resource::Service)
+            };
+            // A full or failing drive must not prevent a cancellation.
+            let engine = self.0.engine.asked_by(principal.asker(sent.id));
+            if engine.commit(Vec::new(), &entry).await.is_err() {
+                entry.log();
+            }
+            Ok(())
+        })
     }
 
     /// Interrupts all jobs and waits for their records. Call it before the engine closes.
-    pub async fn stop(&self) {
-        const POLL: Duration = Duration::from_millis(10);
-        self.0.table().is_stopping = true;
-        let running: Vec<_> = self.0.table().running().cloned().collect();
-        for job in &running {
-            job.stop.get_or_init(|| Status::Interrupted);
-        }
-        let World { clock, runtime, .. } = &self.0.world;
-        let deadline = clock.monotonic() + STOP_TIMEOUT;
-        while running.iter().any(|job| job.is_running()) && clock.monotonic() < deadline {
-            runtime.sleep(POLL).await;
-        }
+    pub fn stop(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            const POLL: Duration = Duration::from_millis(10);
+            self.0.table().is_stopping = true;
+            let running: Vec<_> = self.0.table().running().cloned().collect();
+            for job in &running {
+                job.stop.get_or_init(|| Status::Interrupted);
+            }
+            let World { clock, runtime, .. } = &self.0.world;
+            let deadline = clock.monotonic() + STOP_TIMEOUT;
+            while running.iter().any(|job| job.is_running()) && clock.monotonic() < deadline {
+                runtime.sleep(POLL).await;
+            }
+        })
     }
 
     /// Totals for metrics.

@@ -11,6 +11,7 @@ use coffer_storage_engine::object::{
     ObjectError, RangeCondition, ReadCondition, ReadOptions, VersionId, VersionInfo,
 };
 use coffer_types::{ObjectKey, Timestamp};
+use futures::future::BoxFuture;
 
 use super::resume::{Span, TransferKey};
 use super::{Scope, Share, Visit, VisitError};
@@ -46,66 +47,78 @@ pub enum FolderEntry {
 
 impl Visit {
     /// The metadata of a file. `path` is empty for the object of a file share. Not counted.
-    pub async fn stat(&self, path: &str) -> Result<VersionInfo, VisitError> {
-        let get = self.get_request(path)?;
-        let found = self.shares.store.head_object(self.authorize(action::GetObject, get.clone())?);
-        found.await.map_err(|error| self.visible_error(&get, error))
+    pub fn stat<'a>(&'a self, path: &'a str) -> BoxFuture<'a, Result<VersionInfo, VisitError>> {
+        Box::pin(async move {
+            let get = self.get_request(path)?;
+            let found =
+                self.shares.store.head_object(self.authorize(action::GetObject, get.clone())?);
+            found.await.map_err(|error| self.visible_error(&get, error))
+        })
     }
 
     /// Opens a file or a range of it. This counts as a download, unless it resumes one.
-    pub async fn download(
-        &self,
-        path: &str,
+    pub fn download<'a>(
+        &'a self,
+        path: &'a str,
         range: Option<ByteRange>,
         if_range: Option<RangeCondition>,
-    ) -> Result<ObjectRead, VisitError> {
-        let condition = ReadCondition { if_range, ..ReadCondition::default() };
-        let mut read = self.read(GetObject { range, condition, ..self.get_request(path)? }).await?;
-        if self.share.limits.count.is_none() {
-            return Ok(read);
-        }
-        let (start, len) = read.range.unwrap_or((0, read.info.size));
-        let span = Span { start, end: start + len, size: read.info.size };
-        let key = TransferKey::new(self.share.id(), self.sent.client.address, &read.info);
-        let (transfers, now) = (&self.shares.transfers, self.shares.world.clock.monotonic());
-        let progress = match transfers.resume(&key, span, now) {
-            Some(progress) => progress,
-            None => {
-                self.count_download().await?;
-                transfers.begin(key, span, now)
+    ) -> BoxFuture<'a, Result<ObjectRead, VisitError>> {
+        Box::pin(async move {
+            let condition = ReadCondition { if_range, ..ReadCondition::default() };
+            let mut read =
+                self.read(GetObject { range, condition, ..self.get_request(path)? }).await?;
+            if self.share.limits.count.is_none() {
+                return Ok(read);
             }
-        };
-        read.body = progress.track(read.body);
-        Ok(read)
+            let (start, len) = read.range.unwrap_or((0, read.info.size));
+            let span = Span { start, end: start + len, size: read.info.size };
+            let key = TransferKey::new(self.share.id(), self.sent.client.address, &read.info);
+            let (transfers, now) = (&self.shares.transfers, self.shares.world.clock.monotonic());
+            let progress = match transfers.resume(&key, span, now) {
+                Some(progress) => progress,
+                None => {
+                    self.count_download().await?;
+                    transfers.begin(key, span, now)
+                }
+            };
+            read.body = progress.track(read.body);
+            Ok(read)
+        })
     }
 
     /// Counts an archive of a folder as one download. Its files are opened through the result.
     /// Nothing is counted if the `first` file cannot be read.
-    pub async fn begin_archive(self, first: &str) -> Result<Archive, VisitError> {
-        self.folder_prefix()?;
-        match self.read(self.get_request(first)?).await {
-            // A file that was deleted after the listing is left out.
-            Ok(_) | Err(VisitError::NotFound) => {}
-            Err(error) => return Err(error),
-        }
-        if self.share.limits.count.is_some() {
-            self.count_download().await?;
-        }
-        Ok(Archive(self))
+    pub fn begin_archive(self, first: &str) -> BoxFuture<'_, Result<Archive, VisitError>> {
+        Box::pin(async move {
+            self.folder_prefix()?;
+            match self.read(self.get_request(first)?).await {
+                // A file that was deleted after the listing is left out.
+                Ok(_) | Err(VisitError::NotFound) => {}
+                Err(error) => return Err(error),
+            }
+            if self.share.limits.count.is_some() {
+                self.count_download().await?;
+            }
+            Ok(Archive(self))
+        })
     }
 
     /// A page of the files and subfolders directly in `folder`.
-    pub async fn list(&self, folder: &str, after: Option<&str>) -> Result<FolderPage, VisitError> {
-        self.page(folder, "/", after).await
+    pub fn list<'a>(
+        &'a self,
+        folder: &'a str,
+        after: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<FolderPage, VisitError>> {
+        Box::pin(self.page(folder, "/", after))
     }
 
     /// A page of all files below `folder`.
-    pub async fn list_recursively(
-        &self,
-        folder: &str,
-        after: Option<&str>,
-    ) -> Result<FolderPage, VisitError> {
-        self.page(folder, "", after).await
+    pub fn list_recursively<'a>(
+        &'a self,
+        folder: &'a str,
+        after: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<FolderPage, VisitError>> {
+        Box::pin(self.page(folder, "", after))
     }
 
     async fn page(
@@ -207,9 +220,11 @@ pub struct Archive(Visit);
 
 impl Archive {
     /// Opens the next file, after checking that the share is still valid.
-    pub async fn open(&mut self, path: &str) -> Result<ObjectRead, VisitError> {
-        self.0.refresh()?;
-        self.0.read(self.0.get_request(path)?).await
+    pub fn open<'a>(&'a mut self, path: &'a str) -> BoxFuture<'a, Result<ObjectRead, VisitError>> {
+        Box::pin(async move {
+            self.0.refresh()?;
+            self.0.read(self.0.get_request(path)?).await
+        })
     }
 }
 

@@ -7,6 +7,7 @@ use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::object::VersionId;
 use coffer_types::{AccountId, AuditTopic, BucketName, ObjectKey, Timestamp};
+use futures::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
@@ -91,41 +92,44 @@ pub struct ListedShare {
 
 impl Shares {
     /// Creates a share, if the requester may read or write what it covers.
-    pub async fn create(
-        &self,
-        by: Requester<'_>,
+    pub fn create<'a>(
+        &'a self,
+        by: Requester<'a>,
         new: NewShare,
-    ) -> Result<CreatedShare, ShareError> {
-        let inner = &*self.0;
-        let creator = Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
-        let bucket = inner.store.bucket(&new.bucket)?;
-        inner.authorize_scope(by, &BucketRef::from(&bucket), &new.scope).await?;
-        let password_hash = match new.password {
-            None => None,
-            Some(password) if (1..=PASSWORD_BYTES_MAX).contains(&password.expose().len()) => {
-                let hash = inner.iam.hash_password(by.sent.client.address, password).await;
-                Some(hash.ok_or(ShareError::Busy)?)
-            }
-            Some(_) => return Err(ShareError::InvalidPassword),
-        };
-        let secret = draw_secret(&*inner.world.rand, SECRET_LEN);
-        let wanted_end = by.sent.time.plus(new.lifetime);
-        let key_end = by.principal.expires();
-        let share = Share {
-            link_hash: Sha256::digest(secret.expose()).into(),
-            creator,
-            bucket: new.bucket,
-            bucket_id: bucket.id,
-            bucket_owner: bucket.owner,
-            scope: new.scope,
-            created_at: by.sent.time,
-            expires_at: key_end.map_or(wanted_end, |key_end| key_end.min(wanted_end)),
-            password_hash,
-            limits: new.limits,
-            usage: Usage::default(),
-        };
-        inner.insert(by, &share).await?;
-        Ok(CreatedShare { share, secret })
+    ) -> BoxFuture<'a, Result<CreatedShare, ShareError>> {
+        Box::pin(async move {
+            let inner = &*self.0;
+            let creator =
+                Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
+            let bucket = inner.store.bucket(&new.bucket)?;
+            inner.authorize_scope(by, &BucketRef::from(&bucket), &new.scope).await?;
+            let password_hash = match new.password {
+                None => None,
+                Some(password) if (1..=PASSWORD_BYTES_MAX).contains(&password.expose().len()) => {
+                    let hash = inner.iam.hash_password(by.sent.client.address, password).await;
+                    Some(hash.ok_or(ShareError::Busy)?)
+                }
+                Some(_) => return Err(ShareError::InvalidPassword),
+            };
+            let secret = draw_secret(&*inner.world.rand, SECRET_LEN);
+            let wanted_end = by.sent.time.plus(new.lifetime);
+            let key_end = by.principal.expires();
+            let share = Share {
+                link_hash: Sha256::digest(secret.expose()).into(),
+                creator,
+                bucket: new.bucket,
+                bucket_id: bucket.id,
+                bucket_owner: bucket.owner,
+                scope: new.scope,
+                created_at: by.sent.time,
+                expires_at: key_end.map_or(wanted_end, |key_end| key_end.min(wanted_end)),
+                password_hash,
+                limits: new.limits,
+                usage: Usage::default(),
+            };
+            inner.insert(by, &share).await?;
+            Ok(CreatedShare { share, secret })
+        })
     }
 
     /// The unexpired shares that the requester may see, the newest first.
@@ -159,22 +163,29 @@ impl Shares {
     }
 
     /// Revokes a share. Users can always revoke their own, since that only takes access away.
-    pub async fn revoke(&self, by: Requester<'_>, id: ShareId) -> Result<(), ShareError> {
-        let inner = &*self.0;
-        let caller = Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
-        let found = inner.load(id)?.filter(|stored| concerns(&stored.share, caller.account));
-        let share = found.ok_or(ShareError::NotFound)?.share;
-        if !is_own(&share, by.principal, &caller) {
-            let (from, account) = ((by.sent, by.headers as _), PeopleOf(caller.account));
-            inner.access.require(by.principal, from, action::RevokeShare, account)?;
-        }
-        let entry = inner.audit_entry(by, action::RevokeShare.name(), &share);
-        let entry = Entry { before: share.audit_properties(), ..entry };
-        // Unconditional, so that a busy link cannot outrun its revocation; urgent, so that it also
-        // works on a full drive.
-        let remove = documents::remove(SHARE, id);
-        let engine = inner.engine.asked_by(by.principal.asker(by.sent.id)).urgent();
-        Ok(engine.commit(vec![remove], &entry).await?)
+    pub fn revoke<'a>(
+        &'a self,
+        by: Requester<'a>,
+        id: ShareId,
+    ) -> BoxFuture<'a, Result<(), ShareError>> {
+        Box::pin(async move {
+            let inner = &*self.0;
+            let caller =
+                Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
+            let found = inner.load(id)?.filter(|stored| concerns(&stored.share, caller.account));
+            let share = found.ok_or(ShareError::NotFound)?.share;
+            if !is_own(&share, by.principal, &caller) {
+                let (from, account) = ((by.sent, by.headers as _), PeopleOf(caller.account));
+                inner.access.require(by.principal, from, action::RevokeShare, account)?;
+            }
+            let entry = inner.audit_entry(by, action::RevokeShare.name(), &share);
+            let entry = Entry { before: share.audit_properties(), ..entry };
+            // Unconditional, so that a busy link cannot outrun its revocation; urgent, so that it also
+            // works on a full drive.
+            let remove = documents::remove(SHARE, id);
+            let engine = inner.engine.asked_by(by.principal.asker(by.sent.id)).urgent();
+            Ok(engine.commit(vec![remove], &entry).await?)
+        })
     }
 }
 

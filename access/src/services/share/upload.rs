@@ -39,35 +39,39 @@ impl Visit {
     }
 
     /// Stores a file of exactly `length` bytes in the share's folder.
-    pub async fn upload(
-        &self,
-        name: &str,
+    pub fn upload<'a>(
+        &'a self,
+        name: &'a str,
         length: u64,
         headers: Vec<StoredHeader>,
-        body: Pin<&mut (dyn Body + '_)>,
-    ) -> Result<(), VisitError> {
-        let prefix = self.upload_prefix()?;
-        if !is_file_name(name) {
-            return Err(VisitError::InvalidName);
-        }
-        check_room(&self.share, length)?;
-        // Both keys are checked whether or not the name is taken, so that errors do not reveal it.
-        let suffix = draw_secret(&*self.shares.world.rand, SUFFIX_LEN);
-        let request = |name: &str| {
-            let key = ObjectKey::parse(format!("{prefix}{name}"));
-            let key = key.map_err(|_| VisitError::InvalidName)?;
-            self.authorize(
-                action::PutObject,
-                put_request(&self.bucket, key, length, headers.clone()),
-            )
-        };
-        let (preferred, fallback) = (request(name)?, request(&with_suffix(name, suffix.expose()))?);
-        let put = if self.is_free(&preferred.input().key).await? { preferred } else { fallback };
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<(), VisitError>> {
+        Box::pin(async move {
+            let prefix = self.upload_prefix()?;
+            if !is_file_name(name) {
+                return Err(VisitError::InvalidName);
+            }
+            check_room(&self.share, length)?;
+            // Both keys are checked whether or not the name is taken, so that errors do not reveal it.
+            let suffix = draw_secret(&*self.shares.world.rand, SUFFIX_LEN);
+            let request = |name: &str| {
+                let key = ObjectKey::parse(format!("{prefix}{name}"));
+                let key = key.map_err(|_| VisitError::InvalidName)?;
+                self.authorize(
+                    action::PutObject,
+                    put_request(&self.bucket, key, length, headers.clone()),
+                )
+            };
+            let (preferred, fallback) =
+                (request(name)?, request(&with_suffix(name, suffix.expose()))?);
+            let put =
+                if self.is_free(&preferred.input().key).await? { preferred } else { fallback };
 
-        let admission = self.clone().admit(put.input().clone(), length).boxed();
-        let body = pin!(AdmittedBody { body, admission, stage: Stage::Receiving });
-        self.shares.store.put_object(put, &self.headers, body).await?;
-        Ok(())
+            let admission = self.clone().admit(put.input().clone(), length).boxed();
+            let body = pin!(AdmittedBody { body, admission, stage: Stage::Receiving });
+            self.shares.store.put_object(put, &self.headers, body).await?;
+            Ok(())
+        })
     }
 
     fn upload_prefix(&self) -> Result<&str, VisitError> {

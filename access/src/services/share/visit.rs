@@ -6,6 +6,7 @@ use std::time::Duration;
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
@@ -35,21 +36,23 @@ pub(super) struct Resolved {
 
 impl Shares {
     /// Opens the share with this secret. `sent` and `headers` describe the visitor's request.
-    pub async fn open(
-        &self,
-        secret: &str,
+    pub fn open<'a>(
+        &'a self,
+        secret: &'a str,
         credential: Credential,
         sent: Sent,
-        headers: &ApiHeaders,
-    ) -> Result<Visit, VisitError> {
-        let hash: [u8; 32] = Sha256::digest(secret).into();
-        let stored = self.0.load(ShareId::of(&hash))?;
-        let stored = stored.filter(|stored| stored.share.link_hash.ct_eq(&hash).into());
-        let share = stored.ok_or(VisitError::Unknown)?.share;
-        let Resolved { creator, bucket } = self.0.resolve(&share, sent.time)?;
-        self.0.check_credential(&share, credential, &sent).await?;
-        let headers = as_presigned(headers, share.created_at);
-        Ok(Visit { shares: Arc::clone(&self.0), share, creator, bucket, sent, headers })
+        headers: &'a ApiHeaders,
+    ) -> BoxFuture<'a, Result<Visit, VisitError>> {
+        Box::pin(async move {
+            let hash: [u8; 32] = Sha256::digest(secret).into();
+            let stored = self.0.load(ShareId::of(&hash))?;
+            let stored = stored.filter(|stored| stored.share.link_hash.ct_eq(&hash).into());
+            let share = stored.ok_or(VisitError::Unknown)?.share;
+            let Resolved { creator, bucket } = self.0.resolve(&share, sent.time)?;
+            self.0.check_credential(&share, credential, &sent).await?;
+            let headers = as_presigned(headers, share.created_at);
+            Ok(Visit { shares: Arc::clone(&self.0), share, creator, bucket, sent, headers })
+        })
     }
 }
 
