@@ -24,6 +24,7 @@ mod error;
 #[doc(hidden)]
 pub mod fuzzing;
 mod iam;
+pub mod limiter;
 mod lookup;
 mod model;
 mod pace;

@@ -1,11 +1,10 @@
 //! Wrong passwords: how many are let through for one name from one address.
 
-use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::token::half_of_hash;
+use crate::limiter::{Quota, Windows};
 use crate::model::client::network;
 
 /// Wrong attempts within [`WINDOW`] that are answered.
@@ -16,10 +15,9 @@ const WINDOW: Duration = Duration::from_mins(1);
 const PAIRS_MAX: usize = 16_384;
 
 /// Counts attempts.
-#[derive(Debug)]
 pub(crate) struct Throttle {
-    counts: Mutex<HashMap<Attempt, Count>>,
-    limit: u32,
+    windows: Windows<Attempt>,
+    quota: Quota,
 }
 
 impl Default for Throttle {
@@ -37,16 +35,10 @@ pub(crate) struct Attempt {
     name: [u8; 16],
 }
 
-#[derive(Clone, Copy, Debug)]
-struct Count {
-    attempts: u32,
-    since: Duration,
-}
-
 impl Throttle {
     /// Allows `limit` wrong attempts a minute for each name and address.
     pub(crate) fn with_limit(limit: u32) -> Self {
-        Self { counts: Mutex::default(), limit }
+        Self { windows: Windows::new(PAIRS_MAX), quota: Quota { limit, period: WINDOW } }
     }
 
     /// Counts an attempt before its password is looked at, so that many at once do not slip
@@ -59,49 +51,13 @@ impl Throttle {
     ) -> Result<Attempt, Duration> {
         let attempt =
             Attempt { address: network(address), name: half_of_hash(&name.to_lowercase()) };
-        let mut counts = self.counts();
-        if !counts.contains_key(&attempt) && counts.len() >= PAIRS_MAX {
-            make_room(&mut counts, now);
-        }
-        let count = counts.entry(attempt).or_insert(Count { attempts: 0, since: now });
-        if is_past(count, now) {
-            *count = Count { attempts: 0, since: now };
-        }
-        if count.attempts >= self.limit {
-            return Err((count.since + WINDOW).saturating_sub(now));
-        }
-        count.attempts += 1;
-        Ok(attempt)
+        let decision = self.windows.count(attempt, self.quota, now);
+        if decision.is_allowed { Ok(attempt) } else { Err(decision.resets_in) }
     }
 
     /// Takes an attempt back that was not wrong.
     pub(crate) fn take_back(&self, attempt: Attempt) {
-        let mut counts = self.counts();
-        if let Some(count) = counts.get_mut(&attempt) {
-            count.attempts = count.attempts.saturating_sub(1);
-            if count.attempts == 0 {
-                counts.remove(&attempt);
-            }
-        }
-    }
-
-    /// Counts stay usable even if a thread panicked while it changed them.
-    fn counts(&self) -> MutexGuard<'_, HashMap<Attempt, Count>> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-fn is_past(count: &Count, now: Duration) -> bool {
-    now.saturating_sub(count.since) >= WINDOW
-}
-
-/// Forgets what is past, and if that is nothing, the oldest count.
-fn make_room(counts: &mut HashMap<Attempt, Count>, now: Duration) {
-    counts.retain(|_, count| !is_past(count, now));
-    if counts.len() >= PAIRS_MAX
-        && let Some(oldest) = counts.iter().min_by_key(|(_, count)| count.since).map(|(at, _)| *at)
-    {
-        counts.remove(&oldest);
+        self.windows.take_back(&attempt);
     }
 }
 
@@ -138,7 +94,7 @@ mod tests {
             let attempt = throttle.begin(HERE, "anna", seconds(0)).expect("nothing was wrong");
             throttle.take_back(attempt);
         }
-        assert!(throttle.counts().is_empty());
+        assert!(throttle.windows.keys().is_empty());
     }
 
     #[test]
@@ -148,10 +104,10 @@ mod tests {
             throttle.begin(HERE, &name.to_string(), seconds(u64::from(name > 0))).expect("first");
         }
         throttle.begin(HERE, "one more", seconds(2)).expect("first");
-        assert_eq!(throttle.counts().len(), PAIRS_MAX);
+        assert_eq!(throttle.windows.keys().len(), PAIRS_MAX);
         let oldest = Attempt { address: network(HERE), name: half_of_hash("0") };
-        assert!(!throttle.counts().contains_key(&oldest));
+        assert!(!throttle.windows.keys().contains(&oldest));
         throttle.begin(HERE, "much later", seconds(100)).expect("first");
-        assert_eq!(throttle.counts().len(), 1);
+        assert_eq!(throttle.windows.keys().len(), 1);
     }
 }

@@ -1,6 +1,6 @@
-//! Leaky buckets for requests and bytes. Each holds one second of its rate.
+//! Token buckets for requests and bytes. Each holds one second of its rate.
 //!
-//! A bucket can be filled beyond that: by bytes, which wait instead of being rejected, and by what
+//! A bucket can go into debt: by bytes, which wait instead of being rejected, and by what
 //! other nodes have admitted. The debt is paid off before more is admitted, so a cluster keeps to
 //! one budget on average.
 
@@ -13,8 +13,8 @@ use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{EACH, Rate, RateRules, RateScope, RateSubject};
+use crate::limiter::TokenBucket;
 
-const MILLIS_PER_SECOND: u64 = 1_000;
 /// Requests are rejected while the caller's running transfers wait longer than this.
 const BACKLOG_MAX: Duration = Duration::from_secs(2);
 /// How long a caller is listed after being throttled.
@@ -63,32 +63,19 @@ pub struct Throttled {
     pub delayed_bytes: u64,
 }
 
-/// The level of a bucket, in thousandths, so that each millisecond drains a whole number.
-#[derive(Clone, Copy, Debug, Default)]
-struct Level(u64);
-
-impl Level {
-    fn plus(self, amount: u64) -> Self {
-        Self(self.0.saturating_add(amount.saturating_mul(MILLIS_PER_SECOND)))
-    }
-
-    fn drain(&mut self, rate: u64, millis: u64) {
-        self.0 = if rate == 0 { 0 } else { self.0.saturating_sub(rate.saturating_mul(millis)) };
-    }
-
-    /// How long it takes until the bucket no longer overflows.
-    fn excess(self, rate: u64) -> Duration {
-        let millis = if rate == 0 { 0 } else { self.0.div_ceil(rate) };
-        Duration::from_millis(millis.saturating_sub(MILLIS_PER_SECOND))
-    }
+/// How long it takes until a bucket that holds one second of `rate` is out of debt, rounded up to
+/// the milliseconds in which meters advance.
+fn delay(bucket: TokenBucket, rate: u64) -> Duration {
+    let millis = bucket.delay(rate, rate).as_nanos().div_ceil(1_000_000);
+    Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX))
 }
 
 #[derive(Debug, Default)]
 struct Meter {
     rate: Rate,
     updated: Timestamp,
-    requests: Level,
-    bytes: Level,
+    requests: TokenBucket,
+    bytes: TokenBucket,
     total: Counts,
     unreported: Counts,
     throttled: Option<Timestamp>,
@@ -97,8 +84,8 @@ struct Meter {
 impl Meter {
     fn advance(&mut self, now: Timestamp) {
         let millis = now.as_millis().saturating_sub(self.updated.as_millis());
-        self.requests.drain(self.rate.requests, millis);
-        self.bytes.drain(self.rate.bytes, millis);
+        self.requests.refill(self.rate.requests, Duration::from_millis(millis));
+        self.bytes.refill(self.rate.bytes, Duration::from_millis(millis));
         // Threads arrive slightly out of order. A larger step back is a change of the clock.
         if millis > 0 || now.plus(Duration::from_secs(1)) < self.updated {
             self.updated = now;
@@ -109,8 +96,8 @@ impl Meter {
     }
 
     fn fill(&mut self, counts: Counts) {
-        self.requests = self.requests.plus(counts.requests);
-        self.bytes = self.bytes.plus(counts.bytes);
+        self.requests = self.requests.minus(counts.requests);
+        self.bytes = self.bytes.minus(counts.bytes);
         self.total.add(counts);
         if counts.rejected > 0 || counts.delayed_bytes > 0 {
             self.throttled = Some(self.updated);
@@ -124,8 +111,8 @@ impl Meter {
     }
 
     fn admits(&self) -> bool {
-        self.requests.plus(1).excess(self.rate.requests).is_zero()
-            && self.bytes.excess(self.rate.bytes) <= BACKLOG_MAX
+        delay(self.requests.minus(1), self.rate.requests).is_zero()
+            && delay(self.bytes, self.rate.bytes) <= BACKLOG_MAX
     }
 }
 
@@ -158,22 +145,22 @@ impl State {
             self.meters.entry(key).or_default()
         };
         if meter.rate != rate {
-            // What fitted a high rate would take a low one very long to drain.
-            meter.requests = Level::default();
-            meter.bytes = Level::default();
+            // What fitted a high rate would take a low one very long to refill.
+            meter.requests = TokenBucket::default();
+            meter.bytes = TokenBucket::default();
             meter.rate = rate;
         }
         meter.advance(now);
         Some(meter)
     }
 
-    /// Removes the empty meters of a full table, at most once a second.
+    /// Removes the idle meters of a full table, at most once a second.
     fn sweep(&mut self, now: Timestamp) {
         if self.meters.len() >= METERS_MAX && self.swept != now.as_secs() {
             self.swept = now.as_secs();
             self.meters.retain(|_, meter| {
                 meter.advance(now);
-                meter.requests.0 > 0 || meter.bytes.0 > 0
+                !meter.requests.is_full() || !meter.bytes.is_full()
             });
         }
     }
@@ -219,7 +206,7 @@ impl Meters {
         let mut state = self.lock();
         let delays = subjects.iter().filter_map(|subject| {
             let meter = state.meter(rules, subject, now)?;
-            let delay = meter.bytes.plus(bytes).excess(meter.rate.bytes);
+            let delay = delay(meter.bytes.minus(bytes), meter.rate.bytes);
             let delayed_bytes = if delay.is_zero() { 0 } else { bytes };
             meter.count(Counts { bytes, delayed_bytes, ..Counts::default() });
             Some(delay)

@@ -1,20 +1,17 @@
 //! Rate and bandwidth limits. Each process counts those of a repository for itself, in memory.
-//!
-//! `window` and `pacer` are the algorithms, and know nothing about repositories.
 
 mod bandwidth;
 pub(crate) mod callers;
 mod pacer;
 mod requests;
-mod window;
 
 use std::sync::Arc;
 
+pub(crate) use coffer_access::limiter::Quota;
 use hyper::http::Extensions;
 
 pub(crate) use self::bandwidth::{BANDWIDTH_MIN, limit_bandwidth};
 pub(crate) use self::requests::{Budget, RequestClass, Spender, admit, spend};
-pub(crate) use self::window::Quota;
 
 pub(crate) fn add_state(states: &mut Extensions) {
     states.insert(Arc::new(requests::Counts::default()));

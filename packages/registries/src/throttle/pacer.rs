@@ -1,58 +1,46 @@
 //! Slows streams down to a rate that they share.
 
-use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use coffer_access::limiter::TokenBucket;
 use coffer_storage_engine::ports::World;
 use futures::{Stream, TryStreamExt, stream};
-use governor::middleware::NoOpMiddleware;
-use governor::state::{InMemoryState, NotKeyed};
-use governor::{Quota, RateLimiter};
 use tokio::sync::Mutex;
 
-/// The bytes that one token pays for. The limiter counts whole nanoseconds per token, which would
-/// be too coarse for single bytes.
-const TOKEN_BYTES: u64 = 1 << 10;
-/// The most tokens that one stream takes before the next has its turn.
-const SLICE_TOKENS_MAX: u64 = 256;
-
-struct WorldClock(World);
-
-impl governor::clock::Clock for WorldClock {
-    type Instant = Duration;
-
-    fn now(&self) -> Duration {
-        self.0.clock.monotonic()
-    }
-}
+/// Bytes are counted in whole blocks of this size.
+const BLOCK_BYTES: u64 = 1 << 10;
+/// The most blocks that one stream takes before the next has its turn.
+const SLICE_BLOCKS_MAX: u64 = 256;
 
 pub(super) struct Pacer {
     pub(super) bytes_per_second: u64,
+    burst_bytes: u64,
     slice_bytes: usize,
     world: World,
     /// The lock is fair, so that no stream starves.
-    limiter: Mutex<RateLimiter<NotKeyed, InMemoryState, WorldClock, NoOpMiddleware<Duration>>>,
+    allowance: Mutex<Allowance>,
 }
 
-fn tokens(count: u64) -> NonZeroU32 {
-    NonZeroU32::new(u32::try_from(count).unwrap_or(u32::MAX)).unwrap_or(NonZeroU32::MIN)
+#[derive(Default)]
+struct Allowance {
+    bytes: TokenBucket,
+    /// The monotonic time of the last refill.
+    refilled: Duration,
 }
 
 impl Pacer {
-    /// The rate must not be 0. A burst of a tenth of a second makes up for late timers.
+    /// A burst of a tenth of a second makes up for late timers.
     pub(super) fn new(bytes_per_second: u64, world: &World) -> Self {
-        let period = Duration::from_nanos((TOKEN_BYTES * 1_000_000_000).div_ceil(bytes_per_second));
-        let burst = (bytes_per_second / TOKEN_BYTES / 10).max(2);
-        let quota =
-            Quota::with_period(period).expect("it is rounded up").allow_burst(tokens(burst));
-        let slice_bytes = (burst / 2).min(SLICE_TOKENS_MAX) * TOKEN_BYTES;
+        let burst = (bytes_per_second / BLOCK_BYTES / 10).max(2);
+        let slice_bytes = (burst / 2).min(SLICE_BLOCKS_MAX) * BLOCK_BYTES;
         Self {
             bytes_per_second,
+            burst_bytes: burst * BLOCK_BYTES,
             slice_bytes: usize::try_from(slice_bytes).expect("a small number"),
             world: world.clone(),
-            limiter: Mutex::new(RateLimiter::direct_with_clock(quota, WorldClock(world.clone()))),
+            allowance: Mutex::default(),
         }
     }
 
@@ -77,10 +65,19 @@ impl Pacer {
     }
 
     async fn wait_for(&self, bytes: u64) {
-        let needed = tokens(bytes.div_ceil(TOKEN_BYTES));
-        let limiter = self.limiter.lock().await;
-        while let Err(too_early) = limiter.check_n(needed).expect("a slice fits into a burst") {
-            self.world.runtime.sleep(too_early.wait_time_from(self.world.clock.monotonic())).await;
+        let mut allowance = self.allowance.lock().await;
+        loop {
+            let now = self.world.clock.monotonic();
+            let elapsed = now.saturating_sub(std::mem::replace(&mut allowance.refilled, now));
+            allowance.bytes.refill(self.bytes_per_second, elapsed);
+            // Nothing is taken before the wait is over, so a dropped stream costs nothing.
+            let rest = allowance.bytes.minus(bytes.next_multiple_of(BLOCK_BYTES));
+            let delay = rest.delay(self.bytes_per_second, self.burst_bytes);
+            if delay.is_zero() {
+                allowance.bytes = rest;
+                return;
+            }
+            self.world.runtime.sleep(delay).await;
         }
     }
 }

@@ -4,11 +4,11 @@ use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use coffer_access::limiter::{Quota, Windows};
 use coffer_access::{Principal, network};
 use coffer_types::{AccountId, RepositoryName, Timestamp, UserId};
 use hyper::header::{self, HeaderName};
 
-use super::window::{Quota, Windows};
 use crate::failure::{Failure, Kind};
 use crate::service::{Answer, set};
 use crate::store::Asker;

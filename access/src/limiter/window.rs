@@ -4,23 +4,29 @@
 //! `X-RateLimit-Reset`.
 
 use std::hash::Hash;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use lru::LruCache;
 
+/// How many requests a key may make in one window.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Quota {
-    pub(crate) limit: u32,
-    pub(crate) period: Duration,
+pub struct Quota {
+    /// The number of requests.
+    pub limit: u32,
+    /// The length of a window.
+    pub period: Duration,
 }
 
 /// A key's window after a request.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Decision {
-    pub(super) is_allowed: bool,
-    pub(super) used: u32,
-    pub(super) resets_in: Duration,
+pub struct Decision {
+    /// Whether the request was within the quota.
+    pub is_allowed: bool,
+    /// The requests that the window has admitted.
+    pub used: u32,
+    /// The time until the window ends.
+    pub resets_in: Duration,
 }
 
 struct Window {
@@ -28,21 +34,23 @@ struct Window {
     used: u32,
 }
 
-/// Beyond its capacity, it forgets the key that has been idle longest.
-pub(super) struct Windows<K: Hash + Eq> {
+/// The windows of many keys. Beyond its capacity, it forgets the keys that have been idle longest:
+/// all of them whose windows have ended, or else one.
+pub struct Windows<K: Hash + Eq> {
     capacity: usize,
     open: Mutex<LruCache<K, Window>>,
 }
 
 impl<K: Hash + Eq> Windows<K> {
-    pub(super) fn new(capacity: usize) -> Self {
+    /// Remembers at most `capacity` keys.
+    pub fn new(capacity: usize) -> Self {
         // A bounded `LruCache` would allocate its whole table now.
         Self { capacity, open: Mutex::new(LruCache::unbounded()) }
     }
 
     /// Counts a request, unless the quota is used up. `now` is a monotonic time.
-    pub(super) fn count(&self, key: K, quota: Quota, now: Duration) -> Decision {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn count(&self, key: K, quota: Quota, now: Duration) -> Decision {
+        let mut open = self.lock();
         let fresh = || Window { ends: now + quota.period, used: 0 };
         let window = open.get_or_insert_mut(key, fresh);
         if window.ends <= now {
@@ -54,8 +62,35 @@ impl<K: Hash + Eq> Windows<K> {
             Decision { is_allowed, used: window.used, resets_in: window.ends.saturating_sub(now) };
         if open.len() > self.capacity {
             open.pop_lru();
+            while open.peek_lru().is_some_and(|(_, window)| window.ends <= now) {
+                open.pop_lru();
+            }
         }
         decision
+    }
+
+    /// Undoes the count of one request.
+    pub(crate) fn take_back(&self, key: &K) {
+        let mut open = self.lock();
+        if let Some(window) = open.peek_mut(key) {
+            window.used = window.used.saturating_sub(1);
+            if window.used == 0 {
+                open.pop(key);
+            }
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn keys(&self) -> Vec<K>
+    where
+        K: Clone,
+    {
+        self.lock().iter().map(|(key, _)| key.clone()).collect()
+    }
+
+    /// Counts stay usable even if a thread panicked while it changed them.
+    fn lock(&self) -> MutexGuard<'_, LruCache<K, Window>> {
+        self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
