@@ -1,11 +1,13 @@
-//! Layers: the modules of the engine and of the server import downward only, as ARCHITECTURE.md
-//! describes.
+//! Layers: the modules of the engine, of `access` and of the server import downward only, as
+//! ARCHITECTURE.md describes.
 //!
 //! A module here is a file or a directory directly in the crate's `src`. It may import any module
 //! of a lower layer, and modules of its own layer as long as there is no cycle. So each module can
 //! be read, tested and changed knowing only what it imports. Test code may import anything, and so
-//! may the crate root. The rule sees paths that begin with `crate::`, in a `use` or inline.
+//! may the crate root. The rule sees paths that begin with `crate::`, in a `use` or inline. A
+//! name that the root re-exports counts as an import of the module that it comes from.
 
+mod access;
 mod engine;
 mod server;
 
@@ -25,7 +27,7 @@ struct LayeredCrate {
     layers: Layers,
 }
 
-const CRATES: &[LayeredCrate] = &[engine::CRATE, server::CRATE];
+const CRATES: &[LayeredCrate] = &[access::CRATE, engine::CRATE, server::CRATE];
 
 /// An import of another module.
 struct Import<'a> {
@@ -43,6 +45,7 @@ impl LayeredCrate {
     fn check(&self, repository: &Repository) -> Vec<Finding> {
         let mut findings = Vec::new();
         let mut same_layer = Vec::new();
+        let re_exports = self.re_exports(repository);
         for source in &repository.sources {
             let Some(path) = source.path.strip_prefix(self.src) else { continue };
             if path == self.root || source.is_test_line(1) {
@@ -53,6 +56,8 @@ impl LayeredCrate {
                 continue;
             };
             for (line, path) in crate_paths(source) {
+                let name = path.split('/').next().unwrap_or_default();
+                let path = re_exports.get(name).cloned().unwrap_or(path);
                 let Some((to_layer, to)) = self.module(&path) else {
                     findings.push(without_layer(source, line, &path));
                     continue;
@@ -73,6 +78,19 @@ impl LayeredCrate {
         let cycles = same_layer.iter().filter(|import| reaches(&graph, import.to, import.from));
         findings.extend(cycles.map(|import| import.rejected("closes a cycle within the layer")));
         findings
+    }
+
+    /// The names that the root imports, each with its path below `src`.
+    fn re_exports<'a>(&self, repository: &'a Repository) -> BTreeMap<&'a str, String> {
+        let root = format!("{}{}", self.src, self.root);
+        let roots = repository.sources.iter().filter(|source| source.path == root);
+        let imports = roots.flat_map(|source| &source.imports).map(|import| {
+            let path = import.path.join("/");
+            let below_src = path.trim_start_matches("crate/").trim_start_matches("self/");
+            (import.name.as_str(), below_src.to_owned())
+        });
+        // A function may have the name of a module.
+        imports.filter(|(name, _)| self.module(name).is_none()).collect()
     }
 
     /// The layer and the module of a path below `src`, written with `/`. The longest match wins.
@@ -152,7 +170,7 @@ mod tests {
             .with("storage-engine/src/object/get.rs", "use crate::bucket::read;\n")
             .with("storage-engine/src/bucket/read.rs", "use crate::store::Store;\n")
             .with("storage-engine/src/ports/suite/mod.rs", "use crate::store::Store;\n")
-            .with("access/src/lib.rs", "use crate::engine::x;\n")
+            .with("runtime/src/tasks.rs", "use crate::engine::x;\n")
     }
 
     #[test]
@@ -217,6 +235,19 @@ mod tests {
             places(&check(&tree.read())),
             ["server/src/config/mod.rs:1: layer", "server/src/store.rs:1: layer"]
         );
+    }
+
+    #[test]
+    fn a_re_export_counts_as_the_module_that_it_comes_from() {
+        let root = "pub use iam::Iam;\npub use self::model::{Secret, rules};\n";
+        let tree = engine()
+            .with("access/src/lib.rs", root)
+            .with("access/src/store/mod.rs", "use crate::{Secret, rules::BucketRules};\n");
+        assert_eq!(check(&tree.read()), []);
+        let text = "use crate::Secret;\nfn f() { crate::Iam::new() }\n";
+        let findings = check(&tree.with("access/src/store/mod.rs", text).read());
+        assert_eq!(places(&findings), ["access/src/store/mod.rs:2: layer"]);
+        assert!(findings[0].advice.contains("may not import `iam`"), "{findings:?}");
     }
 
     #[test]
