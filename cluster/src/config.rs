@@ -18,7 +18,7 @@ pub struct NodeConfig {
     pub version: String,
     /// The highest cluster level that the program supports.
     pub max_level: u32,
-    /// A digest of the settings that must be equal on all nodes, if it is known at the start.
+    /// A digest of the settings that must be equal on all nodes. `None` compares nothing.
     pub settings_digest: Option<[u8; 32]>,
     /// The length of a lifecycle day, which a founder records in a new store.
     pub lifecycle_day: Option<Duration>,

@@ -36,7 +36,6 @@ pub(crate) struct Member {
     pub(crate) exit: watch::Sender<Option<Exit>>,
     pub(crate) has_been_ready: AtomicBool,
     pub(crate) peers: Mutex<BTreeMap<NodeId, PeerRecord>>,
-    pub(crate) settings_digest: Mutex<Option<[u8; 32]>>,
     pub(crate) findings: Mutex<Findings>,
 }
 
@@ -115,13 +114,12 @@ impl Member {
     }
 
     pub(crate) fn report(&self) -> Report {
-        let settings_digest = *lock(&self.settings_digest);
         Report {
             run: self.run,
             raft_id: self.raft_id,
             version: self.config.version.clone(),
             max_level: self.config.max_level,
-            settings_digest,
+            settings_digest: self.config.settings_digest,
             clock: self.client.world.clock.wall(),
             epoch: self.topology().epoch,
             applied: self.replica.applied().index,

@@ -27,7 +27,6 @@ use crate::membership::client::Client;
 use crate::membership::member::Member;
 use crate::membership::protocol::Operation;
 use crate::membership::readiness::NotReady;
-use crate::tasks::lock;
 
 /// A member of a cluster with its engine. Cheap to clone. It runs until [`Self::stop`].
 #[derive(Clone)]
@@ -100,11 +99,6 @@ impl Node {
     /// Whether a member responds to this node's pings.
     pub fn is_up(&self, node: NodeId) -> bool {
         self.member.is_up(node)
-    }
-
-    /// Replaces [`NodeConfig::settings_digest`].
-    pub fn set_settings_digest(&self, digest: [u8; 32]) {
-        *lock(&self.member.settings_digest) = Some(digest);
     }
 
     /// Whether the other nodes have the same settings digest.

@@ -165,7 +165,6 @@ impl Opened {
             exit: watch::Sender::new(None),
             has_been_ready: AtomicBool::new(false),
             peers: Mutex::default(),
-            settings_digest: Mutex::new(config.settings_digest),
             findings: Mutex::default(),
             config,
             client,

@@ -41,7 +41,7 @@ pub(super) enum Problem {
 }
 
 pub(super) fn agreement(member: &Member) -> Agreement {
-    let Some(own) = *lock(&member.settings_digest) else { return Agreement::Unknown };
+    let Some(own) = member.config.settings_digest else { return Agreement::Unknown };
     let (topology, peers) = (member.topology(), lock(&member.peers));
     let (mut differing, mut agreement) = (Vec::new(), Agreement::All);
     for (node, info) in topology.nodes.iter().filter(|(node, _)| **node != member.id.node) {
