@@ -6,6 +6,7 @@
 mod access_key;
 mod account;
 mod audit;
+pub mod calendar;
 mod checksum;
 mod clock;
 mod id;

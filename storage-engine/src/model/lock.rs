@@ -4,9 +4,8 @@ use std::fmt;
 use std::time::Duration;
 
 use coffer_types::Timestamp;
+use coffer_types::calendar::Date;
 use serde::{Deserialize, Serialize};
-
-use super::calendar::Date;
 
 /// Who can end a retention early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,7 +9,6 @@ mod asker;
 mod attributes;
 mod audit;
 mod bucket;
-mod calendar;
 mod encryption;
 mod event;
 mod group;

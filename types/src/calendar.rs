@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use coffer_types::Timestamp;
+use crate::Timestamp;
 
 const DAY_MS: u64 = 86_400_000;
 /// Days in 400 years, after which the calendar repeats.
@@ -12,14 +12,15 @@ const EPOCH_DAYS: u64 = 719_468;
 
 /// A point in time as a date. Years begin on 1 March here, which puts the leap day last.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Date {
+pub struct Date {
     year: u64,
     day_of_year: u64,
     millis_of_day: u64,
 }
 
 impl Date {
-    pub(crate) fn of(time: Timestamp) -> Self {
+    /// The date of a time, in UTC.
+    pub fn of(time: Timestamp) -> Self {
         let days = time.as_millis() / DAY_MS + EPOCH_DAYS;
         let day_of_era = days % ERA_DAYS;
         let leap_days = day_of_era / 1_460 - day_of_era / 36_524 + day_of_era / (ERA_DAYS - 1);
@@ -32,7 +33,7 @@ impl Date {
     }
 
     /// The same day and time, some years later. 29 February becomes 1 March in a common year.
-    pub(crate) fn plus_years(self, years: u32) -> Timestamp {
+    pub fn plus_years(self, years: u32) -> Timestamp {
         let days = days_before(self.year + u64::from(years)) + self.day_of_year - EPOCH_DAYS;
         Timestamp::from_millis(days.saturating_mul(DAY_MS).saturating_add(self.millis_of_day))
     }
