@@ -49,7 +49,6 @@ mod text;
 mod unsaved;
 #[cfg(target_arch = "wasm32")]
 mod uploads;
-mod utc_date;
 mod way;
 #[cfg(target_arch = "wasm32")]
 mod xhr;

@@ -1,9 +1,10 @@
 //! Rules and grants in plain sentences.
 
 use coffer_mgmt_api::{AclGrant, AclPermission, CorsRule, LifecycleRule, RoutingRule};
+use coffer_types::calendar;
 
 use super::RuleSummary;
-use crate::{format, text, utc_date};
+use crate::{format, text};
 
 /// A rule's own name, or its position.
 pub(super) fn rule_name(id: &str, index: usize) -> String {
@@ -18,7 +19,7 @@ pub(super) fn lifecycle(index: usize, rule: &LifecycleRule) -> RuleSummary {
         });
     let actions = [
         rule.expire_days.map(format::days).map(text::rule_expires_after),
-        rule.expire_date.map(utc_date::show).map(text::rule_expires_on),
+        rule.expire_date.map(calendar::format_day).map(text::rule_expires_on),
         noncurrent,
         rule.expire_delete_markers.then(text::rule_removes_markers),
         rule.abort_uploads_days.map(format::days).map(text::rule_aborts_uploads),

@@ -1,9 +1,9 @@
 //! The kinds of form fields, and how each converts between typed text and JSON.
 
-use coffer_types::Timestamp;
+use coffer_types::{Timestamp, calendar};
 use serde_json::{Value, json};
 
-use crate::{format, size_input, text, utc_date};
+use crate::{format, size_input, text};
 
 /// One field of a form.
 pub(crate) struct FieldSpec {
@@ -56,9 +56,10 @@ impl Kind {
                 let [key, value] = ["key", "value"].map(|it| tag[it].as_str().unwrap_or_default());
                 format!("{key}={value}")
             }),
-            (Self::Date, Some(value)) => value
-                .as_u64()
-                .map_or_else(|| plain(value), |it| utc_date::show(Timestamp::from_millis(it))),
+            (Self::Date, Some(value)) => value.as_u64().map_or_else(
+                || plain(value),
+                |it| calendar::format_day(Timestamp::from_millis(it)),
+            ),
             (_, Some(value)) => plain(value),
         }
     }
@@ -74,7 +75,7 @@ impl Kind {
             Self::Number { min, max } => whole_number(trimmed, min, max)?.into(),
             Self::Size => size_input::parse(trimmed).ok_or_else(text::field_bad_size)?.into(),
             Self::Date => {
-                utc_date::parse(trimmed).ok_or_else(text::field_bad_date)?.as_millis().into()
+                calendar::parse_day(trimmed).ok_or_else(text::field_bad_date)?.as_millis().into()
             }
             Self::Tags => {
                 let pairs = trimmed.split(',').filter(|pair| !pair.trim().is_empty());

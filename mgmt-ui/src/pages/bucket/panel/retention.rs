@@ -4,7 +4,7 @@
 //! accident.
 
 use coffer_mgmt_api::{ObjectDetails, Retention, RetentionMode, SetLegalHold, SetRetention};
-use coffer_types::Timestamp;
+use coffer_types::{Timestamp, calendar};
 use leptos::prelude::*;
 
 use super::attributes::{Attribute, Change, Shown};
@@ -13,7 +13,7 @@ use crate::pages::bucket::lock::{self, ModePicker};
 use crate::pages::bucket::permissions::{SET_HOLD, SET_RETENTION};
 use crate::pages::controls::Phrase;
 use crate::parts::{self, Field, Input, Sheet};
-use crate::{browser, text, utc_date};
+use crate::{browser, text};
 
 /// What to type before a retention in compliance mode is set.
 const COMPLIANCE_PHRASE: &str = "compliance";
@@ -118,7 +118,7 @@ fn retention_dialog(change: Change, details: ObjectDetails) -> AnyView {
 fn future_time(typed: &str) -> Result<Timestamp, String> {
     let (date, time) = typed.split_once(' ').unwrap_or((typed, "00:00"));
     // Browsers accept February 30, and move it into March.
-    let parsed =
-        utc_date::parse(date).and_then(|_| browser::time_in(&format!("{date}T{}", time.trim())));
+    let parsed = calendar::parse_day(date)
+        .and_then(|_| browser::time_in(&format!("{date}T{}", time.trim())));
     parsed.filter(|time| *time > browser::now()).ok_or_else(text::retention_bad_time)
 }
