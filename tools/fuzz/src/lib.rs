@@ -7,7 +7,10 @@
 //!
 //! Requests are sent to a whole gateway over a store in memory: `chunks`, `headers`, `query`,
 //! `range` and `xml` each say what must hold for the answers.
+//!
+//! [`targets`] names them all, and `run.sh` builds and runs the fuzzer.
 
+pub mod backup;
 #[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod chunks;
 pub mod cluster;
@@ -17,11 +20,16 @@ mod gateway;
 #[allow(clippy::collapsible_if, reason = "the file is older than the check")]
 pub mod headers;
 pub mod log;
+pub mod management_query;
 pub mod metadata;
+pub mod package_search;
+pub mod packages;
+pub mod policy;
 pub mod query;
 #[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod range;
 pub mod small_files;
+pub mod targets;
 pub mod xml;
 pub mod zig;
 

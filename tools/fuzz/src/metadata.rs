@@ -6,6 +6,7 @@
 //! form.
 
 use coffer_storage_engine::drive::shards::{Location, ShardKey, block_count};
+use coffer_storage_engine::format::scrub::Scrub;
 use coffer_storage_engine::fuzzing;
 
 use crate::{put, split_mode};
@@ -18,8 +19,11 @@ pub fn command(data: &[u8]) {
     stable(&versioned(mode, rest), fuzzing::command);
 }
 
-/// A row of a table of a group's index.
+/// A row of a table of a group's index, or that of a drive's scrub.
 pub fn row(data: &[u8]) {
+    if let Some(scrub) = Scrub::parse(data) {
+        assert_eq!(Scrub::parse(&scrub.encode()), Some(scrub));
+    }
     let Some((kind, rest)) = split_mode(data, 3 * fuzzing::ROW_KINDS) else {
         return;
     };

@@ -1,9 +1,9 @@
 //! Manifests and places of backups: whatever parses is written back to the same value.
-#![no_main]
 
 use coffer_storage_engine::format::backup::{Manifest, Places};
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| {
+/// The input follows the magic number of each kind of file.
+pub fn files(data: &[u8]) {
     if let Ok(manifest) = Manifest::parse(&[b"CBAK", data].concat()) {
         assert_eq!(Manifest::parse(&manifest.encode()), Ok(manifest));
     }
@@ -11,4 +11,4 @@ libfuzzer_sys::fuzz_target!(|data: &[u8]| {
         assert!(places.iter().all(|(extent, pack, at)| at + extent.len <= pack.len));
         assert_eq!(Places::parse(&places.encode()), Ok(places));
     }
-});
+}

@@ -1,5 +1,4 @@
 //! Queries of the management API: what is read is written as something that reads the same.
-#![no_main]
 
 use coffer_mgmt_api as api;
 use coffer_storage_engine::audit::AuditCursor;
@@ -11,7 +10,8 @@ fn again<E: api::Endpoint + PartialEq + std::fmt::Debug>(query: &str) {
     }
 }
 
-libfuzzer_sys::fuzz_target!(|query: &str| {
+/// The query of each listing, and a cursor of the audit log.
+pub fn queries(query: &str) {
     again::<api::ListAccessKeys>(query);
     again::<api::ListAuditEntries>(query);
     again::<api::ListBuckets>(query);
@@ -25,4 +25,4 @@ libfuzzer_sys::fuzz_target!(|query: &str| {
     if let Some(cursor) = AuditCursor::parse(query) {
         assert_eq!(AuditCursor::parse(&cursor.to_string()), Some(cursor));
     }
-});
+}

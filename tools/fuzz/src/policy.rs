@@ -1,10 +1,10 @@
 //! Policies: see [`coffer_access::fuzzing`]. Few inputs are a policy by chance, so their pieces are also
 //! put into the places of one.
-#![no_main]
 
 use coffer_access::fuzzing::policies;
 
-libfuzzer_sys::fuzz_target!(|text: &str| {
+/// The input as a policy, then split at `|` into the fields of one.
+pub fn documents(text: &str) {
     policies(text, "a");
     let mut pieces = text.split('|').map(|piece| Some(piece).filter(|it| !it.is_empty()));
     let [key, resource, value, operator, name, action, who] =
@@ -16,4 +16,4 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
         "Condition": {{"{operator}": {{"{name}": "{value}"}}}}}}}}"#
     );
     policies(&policy, key);
-});
+}

@@ -1,9 +1,9 @@
 //! Package search: the first line is a query, and each other line is all the texts of a package.
-#![no_main]
 
 use coffer_package_search::{Document, Index, Listing, Page, Query};
 
-libfuzzer_sys::fuzz_target!(|input: &str| {
+/// No result names a package that the caller cannot read.
+pub fn searches(input: &str) {
     let (text, packages) = input.split_once('\n').unwrap_or((input, ""));
     let mut index = Index::default();
     for line in packages.lines() {
@@ -24,4 +24,4 @@ libfuzzer_sys::fuzz_target!(|input: &str| {
         hits.extend(found.hits);
     }
     assert!(hits.iter().all(|hit| can_read(&hit.listing.package)));
-});
+}

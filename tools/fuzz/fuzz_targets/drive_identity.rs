@@ -1,4 +1,0 @@
-//! `drive.id`: see [`coffer_fuzz`].
-#![no_main]
-
-libfuzzer_sys::fuzz_target!(|data: &[u8]| coffer_fuzz::small_files::identity(data));

@@ -1,4 +1,0 @@
-//! A dump of an index: see [`coffer_fuzz`].
-#![no_main]
-
-libfuzzer_sys::fuzz_target!(|data: &[u8]| coffer_fuzz::dump::dump(data));

@@ -1,4 +1,0 @@
-//! The schemas of declarative repositories: see [`coffer_fuzz::declarative::schemas`].
-#![no_main]
-
-libfuzzer_sys::fuzz_target!(|data: &[u8]| coffer_fuzz::declarative::schemas(data));
