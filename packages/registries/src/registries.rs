@@ -5,7 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use coffer_access::{
-    Access, Actor, ApiHeaders, Client, People, RateLimits, Repository, Sent, Store,
+    Access, Actor, ApiHeaders, BucketSettings, Client, Iam, RateLimits, Repositories, Repository,
+    Sent, Store,
 };
 use coffer_package_types::Capabilities;
 use coffer_types::{PackageFormat, RequestId};
@@ -48,7 +49,9 @@ impl Registries {
         config: RegistriesConfig,
         store: Store,
         access: Arc<Access>,
-        people: People,
+        iam: Iam,
+        bucket_settings: BucketSettings,
+        repositories: Repositories,
     ) -> Self {
         let mut states = Extensions::new();
         crate::search::add_state(&mut states);
@@ -59,7 +62,17 @@ impl Registries {
             format_of(format).add_state(&mut states);
         }
         let formats = Formats { conventions: |format| format_of(format), states };
-        Self { shared: Arc::new(Shared::new(config, store, access, people, formats)) }
+        Self {
+            shared: Arc::new(Shared::new(
+                config,
+                store,
+                access,
+                iam,
+                bucket_settings,
+                repositories,
+                formats,
+            )),
+        }
     }
 
     /// What declarative repositories have done since startup.
@@ -139,7 +152,7 @@ impl Registries {
     ) -> Result<Answer, Failure> {
         let path = mount.segments(head.uri.path())?;
         let credentials = service::identify(&self.shared, head, &sent, mount.is_for_images())?;
-        *actor = self.shared.people.actor(&credentials.principal);
+        *actor = self.shared.iam.actor(&credentials.principal);
         body.expect_sha256(credentials.body_sha256.clone());
         if mount.is_for_images()
             && let Some((name, answer)) = oci::serve_root(head.uri.path(), &credentials, &sent)

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_access::{Access, People, Repository, Store};
+use coffer_access::{Access, BucketSettings, Iam, Repositories, Repository, Store};
 use coffer_connectors::mail::Mailer;
 use coffer_http_common::budget::Budget;
 use coffer_storage_engine::ports::World;
@@ -77,7 +77,9 @@ pub(crate) struct Shared {
     pub(crate) config: RegistriesConfig,
     pub(crate) store: Store,
     pub(crate) access: Arc<Access>,
-    pub(crate) people: People,
+    pub(crate) iam: Iam,
+    pub(crate) bucket_settings: BucketSettings,
+    pub(crate) repositories: Repositories,
     pub(crate) names: Names,
     pub(crate) gzip_cache: GzipCache,
     formats: Formats,
@@ -93,14 +95,18 @@ impl Shared {
         config: RegistriesConfig,
         store: Store,
         access: Arc<Access>,
-        people: People,
+        iam: Iam,
+        bucket_settings: BucketSettings,
+        repositories: Repositories,
         formats: Formats,
     ) -> Self {
         Self {
             config,
             store,
             access,
-            people,
+            iam,
+            bucket_settings,
+            repositories,
             names: Names::default(),
             gzip_cache: GzipCache::new(gzip_cache::CAPACITY),
             formats,

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway, Registries ─► S3 port
-//!                                        People └─► ManagementApi ─► management port
+//!                                           Iam └─► ManagementApi ─► management port
 //! ```
 
 mod cluster_accounts;
@@ -15,7 +15,10 @@ use std::time::{Duration, Instant};
 
 use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
-use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
+use coffer_access::{
+    Access, Audit, BucketDefaults, BucketSettings, ChangeQueue, Credentials, Forgotten, Iam,
+    KeyChange, Repositories,
+};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::mail::{Login, Mailer};
 use coffer_http_common::budget::Budget;
@@ -75,7 +78,10 @@ pub(crate) struct OpenStore {
     /// What applies to buckets without settings of their own.
     defaults: ServerDefaults,
     /// Users, sessions and access keys.
-    pub(crate) people: People,
+    pub(crate) iam: Iam,
+    bucket_settings: BucketSettings,
+    /// Orders the changes to users, bucket settings and repositories.
+    changes: ChangeQueue,
     /// The root account.
     pub(crate) root: AccountId,
     /// Its access key.
@@ -129,23 +135,35 @@ fn assemble(
     let ldap = settings.sso.ldap.as_ref().map(crate::ldap::provider).transpose()?;
     let providers = ldap.into_iter().chain(oauth.identity_providers());
     access.set_providers(providers.collect(), settings.sso.lease);
-    let people = People::new(engine.clone(), Arc::clone(&access), system_world());
-    people.block_new_buckets(settings.buckets.block_public_access);
-    people.set_default_ownership(settings.buckets.object_ownership);
+    let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), system_world());
+    let iam = Iam::new(changes.clone());
+    let bucket_defaults = BucketDefaults {
+        block_public_access: settings.buckets.block_public_access,
+        ownership: settings.buckets.object_ownership,
+    };
+    let bucket_settings = BucketSettings::new(changes.clone(), bucket_defaults);
     let root = access.root().expect("a foundation has one").id;
     let config = gateway_config(settings)?;
     let of_registries = registries_config(settings, &config, engine.clone())?;
-    let registries =
-        Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
-    let shares = Shares::new(engine.clone(), Arc::clone(&access), people.clone(), system_world());
+    let registries = Registries::new(
+        of_registries,
+        store.clone(),
+        Arc::clone(&access),
+        iam.clone(),
+        bucket_settings.clone(),
+        Repositories::new(changes.clone()),
+    );
+    let shares = Shares::new(engine.clone(), Arc::clone(&access), iam.clone(), system_world());
     let share_site =
         ShareSite::new(shares.clone(), Arc::clone(&config.budget), Arc::new(SystemClock::new()));
-    let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
+    let s3 =
+        S3Gateway::new(config, store, Arc::clone(&access), iam.clone(), bucket_settings.clone());
     let router = member.as_ref().map(|member| Arc::clone(&member.router));
     let gateway = Arc::new(Gateway { s3, registries, share_site, router });
     let audit = Audit::new(engine.clone(), Arc::clone(&access), settings.audit);
     let audit = Arc::new(audit.with_file(settings.audit_file.is_some()));
-    let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
+    let backups =
+        Backups::new(engine.clone(), Arc::clone(&access), bucket_settings.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
     let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
@@ -163,7 +181,9 @@ fn assemble(
         audit,
         settings,
         defaults,
-        people,
+        iam,
+        bucket_settings,
+        changes,
         root,
         root_key,
         report,
@@ -393,7 +413,7 @@ impl Backend for Gateway {
         if protocol == Protocol::Registry
             && let Some(mount) = self.registries.mount(request)
         {
-            return Box::pin(self.registries.needs_leader(&mount, request));
+            return self.registries.needs_leader(&mount, request);
         }
         // The leader counts the uses of share links, and throttles their passwords.
         Box::pin(ready(protocol == Protocol::Share || self.s3.needs_leader(request)))
@@ -410,8 +430,7 @@ impl Backend for Gateway {
         if protocol == Protocol::Registry
             && let Some(mount) = self.registries.mount(&request)
         {
-            // In a box, so that S3 requests do not carry its size.
-            let mut response = Box::pin(self.registries.call(mount, request)).await;
+            let mut response = self.registries.call(mount, request).await;
             if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {
                 response.extensions_mut().insert(Operation(operation));
                 code.map(|code| response.extensions_mut().insert(ErrorCode(code)));
@@ -452,7 +471,8 @@ impl OpenStore {
             jobs: self.jobs.clone(),
             browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
-            people: self.people.clone(),
+            iam: self.iam.clone(),
+            bucket_settings: self.bucket_settings.clone(),
             sign_in_providers: self.oauth.0.clone(),
             shares: self.shares.clone(),
             audit: Arc::clone(&self.audit),

@@ -13,7 +13,9 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use bytes::Bytes;
-use coffer_access::{Access, Credentials, People, Secret, Store};
+use coffer_access::{
+    Access, BucketDefaults, BucketSettings, ChangeQueue, Credentials, Iam, Secret, Store,
+};
 use coffer_s3_gateway::{GatewayConfig, S3Gateway};
 use coffer_simulator::{DiskFaults, SimWorld};
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource};
@@ -157,8 +159,16 @@ impl Stand {
             access.ensure_root(&engine, rand.as_ref(), Some(credentials)).await.expect("made");
             let config = GatewayConfig::new(rand, runtime, clock);
             let access = Arc::new(access);
-            let people = People::new(engine.clone(), Arc::clone(&access), again);
-            S3Gateway::new(config, Store::new(engine, Arc::clone(&access)), access, people)
+            let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), again);
+            let iam = Iam::new(changes.clone());
+            let bucket_settings = BucketSettings::new(changes, BucketDefaults::default());
+            S3Gateway::new(
+                config,
+                Store::new(engine, Arc::clone(&access)),
+                access,
+                iam,
+                bucket_settings,
+            )
         });
         let time = now();
         let mut key = format!("AWS4{SECRET}").into_bytes();

@@ -1,10 +1,11 @@
 //! The commands about packages.
 
 use coffer_mgmt_api::{DeletePackage, GetPackage, ListDependents, RestorePackage, YankPackage};
+use coffer_package_types::Capabilities;
 use coffer_package_types::Package;
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, date_time};
-use coffer_types::{PackageFormat, RepositoryName};
+use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, VersionArgs, one_line};
 use crate::output;
@@ -57,7 +58,7 @@ impl RegistryArgs {
 
     /// A failure counts as no: the command's own call reports it.
     fn is_declarative(&self, repository: &RepositoryName) -> bool {
-        self.find(repository).is_ok_and(|found| found.format == PackageFormat::Declarative)
+        self.find(repository).is_ok_and(|found| Capabilities::of(found.format).has_schema)
     }
 
     fn is(&self, args: &VersionArgs, state: &str) -> Result<(), Failure> {

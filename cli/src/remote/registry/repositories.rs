@@ -6,10 +6,10 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, Endpoint, LeftObjects, ListRepositories,
     PurgeRepository, ReindexRepository, Repository, VerifyRepository,
 };
+use coffer_package_types::Capabilities;
 use coffer_package_types::Checked;
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count};
-use coffer_types::PackageFormat;
 use coffer_types::RepositoryName;
 
 use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line, settings};
@@ -151,7 +151,7 @@ fn readers(repository: &Repository) -> &'static str {
 /// As comments of a shell, so that all can be pasted.
 fn facts(it: &Repository) -> String {
     let Repository { name, format, url, bucket, prefix, .. } = it;
-    let has_schema = *format == PackageFormat::Declarative;
+    let has_schema = Capabilities::of(*format).has_schema;
     let replace = match (it.replace, has_schema) {
         (true, true) => "can be overwritten if the schema allows it",
         (true, false) => "can be overwritten",

@@ -55,7 +55,7 @@ pub(crate) async fn register(
         needs_verification: caller.shared.config.mailer.is_some(),
         key: token_terms(caller),
     };
-    let registered = caller.shared.people.register(applicant, caller.sent.clone()).await?;
+    let registered = caller.shared.iam.register(applicant, caller.sent.clone()).await?;
     if let Some(code) = &registered.code {
         mail::verification(caller, code);
     }
@@ -71,7 +71,7 @@ pub(crate) async fn request_reset(caller: &Asker, name_or_email: String) -> Resu
     throttle::spend(caller, Spender::network_of(caller), PER_NETWORK)?;
     let repository = Arc::clone(&caller.repository);
     for code in
-        caller.shared.people.request_reset(repository, name_or_email, caller.sent.clone()).await?
+        caller.shared.iam.request_reset(repository, name_or_email, caller.sent.clone()).await?
     {
         mail::password_reset(caller, &code);
     }

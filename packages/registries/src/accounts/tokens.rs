@@ -51,7 +51,7 @@ pub(crate) async fn log_in(
     name: &str,
     factors: Factors,
 ) -> Result<Token, Failure> {
-    let principal = visitor.shared.people.identify(name, factors, &visitor.sent).await?;
+    let principal = visitor.shared.iam.identify(name, factors, &visitor.sent).await?;
     let caller = Asker { principal, ..visitor.clone() };
     caller.require_owner_account()?;
     match &caller.principal {
@@ -80,7 +80,7 @@ async fn create_token(caller: &Asker, user: &User) -> Result<Token, Failure> {
     for id in surplus_tokens(caller, user) {
         revoke(caller, id).await?;
     }
-    let created = caller.shared.people.create_access_key(proof).await?;
+    let created = caller.shared.iam.create_access_key(proof).await?;
     let secret = Secret::new(format!("{}:{}", created.access_key, created.secret.expose()));
     Ok(Token { username: caller.name(), secret, expires })
 }
@@ -91,7 +91,7 @@ fn surplus_tokens(caller: &Asker, user: &User) -> Vec<AccessKeyId> {
     let from = (&caller.sent, &caller.headers as &dyn Headers);
     let allowed =
         caller.shared.access.if_allowed(&caller.principal, from, action::ListAccessKeys, list);
-    let mut tokens = allowed.map(|proof| caller.shared.people.keys(&proof)).unwrap_or_default();
+    let mut tokens = allowed.map(|proof| caller.shared.iam.keys(&proof)).unwrap_or_default();
     let about = description(caller);
     tokens.retain(|token| token.key.terms.about == about && token.key.terms.ends.is_some());
     tokens.sort_by_key(|token| Reverse(token.key.terms.ends));
@@ -118,11 +118,11 @@ pub(crate) async fn log_out(caller: &Asker) -> Result<bool, Failure> {
 async fn revoke(caller: &Asker, id: AccessKeyId) -> Result<(), Failure> {
     let shared = &caller.shared;
     let account = caller.principal.account().ok_or(Denied::Anonymous)?;
-    let key = shared.people.find_key(account.id, id);
+    let key = shared.iam.find_key(account.id, id);
     let Some(proof) = shared.access.log_out((&caller.principal, &caller.sent), key) else {
         return Ok(());
     };
-    match shared.people.revoke_token(proof).await {
+    match shared.iam.revoke_token(proof).await {
         Ok(()) | Err(PeopleError::Missing(_)) => Ok(()),
         Err(error) => Err(error.into()),
     }

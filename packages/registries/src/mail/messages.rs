@@ -20,7 +20,7 @@ pub(crate) fn published(writer: &Writer, package: &str, version: &str, owners: &
         return;
     }
     let repository = writer.repository();
-    let owners = owners.iter().filter_map(|user| shared.people.verified_email(repository, user));
+    let owners = owners.iter().filter_map(|user| shared.iam.verified_email(repository, user));
     let recipients: BTreeSet<_> =
         repository.terms.settings.notify.iter().cloned().chain(owners).collect();
     let release = cut(&format!("{package} {version}"), RELEASE_MAX).replace(char::is_control, " ");

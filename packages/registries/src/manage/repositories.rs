@@ -183,7 +183,7 @@ impl Registries {
         super::settings::check(&asker, &usual.settings, &repository.terms)?;
         let mut creation =
             format_of(format).begin_creation(&asker, schema, allows_private == Some(true)).await?;
-        self.shared.people.check_new_repository(&create)?;
+        self.shared.repositories.check_new_repository(&create)?;
         let bucket = asker.claim_keys().await?;
         let writer = asker.write(AdministerRepository, None)?;
         if mark(&writer, creation.as_deref()).await? {
@@ -201,7 +201,7 @@ impl Registries {
                 creation.adopt(&asker, &writer, take_over).await?;
             }
         }
-        self.shared.people.create_repository(create).await?;
+        self.shared.repositories.create_repository(create).await?;
         self.shared.names.forget(&repository);
         if let Some(creation) = creation {
             creation.finish(&asker).await?;
@@ -232,7 +232,7 @@ impl Registries {
             if let Some(is_allowed) = private {
                 settings::set_private(&asker, is_allowed).await?;
             }
-            Ok(self.shared.people.change_repository(change, terms).await?)
+            Ok(self.shared.repositories.change_repository(change, terms).await?)
         })
     }
 
@@ -258,7 +258,7 @@ impl Registries {
                 return Err(Failure::new(Kind::Conflict, message));
             }
             // In this order, a crash leaves objects without a repository, which a new one can take over.
-            self.shared.people.delete_repository(delete).await?;
+            self.shared.repositories.delete_repository(delete).await?;
             self.shared.names.forget(&asker.repository);
             format_of(asker.repository.format).forget(&asker);
             if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
@@ -380,7 +380,12 @@ impl Asker {
                 object_lock: false,
             };
             let create = self.authorize_in_s3(action::CreateBucket, NewBucket::from(create))?;
-            match self.shared.people.create_bucket(create, &self.headers).await {
+            match self
+                .shared
+                .bucket_settings
+                .create_bucket(&self.shared.store, create, &self.headers)
+                .await
+            {
                 Ok(_) | Err(RulesError::Bucket(BucketError::Exists { .. })) => {}
                 Err(error) => return Err(error.into()),
             }

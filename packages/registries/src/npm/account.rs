@@ -176,7 +176,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
     }
     let (shared, password) = (&asker.shared, Secret::new(login.password.as_str()));
     let factors = Factors { password, code: login.code.as_deref().map(Secret::new) };
-    let principal = shared.people.identify(name, factors, &asker.sent).await?;
+    let principal = shared.iam.identify(name, factors, &asker.sent).await?;
     let Principal::User(user) = &principal else {
         return Ok(Secret::new(format!("{}:{}", name.trim(), login.password)));
     };
@@ -209,7 +209,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
                        with it and its secret";
         Failure::new(Kind::Denied, message)
     })?;
-    let key = shared.people.create_access_key(create).await?;
+    let key = shared.iam.create_access_key(create).await?;
     Ok(Secret::new(format!("{}:{}", key.access_key, key.secret.expose())))
 }
 
@@ -217,7 +217,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
 fn find_user(call: &Call<'_>, name: &str) -> Result<Answer, Failure> {
     let asker = known(call)?;
     asker.admit_publisher()?;
-    if name != asker.name() && asker.shared.people.user_id(asker.repository.owner, name).is_none() {
+    if name != asker.name() && asker.shared.iam.user_id(asker.repository.owner, name).is_none() {
         return Err(Failure::not_found(format!("this account has no user {}", quoted(name))));
     }
     Ok(service::json(StatusCode::OK, &json!({"name": name, "email": ""})))
@@ -225,11 +225,11 @@ fn find_user(call: &Call<'_>, name: &str) -> Result<Answer, Failure> {
 
 fn tokens(asker: &Asker) -> Result<Value, Failure> {
     let (shared, account) = (&asker.shared, asker.principal.account().map(|it| it.id));
-    let user = shared.people.own_name(&asker.principal);
+    let user = shared.iam.own_name(&asker.principal);
     let list = ListKeys { account: account.expect("the sender is known"), user: user.clone() };
     let from = (&asker.sent, &asker.headers as &dyn Headers);
     let list = shared.access.authorize(&asker.principal, from, action::ListAccessKeys, list)?;
-    let own = shared.people.keys(&list).into_iter().filter(|it| it.user == user);
+    let own = shared.iam.keys(&list).into_iter().filter(|it| it.user == user);
     let objects = own.map(|it| {
         let readonly = is_token(&it.key) && !publishes(&it.key);
         let (id, created) = (it.key.id, iso(it.key.created, true));
@@ -258,17 +258,17 @@ async fn revoke(call: &Call<'_>, token: &str, logs_out: bool) -> Result<Answer, 
     if is_ours || !logs_out {
         let id =
             AccessKeyId::parse(id).map_err(|_| Failure::not_found("there is no such token"))?;
-        let key = shared.people.find_key(account.expect("the sender is known"), id);
+        let key = shared.iam.find_key(account.expect("the sender is known"), id);
         let is_free = matches!(&asker.principal, Principal::Holder(own)
             if is_ours && is_token(own) && (own.id == id || publishes(own)));
         let own = shared.access.log_out((&asker.principal, &asker.sent), key.clone());
         if let Some(delete) = own.filter(|_| is_free) {
-            shared.people.revoke_token(delete).await?;
+            shared.iam.revoke_token(delete).await?;
         } else {
             let from = (&asker.sent, &asker.headers as &dyn Headers);
             let delete =
                 shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key)?;
-            shared.people.delete_access_key(delete).await?;
+            shared.iam.delete_access_key(delete).await?;
         }
     }
     Ok(ok(StatusCode::OK))

@@ -131,7 +131,7 @@ impl<'w> Edit<'w> {
             let user = match old.iter().find(|owner| owner.name == name) {
                 Some(owner) => owner.user.clone(),
                 None if name == own => writer.asker.as_ref().and_then(Asker::user_id).cloned(),
-                None => Some(writer.shared.people.user_id(account, &name).ok_or_else(|| {
+                None => Some(writer.shared.iam.user_id(account, &name).ok_or_else(|| {
                     Failure::not_found(format!("this account has no user {}", quoted(&name)))
                 })?),
             };

@@ -66,10 +66,10 @@ impl Owner {
     pub(super) fn find(caller: &Asker, name: &str) -> Option<Self> {
         let account = caller.repository.owner;
         if let Some(role) = name.strip_prefix("role:") {
-            let id = caller.shared.people.role_id(account, role)?;
+            let id = caller.shared.iam.role_id(account, role)?;
             return Some(Self { name: name.to_owned(), user: Some(id) });
         }
-        if let Some((name, id)) = caller.shared.people.user_ignoring_case(account, name) {
+        if let Some((name, id)) = caller.shared.iam.user_ignoring_case(account, name) {
             return Some(Self { name: name.into(), user: Some(id) });
         }
         let account_name = caller.shared.access.account(account)?.name.to_string();

@@ -60,7 +60,7 @@ impl Asker {
 
     /// The name of the user, `role:NAME` for an IAM role, or else the name of the account.
     pub(crate) fn name(&self) -> String {
-        let user = self.shared.people.own_name(&self.principal).map(String::from);
+        let user = self.shared.iam.own_name(&self.principal).map(String::from);
         let account = || self.principal.account().map(|account| account.name.to_string());
         let role = || self.principal.role().map(|role| format!("role:{}", role.name));
         user.or_else(role).or_else(account).unwrap_or_default()

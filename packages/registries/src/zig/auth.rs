@@ -122,7 +122,7 @@ async fn register(caller: &Asker, body: &mut Inbound) -> Result<Answer, Failure>
 async fn verify(caller: &Asker, body: &mut Inbound) -> Result<Answer, Failure> {
     let code = Secret::new(required(read_fields(body).await?.code, "code")?.trim());
     let repository = Arc::clone(&caller.repository);
-    let username = caller.shared.people.verify_email(repository, code, caller.sent.clone()).await?;
+    let username = caller.shared.iam.verify_email(repository, code, caller.sent.clone()).await?;
     let message = "the address is verified";
     Ok(service::json(StatusCode::OK, &json!({"message": message, "username": username})))
 }
@@ -140,11 +140,8 @@ async fn reset(caller: &Asker, body: &mut Inbound) -> Result<Answer, Failure> {
     let code = Secret::new(required(fields.code, "code")?.trim());
     let password = Secret::new(required(fields.password, "password")?);
     let repository = Arc::clone(&caller.repository);
-    let username = caller
-        .shared
-        .people
-        .reset_password(repository, code, &password, caller.sent.clone())
-        .await?;
+    let username =
+        caller.shared.iam.reset_password(repository, code, &password, caller.sent.clone()).await?;
     let message = "the password is changed and all tokens are revoked: log in again";
     Ok(service::json(StatusCode::OK, &json!({"message": message, "username": username})))
 }

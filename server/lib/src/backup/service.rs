@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use coffer_access::{Access, AccessError, BackupBook, LastBackup, People, Remote};
+use coffer_access::{Access, AccessError, BackupBook, BucketSettings, LastBackup, Remote};
 use coffer_mgmt_api::{BackupJob, JobState};
 use coffer_mgmt_server::BackupRequestError;
 use coffer_runtime::SystemClock;
@@ -86,13 +86,13 @@ impl Backups {
     pub(crate) fn new(
         engine: Engine,
         access: Arc<Access>,
-        people: People,
+        bucket_settings: BucketSettings,
         settings: &Settings,
     ) -> Result<Self, AccessError> {
         let set = settings.shown.iter().filter(|setting| setting.source.is_some());
         let service = Service {
             history: Mutex::new(History::load(&engine, &settings.backup)?),
-            book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
+            book: BackupBook::new(engine.clone(), Arc::clone(&access), bucket_settings),
             jobs: Jobs::default(),
             listings: Semaphore::new(4),
             set: set.map(|it| format!("{}{} = {}", messages::SETTING, it.key, it.value)).collect(),

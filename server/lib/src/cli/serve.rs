@@ -374,14 +374,14 @@ async fn console_access(store: &OpenStore, handlers: &Handlers) -> Console {
     if !handlers.has_console {
         return Console::Missing;
     }
-    if store.people.has_users(store.root) {
+    if store.iam.has_users(store.root) {
         return Console::SignIn;
     }
     // Only a leader can create a link.
     if !std::io::stdout().is_terminal() || store.member.is_some() {
         return Console::Command;
     }
-    match store.people.welcome_link().await {
+    match store.iam.welcome_link().await {
         Ok(link) => {
             let url = coffer_mgmt_server::sign_in_url(&handlers.endpoints.management, &link);
             Console::Link(Secret::new(url.expose()))

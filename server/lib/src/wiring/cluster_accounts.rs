@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use aws_lc_rs::digest::{Context, SHA256};
-use coffer_access::{Access, Audit, Credentials, People, is_retired_root_key};
+use coffer_access::{Access, Audit, ChangeQueue, Credentials, is_retired_root_key};
 use coffer_cluster::{Agreement, Node};
 use coffer_storage_engine::StartReport;
 use coffer_types::AccountId;
@@ -85,7 +85,7 @@ pub(crate) struct ClusterAccounts {
     settings: Settings,
     member: Member,
     access: Arc<Access>,
-    people: People,
+    changes: ChangeQueue,
     audit: Arc<Audit>,
     root: AccountId,
 }
@@ -97,7 +97,7 @@ impl ClusterAccounts {
             member: store.member.clone()?,
             settings: settings.clone(),
             access: Arc::clone(&store.access),
-            people: store.people.clone(),
+            changes: store.changes.clone(),
             audit: Arc::clone(&store.audit),
             root: store.root,
         })
@@ -126,7 +126,7 @@ impl ClusterAccounts {
     }
 
     async fn apply(&self) -> Result<(), Failure> {
-        let _changes = self.people.lock_changes().await;
+        let _changes = self.changes.lock().await;
         self.access.refresh().map_err(|error| Failure::from_error(&error))?;
         // What this node's start has lost is no reason to repair the cluster.
         let report = StartReport::default();

@@ -83,7 +83,7 @@ pub(crate) async fn set_secret(
     };
     let secret = BoundSecret { origin, value };
     let change = ConnectionChange::SetSecret { name: name.to_owned(), secret };
-    Ok(asker.shared.people.change_connections(proof, change).await?)
+    Ok(asker.shared.repositories.change_connections(proof, change).await?)
 }
 
 pub(crate) async fn remove_secret(asker: &Asker, name: &str) -> Result<(), Failure> {
@@ -92,7 +92,7 @@ pub(crate) async fn remove_secret(asker: &Asker, name: &str) -> Result<(), Failu
         return Err(Failure::not_found(format!("the repository has no secret {}", quoted(name))));
     }
     let change = ConnectionChange::RemoveSecret(name.to_owned());
-    Ok(asker.shared.people.change_connections(proof, change).await?)
+    Ok(asker.shared.repositories.change_connections(proof, change).await?)
 }
 
 /// Starts following a repository, or stops with `None`. URL and token are always replaced together,
@@ -100,7 +100,11 @@ pub(crate) async fn remove_secret(asker: &Asker, name: &str) -> Result<(), Failu
 pub(crate) async fn set_follow(asker: &Asker, follow: Option<Follow>) -> Result<(), Failure> {
     let proof = asker.authorize(AdministerRepository, None)?;
     let follow = follow.map(checked_follow).transpose()?;
-    Ok(asker.shared.people.change_connections(proof, ConnectionChange::Follow(follow)).await?)
+    Ok(asker
+        .shared
+        .repositories
+        .change_connections(proof, ConnectionChange::Follow(follow))
+        .await?)
 }
 
 fn checked_follow(Follow { url, token }: Follow) -> Result<Follow, Failure> {
@@ -163,12 +167,12 @@ fn authorize_approval(asker: &Asker, what: &str) -> Result<ApprovalProof, Failur
 
 async fn approve(asker: &Asker, proof: ApprovalProof, approval: Approval) -> Result<(), Failure> {
     let repository = Arc::clone(&asker.repository);
-    Ok(asker.shared.people.approve_connections(proof, repository, approval).await?)
+    Ok(asker.shared.repositories.approve_connections(proof, repository, approval).await?)
 }
 
 async fn change(asker: &Asker, change: ConnectionChange) -> Result<(), Failure> {
     let proof = asker.authorize(AdministerRepository, None)?;
-    Ok(asker.shared.people.change_connections(proof, change).await?)
+    Ok(asker.shared.repositories.change_connections(proof, change).await?)
 }
 
 fn connections(asker: &Asker) -> Arc<RepositoryConnections> {

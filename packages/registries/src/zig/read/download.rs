@@ -111,7 +111,7 @@ pub(super) async fn serve(
     set(&mut response, "x-package-version", &version.version);
     set(&mut response, "x-zig-hash", release.zig_hash);
     if let Some(issuer) = &issuer {
-        response.extensions_mut().insert(call.shared.people.actor(&issuer.principal));
+        response.extensions_mut().insert(call.shared.iam.actor(&issuer.principal));
     }
     if release.draft {
         response::forbid_caching(&mut response);

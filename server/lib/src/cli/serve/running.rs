@@ -62,7 +62,7 @@ impl Running {
         stop.enable_graceful_stop();
         let mut jobs = JoinSet::new();
         jobs.spawn(store.gateway.registries.clone().keep_up());
-        jobs.spawn(store.people.clone().follow_providers());
+        jobs.spawn(store.iam.clone().follow_providers());
         if let Some((acme, certificate)) = settings.acme.as_ref().zip(lifecycle.certificate.clone())
         {
             jobs.spawn(crate::acme::start(acme, certificate, store.engine.clone(), store.root)?);

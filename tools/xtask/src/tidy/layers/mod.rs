@@ -224,16 +224,18 @@ mod tests {
     #[test]
     fn the_server_has_layers_of_its_own() {
         let tree = engine()
-            .with("server/src/main.rs", "use crate::cli::run;\n")
-            .with("server/src/cli/serve.rs", "use crate::http::listener::Listener;\n")
-            .with("server/src/backup/mod.rs", "use crate::config::Settings;\n");
+            .with("server/lib/src/lib.rs", "use crate::cli::run;\n")
+            .with("server/lib/src/cli/serve.rs", "use crate::http::listener::Listener;\n")
+            .with("server/lib/src/backup/mod.rs", "use crate::config::Settings;\n");
         assert_eq!(check(&tree.read()), []);
-        let tree = tree
-            .with("server/src/config/mod.rs", "use crate::host::credentials;\n")
-            .with("server/src/store.rs", "//! A module of the engine, but not of the server.\n");
+        let tree =
+            tree.with("server/lib/src/config/mod.rs", "use crate::host::credentials;\n").with(
+                "server/lib/src/store.rs",
+                "//! A module of the engine, but not of the server.\n",
+            );
         assert_eq!(
             places(&check(&tree.read())),
-            ["server/src/config/mod.rs:1: layer", "server/src/store.rs:1: layer"]
+            ["server/lib/src/config/mod.rs:1: layer", "server/lib/src/store.rs:1: layer"]
         );
     }
 
