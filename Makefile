@@ -10,7 +10,7 @@ SHELL := /usr/bin/env bash
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check lint fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
         test-image test-deploy soak-cluster vet mypy actionlint qualify test-qualify \
-        scan-dependencies scan-image bench-peers
+        scan-dependencies scan-image bench-peers docs
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -24,6 +24,7 @@ VENV      := $(TOOLS)/venv
 
 CARGO_DEB_VERSION  := 3.8.0
 CARGO_DENY_VERSION := 0.19.0
+MDBOOK_VERSION     := 0.5.2
 NEXTEST_VERSION    := 0.9.132
 RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
@@ -58,6 +59,7 @@ help:
 	@echo 'make release   the optimised binary: $(TARGET)/release/coffer'
 	@echo 'make package   a tarball and a Debian package in $(TARGET)/package'
 	@echo 'make image     the container image $(IMAGE); make test-image tries it'
+	@echo 'make docs      the manual as a site with search, in target/book'
 	@echo 'make check     formatting, linters, repository rules, doc links, licences'
 	@echo 'make test      unit tests, simulated power cuts, real clients, the console in a browser'
 	@echo 'make test-all  check, test, slow tests, more clients, a small drive, deployment, installation, soak'
@@ -77,6 +79,9 @@ release: toolchain
 
 package: $(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION) release
 	deploy/package.sh $(TARGET)/release/coffer $< $(TARGET)/package
+
+docs: $(TOOLS)/bin/mdbook-$(MDBOOK_VERSION)
+	$< build
 
 with_docker = docker info >/dev/null 2>&1 || { \
 	  echo 'No docker daemon answers, so there is no image: start one, and run this again.'; exit; }
@@ -135,7 +140,7 @@ fmt: toolchain
 	cargo fmt --all --check
 	cargo fmt --manifest-path tests/clients/rust/Cargo.toml --check
 
-# The console is checked where the server's build script compiles it, to share its macros.
+# The console is checked where server/console compiles it, to share its macros.
 clippy: toolchain
 	cargo clippy --locked --workspace --all-targets -- -D warnings
 	cargo clippy --locked --package coffer-mgmt-ui --target wasm32-unknown-unknown \
@@ -172,6 +177,13 @@ ifdef MICROMAMBA
 	$(call prebuilt,cargo-deny=$(CARGO_DENY_VERSION),cargo-deny)
 else
 	$(call compiled,cargo-deny,$(CARGO_DENY_VERSION))
+endif
+
+$(TOOLS)/bin/mdbook-$(MDBOOK_VERSION): | toolchain
+ifdef MICROMAMBA
+	$(call prebuilt,mdbook=$(MDBOOK_VERSION),mdbook)
+else
+	$(call compiled,mdbook,$(MDBOOK_VERSION))
 endif
 
 $(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION): | toolchain

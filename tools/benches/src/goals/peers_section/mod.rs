@@ -1,5 +1,5 @@
 //! Coffer's rate against that of versitygw, MinIO and Garage, in alternating rounds of one run.
-//! `docs/performance.md` describes the method and each server's configuration.
+//! `tools/benches/README.md` describes the method and each server's configuration.
 
 mod deployment;
 mod garage;

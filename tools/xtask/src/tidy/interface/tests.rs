@@ -33,7 +33,7 @@ fn tree(old: &str, new: &str) -> Tree {
         .with("mgmt-api/src/endpoint.rs", &ENDPOINTS.replace(old, new))
         .with("mgmt-api/src/find.rs", &TYPES.replace(old, new))
         .with("server/lib/src/log.rs", &SERVER.replace(old, new))
-        .with("mgmt-server/lib/src/lib.rs", &PROBLEMS.replace(old, new))
+        .with("mgmt-server/src/lib.rs", &PROBLEMS.replace(old, new))
 }
 
 /// The released names that are reported after a change.
