@@ -22,6 +22,11 @@ impl Expected {
         self.0["drives"].as_u64().expect("a number")
     }
 
+    /// The configuration that its requests need.
+    pub(crate) fn settings(&self) -> &str {
+        self.0["settings"].as_str().unwrap_or_default()
+    }
+
     pub(crate) fn root(&self) -> Keys {
         keys(&self.0["root"])
     }
@@ -34,9 +39,17 @@ impl Expected {
         for (user, password) in texts(&self.0["passwords"]) {
             Visitor::signed_in(server, user, password);
         }
-        for repository in list(&self.0["repositories"]) {
-            remote(server, &server.keys, &["registry", "verify", text(repository)]);
-            check_upgraded_repository(server, text(repository));
+        for name in list(&self.0["repositories"]).iter().map(text) {
+            remote(server, &server.keys, &["registry", "verify", name]);
+            if let Some(settings) = self.0["repositorySettings"].get(name) {
+                let shown = registry(server, "show", name);
+                assert!(
+                    includes(&shown["settings"], settings),
+                    "{shown} lacks a part of {settings}"
+                );
+            } else {
+                check_upgraded_repository(server, name);
+            }
         }
         let entries = audit(server, &[]);
         for entry in list(&self.0["audit"]) {
@@ -61,23 +74,32 @@ impl Expected {
         let completed = list(&self.0["uploads"]).iter().map(|upload| &upload["result"]);
         stored.chain(completed).for_each(|request| check(server, request));
     }
+
+    /// Sends the writes that the store's locks, keys and schemas allow. They change what the other
+    /// checks expect, so this comes last.
+    pub(crate) fn send_writes(&self, server: &Server) {
+        for request in list(&self.0["writes"]) {
+            check(server, request);
+        }
+    }
 }
 
 /// Old packages are searchable, and the settings that were added since limit no client.
 fn check_upgraded_repository(server: &Server, name: &str) {
-    let registry = |command| -> Value {
-        let output = remote(server, &server.keys, &["registry", command, name, "--json"]);
-        serde_json::from_str(&output).expect("JSON")
-    };
-    assert_eq!(registry("discover")["recent"][0]["name"], "greet", "{name}");
-    let shown = registry("show");
+    assert_eq!(registry(server, "discover", name)["recent"][0]["name"], "greet", "{name}");
+    let shown = registry(server, "show", name);
     for limit in ["anonymousPerHour", "userPerHour", "uploadsPerDay", "bandwidth"] {
         assert_eq!(shown["settings"][limit], 0, "{name}: {limit}");
     }
 }
 
+fn registry(server: &Server, command: &str, name: &str) -> Value {
+    let output = remote(server, &server.keys, &["registry", command, name, "--json"]);
+    serde_json::from_str(&output).expect("JSON")
+}
+
 fn check(server: &Server, expected: &Value) {
-    let (path, response) = (text(&expected["path"]), get(server, expected));
+    let (path, response) = (text(&expected["path"]), send(server, expected));
     assert_eq!(expected["status"], response.status, "{path}: {}", response.text());
     for (name, value) in texts(&expected["headers"]) {
         assert_eq!(response.header(name), Some(value), "{name} of {path}");
@@ -91,31 +113,75 @@ fn check(server: &Server, expected: &Value) {
         assert!(body.contains(text(part)), "{part} is not in {path}: {body}");
     }
     for (name, values) in expected["elements"].as_object().into_iter().flatten() {
-        let (open, close) = (format!("<{name}>"), format!("</{name}>"));
-        let found = body.split(&open).skip(1).filter_map(|rest| Some(rest.split_once(&close)?.0));
-        assert_eq!(&Value::from_iter(found), values, "{name} in {path}");
+        assert_eq!(&Value::from(elements(&body, name)), values, "{name} in {path}");
     }
     if let Some(json) = expected.get("json") {
         assert!(includes(&response.json(), json), "{path}: {body} lacks a part of {json}");
     }
 }
 
-fn get(server: &Server, expected: &Value) -> Response {
+fn send(server: &Server, expected: &Value) -> Response {
     let key = expected.get("key").map_or_else(|| server.keys.clone(), keys);
-    let path = text(&expected["path"]);
+    let (method, path) = (expected["method"].as_str().unwrap_or("GET"), text(&expected["path"]));
+    let body = from_hex(expected["body"].as_str().unwrap_or_default());
     let head = match text(&expected["port"]) {
-        "management" => return manage(server, &key, "GET", path, ""),
+        "management" => {
+            return manage(server, &key, method, path, str::from_utf8(&body).expect("JSON"));
+        }
+        "sts" => return call_sts(server, &key, text(&expected["assume"])),
         "registry" => {
             let token = format!("authorization: Bearer {}:{}", key.access, key.secret);
-            let mut lines = vec![format!("GET {path} HTTP/1.1\r\nhost: {}", server.s3), token];
+            let mut lines = vec![format!("{method} {path} HTTP/1.1\r\nhost: {}", server.s3), token];
             lines.extend(texts(&expected["send"]).map(|(name, value)| format!("{name}: {value}")));
+            lines.push(format!("content-length: {}", body.len()));
             format!("{}\r\n\r\n", lines.join("\r\n")).into_bytes()
         }
-        _ => Signer::new(&key, &server.s3.to_string()).head(&request("GET", expected)),
+        _ => {
+            let mut request = request(method, expected);
+            if method != "GET" {
+                request = request.signed_body(&body);
+            }
+            match expected["assume"].as_str() {
+                Some(form) => head_as_role(server, &key, form, request),
+                None => Signer::new(&key, &server.s3.to_string()).head(&request),
+            }
+        }
     };
+    exchange(server, &[head, body].concat())
+}
+
+/// Temporary keys expire, so a sample has none: the role is assumed for each request.
+fn head_as_role(server: &Server, key: &Keys, form: &str, request: Request) -> Vec<u8> {
+    let session = call_sts(server, key, form).text();
+    let field = |name| elements(&session, name).pop().unwrap_or_else(|| panic!("{session}"));
+    let key = Keys { access: field("AccessKeyId").into(), secret: field("SecretAccessKey").into() };
+    let request = request.header("x-amz-security-token", field("SessionToken"));
+    Signer::new(&key, &server.s3.to_string()).head(&request)
+}
+
+fn call_sts(server: &Server, key: &Keys, form: &str) -> Response {
+    let request = Request::new("POST", "/")
+        .header("content-type", "application/x-www-form-urlencoded")
+        .signed_body(form.as_bytes());
+    let head = Signer::new(key, &server.s3.to_string()).service("sts").head(&request);
+    exchange(server, &[&head, form.as_bytes()].concat())
+}
+
+fn exchange(server: &Server, request: &[u8]) -> Response {
     let mut connection = server.connect();
-    connection.send(&head).expect("sent");
+    connection.send(request).expect("sent");
     connection.receive().expect("a response")
+}
+
+/// The texts of all XML elements of this name.
+fn elements<'a>(body: &'a str, name: &str) -> Vec<&'a str> {
+    let (open, close) = (format!("<{name}>"), format!("</{name}>"));
+    body.split(&open).skip(1).filter_map(|rest| Some(rest.split_once(&close)?.0)).collect()
+}
+
+fn from_hex(digits: &str) -> Vec<u8> {
+    let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).expect("hexadecimal");
+    (0..digits.len()).step_by(2).map(byte).collect()
 }
 
 fn request(method: &str, expected: &Value) -> Request {

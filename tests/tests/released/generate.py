@@ -24,8 +24,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "clients" / "packages"))
 
 import archives
+import enforced
 import formats
-from sample_store import DIRECTORY, SampleStore, content, policy, reading
+from sample_store import DIRECTORY, SampleCluster, SampleStore, content, policy, reading
 from store import ROOT
 
 PASSWORD = "the password of a sample user"
@@ -41,6 +42,10 @@ class Sample:
     has_backup: bool = False
     # Tags, locks, lifecycle rules and encryption.
     has_settings: bool = False
+    # What `enforced.py` writes. It needs users and settings.
+    has_rules: bool = False
+    # Each drive belongs to a node of its own.
+    is_cluster: bool = False
 
 
 RELEASES = {
@@ -51,6 +56,10 @@ RELEASES = {
         Sample("erasure-coded", 4),
     ],
     "a307a7d": [Sample("settings", 3, has_users=False, has_backup=True, has_settings=True)],
+    "76b60295": [
+        Sample("one-drive", 1, has_settings=True, has_rules=True),
+        Sample("cluster", 3, has_settings=True, has_rules=True, is_cluster=True),
+    ],
 }
 
 
@@ -239,6 +248,8 @@ def write(store, sample):
         write_configured_objects(store, "early")
     if sample.has_users:
         write_packages(store)
+    if sample.has_rules:
+        enforced.write(store, "early")
     # Enough log for dumps to be written.
     while not list(DIRECTORY.glob("drive-*/dump/*.dump")):
         for _ in range(64):
@@ -251,6 +262,8 @@ def write(store, sample):
     write_objects(store, "late")
     if sample.has_settings:
         write_configured_objects(store, "late")
+    if sample.has_rules:
+        enforced.write(store, "late")
     if sample.has_users:
         write_users(store)
     for bucket in ("plain", "versioned", "suspended"):
@@ -283,8 +296,10 @@ def main(release):
     for sample in RELEASES[release]:
         DIRECTORY.mkdir()
         try:
-            store = SampleStore(sample.drives)
+            kind = SampleCluster if sample.is_cluster else SampleStore
+            store = kind(sample.drives, enforced.SETTINGS if sample.has_rules else "")
             try:
+                store.start()
                 write(store, sample)
                 # The log gets its final mark after a second without writes.
                 time.sleep(2)

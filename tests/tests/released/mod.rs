@@ -47,10 +47,14 @@ impl Sample {
         self
     }
 
+    fn launch(&self, drive: &Path) -> Launch {
+        let keys = Some(self.expected.root());
+        Launch { keys, ..Launch::on(drive) }.configured(self.expected.settings())
+    }
+
     fn serve(&self) -> Server {
         let more = self.drives[1..].iter().map(|drive| drive.display().to_string()).collect();
-        let keys = Some(self.expected.root());
-        let mut server = Launch { keys, more, ..Launch::on(&self.drives[0]) }.start();
+        let mut server = Launch { more, ..self.launch(&self.drives[0]) }.start();
         // The last write may be years ago.
         server.announce("the clock is");
         server
@@ -99,6 +103,7 @@ impl Sample {
         for (path, len) in written {
             assert!(server.call(&Request::new("GET", path), b"").body == pattern(1, len), "{path}");
         }
+        self.expected.send_writes(&server);
         server.stop();
         self.offline(&["check"]);
     }

@@ -4,13 +4,18 @@ import hashlib
 import json
 import pathlib
 import re
+import signal
+import subprocess
 import urllib.parse
 
 import archives
-from store import Request, Store, free_port
+from store import COFFER, ROOT, Request, Store, free_port, until
 
 # Drives and backups record their paths, so this one is the same on every machine.
 DIRECTORY = pathlib.Path("/tmp/coffer-fixture")
+# Nodes record their addresses, and try them when a test starts the cluster on other ports. So
+# these are below the ports that tests use.
+PEERS = ["127.0.0.1:7611", "127.0.0.1:7612", "127.0.0.1:7613"]
 
 
 def policy(*statements):
@@ -40,7 +45,8 @@ def elements(response, name):
 class SampleStore(Store):
     """A store in `DIRECTORY` that records what a later version has to return."""
 
-    def __init__(self, drives):
+    def __init__(self, drives, settings):
+        self.environment = {}
         self.folder = str(DIRECTORY)
         self.drives = [f"{DIRECTORY}/drive-{number}" for number in range(drives)]
         self.port, self.management = free_port(), free_port()
@@ -48,14 +54,21 @@ class SampleStore(Store):
         self.url = f"http://{self.host}"
         self.log_read, self.process = 0, None
         self.expected = {"drives": drives, "requests": [], "uploads": []}
-        self.configure('segment_size = "4 MiB"\n')
-        self.start()
+        if settings:
+            self.expected["settings"] = settings
+        self.configure(f'segment_size = "4 MiB"\n{settings}')
 
     def call(self, method, path, body=b"", headers=None):
         return self.signed(Request(method, path, body, headers or {})).expect(200, 204)
 
     def expect(self, path, port="s3", status=200, **checks):
         self.expected["requests"].append({"port": port, "path": path, "status": status, **checks})
+
+    def expect_write(self, request, status, port="s3", **checks):
+        """A write that is only recorded. If it is accepted, the test sends it once, at its end."""
+        sent = {"method": request.method, "send": request.headers, "body": request.body.hex()}
+        expected = {"port": port, "path": request.path, "status": status, **sent, **checks}
+        self.expected.setdefault("writes" if status < 300 else "requests", []).append(expected)
 
     def expect_elements(self, path, *names):
         response = self.call("GET", path)
@@ -90,3 +103,48 @@ class SampleStore(Store):
     def set_versioning(self, bucket, status):
         text = f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>"
         self.call("PUT", f"/{bucket}?versioning=", text.encode())
+
+
+class SampleCluster(SampleStore):
+    """One node on each drive. Requests go to the first."""
+
+    def start(self):
+        key = DIRECTORY / "cluster.key"
+        key.touch(0o600)
+        key.write_text(hashlib.sha256(b"the key of a sample cluster").hexdigest() + "\n")
+        self.nodes = []
+        for drive, address in zip(self.drives, PEERS, strict=True):
+            ports = (free_port(), free_port()) if self.nodes else (self.port, self.management)
+            environment = {
+                "COFFER_ROOT_ACCESS_KEY": ROOT.access,
+                "COFFER_ROOT_SECRET_KEY": ROOT.secret,
+                "COFFER_S3_LISTEN": f"127.0.0.1:{ports[0]}",
+                "COFFER_MANAGEMENT_LISTEN": f"127.0.0.1:{ports[1]}",
+                "COFFER_CLUSTER_LISTEN": address,
+                "COFFER_CLUSTER_PEERS": ",".join(PEERS),
+                "COFFER_CLUSTER_KEY_FILE": str(key),
+            }
+            with open(DIRECTORY / "log", "ab") as log:
+                streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+                command = [COFFER, "serve", drive]
+                self.nodes.append(
+                    subprocess.Popen(command, cwd=DIRECTORY, env=environment, **streams)
+                )
+        self.process = self.nodes[0]
+        until("the cluster is healthy", self.is_healthy, 120)
+
+    def is_healthy(self):
+        return self.is_ready() and self.manage("GET", "nodes").json().get("healthy")
+
+    def stop(self):
+        for node in self.nodes:
+            node.terminate()
+        assert [node.wait(120) for node in self.nodes] == [0, 0, 0], self.new_log()
+
+    def kill(self):
+        # All are frozen first, so that none records the end of another.
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            for node in self.nodes:
+                node.send_signal(number)
+        for node in self.nodes:
+            node.wait()
