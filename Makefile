@@ -9,7 +9,7 @@ SHELL := /usr/bin/env bash
 .PHONY: help run release package toolchain build-tests test test-rust test-slow test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check lint fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
-        test-image test-deploy soak-cluster vet mypy actionlint qualify test-qualify \
+        test-image test-deploy soak-single-node soak-cluster vet mypy actionlint qualify test-qualify \
         scan-dependencies scan-image bench-peers docs
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
@@ -407,13 +407,14 @@ SOAK := cargo run --locked --release --package coffer-simulator --features plant
 # Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
 # then full, copy-on-write and changing drives; then bit rot; then each planted bug; then clusters;
 # then fuzzing.
-soak: toolchain
+soak: soak-single-node soak-cluster fuzz
+
+soak-single-node: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
-	$(MAKE) --no-print-directory soak-cluster fuzz
 
 # Porcupine must accept every history of the real code, and reject one without read barriers.
 soak-cluster: toolchain $(CHECKER)
