@@ -46,9 +46,9 @@ def write_keys(store, phase):
     store.coffer("kms", "create", name)
     named = {"x-amz-server-side-encryption": "aws:kms"}
     store.call("PUT", path, data, named | {"x-amz-server-side-encryption-aws-kms-key-id": name})
-    store.coffer("kms", "disable", name)
+    store.coffer("kms", "disable", name, "--yes")
     store.expect(path, status=400, **code("KMS.DisabledException"))
-    store.expect_write(Request("POST", f"/api/v1/kms/keys/{name}/enable", b"{}"), 200, "management")
+    store.expect_write(Request("POST", f"/api/v1/kms/keys/{name}/enable"), 200, "management")
     store.expect_write(Request("GET", path), 200, sha256=archives.sha256(data))
 
     # The bucket's default.

@@ -213,7 +213,9 @@ def write_users(store):
 def lasting(value):
     """Without the dates that a request or a start changes."""
     if isinstance(value, dict):
-        changing = ("used", "created", "changed") if value.get("source") == "start" else ("used",)
+        changing = ["used", "lastUsedAt"]
+        if value.get("source") == "start":
+            changing += ["created", "changed"]
         return {name: lasting(x) for name, x in value.items() if name not in changing}
     return [lasting(x) for x in value] if isinstance(value, list) else value
 

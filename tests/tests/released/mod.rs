@@ -3,6 +3,7 @@
 //! `generate.py` made the archives in `stores/` with the binaries of those releases. Each store was
 //! killed with dumps, checkpoints and a log tail, and is unpacked at another path than it had.
 
+mod cluster;
 mod expected;
 
 use std::ops::Range;
@@ -17,6 +18,11 @@ use crate::released::expected::Expected;
 
 /// Their place in `drive.id`.
 const INCOMPATIBLE_BITS: Range<usize> = 16..24;
+
+fn feature_bits(drive: &Path) -> u64 {
+    let identity = std::fs::read(drive.join("drive.id")).expect("readable");
+    u64::from_le_bytes(identity[INCOMPATIBLE_BITS].try_into().expect("eight bytes"))
+}
 
 /// One archive, unpacked.
 struct Sample {
@@ -69,24 +75,23 @@ impl Sample {
     }
 
     /// Every drive has the incompatible feature bits of a new store, so older versions reject it.
-    fn assert_marked(&self) {
-        let bits = |drive: &Path| {
-            std::fs::read(drive.join("drive.id")).expect("readable")[INCOMPATIBLE_BITS].to_vec()
-        };
+    /// Besides them it has only those that the sample had, for features in use.
+    fn assert_marked(&self, before: u64) {
         let new = self.directory.path().join("new");
         Launch::on(&new).start().stop();
         for drive in &self.drives {
-            assert_eq!(bits(drive), bits(&new), "{}", drive.display());
+            assert_eq!(feature_bits(drive), feature_bits(&new) | before, "{}", drive.display());
         }
     }
 
     /// Everything is there, also after new writes, a restart, and a rebuild from the old dumps.
     fn is_whole(&self) {
         let written = [("/plain-too/small", 100), ("/plain-too/large", 300_000)];
+        let bits = feature_bits(&self.drives[0]);
         let mut server = self.serve();
         self.expected.verify(&server);
         server.stop();
-        self.assert_marked();
+        self.assert_marked(bits);
         self.offline(&["check"]);
         self.offline(&["rebuild-index"]);
         let mut server = self.serve();
@@ -142,4 +147,9 @@ fn bucket_settings_of_a307a7d() {
 #[test]
 fn backup_of_a307a7d() {
     Sample::unpack("a307a7d-settings").restored().is_whole();
+}
+
+#[test]
+fn one_drive_of_76b60295() {
+    Sample::unpack("76b60295-one-drive").is_whole();
 }

@@ -1,0 +1,74 @@
+//! A cluster that a released version has written. Each drive of the sample belongs to one node, and
+//! all nodes start at new addresses.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use coffer_tests::{Launch, Request, Server, free_port, manage, offline, pattern};
+
+use super::Sample;
+
+const LIMIT: Duration = Duration::from_mins(2);
+
+/// How to start each node.
+fn launches(sample: &Sample) -> Vec<Launch> {
+    let peers: Vec<_> =
+        sample.drives.iter().map(|_| format!("127.0.0.1:{}", free_port())).collect();
+    let nodes = sample.drives.iter().zip(&peers).map(|(drive, address)| {
+        let mut more: Vec<_> = peers.iter().map(|peer| format!("--cluster-peer={peer}")).collect();
+        more.push(format!("--cluster-listen={address}"));
+        more.push("--cluster-key-file=cluster.key".to_owned());
+        Launch { more, ..sample.launch(drive) }
+    });
+    nodes.collect()
+}
+
+/// Returns once the cluster is healthy.
+fn start(launches: &[Launch]) -> Vec<Server> {
+    let mut nodes: Vec<_> = launches.iter().map(Launch::start_unready).collect();
+    for node in &mut nodes {
+        for text in ["the clock is", "is away", "still waiting"] {
+            node.announce(text);
+        }
+    }
+    let started = Instant::now();
+    for node in &mut nodes {
+        node.wait_until_ready(LIMIT);
+        loop {
+            let status = manage(node, &node.keys, "GET", "/api/v1/nodes", "");
+            if status.status == 200 && status.json()["healthy"] == true {
+                break;
+            }
+            assert!(started.elapsed() < LIMIT, "not healthy: {}", status.text());
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+    nodes
+}
+
+#[test]
+fn three_nodes_of_76b60295() {
+    let sample = Sample::unpack("76b60295-cluster");
+    let mut nodes = start(&launches(&sample));
+    for node in &nodes {
+        sample.expected.verify(node);
+    }
+    sample.expected.complete_uploads(&nodes[1]);
+    let (path, body) = ("/plain/new", pattern(1, 300_000));
+    assert_eq!(nodes[0].call(&Request::new("PUT", path).length(body.len()), &body).status, 200);
+
+    // Without this node, its shards must be decoded from the old parity.
+    nodes[0].stop();
+    sample.expected.verify_objects(&nodes[1]);
+    assert!(nodes[2].call(&Request::new("GET", path), b"").body == body, "{path}");
+    sample.expected.send_writes(&nodes[2]);
+
+    nodes[1..].iter().for_each(Server::ask_to_stop);
+    for node in &mut nodes[1..] {
+        assert_eq!(node.wait(LIMIT).code(), Some(0));
+    }
+    for drive in &sample.drives {
+        let output = offline("check", drive);
+        assert_eq!(output.code, Some(0), "{}", output.text);
+    }
+}
