@@ -38,7 +38,7 @@ TRIVY_VERSION      := 0.70.0
 
 JOBS := $(shell nproc)
 # The black-box tests spend much of their time waiting, so more run at once than there are cores.
-TEST_THREADS ?= $(shell echo $$(($(JOBS) + 1)))
+TEST_THREADS ?= $(shell echo $$(($(JOBS) + 2)))
 
 # How much the simulator runs: seeds in `make test`, and power cuts in `make soak`, a twentieth of
 # them at least in each of the places where it cuts. Then for how many seconds each fuzz target
