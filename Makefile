@@ -1,4 +1,4 @@
-# Coffer's commands. Everything here works from a fresh clone with git, make, C and C++ compilers,
+# Coffer's commands. Everything here works from a fresh clone with git, make, a C compiler,
 # rustup, curl and Python 3; clients in Go, JavaScript and Java are tested if Go, npm and Maven are
 # installed, and the console if npm, Chromium and nginx are. Nothing needs root, and only the
 # toolchain is installed outside this directory. CARGO_TARGET_DIR is respected.
