@@ -1,7 +1,8 @@
 //! Creating a bucket: first it is opened in its group, then it is named in group 0. If two requests
 //! race for a name, the loser seals and drops the bucket that it opened. The next start drops
-//! buckets that a crash left without a name; in a cluster, the next leader does.
+//! buckets that a crash or an error left without a name; in a cluster, the leader does.
 
+use super::unfinished::CleanUpOnDrop;
 use super::{BucketError, BucketInfo, CreateBucket, Versioning};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{BucketSetting, Command, Outcome};
@@ -26,6 +27,7 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
         }
         let bucket = store.next_bucket_id().await?;
         let group = lightest_group(store)?;
+        let cleanup = CleanUpOnDrop::new(store);
         store.propose(group, Command::OpenBucket { bucket }).await?;
         // Before the name is taken, so that no client ever sees the bucket without its lock.
         if let Some(lock) = lock {
@@ -37,6 +39,7 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
         let take = Command::TakeName { name: wanted, bucket, owner, group, location: place };
         match store.commit(GroupId::SYSTEM, take).await? {
             Outcome::Named { created } => {
+                cleanup.disarm();
                 let (id, encryption) = (bucket, None);
                 return Ok(BucketInfo {
                     name,
@@ -52,7 +55,10 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
             }
             // Another request took the name first. The loop looks again, because that bucket may
             // already be deleted.
-            _ => drop_unnamed(store, group, bucket).await?,
+            _ => {
+                drop_unnamed(store, group, bucket).await?;
+                cleanup.disarm();
+            }
         }
     }
 }

@@ -1,13 +1,36 @@
-//! Buckets whose creation or removal a crash cut short, and those that have lost their names.
+//! Buckets whose creation or removal was interrupted, and those that have lost their names.
 
 use std::collections::BTreeMap;
 
 use coffer_types::{BucketId, BucketName, GroupId};
 
+use crate::commit::MemberState;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{BucketRow, BucketState, NameRow, Row};
 use crate::store::Store;
+
+/// Makes the leader of a cluster look for unfinished buckets, unless it is disarmed. It acts when
+/// dropped, because a request may fail or be cancelled between any two commands.
+pub(super) struct CleanUpOnDrop<'a>(Option<&'a MemberState>);
+
+impl<'a> CleanUpOnDrop<'a> {
+    pub(super) fn new(store: &'a Store) -> Self {
+        Self(store.member().map(AsRef::as_ref))
+    }
+
+    pub(super) fn disarm(mut self) {
+        self.0 = None;
+    }
+}
+
+impl Drop for CleanUpOnDrop<'_> {
+    fn drop(&mut self) {
+        if let Some(member) = self.0 {
+            member.bucket_interrupted.notify_one();
+        }
+    }
+}
 
 /// A bucket to finish: its group, its id, and the name it still has.
 pub(crate) type Unfinished = (GroupId, BucketId, Option<BucketName>);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use tokio::sync::RwLock;
+use tokio::sync::{Notify, RwLock};
 
 use super::DocumentChanges;
 use crate::drive::log::FlushedBatch;
@@ -26,6 +26,8 @@ pub(crate) struct MemberState {
     pub(crate) stamping_term: AtomicU64,
     /// Shared while a bucket is created, and exclusive while unfinished ones are removed.
     pub(crate) bucket_creation: RwLock<()>,
+    /// Notified when the creation or removal of a bucket stops between its commands.
+    pub(crate) bucket_interrupted: Notify,
     pub(crate) documents: DocumentChanges,
     pub(crate) tasks: Tasks,
 }

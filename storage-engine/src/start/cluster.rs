@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::RwLock;
+use coffer_types::GroupId;
+use tokio::sync::{Notify, RwLock};
 
 use super::{EngineConfig, Loaded, finish_buckets, refused};
 use crate::background::until_closing;
@@ -11,6 +12,7 @@ use crate::commit::{DocumentChanges, MemberState};
 use crate::drive::layout;
 use crate::error::OpenError;
 use crate::format::identity::{CLUSTER, KNOWN_INCOMPATIBLE, LEVEL_2};
+use crate::metadata::Command;
 use crate::metadata::cluster::{last_entry, topology};
 use crate::peers::{ClusterView, ViewSources};
 use crate::replica::{ClusterLinks, LEVEL, RaftPosition, Topology, epochs};
@@ -103,6 +105,7 @@ pub(super) fn prepare(
         appended: applied.index.into(),
         stamping_term: 0.into(),
         bucket_creation: RwLock::new(()),
+        bucket_interrupted: Notify::new(),
         documents: DocumentChanges::default(),
         tasks: tasks.clone(),
     }))
@@ -138,18 +141,37 @@ pub(super) fn start_jobs(store: &Store, member: &Arc<MemberState>) {
 }
 
 async fn lead(store: &Store, member: &MemberState) {
-    let buckets = async {
-        while let Err(error) = finish_earlier_buckets(store, member).await {
-            tracing::debug!(%error, "unfinished buckets are left for another attempt");
-            store.sleep(RETRY_DELAY).await;
-        }
-    };
+    let buckets = clean_up_buckets(store, member);
     futures::future::join(buckets, epochs::close_abandoned(store, &member.view)).await;
 }
 
-/// Only the leader creates buckets. So while this one creates none, those without a name are what
-/// earlier terms have left.
-async fn finish_earlier_buckets(store: &Store, member: &MemberState) -> Result<usize, OpenError> {
+/// Removes the unfinished buckets of earlier terms, and then those of interrupted requests.
+async fn clean_up_buckets(store: &Store, member: &MemberState) {
+    let mut was_interrupted = false;
+    loop {
+        while let Err(error) = remove_unfinished_buckets(store, member, was_interrupted).await {
+            tracing::debug!(%error, "unfinished buckets are left for another attempt");
+            store.sleep(RETRY_DELAY).await;
+        }
+        member.bucket_interrupted.notified().await;
+        was_interrupted = true;
+        // One attempt serves a whole series of failing requests.
+        store.sleep(RETRY_DELAY).await;
+    }
+}
+
+/// Only the leader creates buckets. So while this one creates none, those without a name are
+/// abandoned.
+async fn remove_unfinished_buckets(
+    store: &Store,
+    member: &MemberState,
+    was_interrupted: bool,
+) -> Result<usize, OpenError> {
     let _exclusive = member.bucket_creation.write().await;
+    if was_interrupted {
+        // The last command of a cancelled request may still be on its way, and name its bucket.
+        // It is applied before this one.
+        store.propose(GroupId::SYSTEM, Command::Noop).await.map_err(|error| refused(&error))?;
+    }
     finish_buckets(store, false).await
 }

@@ -1,9 +1,15 @@
 //! Admission, term scopes and writer epochs.
 
+use std::future::poll_fn;
+use std::task::Poll;
+
 use coffer_types::{BucketId, ExtentId, GroupId, NodeId, ObjectKey, WriterEpoch};
+use futures::FutureExt;
+use futures::future::BoxFuture;
 
 use super::harness::{Member, founded};
 use super::{YEAR_MILLIS, bucket, document};
+use crate::bucket::BucketRef;
 use crate::bucket::unfinished::unfinished;
 use crate::documents::PutDocument;
 use crate::error::ErrorKind;
@@ -164,4 +170,31 @@ fn the_next_leader_removes_a_bucket_without_a_name() {
     assert_eq!(unfinished(store).expect("read").len(), 1);
     leader.elect(3);
     assert_eq!(unfinished(store).expect("read"), []);
+}
+
+#[test]
+fn the_leader_removes_what_a_cancelled_bucket_request_left() {
+    let leader = Member::leading(founded(), 2);
+    let store = &leader.replica.store;
+    let name = bucket().name;
+    let create = || leader.engine.create_bucket(bucket());
+    let cancel_after_first_command = |mut request: BoxFuture<'_, ()>| {
+        leader.run(LeaderTerm(2).scope(poll_fn(move |context| {
+            if unfinished(store).expect("read").is_empty() {
+                request.as_mut().poll(context)
+            } else {
+                Poll::Ready(())
+            }
+        })));
+        assert_eq!(unfinished(store).expect("read").len(), 1);
+        leader.idle();
+        leader.idle();
+        assert_eq!(unfinished(store).expect("read"), []);
+        assert!(leader.engine.bucket(&name).is_err());
+    };
+    cancel_after_first_command(create().map(drop).boxed());
+
+    leader.run(LeaderTerm(2).scope(create())).expect("created");
+    let created = BucketRef::from(name.clone());
+    cancel_after_first_command(leader.engine.delete_bucket(&created).map(drop).boxed());
 }
