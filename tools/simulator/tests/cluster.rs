@@ -51,3 +51,11 @@ fn repairs_growth_and_bad_links_cause_no_outage() {
         assert_eq!(report.failure, None, "{scenario:?}");
     }
 }
+
+#[test]
+fn status_keeps_saying_that_a_rebuild_lacks_space_while_a_few_extents_fit() {
+    let cluster =
+        ClusterOptions { scenarios: vec![ClusterScenario::Rebuild], ..ClusterOptions::default() };
+    let report = run(621, &RunOptions { cluster: Some(cluster), ..RunOptions::default() });
+    assert_eq!(report.failure, None);
+}

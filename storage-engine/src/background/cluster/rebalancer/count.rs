@@ -119,6 +119,9 @@ impl Count {
                 Reserve::Kept => self.result.lacks_space = true,
             }
         }
+        // Each extent was planned alone, so all may seem to fit where only the first few do.
+        self.result.lacks_space |=
+            self.reserve == Reserve::Kept && self.growth > planner.space_beside_reserve();
         self.result.redundancy = self.tallies.sum();
         self.has_gaps = self.result.serving != nodes.responding;
         self

@@ -86,6 +86,12 @@ impl Planner {
         }
     }
 
+    /// How many bytes repairs can add before they reach the clients' reserve.
+    pub(super) fn space_beside_reserve(&self) -> u64 {
+        let slots = self.targets.iter().flat_map(|targets| &targets.rooms);
+        slots.map(|(slot, _)| self.budget.left(*slot, Reserve::Kept)).sum()
+    }
+
     /// `None` if too few shards are whole.
     pub(super) fn tolerance(&self, shards: &Shards) -> Option<Tolerance> {
         let slots = shards.whole.iter().map(|(slot, _)| *slot);
