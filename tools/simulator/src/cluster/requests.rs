@@ -12,7 +12,7 @@ use coffer_storage_engine::bucket::{BucketError, Versioning};
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListEntry, ListVersions};
-use coffer_storage_engine::object::{ObjectError, TagCondition, WriteCondition};
+use coffer_storage_engine::object::{ObjectError, TagCondition, VersionId, WriteCondition};
 use coffer_storage_engine::ports::Runtime;
 use coffer_storage_engine::{Engine, ErrorKind};
 use coffer_types::Clock;
@@ -62,6 +62,11 @@ impl Request {
     }
 
     async fn execute(&self) -> Result<bool, ObjectError> {
+        // A listing has to show only the versions that were acknowledged before its barrier.
+        let versions = match self.method {
+            Method::VerifyVersions => self.ledger.lock().versions.clone(),
+            _ => BTreeMap::new(),
+        };
         let barrier = self.engine.barrier().await?;
         match (self.method, self.engine.leader_term_of(barrier)) {
             (Method::Get, _) => self.get().await?,
@@ -72,7 +77,7 @@ impl Request {
                 self.engine.delete_object(objects::delete(&self.key)).await?;
                 self.end(index, Outcome::Ok);
             }
-            (Method::VerifyVersions, _) => self.verify_versions().await?,
+            (Method::VerifyVersions, _) => self.verify_versions(versions).await?,
             (_, None) => return Ok(false),
             (Method::Update, Some(term)) => term.scope(self.update()).await?,
             (Method::CreateBucket | Method::DeleteBucket, Some(term)) => {
@@ -228,7 +233,10 @@ impl Request {
     }
 
     /// Versions show what a later write hides from reads: a put that was lost, or applied twice.
-    async fn verify_versions(&self) -> Result<(), ObjectError> {
+    async fn verify_versions(
+        &self,
+        acknowledged: BTreeMap<Value, VersionId>,
+    ) -> Result<(), ObjectError> {
         let mut found = BTreeMap::new();
         let mut after = None;
         loop {
@@ -261,7 +269,7 @@ impl Request {
                 break;
             }
         }
-        let mut lost = self.ledger.lock().versions.clone();
+        let mut lost = acknowledged;
         lost.retain(|value, version| found.get(value) != Some(version));
         if !lost.is_empty() {
             self.violate(FailureKind::Lost, &format!("acknowledged versions are lost: {lost:?}"));
