@@ -24,9 +24,6 @@ pub(crate) struct Confirmation {
 }
 
 impl Confirmation {
-    /// For a change that the user has already confirmed.
-    pub(crate) const GIVEN: Self = Self { yes: true };
-
     pub(crate) fn is_needed(self) -> bool {
         !self.yes
     }

@@ -84,6 +84,12 @@ walk("a lifecycle rule is previewed, saved and carried out", async (open) => {
   await refresh(page);
   await card(page, "Progress").getByText("Due 6, done 6").waitFor();
   assert.equal((await count(page, "logs", "")).objects, 2);
+
+  await go(page, "/buckets/logs?tab=settings");
+  await button(page, "Enable versioning").click();
+  await button(page, "Suspend versioning").click();
+  await dialog.getByText("Lifecycle rules expire objects in this bucket.").waitFor();
+  await dialog.getByText("Would delete nothing.").waitFor();
 });
 
 walk("CORS, a website and tags are saved, but never over what was not read", async (open) => {

@@ -79,9 +79,49 @@ pub struct LifecycleTransition {
 }
 
 impl LifecycleRule {
+    /// Whether it has an action that expires current versions.
+    pub fn expires(&self) -> bool {
+        self.expire_days.is_some() || self.expire_date.is_some()
+    }
+
     /// Whether it has an action that expires or deletes versions.
     pub fn deletes_versions(&self) -> bool {
-        self.expire_days.is_some() || self.expire_date.is_some() || self.noncurrent_days.is_some()
+        self.expires() || self.noncurrent_days.is_some()
+    }
+
+    /// The rules whose preview counts what a change from `old` to `new` will delete; `None` if the
+    /// change adds no deletion. The other rules are disabled, not left out, so that an error has
+    /// the right rule number.
+    pub fn widened(old: &[Self], new: &[Self]) -> Option<Vec<Self>> {
+        let is_added = |rule: &Self| {
+            let deletes = rule.enabled && rule.deletes_versions();
+            deletes && !old.iter().any(|old| old.is_same_except_id(rule))
+        };
+        let added: Vec<_> = new.iter().filter(|rule| is_added(rule)).collect();
+        // An expiration only hides objects, until a rule for noncurrent versions deletes them.
+        let becomes_permanent = |rule: &Self| {
+            let mut deleting = added.iter().filter(|it| it.noncurrent_days.is_some());
+            rule.enabled && rule.expires() && deleting.any(|it| it.can_match_the_same_object(rule))
+        };
+        let counted = |rule: &Self| Self {
+            enabled: is_added(rule) || becomes_permanent(rule),
+            ..rule.clone()
+        };
+        (!added.is_empty()).then(|| new.iter().map(counted).collect())
+    }
+
+    /// The expirations among `rules`, without their other actions. Suspending versioning makes
+    /// them permanent.
+    pub fn expirations(rules: &[Self]) -> Vec<Self> {
+        let expiring = rules.iter().filter(|rule| rule.enabled && rule.expires());
+        let only_expiration = |rule: &Self| Self {
+            noncurrent_days: None,
+            keep_noncurrent: None,
+            abort_uploads_days: None,
+            transitions: Vec::new(),
+            ..rule.clone()
+        };
+        expiring.map(only_expiration).collect()
     }
 
     /// Whether the two rules differ at most in their IDs.
@@ -106,8 +146,7 @@ impl LifecycleRule {
 
     fn competes_with(&self, other: &Self) -> bool {
         let actions = |rule: &Self| {
-            let expires = rule.expire_days.is_some() || rule.expire_date.is_some();
-            [expires, rule.noncurrent_days.is_some(), rule.abort_uploads_days.is_some()]
+            [rule.expires(), rule.noncurrent_days.is_some(), rule.abort_uploads_days.is_some()]
         };
         let share_an_action = actions(self).into_iter().zip(actions(other)).any(|(a, b)| a && b);
         self.enabled && other.enabled && share_an_action && self.can_match_the_same_object(other)

@@ -84,6 +84,7 @@ texts! {
     lifecycle_save_title = "Save these lifecycle rules?";
     lifecycle_save_about = "The rules also apply to existing objects. Within the next 24 hours:";
     lifecycle_save_eventually = "Eventually, under the new and changed rules:";
+    lifecycle_if_suspended = "Lifecycle rules expire objects in this bucket. Eventually:";
     lifecycle_save = "Save rules";
     lifecycle_progress = "Progress";
     lifecycle_due_and_done(due, done) = "Due {due}, done {done}";

@@ -215,6 +215,20 @@ fn rules_that_will_not_work_as_written_cause_warnings() {
 }
 
 #[test]
+fn changes_that_make_an_expiration_permanent_count_its_objects() {
+    let mut site = versioned();
+    let shell = site.root();
+    let stderr = |line: &str, code| shell.pipe(&format!("bucket {line}"), b"", code).stderr;
+    let counted = "1 existing version (4 B)";
+    assert!(stderr("lifecycle add docs --expire-days 7", 2).contains(counted));
+    shell.run("bucket lifecycle add docs --prefix d/ --expire-days 7");
+    assert!(!stderr("lifecycle add docs --prefix e/ --noncurrent-days 1", 0).contains("warning"));
+    assert!(stderr("lifecycle add docs --prefix d/x --noncurrent-days 1", 0).contains(counted));
+    assert!(stderr("versioning suspend docs", 0).contains(counted));
+    site.server.stop();
+}
+
+#[test]
 fn a_bucket_is_not_called_private_while_acls_can_make_objects_public() {
     let mut site = versioned();
     let shell = site.root();

@@ -13,13 +13,16 @@ use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count, date_time};
 use coffer_types::{BucketName, Timestamp};
 
-use super::{BucketArg, document, lifecycle_preview, settings};
+use super::lifecycle_preview::{self, warn_about_deletions};
+use super::{BucketArg, document, settings};
 use crate::output::warn;
 use crate::prompt::Confirmation;
 use crate::remote::session::{Run, Session};
 use crate::remote::tags;
 use crate::table::{details, joined, optional, table, yes_or_no};
 use crate::values::{expiry, time};
+
+const SAVE_QUESTION: &str = "Save the rules?";
 
 #[derive(Subcommand)]
 pub(crate) enum LifecycleCommand {
@@ -120,7 +123,10 @@ impl Run for LifecycleCommand {
                 let request = document::lifecycle(&file)?;
                 // Replacing the rules does not take the right to read them.
                 let old = current(session, &name).unwrap_or_default();
-                set(session, &name, &old, &request, confirmation)
+                if warn_about_deletions(session, &name, &old, &request.rules)? {
+                    confirmation.ask_in_terminal(SAVE_QUESTION)?;
+                }
+                set(session, &name, &request)
             }
             Self::Delete { bucket: BucketArg { name }, id: Some(id), .. } => {
                 delete_rule(session, &name, &id)
@@ -169,17 +175,18 @@ impl AddArgs {
             let request = PreviewLifecycle { rules: vec![rule], ..PreviewLifecycle::default() };
             return preview(session, name, request);
         }
-        let mut confirmation = self.confirmation;
-        let expires = rule.expire_days.is_some() || rule.expire_date.is_some();
-        if expires && filters(&rule).is_empty() {
-            let question = format!("The rule has no filter. Expire every object in {name}?");
-            confirmation.ask(&question)?;
-            confirmation = Confirmation::GIVEN;
-        }
+        let expires_everything = rule.expires() && filters(&rule).is_empty();
         let old = current(session, name)?;
         let mut rules = old.clone();
         add_rule(&mut rules, rule);
-        set(session, name, &old, &SetLifecycle { rules }, confirmation)
+        let deletes = warn_about_deletions(session, name, &old, &rules)?;
+        if expires_everything {
+            let question = format!("The rule has no filter. Expire every object in {name}?");
+            self.confirmation.ask(&question)?;
+        } else if deletes {
+            self.confirmation.ask_in_terminal(SAVE_QUESTION)?;
+        }
+        set(session, name, &SetLifecycle { rules })
     }
 }
 
@@ -207,14 +214,7 @@ fn current(session: &Session, name: &BucketName) -> Result<Vec<LifecycleRule>, F
     Ok(settings::read(session, name, BucketSettingName::Lifecycle)?.lifecycle)
 }
 
-fn set(
-    session: &Session,
-    name: &BucketName,
-    old: &[LifecycleRule],
-    request: &SetLifecycle,
-    confirmation: Confirmation,
-) -> Result<(), Failure> {
-    lifecycle_preview::confirm_deletions(session, name, old, &request.rules, confirmation)?;
+fn set(session: &Session, name: &BucketName, request: &SetLifecycle) -> Result<(), Failure> {
     session.call(name, request)?;
     warn_about(&request.rules);
     let rules = count(request.rules.len() as u64, "lifecycle rule");

@@ -1,12 +1,13 @@
-//! Counts what lifecycle rules would delete: on request, and before new rules are saved.
+//! Counts what lifecycle rules would delete: on request, and before a change widens a deletion.
 
-use coffer_mgmt_api::{LifecyclePreview, LifecycleRule, PreviewLifecycle};
+use coffer_mgmt_api::{BucketSettingName, LifecyclePreview, LifecycleRule, PreviewLifecycle};
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count};
 use coffer_storage_engine::lifecycle::Expiry;
-use coffer_types::BucketName;
+use coffer_types::{BucketName, Timestamp};
 use serde::Serialize;
 
+use super::settings;
 use crate::output::warn;
 use crate::progress::ProgressLine;
 use crate::prompt::Confirmation;
@@ -57,45 +58,67 @@ pub(super) fn print(
     })
 }
 
-/// Says how many existing versions the new and changed rules will delete, and asks in a terminal.
-pub(super) fn confirm_deletions(
+/// Says how many existing versions a change of the rules will delete. Returns whether there may be
+/// any.
+pub(super) fn warn_about_deletions(
     session: &Session,
     name: &BucketName,
     old: &[LifecycleRule],
     new: &[LifecycleRule],
-    confirmation: Confirmation,
-) -> Result<(), Failure> {
-    let is_added = |rule: &LifecycleRule| !old.iter().any(|old| old.is_same_except_id(rule));
-    let adds_deletion = |rule: &LifecycleRule| rule.deletes_versions() && is_added(rule);
-    if !new.iter().any(|rule| rule.enabled && adds_deletion(rule)) {
-        return Ok(());
-    }
-    // The other rules are disabled, not left out, so that an error has the right rule number.
-    let rules = new
-        .iter()
-        .map(|rule| LifecycleRule { enabled: rule.enabled && adds_deletion(rule), ..rule.clone() });
-    let rules: Vec<_> = rules.collect();
-    let estimate = |at| {
-        let request = PreviewLifecycle { rules: rules.clone(), at, cursor: None };
-        scan(session, name, request, ESTIMATE_MAX)
-    };
-    // By the last date, every rule is due.
-    match estimate(Some(Expiry::LAST_DATE)) {
+) -> Result<bool, Failure> {
+    let Some(rules) = LifecycleRule::widened(old, new) else { return Ok(false) };
+    match estimate(session, name, &rules, Some(Expiry::LAST_DATE)) {
         Err(error) if error.is_denied() => warn(
             "the new rules apply to existing objects, which cannot be counted without \
              s3:ListBucketVersions",
         ),
         Err(error) => return Err(error.into()),
-        Ok(all) if versions(&all) == 0 && all.next.is_none() => return Ok(()),
+        Ok(all) if versions(&all) == 0 && all.next.is_none() => return Ok(false),
         Ok(all) => warn(&format!(
-            "the new rules will expire or delete {}{} ({}) in bucket {name}, {} of them now",
-            if all.next.is_some() { "at least " } else { "" },
-            count(versions(&all), "existing version"),
-            bytes(all.bytes),
-            versions(&estimate(None)?),
+            "the new rules will expire or delete {} in bucket {name}, {} of them now",
+            amount(&all),
+            versions(&estimate(session, name, &rules, None)?),
         )),
     }
-    confirmation.ask_in_terminal("Save the rules?")
+    Ok(true)
+}
+
+/// Says which expirations become permanent if versioning is suspended, and asks in a terminal.
+pub(super) fn confirm_suspension(
+    session: &Session,
+    name: &BucketName,
+    confirmation: Confirmation,
+) -> Result<(), Failure> {
+    // Suspending does not take the right to read the rules.
+    let stored = settings::read(session, name, BucketSettingName::Lifecycle);
+    let rules = stored.map(|it| LifecycleRule::expirations(&it.lifecycle)).unwrap_or_default();
+    if rules.is_empty() {
+        return Ok(());
+    }
+    let expiring = match estimate(session, name, &rules, Some(Expiry::LAST_DATE)) {
+        Err(error) if error.is_denied() => "objects".to_owned(),
+        counted => amount(&counted?),
+    };
+    warn(&format!(
+        "lifecycle rules will expire {expiring} in bucket {name}; while versioning is suspended, \
+         that permanently deletes those with the version ID null, which all new objects get"
+    ));
+    confirmation.ask_in_terminal("Suspend versioning?")
+}
+
+/// What is due by `at`. By the last date, every rule is.
+fn estimate(
+    session: &Session,
+    name: &BucketName,
+    rules: &[LifecycleRule],
+    at: Option<Timestamp>,
+) -> Result<LifecyclePreview, CallError> {
+    scan(session, name, PreviewLifecycle { rules: rules.to_vec(), at, cursor: None }, ESTIMATE_MAX)
+}
+
+fn amount(found: &LifecyclePreview) -> String {
+    let bound = if found.next.is_some() { "at least " } else { "" };
+    format!("{bound}{} ({})", count(versions(found), "existing version"), bytes(found.bytes))
 }
 
 fn versions(found: &LifecyclePreview) -> u64 {

@@ -65,6 +65,8 @@ pub(crate) enum BucketCommand {
         action: VersioningAction,
         #[command(flatten)]
         bucket: BucketArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Show, set or delete a bucket policy
     Policy(PolicyArgs),
@@ -128,8 +130,11 @@ impl Run for BucketCommand {
                 warn_about_keys(session, &name);
                 session.report_deleted("bucket", name.as_str())
             }
-            Self::Versioning { action, bucket: BucketArg { name } } => {
+            Self::Versioning { action, bucket: BucketArg { name }, confirmation } => {
                 let enabled = action == VersioningAction::Enable;
+                if !enabled {
+                    lifecycle_preview::confirm_suspension(session, &name, confirmation)?;
+                }
                 session.call(&name, &SetVersioning { enabled })?;
                 if !enabled {
                     super::versioning::warn_suspended(&name);

@@ -3,7 +3,8 @@
 use coffer_mgmt_api::{SetVersioning, Versioning};
 use leptos::prelude::*;
 
-use super::{Settings, note, section};
+use super::lifecycle::preview;
+use super::{Settings, note, section, statement};
 use crate::pages::bucket::permissions::SET_VERSIONING;
 use crate::pages::buckets::versioning_label;
 use crate::pages::controls::{self, Confirmation};
@@ -30,7 +31,8 @@ pub(super) fn card(settings: Settings) -> AnyView {
     let dialog = move || {
         let confirmation = Confirmation {
             title: text::bucket_suspend_title(settings.name.get_value()),
-            inside: view! { <p>{text::bucket_suspend_about()}</p> }.into_any(),
+            inside: (statement(text::bucket_suspend_about()), preview::if_suspended(settings))
+                .into_any(),
             phrase: None,
             action: text::bucket_suspend_versioning(),
         };

@@ -1,6 +1,6 @@
 //! The cards of the Lifecycle tab: the rules with their editor, and their progress.
 
-mod preview;
+pub(super) mod preview;
 pub(super) mod progress;
 
 use coffer_mgmt_api::{
@@ -64,12 +64,7 @@ fn confirm(
 ) -> AnyView {
     let close = move || _ = pending.try_set(None);
     let preview = preview::run(edit, request.rules.clone(), preview::after(1), Box::new(close));
-    // The other rules are disabled, not left out, so that an error has the right rule number.
-    let mut changed = request.rules.clone();
-    for rule in &mut changed {
-        rule.enabled &= rule.deletes_versions() && !old.iter().any(|it| it.is_same_except_id(rule));
-    }
-    let eventually = changed.iter().any(|rule| rule.enabled).then(|| {
+    let eventually = LifecycleRule::widened(old, &request.rules).map(|changed| {
         let preview = preview::run(edit, changed, Some(preview::LAST_DATE), Box::new(close));
         (statement(text::lifecycle_save_eventually()), preview)
     });

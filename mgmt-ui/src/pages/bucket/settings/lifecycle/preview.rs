@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::super::card::Edit;
-use super::super::note;
+use super::super::{Settings, note, statement};
 use crate::pages::bucket::controls::guarded;
 use crate::pages::bucket::permissions::LIST_VERSIONS;
 use crate::parts::{self, Document};
@@ -62,25 +62,49 @@ pub(super) fn run(
     at: Option<Timestamp>,
     dismiss: Box<dyn Fn()>,
 ) -> AnyView {
-    let page = edit.settings.page;
-    if let Some(why) = page.denied(&[LIST_VERSIONS]) {
+    let reject = move |why| {
+        edit.sending.failed.set(Some(why));
+        dismiss();
+    };
+    let request = PreviewLifecycle { rules, at, cursor: None };
+    count(edit.settings, request, edit.settings.page.versioning(), Some(Box::new(reject)))
+}
+
+/// Counts what the stored rules would expire while versioning is suspended, if they expire anything.
+pub(in super::super) fn if_suspended(settings: Settings) -> Option<AnyView> {
+    let stored = settings.stored.value;
+    let rules =
+        stored.with_untracked(|it| Some(LifecycleRule::expirations(&it.as_ref()?.lifecycle)));
+    let rules = rules.filter(|rules| !rules.is_empty())?;
+    let request = PreviewLifecycle { rules, at: Some(LAST_DATE), cursor: None };
+    let counts = count(settings, request, Some(Versioning::Suspended), None);
+    Some((statement(text::lifecycle_if_suspended()), counts).into_any())
+}
+
+fn count(
+    settings: Settings,
+    mut request: PreviewLifecycle,
+    versioning: Option<Versioning>,
+    reject: Option<Box<dyn Fn(api::Failed)>>,
+) -> AnyView {
+    if let Some(why) = settings.page.denied(&[LIST_VERSIONS]) {
         return note(why);
     }
     let (found, failed) = (RwSignal::new(None), RwSignal::new(None));
-    let (name, versioning) = (edit.settings.name.get_value(), page.versioning());
+    let name = settings.name.get_value();
     spawn_local(async move {
-        let mut request = PreviewLifecycle { rules, at, cursor: None };
         let mut total = LifecyclePreview::default();
         loop {
             let response = api::call(&name, &request).await;
             match response {
                 _ if found.is_disposed() => return,
                 Ok(page) => total.add(page),
-                Err(why) if why.status() == 400 => {
-                    edit.sending.failed.set(Some(why));
-                    return dismiss();
+                Err(why) => {
+                    return match reject.filter(|_| why.status() == 400) {
+                        Some(reject) => reject(why),
+                        None => failed.set(Some(why)),
+                    };
                 }
-                Err(why) => return failed.set(Some(why)),
             }
             found.set(Some(total.clone()));
             request.cursor = total.next.take();
