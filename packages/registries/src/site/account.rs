@@ -101,8 +101,13 @@ impl Form {
     }
 
     fn render(self, urls: &Urls, values: &Values) -> Markup {
+        self.render_for_tab(urls, values, None)
+    }
+
+    /// With a `target`, the response opens in that tab.
+    fn render_for_tab(self, urls: &Urls, values: &Values, target: Option<&str>) -> Markup {
         html! {
-            form.card.padded method="post" action=(self.url(urls)) {
+            form.card.padded method="post" action=(self.url(urls)) target=[target] {
                 @for input in self.inputs() {
                     @let value = (input.name != PASSWORD.name).then(|| values.get(input));
                     div {
@@ -249,7 +254,8 @@ fn welcome(call: &Call<'_>, urls: &Urls, token: &Token, email: &str) -> Page {
             section.tight {
                 h2 { "Verify your address" }
                 p { "The key works once you enter the code that we have sent to " (email) "." }
-                (Form::Verify.render(urls, &Values::default()))
+                // This page has the only copy of the key, so the response must not replace it.
+                (Form::Verify.render_for_tab(urls, &Values::default(), Some("_blank")))
             }
         } @else {
             a href=(urls.page("setup")) { "Set up your tools" }

@@ -7,6 +7,7 @@ use super::components::Icon;
 use super::document;
 use super::urls::Urls;
 use crate::service::{self, Answer, Mount, set};
+use crate::store::VERIFY_FIRST;
 
 /// Turns a format's error response into a page with the same status and headers.
 pub(crate) fn error_page(mount: &Mount, message: &str, original: &Answer) -> Answer {
@@ -36,7 +37,11 @@ pub(crate) fn error_page(mount: &Mount, message: &str, original: &Answer) -> Ans
                     p.message { (message) }
                     @if let Some(repository) = site {
                         @let urls = Urls::new(repository, mount.has_own_host);
-                        a.btn.main href=(urls.search(&[])) { "Browse packages" }
+                        @if message == VERIFY_FIRST {
+                            a.btn.main href=(urls.page("account/verify")) { "Verify your address" }
+                        } @else {
+                            a.btn.main href=(urls.search(&[])) { "Browse packages" }
+                        }
                     }
                 }
             }

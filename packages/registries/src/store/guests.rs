@@ -7,7 +7,7 @@ use coffer_access::{Denied, EmailStatus, PackageOf, Principal, Registration, Rep
 use super::{Asker, Writer};
 use crate::failure::{Failure, Kind};
 
-pub(super) const VERIFY_FIRST: &str =
+pub(crate) const VERIFY_FIRST: &str =
     "verify your mail address first, with the code that was sent to it";
 
 impl Asker {

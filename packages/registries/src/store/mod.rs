@@ -20,6 +20,7 @@ pub(crate) use self::asker::{ALL_PACKAGES, Asker, Writer};
 pub(crate) use self::commit::{Commit, Due, Expect, Stored};
 pub(crate) use self::dedup::Twin;
 pub(crate) use self::feed::{Wanted, too_large};
+pub(crate) use self::guests::VERIFY_FIRST;
 pub(crate) use self::names::PREFIX as SUMMARIES;
 use crate::failure::{Failure, Kind};
 
