@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_types::markdown::with_bounded_tables;
+use coffer_types::markdown::bounded;
 use pulldown_cmark::{Alignment, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 /// Elements nested deeper than this are dropped; their text is kept.
@@ -79,7 +79,7 @@ pub(crate) fn parse(source: &str, resolve: Resolve<'_>) -> Vec<Step> {
 
 /// The start of `source` that can be rendered without freezing the page.
 pub(crate) fn excerpt(source: &str) -> &str {
-    let source = with_bounded_tables(source);
+    let source = bounded(source);
     let events = Parser::new_ext(source, OPTIONS).into_offset_iter();
     let mut nodes = events.filter(|(event, _)| !matches!(event, Event::End(_)));
     nodes.nth(PREVIEW_NODES_MAX).and_then(|(_, range)| source.get(..range.start)).unwrap_or(source)

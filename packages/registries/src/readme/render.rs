@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_types::markdown::with_bounded_tables;
+use coffer_types::markdown::bounded;
 use percent_encoding::percent_decode_str;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
@@ -35,7 +35,7 @@ pub(crate) fn html(markdown: &str) -> String {
 }
 
 pub(crate) fn html_with(markdown: &str, extras: Extras<'_>) -> String {
-    let markdown = with_bounded_tables(markdown.trim_start_matches('\u{feff}'));
+    let markdown = bounded(markdown.trim_start_matches('\u{feff}'));
     let events = Parser::new_ext(markdown, Options::ENABLE_STRIKETHROUGH | Options::ENABLE_TABLES);
     let mut filter = Filter { extras, ..Filter::default() };
     for event in events.take(EVENTS_MAX) {
