@@ -85,7 +85,7 @@ pub use model::resource::{Details, Identity, ObjectsOf, Requested, Resource, Sub
 pub use model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use model::secret::Secret;
 pub use model::web_identity::{WebIdentity, WebIssuers, WebTokenError};
-pub use pace::one_by_one;
+pub use pace::{giving_way, one_by_one};
 pub use record::RecordError;
 pub use repositories::{Repositories, RepositoryError};
 pub use services::audit::{Audit, AuditFilter, ListedEntry};

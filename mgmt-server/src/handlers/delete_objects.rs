@@ -1,6 +1,6 @@
 //! `POST /api/v1/buckets/{bucket}/delete`: deletes objects, or versions of them.
 
-use coffer_access::{Authorized, ObjectsOf, action, one_by_one};
+use coffer_access::{Authorized, ObjectsOf, action, giving_way, one_by_one};
 use coffer_mgmt_api::{DeleteObjects, Deleted, Doomed, NotDeleted};
 use coffer_storage_engine::attributes::{LockReason, RetentionMode};
 use coffer_storage_engine::bucket::BucketInfo;
@@ -29,7 +29,7 @@ impl Handled for DeleteObjects {
         asked.may(action::DeleteObject, ObjectsOf((&bucket).into()))?;
         let deletes = asked.what.objects.iter().map(|doomed| delete(api, &asked, &bucket, doomed));
         let deletes: Vec<_> = deletes.collect();
-        let deletes = one_by_one(deletes).buffered(AT_ONCE);
+        let deletes = giving_way(one_by_one(deletes).buffered(AT_ONCE));
         let failed = deletes.filter_map(std::future::ready).collect().await;
         Ok(Reply::new(Deleted { failed }))
     }

@@ -2,7 +2,7 @@
 
 use std::pin::pin;
 
-use coffer_access::{ObjectsOf, action, one_by_one};
+use coffer_access::{ObjectsOf, action, giving_way, one_by_one};
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::delete::{DeleteDone, DeleteObject};
 use coffer_storage_engine::object::{ObjectError, VersionId, WriteCondition};
@@ -42,7 +42,7 @@ pub(crate) async fn delete_objects(
 
     let mut document = Document::new("DeleteResult", 128 * objects.len());
     let deletes = one_by_one(objects).map(|object| delete(api, &asked, &bucket, object, bypass));
-    let mut deletes = pin!(deletes.buffered(AT_ONCE));
+    let mut deletes = pin!(giving_way(deletes.buffered(AT_ONCE)));
     while let Some(outcome) = deletes.next().await {
         outcome.write(&mut document, quiet);
     }

@@ -10,7 +10,7 @@ mod step;
 use std::sync::{Arc, OnceLock};
 
 use coffer_access::job::{DelegateError, Job, ObjectFailure, Outcome};
-use coffer_access::one_by_one;
+use coffer_access::{giving_way, one_by_one};
 use coffer_storage_engine::object::ObjectError;
 use futures::StreamExt;
 
@@ -106,7 +106,7 @@ impl Runner {
         for (objects, concurrency) in [(small, CONCURRENCY), (large, LARGE_COPY_CONCURRENCY)] {
             let steps: Vec<_> =
                 objects.into_iter().map(|found| self.process(found, dates)).collect();
-            one_by_one(steps).buffer_unordered(concurrency).collect::<()>().await;
+            giving_way(one_by_one(steps).buffer_unordered(concurrency)).collect::<()>().await;
         }
     }
 
