@@ -12,7 +12,7 @@ use coffer_types::{AccountId, UserName};
 use super::{Access, Directory};
 use crate::model::account::{AccessKey, Account};
 use crate::model::grant::Grant;
-use crate::model::identity::User;
+use crate::model::identity::{Role, User};
 use crate::policy::{
     AccountNumber, Concern, Kind, Policy, Principal, Reference, WARNINGS_MAX, Warning,
     WrittenPolicy,
@@ -50,7 +50,7 @@ impl Access {
     /// The warnings of a bucket or trust policy, including those about principals that do not
     /// exist. They tell which names exist, so they are only for those who may read or set it.
     pub fn policy_warnings(&self, policy: &Policy, kind: Kind<'_>) -> Vec<Warning> {
-        Names { directory: &self.snapshot(), users: None }.warnings(policy, kind)
+        Names { directory: &self.snapshot(), users: None, roles: None }.warnings(policy, kind)
     }
 }
 
@@ -66,7 +66,10 @@ impl Directory {
     /// Access keys come last, because any user can create them.
     fn policy_findings(&self) -> Vec<Finding> {
         let users = self.users.values().map(|user| (user.name.as_str().to_ascii_lowercase(), user));
-        let names = Names { directory: self, users: Some(users.collect()) };
+        let key = |role: &Role| (role.account, role.name.as_str().to_ascii_lowercase());
+        let roles = self.roles.values().map(|role| (key(role), role));
+        let names =
+            Names { directory: self, users: Some(users.collect()), roles: Some(roles.collect()) };
         let root = self.root().map(|root| root.id);
         let mut findings = Vec::new();
         let mut add = |policy: String, account: Option<AccountId>, warnings: Vec<Warning>| {
@@ -126,6 +129,8 @@ struct Names<'a> {
     directory: &'a Directory,
     /// By name in lower case. It is worth building only for many policies.
     users: Option<HashMap<String, &'a Arc<User>>>,
+    /// Likewise, within each account.
+    roles: Option<HashMap<(AccountId, String), &'a Arc<Role>>>,
 }
 
 impl Names<'_> {
@@ -163,8 +168,7 @@ impl Names<'_> {
             }),
             Principal::Role(number, name) | Principal::RoleSession { number, role: name, .. } => {
                 self.account(*number).map_or_else(Some, |account| {
-                    let mut roles = self.directory.roles_in(account.id).map(|role| &role.name);
-                    mismatch("role", name, roles.find(|it| it.as_str().eq_ignore_ascii_case(name)))
+                    mismatch("role", name, self.role(account.id, name).map(|role| &role.name))
                 })
             }
         }
@@ -180,6 +184,15 @@ impl Names<'_> {
         match &self.users {
             Some(users) => users.get(&name.to_ascii_lowercase()).copied(),
             None => self.directory.user_named(name),
+        }
+    }
+
+    /// The role with this name in any letter case.
+    fn role(&self, account: AccountId, name: &str) -> Option<&Arc<Role>> {
+        let has_name = |role: &&Arc<Role>| role.name.as_str().eq_ignore_ascii_case(name);
+        match &self.roles {
+            Some(roles) => roles.get(&(account, name.to_ascii_lowercase())).copied(),
+            None => self.directory.roles_in(account).find(has_name),
         }
     }
 }
