@@ -17,7 +17,11 @@ durations.";
 fn the_settings_reference_is_current() {
     let mut lines = vec![INTRODUCTION.to_owned()];
     let mut current_section = None;
-    for setting in SETTINGS {
+    // The settings of a section need not be neighbours in the table.
+    let first_of = |section| SETTINGS.iter().position(|it| section_of(it.key) == section);
+    let mut settings: Vec<_> = SETTINGS.iter().collect();
+    settings.sort_by_key(|it| first_of(section_of(it.key)));
+    for setting in settings {
         let section = section_of(setting.key);
         if current_section.replace(section) != Some(section) {
             lines.push(format!("\n## {section}"));
