@@ -32,8 +32,7 @@ flags=(
 )
 # With --target, the flags do not reach build scripts and macros, which could not link with them.
 host=$(rustc --print host-tuple)
-RUSTFLAGS="${flags[*]} ${RUSTFLAGS:-}" CARGO_INCREMENTAL=0 \
-    CARGO_PROFILE_DEV_OPT_LEVEL=1 CARGO_PROFILE_DEV_LTO=off \
+RUSTFLAGS="${flags[*]} ${RUSTFLAGS:-}" CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_OPT_LEVEL=1 \
     cargo build --locked --package coffer-fuzz --features libfuzzer --bin coffer-fuzz \
     --target "$host" --target-dir "$build"
 fuzzer=$build/$host/debug/coffer-fuzz
