@@ -205,10 +205,12 @@ endif
 build-tests: toolchain
 	cargo build --locked --workspace --bins --tests
 
-# `clippy`, `tidy` and `build-tests` in one pass, for an empty target directory.
+# `clippy`, `tidy` and `build-tests` in one pass, for an empty target directory. Cargo ignores
+# `--test` beside `--tests`.
 lint-build: toolchain
-	RUSTC_WRAPPER=$(CURDIR)/tests/lint/clippy_wrapper.sh \
-	  cargo build --locked --workspace --bins --tests --examples --test more_clients --timings
+	export RUSTC_WRAPPER=$(CURDIR)/tests/lint/clippy_wrapper.sh; \
+	cargo build --locked --workspace --bins --tests --examples --timings; \
+	cargo build --locked --workspace --test more_clients
 	$(TARGET)/debug/xtask tidy .
 
 NEXTEST := $(TOOLS)/bin/cargo-nextest-$(NEXTEST_VERSION)
