@@ -87,6 +87,8 @@ fn numbers(stand: &Stand, mode: u8, size: usize, mut source: Source<'_>) {
     let answer = check(stand, size, text.as_bytes());
     if mode / 2 % 3 == 0 && first > last {
         assert_eq!(answer.status, 200, "no range at all: {text}");
+    } else if mode / 2 % 3 == 2 && last > 0 && size == 0 {
+        assert_eq!(answer.status, 200, "a suffix of an empty object is all of it: {text}");
     } else if let Some((first, last)) = expected {
         let told = format!("bytes {first}-{last}/{size}");
         assert_eq!(
