@@ -101,6 +101,9 @@ class CargoInstall(Installed):
         )
 
     def test_from_git_without_and_with_the_wasm_target(self):
+        # After an earlier run at this commit, cargo would skip the script that needs the target.
+        for record in PACKAGES.parent.glob("release/.fingerprint/coffer-console-*/run-build-*"):
+            record.unlink()
         # A compiler that looks for the target's libraries where there are none.
         rustc = self.folder / "rustc"
         rustc.write_text(
