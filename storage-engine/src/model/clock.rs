@@ -53,6 +53,15 @@ impl ClockJump {
         Duration::from_millis(self.from.as_millis().abs_diff(self.to.as_millis()))
     }
 
+    /// The part of it that is new. If a store stops while it saves a jump, its log may end with
+    /// the earlier date, and the next start finds that jump again. Counted twice, it would move
+    /// dates by twice its length.
+    fn after(self, previous: Self) -> Self {
+        let is_repeated =
+            !self.was_running && Self::between(previous.from, self.from, true).is_none();
+        if is_repeated { Self { from: previous.to, ..self } } else { self }
+    }
+
     pub(crate) fn is_setback(self) -> bool {
         self.to < self.from
     }
@@ -99,6 +108,9 @@ struct Span {
 /// A jump, as it is judged at one moment.
 #[derive(Clone, Copy, Debug)]
 struct JudgedJump {
+    /// As it is stored.
+    recorded: ClockJump,
+    /// Without the part that the jump before has recorded already.
     jump: ClockJump,
     /// The time of operation since.
     age: Duration,
@@ -123,7 +135,7 @@ impl ClockHistory {
         let mut spans = Vec::with_capacity(jumps.len() + 1);
         let mut span =
             Span { start: Timestamp::default(), end: now, shift: 0, pending: Duration::ZERO };
-        for &JudgedJump { jump, age, is_downtime } in &jumps {
+        for &JudgedJump { jump, age, is_downtime, .. } in &jumps {
             spans.push(Span { start: jump.to, ..span });
             span.end = jump.from;
             if !is_downtime {
@@ -186,7 +198,7 @@ impl ClockHistory {
     /// The jumps that still matter, oldest first. Downtime does not, once no setback can revoke it.
     pub(crate) fn relevant_jumps(&self) -> Vec<ClockJump> {
         let relevant = self.jumps.iter().filter(|it| !it.is_downtime || it.age <= DISTRUST);
-        let mut jumps: Vec<_> = relevant.take(JUMPS_MAX).map(|it| it.jump).collect();
+        let mut jumps: Vec<_> = relevant.take(JUMPS_MAX).map(|it| it.recorded).collect();
         jumps.reverse();
         jumps
     }
@@ -213,11 +225,12 @@ impl ClockHistory {
 fn judge(jumps: &[ClockJump], now: Timestamp) -> Vec<JudgedJump> {
     let (mut judged, mut setback_ages) = (Vec::with_capacity(jumps.len()), Vec::new());
     let (mut end, mut age) = (now, Duration::ZERO);
-    for &jump in jumps.iter().rev() {
+    for (index, &recorded) in jumps.iter().enumerate().rev() {
+        let jump = jumps[..index].last().map_or(recorded, |previous| recorded.after(*previous));
         age += end.since(jump.to);
         end = jump.from;
         setback_ages.extend(jump.is_setback().then_some(age));
-        judged.push(JudgedJump { jump, age, is_downtime: false });
+        judged.push(JudgedJump { recorded, jump, age, is_downtime: false });
     }
     for it in &mut judged {
         let nearest = setback_ages.partition_point(|age| *age + DISTRUST < it.age);

@@ -130,3 +130,16 @@ fn only_the_newest_jumps_are_kept() {
     let kept = scene.history().relevant_jumps();
     assert_eq!((kept.len(), kept.last()), (JUMPS_MAX, scene.jumps.last()));
 }
+
+#[test]
+fn a_jump_that_two_starts_have_found_counts_once() {
+    let day = |days: u64| Timestamp::default().plus(Duration::from_hours(24 * days));
+    let second = Duration::from_secs(1);
+    for wrong in [day(600), day(1_400)] {
+        let first = ClockJump { from: wrong, to: day(1_000), was_running: false };
+        let again = ClockJump { from: wrong.plus(second), to: day(1_000).plus(second), ..first };
+        let history = ClockHistory::new(&[first, again], day(1_002));
+        assert!((first.to..=again.to).contains(&history.counts_from(wrong)));
+        assert_eq!(history.relevant_jumps(), [first, again]);
+    }
+}

@@ -291,7 +291,9 @@ impl<'a> Client<'a> {
             self.check().await?;
             let listed = self.list().await?;
             let mut keys = listed.chunk_by(|one, other| one.key == other.key);
-            Ok(keys.all(|versions| versions.iter().any(stays)))
+            let left = keys.find(|versions| !versions.iter().any(stays));
+            tracing::debug!(?left, now = ?self.now().clock, "the first key that is due");
+            Ok(left.is_none())
         };
         self.store.eventually("versions that are due are not removed", is_done).await
     }
