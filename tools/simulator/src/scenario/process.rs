@@ -49,6 +49,8 @@ pub(super) enum Outcome {
 pub(super) struct Claim {
     pub(super) members: Vec<PathBuf>,
     pub(super) parity: usize,
+    /// Whether the status has added that the indexes are not checked yet.
+    pub(super) is_unchecked: bool,
 }
 
 /// A running store.
@@ -127,7 +129,8 @@ impl Process {
         let status = self.status()?;
         let members = status.drives.iter().map(|drive| PathBuf::from(&drive.path)).collect();
         let parity = usize::from(status.safety.parity);
-        Ok((self.is_safe(&status) && parity > 0).then_some(Claim { members, parity }))
+        let claim = Claim { members, parity, is_unchecked: status.safety.is_unchecked };
+        Ok((self.is_safe(&status) && parity > 0).then_some(claim))
     }
 
     /// The status and the files of each drive, for the description of a failure.

@@ -305,7 +305,7 @@ impl Rig {
     /// survives the loss of as many drives as it has claimed, for several sets of drives. The
     /// scenario then continues from the power cut, with all its drives.
     pub(super) fn test_claim(&mut self, claim: Option<Claim>) -> Checked {
-        let Some(Claim { members, parity }) = claim else { return Ok(()) };
+        let Some(Claim { members, parity, is_unchecked }) = claim else { return Ok(()) };
         let site = Rc::clone(&self.site);
         site.count("claim tested");
         site.note(format!("status: {parity} may be lost"));
@@ -319,7 +319,15 @@ impl Rig {
             for root in &lost {
                 site.lose(root);
             }
-            self.uninterrupted(async |store| store.verify().await)?;
+            let mut verified = self.uninterrupted(async |store| store.verify().await);
+            // The last copy of an index may have damage that the check had not reached. The error
+            // then advises a restart, after which everything must be there.
+            let advises_restart = |failure: &Failure| failure.text.contains("restart the server");
+            if is_unchecked && verified.as_ref().is_err_and(advises_restart) {
+                self.end_process(Restart::Process);
+                verified = self.uninterrupted(async |store| store.verify().await);
+            }
+            verified?;
             self.end_process(Restart::PowerCut);
             site.disk().restore(&image);
             site.ledger.replace(ledger.clone());
