@@ -1,8 +1,8 @@
 //! Decides when an index is checkpointed, and does it.
 //!
 //! A checkpoint is due when the overlay is large, when many commands wait in it, or when the log
-//! has grown so much since the last one that a start would read too much. One runs at a time, so
-//! that groups take turns on the drive.
+//! has grown so much since the last one that a start would read too much. On a nearly full
+//! drive it is due earlier. One runs at a time, so that groups take turns on the drive.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 use crate::drive::set::DriveSet;
 use crate::error::chain;
 use crate::index::{Checkpoint, CheckpointError, Index};
-use crate::limits::Limits;
+use crate::limits::{Limits, PAGE_LEN};
 use crate::metadata::state_machine::{BatchEnd, Group, StateMachines};
 use crate::ports::Runtime;
 use crate::switch::Switch;
@@ -114,7 +114,8 @@ impl Checkpoints {
             let waiting = self.log_bytes - self.at(group.id);
             let is_due = status.pending_commands() >= self.limits.checkpoint_commands
                 || status.active.bytes >= self.limits.checkpoint_bytes
-                || waiting >= self.limits.checkpoint_log_bytes;
+                || waiting >= self.limits.checkpoint_log_bytes
+                || self.may_outgrow_reserve(status.active.rows);
             let is_put_off = self.state.is_unchecked(&group.index)
                 && status.active.bytes < self.limits.overlay_max / 2;
             if is_due && !is_put_off && due.is_none_or(|(_, most)| waiting > most) {
@@ -125,6 +126,15 @@ impl Checkpoints {
         if let Some((due, _)) = due {
             self.begin(machines, due);
         }
+    }
+
+    /// Whether a checkpoint of so many rows must not wait for more. With scattered keys it copies a
+    /// page for each row, far more than the overlay's bytes. Several such checkpoints could take the
+    /// whole reserve, and the drive index could then never record a freed segment. Small ones reuse
+    /// each other's pages instead.
+    fn may_outgrow_reserve(&self, rows: usize) -> bool {
+        rows * PAGE_LEN >= self.limits.checkpoint_bytes
+            && self.drives.members().in_service().any(|pool| !pool.is_roomy())
     }
 
     /// Begins the checkpoint of a group, unless another one runs or all writes are refused.

@@ -47,6 +47,7 @@ fn a_full_store_accepts_deletes() {
     for (scenario, seed) in [
         (Scenario::Full, 686),
         (Scenario::Full, 784),
+        (Scenario::Full, 1188),
         (Scenario::CopyOnWrite, 311),
         (Scenario::CopyOnWrite, 995),
     ] {
