@@ -8,14 +8,14 @@ use std::time::Duration;
 use coffer_cluster::{Exit, Node, NodeConfig, StartError};
 use coffer_storage_engine::EngineConfig;
 use coffer_storage_engine::ports::network::Network;
-use coffer_storage_engine::ports::{Runtime, World};
+use coffer_storage_engine::ports::{Overwrite, Runtime, World};
 use coffer_storage_engine::replica::LEVEL;
 use coffer_types::NodeId;
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
 use super::ledger::Ledger;
-use crate::disk::{DiskFaults, Restart};
+use crate::disk::{DiskFaults, Restart, VolumeOptions};
 use crate::failure::FailureKind;
 use crate::fleet::fates::{FatedFileSystem, Fates};
 use crate::scenario::describe;
@@ -93,9 +93,22 @@ impl Machine {
     }
 
     pub(super) fn add_drive(&mut self) -> PathBuf {
+        let root = self.name_drive();
+        self.host.disk().make_folder(&root);
+        root
+    }
+
+    /// Adds a drive of exactly this size. Other drives report a random part of their disk.
+    pub(super) fn add_drive_of(&mut self, capacity: u64) {
+        let options =
+            VolumeOptions { capacity, overwrite: Overwrite::InPlace, fails_at_flush: false };
+        let root = self.name_drive();
+        self.host.disk().make_volume(&root, options);
+    }
+
+    fn name_drive(&mut self) -> PathBuf {
         let root = PathBuf::from(format!("/n{}-drive-{}", self.process.host(), self.drives_made));
         self.drives_made += 1;
-        self.host.disk().make_folder(&root);
         self.drives.push(root.clone());
         root
     }

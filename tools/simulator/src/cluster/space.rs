@@ -61,7 +61,13 @@ impl Testbed {
         if status.tolerates_zone == Some(true) || !status.warnings.concat().contains("not fit") {
             return wrong(format!("zones that do not fit are accepted\n{}", self.describe()));
         }
-        Ok(())
+        // The uploads above took the first space that was freed. Rebalancing must free more, also
+        // after the restart; until then, an upload can meet a full drive and has to be repeated.
+        self.eventually(async || match self.usable()? {
+            bytes if bytes < SMALL_DRIVE / 8 => wrong(format!("only {bytes} bytes are usable")),
+            _ => Ok(()),
+        })
+        .await
     }
 
     pub(super) async fn wipe(&self) -> Checked {
@@ -107,12 +113,10 @@ impl Testbed {
         Ok(())
     }
 
-    /// The old files stay on the simulated disk, which grows by their size.
     fn replace_disk(&self, number: usize) {
         let mut machine = self.machine(number);
-        machine.host.disk().set_capacity(machine.host.disk().used() + SMALL_DRIVE);
         machine.drives.clear();
-        machine.add_drive();
+        machine.add_drive_of(SMALL_DRIVE);
         machine.state.lock().id = None;
     }
 
@@ -122,14 +126,15 @@ impl Testbed {
         Ok(extents.into_iter().map(|extent| (extent.id, extent)).collect())
     }
 
+    fn usable(&self) -> Checked<u64> {
+        let status = self.check_node_ready(0)?.engine().status();
+        status.map(|status| status.safety.usable).or_else(|error| wrong(describe(&error)))
+    }
+
     async fn fill_to(&self, percent: u64) -> Checked {
-        let usable = || {
-            let status = self.check_node_ready(0)?.engine().status();
-            status.map(|status| status.safety.usable).or_else(|error| wrong(describe(&error)))
-        };
-        let empty = usable()?;
+        let empty = self.usable()?;
         self.note("usable KiB, and percent to fill", (empty >> 10, percent));
-        while usable()? > empty / 100 * (100 - percent) {
+        while self.usable()? > empty / 100 * (100 - percent) {
             self.put_large(0).await?;
             // The nodes report their space twice a second.
             self.sleep_millis(200..=200).await;

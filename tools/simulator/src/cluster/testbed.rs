@@ -144,10 +144,11 @@ impl Testbed {
         let faults = DiskFaults { garbage_pages: self.chance(1, 2), ..DiskFaults::default() };
         let mut machine = Machine::new(&self.world, number, faults);
         for _ in 0..self.draw(self.drives.clone()) {
-            machine.add_drive();
-        }
-        if self.scenario.has_small_drives() {
-            machine.host.disk().set_capacity(SMALL_DRIVE);
+            if self.scenario.has_small_drives() {
+                machine.add_drive_of(SMALL_DRIVE);
+            } else {
+                machine.add_drive();
+            }
         }
         if self.options.trace {
             machine.host.print_trace();
