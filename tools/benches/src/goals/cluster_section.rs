@@ -58,7 +58,7 @@ const FROZEN: [Case; 2] = [
 ];
 
 pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
-    let mut cluster = Cluster::start(bench)?;
+    let mut cluster = Cluster::start(bench, Drive::new(&bench.dir)?)?;
     for (case, drives) in [(PUT, 1), (LATENCY, 1), (GET, 1), (LARGE, 3)] {
         if bench.wants(case.name) {
             cluster.await_health(bench)?;
@@ -147,7 +147,8 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) fn start(bench: &Bench) -> anyhow::Result<Self> {
+    /// Each node gets the keys and settings of `template`.
+    pub(super) fn start(bench: &Bench, template: Drive) -> anyhow::Result<Self> {
         let mut key = [0; 32];
         aws_lc_rs::rand::fill(&mut key).ok().context("no random bytes")?;
         let mut key_file = NamedTempFile::new_in(&bench.dir)?;
@@ -156,7 +157,7 @@ impl Cluster {
         for socket in [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0")) {
             peers.push(socket?.local_addr()?.to_string());
         }
-        let template = Drive::new(&bench.dir)?
+        let template = template
             .with_setting("COFFER_CLUSTER_PEERS", peers.join(","))
             .with_setting("COFFER_CLUSTER_KEY_FILE", key_file.path().display().to_string());
         let mut drives = Vec::new();
@@ -171,6 +172,8 @@ impl Cluster {
                 starts.into_iter().map(|start| start.join().ok().context("a start panicked")?);
             started.collect::<anyhow::Result<_>>()
         })?;
+        // The settings may name files in its directory.
+        drives.push(template);
         Ok(Self { nodes, _drives: drives, _key_file: key_file })
     }
 

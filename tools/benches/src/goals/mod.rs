@@ -283,7 +283,7 @@ pub const GOALS: &[Goal] = &[
     goal("cluster-frozen-get", "GET 4 KiB, a follower frozen: times the p99", AtMost(2.0), "x"),
     goal(
         "rebuild-20m",
-        "`coffer rebuild-index` with 20 M objects of 100 bytes: highest resident memory",
+        "`coffer store rebuild-index` with 20 M objects of 100 bytes: highest resident memory",
         AtMost(500.0),
         "MB",
     ),
@@ -364,6 +364,8 @@ pub const GOALS: &[Goal] = &[
     goal("vs-3-get-10m-garage", "GET 10 MiB, three nodes: times Garage's rate", AtLeast(1.2), "x"),
     goal("vs-3-put-10m-minio", "PUT 10 MiB, three nodes: times MinIO's rate", AtLeast(1.2), "x"),
     goal("vs-3-put-10m-garage", "PUT 10 MiB, three nodes: times Garage's rate", AtLeast(1.2), "x"),
+    goal("vs-3-tls-get-10m-minio", "GET 10 MiB, three nodes, TLS: times MinIO", AtLeast(1.3), "x"),
+    goal("vs-3-tls-put-10m-minio", "PUT 10 MiB, three nodes, TLS: times MinIO", AtLeast(1.3), "x"),
     goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
     goal("growth-healthy", "the same until healthy", AtMost(1.5), "x"),
     goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),

@@ -54,7 +54,8 @@ impl Drive {
     /// Another empty drive with the same keys and settings, for a node of the same cluster.
     pub(super) fn sibling(&self, base: &Path) -> anyhow::Result<Self> {
         let credentials = self.credentials.clone();
-        Ok(Self { credentials, settings: self.settings.clone(), ..Self::new(base)? })
+        let (settings, tls) = (self.settings.clone(), self.tls.clone());
+        Ok(Self { credentials, settings, tls, ..Self::new(base)? })
     }
 
     /// The same drive, with a setting that its server gets as an environment variable.
@@ -214,7 +215,8 @@ impl Drive {
             tls: self.tls.clone(),
         };
         let (endpoint, management) = (at(s3), at(management));
-        Ok(Server { child, endpoint, management, ready_after: Duration::ZERO })
+        let certificate = self.settings.get("COFFER_TLS_CERT").cloned();
+        Ok(Server { child, endpoint, management, certificate, ready_after: Duration::ZERO })
     }
 
     pub(super) fn tail_of_log(&self) -> String {
@@ -230,6 +232,8 @@ pub(super) struct Server {
     child: Child,
     endpoint: Endpoint,
     management: Endpoint,
+    /// The path of its certificate, if it is a Coffer with TLS.
+    certificate: Option<String>,
     ready_after: Duration,
 }
 
@@ -246,9 +250,11 @@ impl Server {
     /// Runs a command that calls this server, and returns what it prints.
     pub(super) fn command(&self, binary: &Path, arguments: &[&str]) -> anyhow::Result<String> {
         let key = self.management.credentials.as_ref().context("the server has a key")?;
+        let scheme = if self.certificate.is_some() { "https" } else { "http" };
         let output = Command::new(binary)
             .args(arguments)
-            .env("COFFER_ENDPOINT", format!("http://{}", self.management.address))
+            .args(self.certificate.iter().flat_map(|path| ["--ca", path]))
+            .env("COFFER_ENDPOINT", format!("{scheme}://{}", self.management.address))
             .envs([("COFFER_ACCESS_KEY", &key.access_key), ("COFFER_SECRET_KEY", &key.secret_key)])
             .output()?;
         anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

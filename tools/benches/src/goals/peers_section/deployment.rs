@@ -72,18 +72,18 @@ enum Processes {
 
 impl Deployment {
     pub(super) fn coffer(bench: &Bench, topology: Topology) -> anyhow::Result<Self> {
-        if topology == Topology::ThreeNodes {
-            let mut cluster = Cluster::start(bench)?;
-            cluster.await_health(bench)?;
-            return Ok(Self { name: "coffer", processes: Processes::CofferCluster(cluster) });
-        }
         let mut drive = Drive::new(&bench.dir)?;
-        if topology == Topology::OneDriveWithTls {
+        if topology.has_tls() {
             let certificate = Certificate::create(&drive)?;
             drive = drive
                 .with_setting("COFFER_TLS_CERT", certificate.chain.display().to_string())
                 .with_setting("COFFER_TLS_KEY", certificate.key.display().to_string())
                 .with_tls(certificate.client);
+        }
+        if topology.is_cluster() {
+            let mut cluster = Cluster::start(bench, drive)?;
+            cluster.await_health(bench)?;
+            return Ok(Self { name: "coffer", processes: Processes::CofferCluster(cluster) });
         }
         let others = drive.further_drives(topology.drives_per_node())?;
         let server = drive.start_with(&bench.binary, (&others, topology.parity()), START_MAX)?;

@@ -12,25 +12,28 @@ use crate::goals::wait;
 
 pub(super) fn start(binary: &Path, base: &Path, topology: Topology) -> anyhow::Result<Vec<Node>> {
     let mut first = Drive::new(base)?;
-    if topology == Topology::OneDriveWithTls {
+    if topology.has_tls() {
         let certificate = Certificate::create(&first)?;
         first = first.with_tls(certificate.client);
     }
-    let drives = match topology {
-        Topology::ThreeNodes => vec![first.sibling(base)?, first.sibling(base)?, first],
-        _ => vec![first],
+    let certificates = Certificate::directory(&first);
+    let scheme = if topology.has_tls() { "https" } else { "http" };
+    let drives = if topology.is_cluster() {
+        vec![first.sibling(base)?, first.sibling(base)?, first]
+    } else {
+        vec![first]
     };
     let addresses = free_addresses(drives.len())?;
     let mut volumes = Vec::new();
     for (drive, address) in drives.iter().zip(&addresses) {
-        let host = if drives.len() > 1 { format!("http://{address}") } else { String::new() };
+        let host = if drives.len() > 1 { format!("{scheme}://{address}") } else { String::new() };
         let mut paths = drive.further_drives(topology.drives_per_node())?;
         paths.push(drive.store());
         volumes.extend(paths.iter().map(|path| format!("{host}{}", path.display())));
     }
     let mut nodes = Vec::new();
     for (drive, address) in drives.into_iter().zip(addresses) {
-        nodes.push(spawn(binary, drive, address, &volumes, topology)?);
+        nodes.push(spawn(binary, drive, address, &volumes, &certificates, topology)?);
     }
     for node in &nodes {
         node.retry(|| wait::probe(&node.server, "/minio/health/cluster"))?;
@@ -43,12 +46,13 @@ fn spawn(
     drive: Drive,
     address: SocketAddr,
     volumes: &[String],
+    certificates: &Path,
     topology: Topology,
 ) -> anyhow::Result<Node> {
     let mut command = drive.command(binary)?;
     command
         .args(["server", "--quiet", "--address", &address.to_string(), "--certs-dir"])
-        .arg(Certificate::directory(&drive))
+        .arg(certificates)
         .args(volumes)
         .env_clear()
         .env("HOME", drive.store().with_file_name("home"))

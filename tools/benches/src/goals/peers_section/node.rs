@@ -19,9 +19,19 @@ pub(super) enum Topology {
     SixDrives,
     /// Each has one drive, and any one may be lost.
     ThreeNodes,
+    /// MinIO encrypts between its nodes only if its clients use TLS too, so those of Coffer do.
+    ThreeNodesWithTls,
 }
 
 impl Topology {
+    pub(super) fn is_cluster(self) -> bool {
+        matches!(self, Self::ThreeNodes | Self::ThreeNodesWithTls)
+    }
+
+    pub(super) fn has_tls(self) -> bool {
+        matches!(self, Self::OneDriveWithTls | Self::ThreeNodesWithTls)
+    }
+
     pub(super) fn drives_per_node(self) -> usize {
         if self == Self::SixDrives { 6 } else { 1 }
     }
@@ -30,7 +40,7 @@ impl Topology {
         match self {
             Self::OneDrive | Self::OneDriveWithTls => None,
             Self::SixDrives => Some(2),
-            Self::ThreeNodes => Some(1),
+            Self::ThreeNodes | Self::ThreeNodesWithTls => Some(1),
         }
     }
 }

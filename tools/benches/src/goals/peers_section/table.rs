@@ -76,4 +76,12 @@ pub(super) const GROUPS: &[Group] = &[
             row(&["vs-3-put-10m-minio", "vs-3-put-10m-garage"], Put, 10 * MIB, 8),
         ],
     },
+    Group {
+        topology: Topology::ThreeNodesWithTls,
+        peers: &[Peer::Minio],
+        rows: &[
+            row(&["vs-3-tls-get-10m-minio"], Get, 10 * MIB, 8),
+            row(&["vs-3-tls-put-10m-minio"], Put, 10 * MIB, 8),
+        ],
+    },
 ];
