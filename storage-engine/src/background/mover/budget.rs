@@ -53,8 +53,25 @@ impl SpaceBudget {
         self.0.get(&slot).map_or(0, |drive| drive.left(reserve))
     }
 
-    /// `wanted` if its new shards fit, or else the same geometry on other drives.
+    /// `wanted` if its new shards fit, or else the same geometry on other drives. If a better geometry
+    /// does not fit, the extent is still repaired or moved in the one that it has.
     pub(crate) fn fit(
+        &self,
+        targets: &Targets,
+        extent: &Extent,
+        shards: &Shards,
+        wanted: &Layout,
+        reserve: Reserve,
+    ) -> Option<Layout> {
+        self.fit_geometry(targets, extent, shards, wanted, reserve).or_else(|| {
+            let old = Some(extent.layout.geometry).filter(|old| old.parity == targets.parity)?;
+            let layout = targets.fill(old, extent.id, &shards.whole)?;
+            self.fit_geometry(targets, extent, shards, &layout, reserve)
+                .filter(|layout| layout.shards().any(|shard| !shards.whole.contains(&shard)))
+        })
+    }
+
+    fn fit_geometry(
         &self,
         targets: &Targets,
         extent: &Extent,
@@ -100,6 +117,28 @@ mod tests {
     use super::*;
     use crate::format::geometry::Geometry;
     use crate::limits::Limits;
+
+    #[test]
+    fn a_copy_is_rebuilt_if_a_wider_geometry_does_not_fit() {
+        let copies = |other| Layout { geometry: Geometry::new(1, 1, 64), drives: vec![0, other] };
+        let id = ExtentId { epoch: WriterEpoch(1), counter: 1 };
+        let extent = Extent { group: GroupId(1), id, len: 4 << 20, crc64: 0, layout: copies(9) };
+        let whole = extent.layout.shards().take(1).collect();
+        let shards = Shards { whole, strays: Vec::new(), spare: Some(0) };
+        let free = vec![(0, 1 << 20), (1, 1 << 20), (2, 200 << 20)];
+        let targets = Targets::new(1, vec![0, 1, 2], free, &Limits::for_drive(1 << 40));
+        let mut budget = SpaceBudget::default();
+        for (slot, free) in &targets.rooms {
+            budget.add_drive(*slot, 0, *free);
+        }
+
+        let wider = targets.mend(&extent, &shards.whole).expect("all drives take shards");
+        assert_eq!(budget.fit_geometry(&targets, &extent, &shards, &wider, Reserve::Usable), None);
+        assert_eq!(
+            budget.fit(&targets, &extent, &shards, &wider, Reserve::Usable),
+            Some(copies(2))
+        );
+    }
 
     #[test]
     fn a_rebuild_uses_other_drives_and_then_stops_at_the_reserve() {
