@@ -81,7 +81,7 @@ fn repairs_with_a_late_survivor() {
 
 #[test]
 fn repairs_from_a_backup() {
-    cluster_script("losses.py").arg("FromBackup").passes(2, LIMIT);
+    cluster_script("losses.py").arg("FromBackup").passes(3, LIMIT);
 }
 
 #[test]

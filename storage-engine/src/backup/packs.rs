@@ -230,6 +230,14 @@ impl<'a, 'w> Packer<'a, 'w> {
         slots.iter().filter_map(|slot| members.pool(*slot)).any(|pool| pool.look().is_err())
     }
 
+    /// A replaced node stays a member for as long as an unreadable extent names it. Reads of that
+    /// extent fail as temporary all the while, which must not prevent every backup.
+    fn is_lost_with_replaced_node(&self, extent: Extent) -> bool {
+        let extents = self.snapshot.store.extents();
+        extents.cluster().is_some_and(|drives| drives.view().lacks_only_replaced_nodes())
+            && extents.census().unreadable.contains(extent.id)
+    }
+
     /// The buffer of the last pack is used again. It begins on a page, for writes past the cache.
     fn make_room(&mut self, len: u64) {
         let len = usize::try_from(len).expect("a pack is bounded");
@@ -248,6 +256,9 @@ impl<'a, 'w> Packer<'a, 'w> {
             Ok(()) => Ok(crc64(&self.buffer[start..]) == extent.crc64),
             // Without the hold, an extent that is gone was only deleted.
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
+                self.snapshot.held(|_| false)
+            }
+            Err(ReadError::NotNow { .. }) if self.is_lost_with_replaced_node(extent) => {
                 self.snapshot.held(|_| false)
             }
             Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,

@@ -82,6 +82,14 @@ impl DriveView {
         self.topology.is_formed && self.drives.values().all(|it| it.is_serving && !it.is_draining)
     }
 
+    /// Whether drives are missing, and other nodes serve at the addresses of all of them.
+    pub(crate) fn lacks_only_replaced_nodes(&self) -> bool {
+        let serves = |node| self.drives.values().any(|it| it.node == node && it.is_serving);
+        let mut missing = self.drives.values().filter(|drive| !drive.is_serving).peekable();
+        missing.peek().is_some()
+            && missing.all(|drive| self.topology.sharing_address(drive.node).any(serves))
+    }
+
     /// The length of every fragment but the last of a shard. All writers must use it: a fragment
     /// that arrives late replaces the one with its number, which is harmless only if they are equal.
     pub(crate) fn fragment_len(&self) -> usize {

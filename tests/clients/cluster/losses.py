@@ -126,6 +126,20 @@ class FromBackup(unittest.TestCase):
             objects.check([node])
             wait("one is left", lambda: unreadable(node) == {"newer": newer})
 
+    def test_objects_that_were_lost_with_a_disk_do_not_prevent_a_backup(self):
+        with filled_cluster() as (cluster, objects):
+            cluster.announce("damage", "corrupt", "not be read", "unreadable")
+            node, second, wiped = cluster.nodes
+            wiped.kill()
+            shutil.rmtree(wiped.drives[0])
+            for _, body in objects.expected.values():
+                if len(body) > 100_000:
+                    corrupt(node.drives + second.drives, body)
+            wiped.start()
+            wait("they are listed", lambda: unreadable(node))
+            backup = ["backup", "create", f"{node.folder}/backup"]
+            wait("it is made", lambda: "missing objects" in node.coffer(*backup, code=None))
+
     def test_one_machine_gets_its_versions_back(self):
         for drives in (1, 3):
             with self.subTest(drives=drives), Cluster(1, drives, start=False) as cluster:
