@@ -35,6 +35,8 @@ const RECOVERY_TIME: Duration = Duration::from_mins(5);
 const PEERS: usize = 3;
 /// The size of a drive that a scenario fills.
 pub(super) const SMALL_DRIVE: u64 = 20 << 20;
+/// The clients' reserve must hold what they overwrite while gc waits for a lost node: up to 3 MiB.
+const REBUILD_DRIVE: u64 = 32 << 20;
 
 pub(super) struct Testbed {
     pub(super) world: SimWorld,
@@ -144,7 +146,9 @@ impl Testbed {
         let faults = DiskFaults { garbage_pages: self.chance(1, 2), ..DiskFaults::default() };
         let mut machine = Machine::new(&self.world, number, faults);
         for _ in 0..self.draw(self.drives.clone()) {
-            if self.scenario.has_small_drives() {
+            if self.scenario == ClusterScenario::Rebuild {
+                machine.add_drive_of(REBUILD_DRIVE);
+            } else if self.scenario.has_small_drives() {
                 machine.add_drive_of(SMALL_DRIVE);
             } else {
                 machine.add_drive();
