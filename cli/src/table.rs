@@ -66,6 +66,6 @@ mod tests {
     #[test]
     fn cells_are_aligned_and_stay_on_their_line() {
         let rows = [["日本".to_owned(), "a\n\u{1b}[2J".to_owned()], [String::new(), "b".into()]];
-        assert_eq!(table(["NAME", "NOTE"], rows), "NAME  NOTE\n日本  a\\n\\u{1b}[2J\n-     b\n");
+        assert_eq!(table(["NAME", "NOTE"], rows), "NAME  NOTE\n日本  a\\n<U+001B>[2J\n-     b\n");
     }
 }

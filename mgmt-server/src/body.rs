@@ -54,8 +54,8 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
     let body = object_text(body)?;
     let mut text = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut text)
-        .map_err(|error| Failure::json(error.inner(), name_of(error.path())))?;
-    text.end().map_err(|error| Failure::json(&error, None))?;
+        .map_err(|error| Failure::json(&body, error.inner(), name_of(error.path())))?;
+    text.end().map_err(|error| Failure::json(&body, &error, None))?;
     Ok(parsed)
 }
 

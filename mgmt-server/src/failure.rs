@@ -23,6 +23,7 @@ use axum::response::Response;
 use coffer_mgmt_api::signature::{ALGORITHM, Refused};
 use coffer_mgmt_api::{CONSOLE_HEADER, PROBLEM_KIND, PROBLEM_TYPE, Problem};
 use coffer_types::RequestId;
+use coffer_types::json_error::JsonError;
 use coffer_types::text_file::DecodeError;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -301,14 +302,15 @@ impl Failure {
     }
 
     /// The body is not what the endpoint takes.
-    pub(crate) fn json(error: &serde_json::Error, field: Option<String>) -> Self {
-        let (text, field) = (abridged(error.to_string()), field.map(abridged));
+    pub(crate) fn json(body: &str, error: &serde_json::Error, field: Option<String>) -> Self {
+        let (text, field) = (error.to_string(), field.map(abridged));
+        let reworded = JsonError::new(body, &text);
         if !error.is_data() {
-            return Self::malformed_body(format!("invalid JSON body: {text}")).at(field);
+            let why = abridged(reworded.describe());
+            return Self::malformed_body(format!("invalid JSON body: {why}")).at(field);
         }
         // The syntax is valid, so the field's name says more than a position.
-        let position = format!(" at line {} column {}", error.line(), error.column());
-        let why = text.strip_suffix(&position).unwrap_or(&text);
+        let why = abridged(reworded.cause());
         match field {
             Some(field) => Self::invalid_field(&field, format!("invalid field {field}: {why}")),
             None => Self::malformed_body(format!("invalid request body: {why}")),

@@ -160,7 +160,7 @@ fn escaped(text: &str, needs_escape: &dyn Fn(usize, char) -> bool) -> String {
     let mut shown = String::with_capacity(text.len());
     for (at, letter) in text.char_indices() {
         if needs_escape(at, letter) {
-            shown.extend(letter.escape_unicode());
+            shown.push_str(&coffer_types::printable::code_point(letter));
         } else {
             shown.push(letter);
         }
@@ -245,9 +245,9 @@ mod tests {
         assert_eq!(pieces.len(), 3);
         assert_eq!(pieces[1], (true, "coffer signin".to_owned()));
         assert_eq!(name("a b\u{e9}"), "a b\u{e9}");
-        assert_eq!(name(" a b "), "\\u{20}a b\\u{20}");
-        assert_eq!(without_bidi("if \u{202e}x\u{200d}\n"), "if \\u{202e}x\u{200d}\n");
-        assert_eq!(name("exe\u{202e}gnp.\n"), "exe\\u{202e}gnp.\\u{a}");
+        assert_eq!(name(" a b "), "<U+0020>a b<U+0020>");
+        assert_eq!(without_bidi("if \u{202e}x\u{200d}\n"), "if <U+202E>x\u{200d}\n");
+        assert_eq!(name("exe\u{202e}gnp.\n"), "exe<U+202E>gnp.<U+000A>");
         assert_eq!(shell("s3://photos/2026/"), "s3://photos/2026/");
         assert_eq!(shell("it's $5"), r"'it'\''s $5'");
         assert_eq!(initials("ada"), "AD");

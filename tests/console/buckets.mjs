@@ -214,7 +214,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await go(page, "/buckets/logs?prefix=odd/");
   await link(page, "../").click();
   await link(page, "/").click();
-  await shows("<img src=x>", long, "tab\\u{9}here");
+  await shows("<img src=x>", long, "tab<U+0009>here");
   assert.equal(await readFile(await download(page, "<img src=x>"), "utf8"), "<img src=x>");
   await link(page, long).click();
   await page.getByRole("complementary", { name: long }).waitFor();

@@ -121,7 +121,7 @@ walk("details, metadata and text edits", async (open) => {
     await logs.show(odd);
     await becomes(() => panel.locator("pre.preview").textContent(), `in ${odd}`);
   }
-  await panel.getByText("s3://logs/tab\\u{9}here").waitFor();
+  await panel.getByText("s3://logs/tab<U+0009>here").waitFor();
   await button(panel, "Copy Key").click();
   await becomes(() => page.evaluate(() => navigator.clipboard.readText()), "tab\there");
 });

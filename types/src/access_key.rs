@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// Text that is not a valid access key id.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the id of an access key has 1 to 128 printable ASCII characters, not {0:?}")]
+#[error("the id of an access key has 1 to 128 printable ASCII characters, not \"{}\"", crate::printable::visible(.0))]
 pub struct InvalidAccessKeyId(String);
 
 /// The public half of an access key: 1 to 128 printable ASCII characters. It is stored inline, so

@@ -11,7 +11,7 @@ pub enum InvalidAccount {
     #[error("a canonical account id is 64 lower-case hexadecimal digits, not {0:?}")]
     Id(String),
     /// Empty, longer than 64 characters, or with a character outside `A-Z a-z 0-9 + = , . @ _ -`.
-    #[error("an account name must be 1 to 64 characters from A-Z a-z 0-9 + = , . @ _ -, not {0:?}")]
+    #[error("an account name must be 1 to 64 characters from A-Z a-z 0-9 + = , . @ _ -, not \"{}\"", crate::printable::visible(.0))]
     Name(String),
 }
 

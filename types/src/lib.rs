@@ -10,6 +10,7 @@ pub mod calendar;
 mod checksum;
 mod clock;
 mod id;
+pub mod json_error;
 pub mod markdown;
 mod name;
 mod nearest;

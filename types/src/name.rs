@@ -11,7 +11,7 @@ pub enum InvalidBucketName {
     #[error("a bucket name must be 3 to 63 characters long, not {0}")]
     Length(usize),
     /// A character outside `a-z 0-9 . -`.
-    #[error("a bucket name can contain only a-z, 0-9, '.' and '-', not {0:?}")]
+    #[error("a bucket name can contain only a-z, 0-9, '.' and '-', not '{}'", crate::printable::visible(&.0.to_string()))]
     Character(char),
     /// Does not begin or end with a letter or digit, or has `..`, `.-` or `-.` inside.
     #[error("a bucket name must begin and end with a letter or digit, also next to a dot")]

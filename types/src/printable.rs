@@ -2,6 +2,17 @@
 
 use std::fmt::Write;
 
+/// A visible stand-in for a character, such as `<U+202E>`.
+pub fn code_point(character: char) -> String {
+    format!("<U+{:04X}>", u32::from(character))
+}
+
+/// Rejected input as an error message repeats it: what cannot be seen is named by its code point.
+pub fn visible(text: &str) -> String {
+    let is_hidden = |c: char| c.is_control() || (!c.is_ascii() && c.escape_debug().len() > 1);
+    text.chars().map(|c| if is_hidden(c) { code_point(c) } else { c.to_string() }).collect()
+}
+
 /// Control characters, Unicode's line and paragraph separators, and its bidirectional overrides.
 pub fn is_unprintable(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

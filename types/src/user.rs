@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// A text that is not what it has to be.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{what}, not {text:?}")]
+#[error("{what}, not \"{}\"", crate::printable::visible(.text))]
 pub struct InvalidText {
     what: &'static str,
     text: String,

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use coffer_types::json_error::JsonError;
 use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -41,7 +42,7 @@ impl<'t> Node<'t> {
                 while !text.is_char_boundary(offset) {
                     offset -= 1;
                 }
-                Err(PolicyError::at(text, offset, syntax(&error)))
+                Err(PolicyError::at(text, offset, syntax(text, &error)))
             }
         }
     }
@@ -83,7 +84,7 @@ impl<'t> Node<'t> {
             return Err(self.wrong_type("an object"));
         }
         let pairs = serde_json::Deserializer::from_str(self.raw).deserialize_map(Pairs);
-        let pairs = pairs.map_err(|error| self.error(syntax(&error)))?;
+        let pairs = pairs.map_err(|error| self.error(syntax(self.raw, &error)))?;
         let mut seen = BTreeSet::new();
         let mut fields = Vec::with_capacity(pairs.len());
         for (key, value) in pairs {
@@ -103,7 +104,7 @@ impl<'t> Node<'t> {
             return Ok(vec![self]);
         }
         let items: Vec<&RawValue> =
-            serde_json::from_str(self.raw).map_err(|error| self.error(syntax(&error)))?;
+            serde_json::from_str(self.raw).map_err(|error| self.error(syntax(self.raw, &error)))?;
         if items.is_empty() {
             return Err(self.error(Problem::refused("the list is empty")));
         }
@@ -115,7 +116,7 @@ impl<'t> Node<'t> {
         if !self.raw.starts_with('"') {
             return Err(self.wrong_type("a string"));
         }
-        serde_json::from_str(self.raw).map_err(|error| self.error(syntax(&error)))
+        serde_json::from_str(self.raw).map_err(|error| self.error(syntax(self.raw, &error)))
     }
 
     /// A string, or a number or `true` or `false` as written.
@@ -129,10 +130,8 @@ impl<'t> Node<'t> {
 }
 
 /// The reason without the position, which counts bytes and not characters.
-fn syntax(error: &serde_json::Error) -> Problem {
-    let reason = error.to_string();
-    let end = reason.rfind(" at line ").unwrap_or(reason.len());
-    Problem::Syntax(reason[..end].to_owned())
+fn syntax(text: &str, error: &serde_json::Error) -> Problem {
+    Problem::Syntax(JsonError::new(text, &error.to_string()).cause())
 }
 
 /// Collects an object as it is written; a map would lose keys that are there twice.

@@ -3,6 +3,7 @@
 mod fields;
 mod rules;
 
+use coffer_types::json_error;
 use leptos::prelude::*;
 use serde::de::DeserializeOwned;
 
@@ -50,7 +51,9 @@ impl Document {
         let text = RwSignal::new(json.clone());
         unsaved::guard(move || text.with_untracked(|text| *text != json));
         let read = move |_: Option<&_>| {
-            text.with(|text| (schema.read)(text)).map_err(|error| error.to_string())
+            text.with(|text| {
+                (schema.read)(text).map_err(|error| json_error::describe(text, &error))
+            })
         };
         let document = Self {
             schema,

@@ -30,6 +30,7 @@ pub(super) fn parse(bytes: &[u8], findings: &Findings) -> Option<Json> {
     match parsed.and_then(|json| parser.end().map(|()| json)) {
         Ok(json) => Some(json),
         Err(error) => {
+            let error = coffer_types::json_error::describe(&String::from_utf8_lossy(text), &error);
             let message = format!("the document is not valid JSON: {error}");
             reject(id::JSON_SYNTAX, message, "Correct the syntax at that position")
         }

@@ -13,6 +13,7 @@ use std::path::Path;
 
 use coffer_mgmt_api::{SetCors, SetLifecycle, SetWebsite};
 use coffer_server::failure::Failure;
+use coffer_types::json_error;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -52,7 +53,12 @@ fn read<T>(
     kind: &str,
     parse: fn(&str) -> Result<T, InvalidDocument>,
 ) -> Result<T, Failure> {
-    parse(&read_input(file)?).map_err(|error| {
+    let text = read_input(file)?;
+    parse(&text).map_err(|error| {
+        let error = match error {
+            InvalidDocument::Json(error) => json_error::describe(&text, &error),
+            other => other.to_string(),
+        };
         Failure::usage(format!("{} is not a {kind} configuration: {error}", input_name(file)))
     })
 }

@@ -76,3 +76,22 @@ fn both_website_formats_give_the_same_site() {
     let website = |text| parse::<SetWebsite, aws::WebsiteConfiguration>(text).expect("valid");
     assert_eq!(website(aws), website(own));
 }
+
+#[test]
+fn usual_mistakes_in_json_are_named_with_their_field() {
+    for (fields, cause) in [
+        (r#""expireDays": "7""#, r#"not string "7": remove the quotes"#),
+        (r#""expireDays": -1"#, "expected a whole number"),
+        (r#""expireDays": {}"#, "not an object"),
+        ("\"expireDays\": 7,\r\n", "does not allow a trailing comma"),
+        ("\"expireDays\": 7 // a week\n", "does not allow comments"),
+        (r#""expireDays": 7, /* "id": 1 */"#, "does not allow comments"),
+        (r#""expireDays": 7, “id”: "a""#, "straight double quotes"),
+    ] {
+        let text = format!("{{\"rules\": [\n{{\"prefix\": \"é\\\":\", {fields}}}]}}");
+        let message = json_error::describe(&text, &lifecycle(&text).expect_err(fields));
+        for part in [cause, "field expireDays", " at line "] {
+            assert!(message.contains(part), "{message}");
+        }
+    }
+}
