@@ -17,6 +17,7 @@ pub(crate) fn access(grant: &BucketGrant) -> String {
         grant.read.then(text::grant_read),
         grant.write.then(text::grant_write),
         grant.list.then(text::grant_list),
+        (grant.share && (grant.read || grant.write)).then(text::grant_share),
     ];
     allowed.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

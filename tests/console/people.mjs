@@ -33,6 +33,7 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
     await grant.getByRole("combobox", { name: "Bucket" }).fill("photos");
     await grant.getByRole("textbox", { name: "Prefix" }).fill(prefix);
     await grant.getByRole("checkbox", { name: "Write" }).check();
+    await grant.getByRole("checkbox", { name: "Share", checked: true }).waitFor();
   }
   await look(page, "new");
   await dialog.getByRole("button", { name: "Create", exact: true }).click();
@@ -56,8 +57,9 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   await page.getByRole("link", { name: "editor", exact: true }).click();
   await page.getByRole("button", { name: "Edit editor" }).click();
   await dialog.getByRole("checkbox", { name: "Write" }).first().uncheck();
+  await dialog.getByRole("checkbox", { name: "Share" }).first().uncheck();
   await dialog.getByRole("button", { name: "Save" }).click();
-  await page.getByRole("row", { name: "photos 2026/ Read, List" }).waitFor();
+  await page.getByRole("row", { name: /photos 2026\/ Read, List$/ }).waitFor();
   await look(page, "user");
   const [, ask] = await session(open, { name: "editor", password: FIRST });
   assert.equal(await ask("PUT", "/s3/photos/2026%2Fnew.txt", "new"), 403);

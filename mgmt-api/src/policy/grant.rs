@@ -30,6 +30,9 @@ const WRITE: &[&str] = &[
     "s3:DeleteObjectTagging",
 ];
 
+/// Sharing needs no Allow, so a grant withholds it with a Deny.
+const SHARE: &[&str] = &["coffer:CreateShare"];
+
 /// The actions of a grant that differ between releases.
 #[derive(Clone, Copy)]
 struct Actions {
@@ -45,6 +48,7 @@ const EARLIER: Actions = Actions { describe: DESCRIBE.split_at(2).0, write: WRIT
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[allow(clippy::struct_excessive_bools, reason = "independent permissions")]
 pub struct BucketGrant {
     /// The bucket. It does not have to exist yet.
     pub bucket: BucketName,
@@ -60,12 +64,20 @@ pub struct BucketGrant {
     /// List objects, versions and multipart uploads.
     #[serde(default)]
     pub list: bool,
+    /// Create share links; `true` if absent. `false` denies that below this prefix, whatever other
+    /// grants and policies allow.
+    #[serde(default = "shares_by_default", skip_serializing_if = "Clone::clone")]
+    pub share: bool,
+}
+
+fn shares_by_default() -> bool {
+    true
 }
 
 impl BucketGrant {
     /// Read and list access.
     pub fn read_only(bucket: BucketName, prefix: String) -> Self {
-        Self { bucket, prefix, read: true, write: false, list: true }
+        Self { bucket, prefix, read: true, write: false, list: true, share: true }
     }
 
     /// Read, write and list access.
@@ -125,7 +137,7 @@ pub fn policy_from_grants(grants: &[BucketGrant]) -> String {
 }
 
 fn document(grants: &[BucketGrant], actions: Actions) -> Document {
-    let grants = merged(grants.iter().cloned());
+    let grants = merged(grants);
     let arns = |wanted: fn(&BucketGrant) -> bool, arn: fn(&BucketGrant) -> String| {
         grants.iter().filter(|grant| wanted(grant)).map(arn).collect()
     };
@@ -148,20 +160,28 @@ fn document(grants: &[BucketGrant], actions: Actions) -> Document {
     statement.extend([
         Statement::allow("Read", READ, arns(|grant| grant.read, objects)),
         Statement::allow("Write", actions.write, arns(|grant| grant.write, objects)),
+        Statement {
+            effect: "Deny",
+            ..Statement::allow("NoShare", SHARE, arns(|grant| !grant.share, objects))
+        },
     ]);
     statement.retain(|statement| !statement.resource.is_empty());
     Document { version: "2012-10-17", statement }
 }
 
 /// One grant per bucket and prefix, in that order, without the empty ones.
-fn merged(grants: impl IntoIterator<Item = BucketGrant>) -> Vec<BucketGrant> {
+fn merged(grants: &[BucketGrant]) -> Vec<BucketGrant> {
     let mut merged = BTreeMap::new();
-    for grant in grants.into_iter().filter(|grant| !grant.is_empty()) {
+    for grant in grants.iter().filter(|grant| !grant.is_empty()) {
         let place = (grant.bucket.to_string(), grant.prefix.clone());
         let known = merged.entry(place).or_insert_with(|| grant.clone());
         known.read |= grant.read;
         known.write |= grant.write;
         known.list |= grant.list;
+        // A Deny also covers the grants inside its prefix, so those must not claim otherwise.
+        known.share = !grants.iter().any(|outer| {
+            !outer.share && outer.bucket == grant.bucket && grant.prefix.starts_with(&outer.prefix)
+        });
     }
     merged.into_values().collect()
 }
@@ -174,6 +194,7 @@ pub fn grants_from_policy(text: &str) -> Option<Vec<BucketGrant>> {
     for statement in policy["Statement"].as_array()? {
         let sid = statement["Sid"].as_str()?;
         let (read, write, list) = (sid == "Read", sid == "Write", sid.starts_with("List"));
+        let share = sid != "NoShare";
         let conditions = statement["Condition"]["StringLike"]["s3:prefix"].as_array();
         for resource in statement["Resource"].as_array()? {
             let path = resource.as_str()?.strip_prefix(ARN)?;
@@ -185,12 +206,19 @@ pub fn grants_from_policy(text: &str) -> Option<Vec<BucketGrant>> {
             };
             for pattern in patterns {
                 let prefix = unescaped(pattern.strip_suffix('*')?);
-                found.push(BucketGrant { bucket: bucket.clone(), prefix, read, write, list });
+                found.push(BucketGrant {
+                    bucket: bucket.clone(),
+                    prefix,
+                    read,
+                    write,
+                    list,
+                    share,
+                });
             }
         }
     }
     // The loop only guesses. Generating the policy again proves that nothing was missed.
-    let grants = merged(found);
+    let grants = merged(&found);
     let matches =
         |actions| serde_json::to_value(document(&grants, actions)).is_ok_and(|it| it == policy);
     (matches(CURRENT) || matches(EARLIER)).then_some(grants)
@@ -230,6 +258,19 @@ mod tests {
             ];
             assert_eq!(grants_from_policy(&policy_from_grants(&grants)), Some(grants), "{prefix}");
         }
+    }
+
+    #[test]
+    fn withheld_sharing_covers_the_grants_inside_it() {
+        let grant = |prefix: &str, share| BucketGrant {
+            share,
+            ..BucketGrant::read_only(bucket("photos"), prefix.to_owned())
+        };
+        let policy =
+            policy_from_grants(&[grant("", true), grant("a/", false), grant("a/b/", true)]);
+        let effective = vec![grant("", true), grant("a/", false), grant("a/b/", false)];
+        assert_eq!(grants_from_policy(&policy), Some(effective));
+        assert_eq!(grants_from_policy(&policy.replace("Deny", "Allow")), None);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The form for bucket access: rows of bucket, prefix, and read, write and list.
+//! The form for bucket access: rows of bucket, prefix, and read, write, list and share.
 
 use coffer_mgmt_api::{
     BucketGrant, GRANTS_MAX, ListBuckets, grants_from_policy, policy_from_grants,
@@ -21,6 +21,8 @@ struct Row {
     read: bool,
     write: bool,
     list: bool,
+    /// Follows `write` until the user chooses.
+    share: Option<bool>,
 }
 
 impl Row {
@@ -29,8 +31,12 @@ impl Row {
     }
 
     fn of(grant: BucketGrant) -> Self {
-        let BucketGrant { bucket, prefix, read, write, list } = grant;
-        Self { bucket: bucket.to_string(), prefix, read, write, list }
+        let BucketGrant { bucket, prefix, read, write, list, share } = grant;
+        Self { bucket: bucket.to_string(), prefix, read, write, list, share: Some(share) }
+    }
+
+    fn shares(&self) -> bool {
+        self.share.unwrap_or(self.write)
     }
 
     /// Whether it asks for nothing. Read and List are ticked in a new row, but Write is a choice.
@@ -40,7 +46,7 @@ impl Row {
 
     /// The grant, or the message for the user.
     fn grant(&self) -> Result<BucketGrant, String> {
-        let Self { bucket, prefix, read, write, list } = self.clone();
+        let Self { bucket, prefix, read, write, list, .. } = self.clone();
         if bucket.trim().is_empty() {
             return Err(text::grant_bucket_required());
         }
@@ -49,7 +55,7 @@ impl Row {
         }
         let bucket = BucketName::parse(bucket.trim());
         let bucket = bucket.map_err(|error| format::sentence(&error.to_string()))?;
-        let grant = BucketGrant { bucket, prefix, read, write, list };
+        let grant = BucketGrant { bucket, prefix, read, write, list, share: self.shares() };
         if grant.is_empty() { Err(text::grant_empty(&grant.bucket)) } else { Ok(grant) }
     }
 }
@@ -164,7 +170,8 @@ impl GrantsForm {
             }
             .into_any()
         };
-        let checkbox = |label: String, checked: bool, set: fn(&mut Row, bool)| {
+        let checkbox = |label: String, get: fn(&Row) -> bool, set: fn(&mut Row, bool)| {
+            let checked = move || self.rows.with(|rows| rows.get(index).is_some_and(get));
             let ticked =
                 move |event| self.edit(|rows| set(&mut rows[index], event_target_checked(&event)));
             view! {
@@ -192,9 +199,10 @@ impl GrantsForm {
                 {input(text::bucket(), row.bucket, Some(BUCKET_LIST), |row, it| row.bucket = it)}
                 {input(text::grant_prefix(), row.prefix, None, |row, it| row.prefix = it)}
                 <div class="row">
-                    {checkbox(text::grant_read(), row.read, |row, it| row.read = it)}
-                    {checkbox(text::grant_write(), row.write, |row, it| row.write = it)}
-                    {checkbox(text::grant_list(), row.list, |row, it| row.list = it)}
+                    {checkbox(text::grant_read(), |row| row.read, |row, it| row.read = it)}
+                    {checkbox(text::grant_write(), |row| row.write, |row, it| row.write = it)}
+                    {checkbox(text::grant_list(), |row| row.list, |row, it| row.list = it)}
+                    {checkbox(text::grant_share(), Row::shares, |row, it| row.share = Some(it))}
                     {button("link bad spacer", text::grant_remove(), remove)}
                 </div>
                 <p class="sub caution">{anew(unknown)}</p>

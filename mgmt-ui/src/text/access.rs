@@ -108,7 +108,8 @@ texts! {
 
     // Bucket access.
     bucket_access = "Bucket access";
-    grants_help = "Write includes overwriting and deleting objects, but not deleting versions.";
+    grants_help = "Write includes overwriting and deleting objects, but not deleting versions. \
+        Without Share, links for visitors are denied there, whatever other grants allow.";
     policy_inline(name) = "{name} (inline)";
     grant_number(number) = "Grant {number}";
     grant_prefix = "Prefix (optional)";
@@ -116,6 +117,7 @@ texts! {
     grant_read = "Read";
     grant_write = "Write";
     grant_list = "List";
+    grant_share = "Share";
     grant_add = "Add bucket";
     grant_remove = "Remove";
     grant_whole_bucket = "Entire bucket";

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 use coffer_mgmt_api::{BucketGrant, GetBucket, policy_from_grants};
 use coffer_server::failure::Failure;
 
@@ -13,13 +13,17 @@ use crate::table::joined;
 use crate::values::ObjectPath;
 
 #[derive(Args)]
+#[command(group = ArgGroup::new("paths").args(["read", "write"]).multiple(true))]
 pub(crate) struct GrantArgs {
-    /// Allow listing and downloading in this bucket or folder; repeatable
+    /// Allow listing, downloading and sharing in this bucket or folder; repeatable
     #[arg(long, value_name = "BUCKET[/PREFIX]")]
     read: Vec<ObjectPath>,
     /// Allow listing, downloading, uploading, deleting and sharing there; repeatable
     #[arg(long, value_name = "BUCKET[/PREFIX]")]
     write: Vec<ObjectPath>,
+    /// Deny share links for these buckets and folders, whatever other grants allow
+    #[arg(long, requires = "paths")]
+    no_share: bool,
 }
 
 impl GrantArgs {
@@ -33,7 +37,10 @@ impl GrantArgs {
         }
         self.read.iter().chain(&self.write).try_for_each(ObjectPath::reject_empty_key)?;
         let grant = |make: fn(_, _) -> BucketGrant| {
-            move |path: &ObjectPath| make(path.bucket.clone(), path.as_folder().key)
+            move |path: &ObjectPath| BucketGrant {
+                share: !self.no_share,
+                ..make(path.bucket.clone(), path.as_folder().key)
+            }
         };
         let read = self.read.iter().map(grant(BucketGrant::read_only));
         Ok(read.chain(self.write.iter().map(grant(BucketGrant::read_write))).collect())
@@ -66,8 +73,13 @@ impl GrantArgs {
 /// As in `photos/2026/ (read, write)`.
 pub(super) fn describe(grants: &[BucketGrant]) -> String {
     joined(grants.iter().map(|grant| {
-        let BucketGrant { bucket, prefix, read, write, list } = grant;
-        let rights = [(*read, "read"), (*write, "write"), (*list && !read, "list")];
+        let BucketGrant { bucket, prefix, read, write, list, share } = grant;
+        let rights = [
+            (*read, "read"),
+            (*write, "write"),
+            (*list && !read, "list"),
+            (*share && (*read || *write), "share"),
+        ];
         let rights = rights.into_iter().filter_map(|(granted, name)| granted.then_some(name));
         let slash = if prefix.is_empty() { "" } else { "/" };
         format!("{bucket}{slash}{prefix} ({})", joined(rights))
