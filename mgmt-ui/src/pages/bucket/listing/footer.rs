@@ -105,7 +105,7 @@ fn empty(page: BucketPage, place: &Place, has_versions: bool) -> AnyView {
     });
     let upload = page.denied(&[permissions::WRITE]).is_none().then(|| {
         let target = format::shell(&format!("s3://{}/{}", place.bucket, place.prefix));
-        let command = parts::aws(&format!("cp --recursive . {target}"));
+        let command = parts::aws(&format!("cp --recursive YOUR-FOLDER {target}"));
         view! { <p>{text::how_to_upload()}</p>{parts::lines(text::lines_for_your_shell(), command)} }
     });
     view! { <div class="empty"><p><b>{text::no_objects()}</b></p>{deleted}{upload}</div> }
