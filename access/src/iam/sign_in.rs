@@ -136,7 +136,9 @@ impl Inner {
         sent: &Sent,
     ) -> Result<Principal, SignInError> {
         let Factors { password, code } = factors;
-        if self.access.key(name).is_some_and(|key| key.secret == password)
+        // A pasted secret key often has a space around it. In a password, spaces count.
+        let trimmed = Secret::new(password.expose().trim());
+        if self.access.key(name).is_some_and(|key| key.secret == password || key.secret == trimmed)
             && let Some(holder) = self.access.principal(name, self.now())
         {
             return Ok(holder);

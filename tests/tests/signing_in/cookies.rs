@@ -141,7 +141,8 @@ fn signing_in_again_ends_the_session_before() {
 #[test]
 fn a_root_key_that_was_replaced_takes_its_sessions_and_links_along() {
     let (_folder, launch, mut server) = with_anna();
-    let by_key = Visitor::signed_in(&server, &server.keys.access, &server.keys.secret);
+    let pasted = format!(" {} ", server.keys.secret);
+    let by_key = Visitor::signed_in(&server, &server.keys.access, &pasted);
     let (by_key, by_name) = (by_key.cookie().to_owned(), anna(&server).cookie().to_owned());
     let unused = link(&server);
     server.stop();

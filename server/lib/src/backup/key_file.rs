@@ -1,4 +1,5 @@
-//! The file with the access key for `s3://`. It has one line `ACCESS-KEY-ID:SECRET`, or the
+//! A file with an access key, for `s3://` or for the command line. It has one line
+//! `ACCESS-KEY-ID:SECRET`, a CSV table as consoles save it, the output of `--json`, or the
 //! variables that tools for temporary keys write, in upper or lower case:
 //!
 //! ```text
@@ -14,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret};
 use coffer_connectors::s3::S3Key;
+use coffer_types::json_error::JsonError;
 use coffer_types::text_file::{self, DecodeError};
 use zeroize::Zeroizing;
 
@@ -40,9 +42,13 @@ pub enum KeyFileError {
     /// It is not text.
     #[error("cannot read {0}: {1}")]
     Encoding(PathBuf, DecodeError),
+    /// It begins as JSON, but has a syntax error.
+    #[error("{0} is not valid JSON: {1}")]
+    Json(PathBuf, String),
     /// It has no key in a known form.
     #[error(
-        "{0} must contain one line, ACCESS-KEY-ID:SECRET, or aws_access_key_id and \
+        "{0} must contain one line, ACCESS-KEY-ID:SECRET, or one key as the console or `coffer key \
+         create` gives it, or aws_access_key_id and \
          aws_secret_access_key in its only or its default profile"
     )]
     NoKey(PathBuf),
@@ -55,24 +61,67 @@ impl TargetKey {
             .map_err(|error| KeyFileError::Unreadable(file.to_owned(), error))?;
         let text = text_file::decode(&bytes)
             .map_err(|error| KeyFileError::Encoding(file.to_owned(), error))?;
-        Self::parse(&Zeroizing::new(text)).ok_or_else(|| KeyFileError::NoKey(file.to_owned()))
+        let text = Zeroizing::new(text);
+        if text.trim_start().starts_with('{')
+            && let Err(error) = serde_json::from_str::<serde::de::IgnoredAny>(&text)
+        {
+            let cause = JsonError::new(&text, &error.to_string()).cause();
+            return Err(KeyFileError::Json(file.to_owned(), cause));
+        }
+        Self::parse(&text).ok_or_else(|| KeyFileError::NoKey(file.to_owned()))
     }
 
     fn parse(text: &str) -> Option<Self> {
+        if text.trim_start().starts_with('{') {
+            return Self::parse_json(text);
+        }
+        Self::parse_csv(text).or_else(|| Self::parse_lines(text))
+    }
+
+    fn new(id: &str, secret: &str, token: Option<&str>) -> Self {
+        let key = Credentials { access_key: id.to_owned(), secret: Secret::new(secret) };
+        Self { key, session_token: token.map(Secret::new) }
+    }
+
+    fn parse_json(text: &str) -> Option<Self> {
+        let document: serde_json::Value = serde_json::from_str(text).ok()?;
+        // A new user or bucket has its key in a field.
+        let key = document.get("key").unwrap_or(&document);
+        let field = |name: &str| key[name].as_str();
+        Some(Self::new(field("accessKey")?, field("secretKey")?, field("sessionToken")))
+    }
+
+    /// Generated keys contain no separator or quote, so cells need no unescaping.
+    fn parse_csv(text: &str) -> Option<Self> {
+        fn cells(line: &str) -> Vec<&str> {
+            line.split([',', ';', '\t']).map(|cell| cell.trim().trim_matches('"')).collect()
+        }
+        let lines = text.split(['\r', '\n']).filter(|line| !line.starts_with("sep="));
+        let mut rows = lines.map(cells).filter(|row| row.iter().any(|cell| !cell.is_empty()));
+        let (Some(header), Some(row), None) = (rows.next(), rows.next(), rows.next()) else {
+            return None;
+        };
+        let cell = |name: &str| {
+            let column = header.iter().position(|title| title.eq_ignore_ascii_case(name))?;
+            row.get(column).copied().filter(|cell| !cell.is_empty())
+        };
+        Some(Self::new(cell("Access key ID")?, cell("Secret access key")?, None))
+    }
+
+    fn parse_lines(text: &str) -> Option<Self> {
         let lines = profile(text);
         let value = |name: &str| {
-            lines.iter().find_map(|line| {
+            // The last one counts, as in a shell.
+            lines.iter().rev().find_map(|line| {
                 let (key, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
-                let value = value.trim().trim_matches(['"', '\'']);
+                let value = value.split(" #").next()?.trim().trim_matches(['"', '\'']);
                 (key.trim().eq_ignore_ascii_case(name) && !value.is_empty()).then_some(value)
             })
         };
         let Some(id) = value("aws_access_key_id") else {
             return Some(Self { key: parse_credentials(text)?, session_token: None });
         };
-        let secret = Secret::new(value("aws_secret_access_key")?);
-        let session_token = value("aws_session_token").map(Secret::new);
-        Some(Self { key: Credentials { access_key: id.to_owned(), secret }, session_token })
+        Some(Self::new(id, value("aws_secret_access_key")?, value("aws_session_token")))
     }
 }
 
@@ -126,6 +175,13 @@ mod tests {
             ("export AWS_ACCESS_KEY_ID=A\nexport AWS_SECRET_ACCESS_KEY='s'\n", Some("A s -")),
             (&format!("{other}[any]\n{profile}"), None),
             ("aws_access_key_id = A\n", None),
+            (&format!("{profile}aws_access_key_id = B # new\n"), Some("B s t==")),
+            ("Access key ID,Secret access key,Endpoint\nA,s,http://a:1\n", Some("A s -")),
+            ("sep=;\r\nUser;\"Access key ID\";Secret access key\r\nu;A; s\r\n;;", Some("A s -")),
+            ("Access key ID,Secret access key\nA,s\nB,x\n", None),
+            (r#"{"accessKey":"A","secretKey":"s","sessionToken":"t"}"#, Some("A s t")),
+            (r#"{"key":{"accessKey":"A","secretKey":"s"}}"#, Some("A s -")),
+            (r#"{"accessKey":"A"}"#, None),
         ] {
             assert_eq!(parsed(text).as_deref(), expected, "{text}");
         }
