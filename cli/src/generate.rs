@@ -79,7 +79,7 @@ mod tests {
             assert!(page(&format!("coffer-{}.1", command.get_name())).contains(".SH SYNOPSIS"));
         }
         let drain = page("coffer-drive-drain.1");
-        assert!(drain.contains("preview") && drain.contains("COFFER_ENDPOINT"), "{drain}");
+        assert!(drain.contains(r"dry\-run") && drain.contains("COFFER_ENDPOINT"), "{drain}");
         assert!(drain.contains(r"[\-\-endpoint <URL>]") && drain.contains("<PATH>"), "{drain}");
         assert!(!directory.join("coffer-help.1").exists());
     }

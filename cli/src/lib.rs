@@ -4,6 +4,7 @@
 //! `check`, only parse and print here; their work is in [`coffer_server::cli`].
 
 mod generate;
+mod grammar;
 mod offline;
 mod output;
 mod progress;
@@ -14,6 +15,7 @@ mod reference;
 mod remote;
 mod table;
 mod terminal;
+mod user_config;
 mod values;
 
 use std::io::{self, Write};
@@ -21,20 +23,20 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use coffer_server::Packed;
 use coffer_server::cli::{config_check, load, load_and_log, load_for_drive, serve};
-use coffer_server::config::{CA_VARIABLE, Flags};
+use coffer_server::config::Flags;
 use coffer_server::failure::Failure;
 use coffer_server::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
 use coffer_server::host::{open_files, shell};
 
 use self::output::print;
 use self::remote::{
-    ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
-    GroupCommand, JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, PolicyCommand,
-    RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs, ShareCommand, StatusArgs, StoreKeyCommand,
-    TokenCommand, UserCommand,
+    ApiArgs, AuditCommand, BackupCommand, BucketCommand, CommandGroup, DriveCommand, GroupCommand,
+    JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, OtherServerArgs,
+    PolicyCommand, RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs, ShareCommand, StatusArgs,
+    StoreKeyCommand, TokenCommand, UserCommand,
 };
 
 #[derive(Parser)]
@@ -82,33 +84,78 @@ enum Command {
     StoreKey(Box<CommandGroup<StoreKeyCommand>>),
     /// Limit requests and bandwidth, and see quotas and who is throttled
     Limit(Box<CommandGroup<LimitCommand>>),
-    /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
-    /// prefix
-    Empty(Box<EmptyArgs>),
-    /// Create an incremental backup of a running server, or list and verify backups
-    Backup(Box<BackupArgs>),
-    /// Restore a backup: the whole store into empty directories, or one bucket into a running
-    /// server
+    /// Create, list and verify backups
+    #[command(subcommand)]
+    Backup(Box<BackupCommand>),
+    /// Restore a backup into empty directories, or one bucket into a running server
     Restore(Box<RestoreArgs>),
     /// Show the health, drives and alerts of a running server; exit code 3 if it is unhealthy
     Status(Box<StatusArgs>),
     /// Verify the checksums of all stored data on a running server; exit code 3 if it is unhealthy
     Scrub(Box<ScrubArgs>),
-    /// List the object versions that are known to be unreadable; exit code 3 if there are any
-    Unreadable(Box<StatusArgs>),
+    /// Show which server the commands reach, and as which user
+    Whoami(Box<StatusArgs>),
+    /// Save a server and an access key under a name, for --profile
+    Profile(Box<remote::ProfileArgs>),
     /// List, add and drain drives, and throttle rebuilds and rebalancing
     #[command(subcommand)]
     Drive(Box<DriveCommand>),
     /// List, drain and remove the nodes of a cluster, or recover it
     #[command(subcommand)]
     Node(Box<remote::NodeCommand>),
-    /// Manage package repositories for cargo, npm, PyPI, OCI images, plain files and custom formats
+    /// Manage repositories for cargo, npm, PyPI, Zig, images, files and custom formats
     Registry(Box<remote::RegistryArgs>),
     /// Log in to a Zig repository, and sign and publish packages
     Package(Box<remote::PackageArgs>),
     /// Validate the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// Check or repair a store whose server is stopped
+    #[command(subcommand)]
+    Store(StoreCommand),
+    /// Check whether the server is ready (readiness probe); exit code 1 if it is not
+    Health {
+        #[command(flatten)]
+        drive: DriveArgs,
+        #[command(flatten)]
+        server: OtherServerArgs,
+        /// Print the full health report as JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Print environment variables for the AWS CLI and SDKs; use it as eval "$(coffer env ./data)"
+    Env {
+        #[command(flatten)]
+        drive: DriveArgs,
+        #[command(flatten)]
+        server: OtherServerArgs,
+    },
+    /// List the audit log of a running server, newest first, or verify its audit file
+    Audit(Box<CommandGroup<AuditCommand>>),
+    /// Call an endpoint of the management API; without arguments, list all endpoints
+    Api(Box<ApiArgs>),
+    /// Print a one-time sign-in link for the web console
+    Signin {
+        #[command(flatten)]
+        drive: DriveArgs,
+        #[command(flatten)]
+        server: OtherServerArgs,
+    },
+    /// Print a shell completion script
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
+    /// Write the man pages: coffer.1, and one page per subcommand
+    Man {
+        /// Output directory; created if missing
+        #[arg(value_name = "DIR")]
+        directory: PathBuf,
+    },
+}
+
+#[derive(Subcommand)]
+enum StoreCommand {
     /// Check the integrity of a stopped store; exit code 3 if problems are found
     Check {
         #[command(flatten)]
@@ -131,7 +178,7 @@ enum Command {
     },
     /// Replace a lost store key; deletes all users, access keys and share links, and keeps buckets,
     /// unencrypted objects, groups and policies
-    ResetStoreKey {
+    ResetKey {
         #[command(flatten)]
         drive: DriveArgs,
         /// Confirm the deletion
@@ -144,39 +191,6 @@ enum Command {
         /// Continue even if drives are missing that may still hold the key
         #[arg(long)]
         accept_degraded: bool,
-    },
-    /// Check whether the local server is ready (readiness probe); exit code 1 if it is not
-    Health {
-        #[command(flatten)]
-        drive: DriveArgs,
-        /// Print the full health report as JSON
-        #[arg(long)]
-        json: bool,
-    },
-    /// Print environment variables for the AWS CLI and SDKs, for use as eval "$(coffer env ./data)"
-    Env(DriveArgs),
-    /// List the audit log of a running server, newest first, or verify its audit file
-    Audit(Box<AuditArgs>),
-    /// Call an endpoint of the management API; without arguments, list all endpoints
-    Api(Box<ApiArgs>),
-    /// Print a one-time sign-in link for the web console
-    Signin {
-        #[command(flatten)]
-        drive: DriveArgs,
-        /// PEM file with trusted CA certificates [default: the system trust store]
-        #[arg(long, value_name = "FILE", env = CA_VARIABLE)]
-        ca: Option<PathBuf>,
-    },
-    /// Print a shell completion script
-    Completions {
-        /// Shell to generate the script for
-        shell: clap_complete::Shell,
-    },
-    /// Write the man pages: coffer.1, and one page per subcommand
-    Man {
-        /// Output directory; created if missing
-        #[arg(value_name = "DIR")]
-        directory: PathBuf,
     },
 }
 
@@ -302,12 +316,16 @@ impl DriveArgs {
 
 /// The definition of all commands and flags.
 pub(crate) fn command_tree() -> clap::Command {
-    Cli::command()
+    grammar::complete(Cli::command())
 }
 
 /// Runs the command line of this process. A server serves `console` on its management port.
 pub fn run(console: Option<&'static Packed>) -> ExitCode {
-    let command = Cli::parse().command;
+    let matches = grammar::parse(command_tree(), std::env::args_os().skip(1).collect());
+    let command = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
+        Ok(cli) => cli.command,
+        Err(error) => return grammar::report(&error),
+    };
     let log = match StreamWriter::to(io::stderr()) {
         Ok(log) => log,
         Err(error) => {
@@ -353,49 +371,64 @@ fn dispatch(
         Command::StoreKey(group) => group.run(),
         Command::Limit(group) => group.run(),
         Command::Kms(group) => group.run(),
-        Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
         Command::Restore(args) => args.run(log),
         Command::Status(args) => remote::status(&args),
         Command::Drive(command) => command.run(),
         Command::Node(command) => command.run(log),
         Command::Scrub(args) => remote::scrub(&args),
-        Command::Unreadable(args) => remote::unreadable(*args),
+        Command::Whoami(args) => remote::whoami(*args),
+        Command::Profile(args) => args.run(),
         Command::Registry(args) => args.run(),
         Command::Package(args) => args.run(),
         Command::Config(ConfigCommand::Check(args)) => print(&config_check(&args.flags())?),
-        Command::Check { drive, json } => {
-            let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
-            offline::check(&loaded.settings, json)
-        }
-        Command::RebuildIndex { drive, accept_loss, accept_degraded } => {
-            let (mut loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
-            loaded.settings.accept_loss |= accept_loss;
-            loaded.settings.protection.accept_degraded |= accept_degraded;
-            offline::rebuild_index(&loaded.settings)
-        }
-        Command::ResetStoreKey { drive, yes, discard_encrypted, accept_degraded } => {
-            let mut flags = drive.flags().without_root_key();
-            let degraded = accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()]));
-            flags.values.extend(degraded);
-            let settings = load_for_drive(&flags, log)?.0.settings;
-            offline::reset_store_key(&settings, yes, discard_encrypted)
-        }
-        Command::Health { drive, json } => {
+        Command::Store(command) => run_offline(command, log),
+        Command::Health { drive, server, json } => {
+            if let Some(server) = server.named(&drive.drives)? {
+                return remote::health_at(&server, json);
+            }
             let is_named = !drive.drives.is_empty();
             remote::health(&load(&drive.flags().without_root_key())?.settings, is_named, json)
         }
-        Command::Env(drive) => {
+        Command::Env { drive, server } => {
+            if let Some(server) = server.named(&drive.drives)? {
+                return remote::print_environment(server);
+            }
             let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
             print(&shell::exports(&loaded.settings, &drive)?)
         }
         Command::Completions { shell } => print(&generate::completions(command_tree(), shell)),
         Command::Man { directory } => generate::man_pages(command_tree(), &directory),
-        Command::Audit(args) => remote::audit(*args),
+        Command::Audit(group) => group.run(),
         Command::Api(args) => remote::api(&args),
-        Command::Signin { drive, ca } => {
+        Command::Signin { drive, server } => {
+            if let Some(server) = server.named(&drive.drives)? {
+                return remote::signin_at(&server);
+            }
             let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
-            remote::signin(&loaded.settings, &drive, ca.as_deref())
+            remote::signin(&loaded.settings, &drive, server.ca())
+        }
+    }
+}
+
+fn run_offline(command: StoreCommand, log: &StreamWriter) -> Result<(), Failure> {
+    match command {
+        StoreCommand::Check { drive, json } => {
+            let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            offline::check(&loaded.settings, json)
+        }
+        StoreCommand::RebuildIndex { drive, accept_loss, accept_degraded } => {
+            let (mut loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            loaded.settings.accept_loss |= accept_loss;
+            loaded.settings.protection.accept_degraded |= accept_degraded;
+            offline::rebuild_index(&loaded.settings)
+        }
+        StoreCommand::ResetKey { drive, yes, discard_encrypted, accept_degraded } => {
+            let mut flags = drive.flags().without_root_key();
+            let degraded = accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()]));
+            flags.values.extend(degraded);
+            let settings = load_for_drive(&flags, log)?.0.settings;
+            offline::reset_store_key(&settings, yes, discard_encrypted)
         }
     }
 }
@@ -419,7 +452,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        command_tree().debug_assert();
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `coffer check`, `rebuild-index` and `reset-store-key`: check or repair a drive that no server is
+//! `coffer store check`, `rebuild-index` and `reset-key`: check or repair a drive that no server is
 //! using.
 
 use coffer_access::Forgotten;
@@ -68,7 +68,7 @@ pub(crate) fn reset_store_key(
     print(&format!(
         "Created a new store key. Keep a copy of it separate from the data.\nUsers deleted: \
          {users} \
-         (`coffer audit --topic identity` shows those that changed recently).\n\
+         (`coffer audit list --category identity` shows those that changed recently).\n\
          Access keys deleted: {}\n\
          All share links were deleted.\n\
          Upstream secrets, approvals and follow settings of all repositories were deleted.\n\

@@ -8,6 +8,7 @@ use clap::{Arg, Command};
 
 use self::page::{check_page, code, row, table_head};
 use crate::command_tree;
+use crate::grammar::CONNECTION_FLAGS;
 
 const INTRODUCTION: &str = "\
 # Command reference
@@ -21,9 +22,6 @@ override [settings](settings.md).
 | 1 | The command failed. |
 | 2 | Invalid arguments or settings. |
 | 3 | The command ran, and found a problem. |";
-
-/// Flags that all clients of the management API share. The page lists them once.
-const CONNECTION_FLAGS: [&str; 3] = ["endpoint", "credentials", "ca"];
 
 #[test]
 fn the_command_reference_is_current() {
@@ -69,7 +67,7 @@ fn add_section(lines: &mut Vec<String>, command: &Command, heading: &str) {
 }
 
 fn is_connection_flag(arg: &Arg) -> bool {
-    arg.is_global_set() && CONNECTION_FLAGS.contains(&arg.get_id().as_str())
+    arg.is_global_set() && arg.get_long().is_some_and(|name| CONNECTION_FLAGS.contains(&name))
 }
 
 fn about(command: &Command) -> String {

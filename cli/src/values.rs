@@ -19,6 +19,11 @@ pub(crate) enum InvalidValue {
     Expiry,
     #[error("this time is in the past")]
     Past,
+    #[error(
+        "expected BUCKET/KEY, not a local path; `coffer object upload` and `coffer object download` \
+         transfer files"
+    )]
+    LocalPath,
     #[error(transparent)]
     Bucket(#[from] InvalidBucketName),
     #[error(transparent)]
@@ -98,6 +103,9 @@ impl FromStr for ObjectPath {
     type Err = InvalidValue;
 
     fn from_str(text: &str) -> Result<Self, InvalidValue> {
+        if text.starts_with(['.', '/', '~']) {
+            return Err(InvalidValue::LocalPath);
+        }
         let text = text.strip_prefix("s3://").unwrap_or(text);
         let (bucket, key) = text.split_once('/').unwrap_or((text, ""));
         if !key.is_empty() {

@@ -75,6 +75,12 @@ pub struct Me {
     pub name: String,
     /// Which of the two it is.
     pub kind: PersonKind,
+    /// The user, also if the request has one of their keys; absent for a key of the account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// The role of a temporary key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
     /// Whether two-factor authentication is on; absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_totp: bool,

@@ -160,6 +160,11 @@ impl Access {
         Some(Principal::Holder(key))
     }
 
+    /// The user as whom a principal acts, by a session or a key.
+    pub fn user_of(&self, principal: &Principal) -> Option<Arc<User>> {
+        self.glance().users.get(principal.user_id()?).cloned()
+    }
+
     /// The account of this id, if there is one.
     pub fn account(&self, id: AccountId) -> Option<Arc<Account>> {
         self.directory.load().accounts.get(&id).cloned()

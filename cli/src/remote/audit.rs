@@ -2,37 +2,41 @@
 
 use std::fmt::Write as _;
 
-use clap::Args;
+use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AuditEntry, ListAuditEntries};
 use coffer_server::failure::Failure;
 use coffer_server::units::date_time;
 use coffer_types::{AuditTopic, Timestamp};
 
-use super::audit_admin::AuditCommand;
+use super::audit_admin::AdminCommand;
 use super::session::{Run, Session};
-use super::{RemoteArgs, runtime};
 use crate::output::{self, print_page};
 use crate::terminal::one_line;
 use crate::values::time;
 
+#[derive(Subcommand)]
+pub(crate) enum AuditCommand {
+    /// List the entries, newest first; --json prints one per line, with the state before and after
+    List(ListArgs),
+    #[command(flatten)]
+    Admin(AdminCommand),
+}
+
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
-#[command(args_conflicts_with_subcommands = true)]
-pub(crate) struct AuditArgs {
-    #[command(subcommand)]
-    command: Option<AuditCommand>,
-    /// Filter by topic: identity, buckets, objects, writes, packages, settings, sessions or refusals
+pub(crate) struct ListArgs {
+    /// Filter by category: identity, buckets, objects, writes, packages, settings, sessions or refusals
     /// (denied requests)
-    #[arg(long, value_parser = topic)]
+    #[arg(long = "category", alias = "topic", value_name = "CATEGORY", value_parser = topic)]
     topic: Option<AuditTopic>,
     /// Filter by user, access key or session (substring match)
-    #[arg(long, value_name = "NAME")]
+    #[arg(long = "user", alias = "who", value_name = "NAME")]
     who: Option<String>,
     /// Filter by action, such as DeleteUser (substring match)
     #[arg(long, value_name = "TEXT")]
     action: Option<String>,
     /// Filter by resource, such as bucket/photos (substring match)
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long = "resource", alias = "target", value_name = "TEXT")]
     target: Option<String>,
     /// Filter by client IP address (substring match)
     #[arg(long)]
@@ -46,29 +50,27 @@ pub(crate) struct AuditArgs {
     /// Maximum number of entries [default: all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<usize>,
-    /// Print JSON; entries are JSON lines, with the state before and after each change
-    #[arg(long, global = true)]
-    json: bool,
-    #[command(flatten)]
-    remote: RemoteArgs,
 }
 
-/// Runs the command.
-pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
-    if let Some(command) = args.command {
-        return Session::run(args.remote, args.json, |session| command.run(session));
+impl Run for AuditCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List(args) => list(session, args),
+            Self::Admin(command) => command.run(session),
+        }
     }
-    let AuditArgs {
-        topic, who, action, target, address, since, until, limit, json, remote, ..
-    } = args;
+}
+
+fn list(session: &Session, args: ListArgs) -> Result<(), Failure> {
+    let ListArgs { topic, who, action, target, address, since, until, limit } = args;
+    let json = session.json;
     let mut list =
         ListAuditEntries { topic, who, action, target, address, since, until, after: None };
-    let (client, runtime) = (remote.client()?, runtime()?);
     let mut left = limit.unwrap_or(usize::MAX);
     let mut header =
         (!json).then(|| columns(["TIME", "USER", "ADDRESS", "ACTION", "RESOURCE"]) + "\n");
     loop {
-        let page = client.call(&runtime, &(), &list)?;
+        let page = session.call(&(), &list)?;
         let lines = page.entries.iter().take(left).map(if json { output::json } else { as_text });
         let printed = print_page(&header.take().into_iter().chain(lines).collect::<String>())?;
         left = left.saturating_sub(page.entries.len());

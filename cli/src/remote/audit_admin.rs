@@ -12,7 +12,7 @@ use super::session::{Run, Session};
 use crate::terminal::one_line;
 
 #[derive(Subcommand)]
-pub(super) enum AuditCommand {
+pub(crate) enum AdminCommand {
     /// Check audit files for changed, missing and added lines, against the running server
     Verify(VerifyArgs),
     /// Show how far each node's audit file is, and which buckets have their writes audited
@@ -28,13 +28,13 @@ pub(super) enum AuditCommand {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum Switch {
+pub(crate) enum Switch {
     On,
     Off,
 }
 
 #[derive(Args)]
-pub(super) struct VerifyArgs {
+pub(crate) struct VerifyArgs {
     /// The current file and its rotated ones, in any order, plain or gzipped [default: the server's
     /// audit.file]
     #[arg(value_name = "FILE")]
@@ -47,7 +47,7 @@ pub(super) struct VerifyArgs {
     accept_unconfirmed: bool,
 }
 
-impl Run for AuditCommand {
+impl Run for AdminCommand {
     fn run(self, session: &Session) -> Result<(), Failure> {
         match self {
             Self::Verify(args) => args.run(session),

@@ -1,5 +1,4 @@
-//! `coffer backup [TARGET]`, and `coffer backup list | verify | status | cancel`. The first two of
-//! these also work without a server, which is when they are needed most.
+//! `coffer backup`. `list` and `verify` also work without a server, which is when they are needed most.
 
 use std::path::PathBuf;
 
@@ -18,10 +17,7 @@ use crate::output::{json, print};
 use crate::table::{details, optional, table};
 
 #[derive(Args)]
-#[command(args_conflicts_with_subcommands = true)]
-pub(crate) struct BackupArgs {
-    #[command(subcommand)]
-    command: Option<BackupCommand>,
+pub(crate) struct CreateArgs {
     /// Include the store key, encrypted with the passphrase in this file; needed once per target
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
@@ -33,7 +29,9 @@ pub(crate) struct BackupArgs {
 }
 
 #[derive(Subcommand)]
-enum BackupCommand {
+pub(crate) enum BackupCommand {
+    /// Create an incremental backup of a running server
+    Create(CreateArgs),
     /// List the backups in a target, newest first; also works without a server
     List(TargetArgs),
     /// Verify all data of all backups; exit code 3 if one is corrupt; also works without a server
@@ -45,7 +43,7 @@ enum BackupCommand {
 }
 
 #[derive(Args)]
-struct TargetArgs {
+pub(crate) struct TargetArgs {
     /// A directory on the server, or s3://bucket/prefix [default: backup.target, or the target of
     /// the last backup]
     #[arg(value_parser = Location::from_argument)]
@@ -61,16 +59,9 @@ impl TargetArgs {
 }
 
 /// Runs the command.
-pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
-    match args.command {
-        None => {
-            // `coffer backup --json list` would otherwise make a backup into a directory `list`.
-            let commands = ["list", "verify", "status", "cancel"];
-            if let Some(word) =
-                commands.iter().find(|it| Location::from_argument(it).ok() == args.on.target)
-            {
-                return Err(Failure::usage(format!("put the flags after `coffer backup {word}`")));
-            }
+pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
+    match command {
+        BackupCommand::Create(args) => {
             let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
             let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
             let (job, take_over) = (&args.on.job, args.take_over);
@@ -81,14 +72,14 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
                 take_over,
             })?)
         }
-        Some(BackupCommand::List(on)) => list(&on),
-        Some(BackupCommand::Verify(on)) => verify(&on),
-        Some(BackupCommand::Status(job)) => {
+        BackupCommand::List(on) => list(&on),
+        BackupCommand::Verify(on) => verify(&on),
+        BackupCommand::Status(job) => {
             job.set_remote(false, None)?;
             let state = job.call(&GetBackupState {})?;
             print(&if job.json { json(&state) } else { status(state) })
         }
-        Some(BackupCommand::Cancel(job)) => job.call(&CancelBackupJob {}),
+        BackupCommand::Cancel(job) => job.call(&CancelBackupJob {}),
     }
 }
 

@@ -19,7 +19,7 @@ use crate::progress::{POLL_INTERVAL, ProgressLine};
 
 /// How the server and the target are reached, and how the result is shown.
 #[derive(Args)]
-pub(super) struct JobArgs {
+pub(crate) struct JobArgs {
     /// Endpoint URL for s3:// targets; the server stores it, with the encrypted key, for later
     /// commands
     #[arg(long, value_name = "URL", requires = "s3_key_file")]
@@ -59,6 +59,9 @@ impl JobArgs {
     /// Whether a target can be read without a server, and is to be: because none answers, or
     /// because its S3 endpoint must not be replaced by one that is only looked at.
     pub(super) fn is_local(&self) -> Result<bool, Failure> {
+        if self.server.is_chosen() && self.s3_url.is_none() {
+            return Ok(false);
+        }
         let (None, Ok(client)) = (&self.s3_url, self.server.client()) else { return Ok(true) };
         let asked = client.call(&runtime()?, &(), &GetBackupState {});
         Ok(asked.is_err_and(|error| error.is_transient()))

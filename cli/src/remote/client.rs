@@ -17,6 +17,7 @@ use coffer_mgmt_api::{
     RepositoryBlob, body, has_fields, target,
 };
 use coffer_runtime::SystemClock;
+use coffer_server::backup::TargetKey;
 use coffer_types::{Clock, RepositoryName};
 use futures::Stream;
 use hyper::body::Bytes;
@@ -47,16 +48,28 @@ pub(super) struct Client {
     /// The certificates that `http` trusts; `None` without TLS.
     trust: Option<Trust>,
     key: Credentials,
+    session_token: Option<Secret>,
     timeout: Duration,
 }
 
 impl Client {
-    pub(super) fn new(http: HttpClient, trust: Option<Trust>, key: Credentials) -> Self {
-        Self { http, trust, key, timeout: TIMEOUT }
+    pub(super) fn new(http: HttpClient, trust: Option<Trust>, key: TargetKey) -> Self {
+        let TargetKey { key, session_token } = key;
+        let session_token = session_token
+            .or_else(|| super::credentials::session_token(&key, |name| std::env::var(name).ok()));
+        Self { http, trust, key, session_token, timeout: TIMEOUT }
     }
 
     pub(super) fn http(&self) -> &HttpClient {
         &self.http
+    }
+
+    pub(super) fn key(&self) -> &Credentials {
+        &self.key
+    }
+
+    pub(super) fn session_token(&self) -> Option<&Secret> {
+        self.session_token.as_ref()
     }
 
     pub(super) fn trust(&self) -> Option<&Trust> {
@@ -64,9 +77,8 @@ impl Client {
     }
 
     pub(super) fn signer(&self, region: &str, service: &'static str) -> Signer {
-        let token = super::credentials::session_token(&self.key, |name| std::env::var(name).ok());
         Signer::new(&self.key.access_key, self.key.secret.expose(), region, service)
-            .with_session_token(token.as_ref().map(Secret::expose))
+            .with_session_token(self.session_token.as_ref().map(Secret::expose))
     }
 
     /// For calls that take longer than [`TIMEOUT`].

@@ -3,12 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret, is_temporary_key};
+use coffer_server::backup::TargetKey;
 use coffer_server::config::{
     ACCESS_VARIABLE, DEFAULT_DRIVE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE,
 };
 use coffer_server::failure::Failure;
 use coffer_server::host::credentials::{self, CredentialsError};
 
+/// The variable of the setting `drives`.
+pub(super) const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 /// The pairs of variables that are looked at, in this order.
 const VARIABLES: [(&str, &str); 3] = [
     (ACCESS_VARIABLE, SECRET_VARIABLE),
@@ -16,19 +19,21 @@ const VARIABLES: [(&str, &str); 3] = [
     (ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE),
 ];
 
-/// Finds the access key. A pair of which only one half is set is rejected, not ignored.
-pub(super) fn find(
-    file: Option<&Path>,
-    variable: impl Fn(&str) -> Option<String>,
-) -> Result<Credentials, Failure> {
-    if let Some(file) = file {
-        let in_folder = credentials::path(file);
-        let file = if file.is_dir() { &in_folder } else { file };
-        return credentials::read_file(file).map_err(|error| Failure::from_error(&error));
+/// The key in a file, or in the credentials file of a data directory.
+pub(super) fn in_file(path: &Path) -> Result<TargetKey, Failure> {
+    // The usual error would repeat a key that was given in place of its file.
+    if !path.exists() && path.to_string_lossy().contains(':') {
+        return Err(Failure::usage("--credentials needs a file that exists, not the key itself"));
     }
+    let file = if path.is_dir() { credentials::path(path) } else { path.to_owned() };
+    TargetKey::read(&file).map_err(|error| Failure::from_error(&error))
+}
+
+/// Finds the access key. A pair of which only one half is set is rejected, not ignored.
+pub(super) fn find(variable: impl Fn(&str) -> Option<String>) -> Result<Credentials, Failure> {
     // Inside a container, commands have the environment of the server.
     let of_server = || {
-        let drive = variable(super::DRIVES_VARIABLE).unwrap_or_else(|| DEFAULT_DRIVE.to_owned());
+        let drive = variable(DRIVES_VARIABLE).unwrap_or_else(|| DEFAULT_DRIVE.to_owned());
         let drive = drive.split(',').map(|it| credentials::path(Path::new(it.trim())));
         let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
         let read = files.map(|file| credentials::read_file(&file));
@@ -41,8 +46,8 @@ pub(super) fn find(
     }
     of_server()?.ok_or_else(|| {
         Failure::usage(format!(
-            "no credentials found: use --credentials ./data/credentials, or set {ACCESS_VARIABLE} \
-             and {SECRET_VARIABLE}"
+            "no credentials found: use --data-dir ./data, --profile NAME or --credentials FILE, or \
+             set {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
         ))
     })
 }
@@ -71,8 +76,8 @@ pub(super) fn of_drive(
 
 fn in_variables(variable: impl Fn(&str) -> Option<String>) -> Result<Option<Credentials>, Failure> {
     for (access, secret) in VARIABLES {
-        // An environment file with CRLF leaves a line ending on each value.
-        let trimmed = |value: String| value.trim_end_matches(['\r', '\n']).to_owned();
+        // An environment file with CRLF leaves a line ending on each value, and pasting a space.
+        let trimmed = |value: String| value.trim().to_owned();
         let given = |name| variable(name).map(trimmed).filter(|value| !value.is_empty());
         match (given(access), given(secret)) {
             (Some(access_key), Some(secret)) => {
@@ -110,7 +115,7 @@ mod tests {
             let mut all = variables.iter();
             all.find(|(have, _)| *have == name).map(|(_, value)| (*value).to_owned())
         };
-        find(None, variable)
+        find(variable)
             .map(|key| format!("{}:{}", key.access_key, key.secret.expose()))
             .map_err(|failure| failure.to_string())
     }
@@ -128,15 +133,15 @@ mod tests {
     }
 
     #[test]
-    fn a_file_or_its_folder_comes_first() {
+    fn a_file_or_its_directory_can_be_named() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = credentials::path(folder.path());
         std::fs::write(&file, "# of a test\nuser = \"F:u\"\n").expect("written");
         for path in [folder.path(), &file] {
-            let key = find(Some(path), |_| Some("other".to_owned())).expect("found");
+            let key = in_file(path).expect("found").key;
             assert_eq!((&*key.access_key, key.secret.expose()), ("F", "u"));
         }
-        let missing = find(Some(Path::new("/none/such")), |_| Some("other".to_owned()));
+        let missing = in_file(Path::new("/none/such")).map(drop);
         assert!(missing.expect_err("refused").to_string().contains("/none/such"));
     }
 

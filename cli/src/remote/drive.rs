@@ -37,7 +37,8 @@ pub(crate) enum DriveCommand {
     Drain(DrainArgs),
     /// Throttle or pause rebuilds, drains and rebalancing; data with no redundancy left is always
     /// rebuilt at full speed
-    Pace {
+    #[command(alias = "pace")]
+    Throttle {
         /// Percentage of time for this work while clients are active (initially 33); 0 pauses it
         #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
         percent: u8,
@@ -50,8 +51,8 @@ pub(crate) enum DriveCommand {
 pub(crate) struct DrainArgs {
     /// The drive's directory on the server
     path: PathBuf,
-    /// Dry run: show how the data would be redistributed
-    #[arg(long, group = "instead")]
+    /// Only show how the data would be redistributed
+    #[arg(long = "dry-run", alias = "preview", group = "instead")]
     preview: bool,
     /// Cancel a running drain and keep the drive; Ctrl-C only stops waiting for it
     #[arg(long, group = "instead")]
@@ -77,7 +78,7 @@ impl DriveCommand {
                 args.server.call(&CancelDrain { path: absolute(path)?, node }).map(|()| args)?
             }
             Self::Drain(drain) => return drain.run(),
-            Self::Pace { percent, args } => {
+            Self::Throttle { percent, args } => {
                 args.server.call(&SetPace { percent: *percent }).map(|()| args)?
             }
         };

@@ -6,7 +6,7 @@ use coffer_server::units::{bytes, count, span};
 use crate::table::{optional, table};
 
 pub(super) const PAUSED: &str =
-    "paused, except for data without redundancy; resume with `coffer drive pace 33`";
+    "paused, except for data without redundancy; resume with `coffer drive throttle 33`";
 
 /// Labels and values about all drives together.
 pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {

@@ -1,4 +1,4 @@
-//! `coffer empty BUCKET [--prefix P]`: asks for confirmation, sends the request to the server, then
+//! `coffer bucket empty BUCKET [--prefix P]`: asks for confirmation, sends the request to the server, then
 //! shows the progress of the sweep.
 //!
 //! Once the server has answered, the deletion is permanent. Nothing that happens to this command
@@ -14,7 +14,7 @@ use coffer_types::BucketName;
 use serde::Serialize;
 
 use super::client::Client;
-use super::{RemoteArgs, runtime};
+use super::session::Session;
 use crate::output::print;
 use crate::progress::ProgressLine;
 use crate::prompt::Confirmation;
@@ -38,11 +38,6 @@ pub(crate) struct EmptyArgs {
     /// Do not wait until the space is reclaimed
     #[arg(long)]
     no_wait: bool,
-    /// Print the result as JSON
-    #[arg(long)]
-    json: bool,
-    #[command(flatten)]
-    remote: RemoteArgs,
 }
 
 /// What is to be emptied.
@@ -64,14 +59,12 @@ struct EmptyReport<'a> {
 }
 
 /// Runs the command.
-pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
+pub(crate) fn empty(session: &Session, args: &EmptyArgs) -> Result<(), Failure> {
     let target = Target::parse(args)?;
-    let client = args.remote.client()?;
-    let runtime = runtime()?;
     args.confirmation.check_possible()?;
     // Everything that is written after this call is kept. A wrong key or a missing bucket also
     // shows here, before the user is asked for confirmation.
-    let Sweeps { up_to, .. } = client.call(&runtime, &target.bucket, &ListSweeps {})?;
+    let Sweeps { up_to, .. } = session.call(&target.bucket, &ListSweeps {})?;
     let warning = format!(
         "This permanently deletes {}, with all versions and incomplete multipart uploads. Objects \
          written from now on are kept.",
@@ -80,16 +73,16 @@ pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     args.confirmation.ask_for_name(&warning, target.bucket.as_str())?;
     let begun = Instant::now();
     let ask = EmptyBucket { prefix: target.prefix.clone(), up_to: Some(up_to) };
-    let emptied = client.call(&runtime, &target.bucket, &ask)?;
-    if !args.json {
+    let emptied = session.call(&target.bucket, &ask)?;
+    if !session.json {
         print(&format!("Deleted {}.\n", target.describe()))?;
     }
     let left = if args.no_wait {
         emptied.sweeps
     } else {
-        runtime.block_on(follow(&client, &target, emptied.sweeps))?
+        session.runtime().block_on(follow(session.client(), &target, emptied.sweeps))?
     };
-    print_report(args.json, &target, &left, begun.elapsed())
+    print_report(session.json, &target, &left, begun.elapsed())
 }
 
 impl Target {

@@ -13,7 +13,7 @@ use hyper::{Request, header};
 use serde::Deserialize;
 
 use super::call_error::CallError;
-use super::{connect, management_url, runtime};
+use super::{RemoteArgs, connect, management_url, runtime};
 use crate::output::print;
 
 /// Less than the image's `HEALTHCHECK` waits, so that its log has the reason.
@@ -49,6 +49,15 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
         Some(drive) => of(drive),
         None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(DEFAULT_DRIVE))),
     };
+    probe(url, json)
+}
+
+/// The same for a server that connection options name.
+pub(crate) fn health_at(server: &RemoteArgs, json: bool) -> Result<(), Failure> {
+    probe(&server.url()?, json)
+}
+
+fn probe(url: &str, json: bool) -> Result<(), Failure> {
     let endpoint = management_url(url)?;
     let client = connect(endpoint.clone(), endpoint, Some(Trust::anybody()))?;
     let asked = runtime()?.block_on(async { tokio::time::timeout(TIMEOUT, ask(&client)).await });

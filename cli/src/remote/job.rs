@@ -23,7 +23,6 @@ use crate::terminal::escape;
 #[derive(Subcommand)]
 pub(crate) enum JobCommand {
     /// List jobs, newest first
-    #[command(visible_alias = "ls")]
     List {
         /// Only jobs on this bucket
         #[arg(long, value_parser = BucketName::parse)]
@@ -148,7 +147,7 @@ pub(super) fn report(session: &Session, job: &Job) -> Result<(), Failure> {
     session.report(job, &format!("{}.", summary(job)))?;
     if job.failed > 0 {
         for line in failure_lines(&session.call(&job.id, &ListJobFailures {})?) {
-            note(&format!("error: {line}"));
+            note(&format!("coffer: {line}"));
         }
     }
     let outcome = match (job.status, &job.error) {

@@ -151,7 +151,7 @@ fn next_steps(status: &StoreKeyStatus) -> String {
     format!(
         "The store key is now {}. Next:\n\
          1. {save} Keep the old key for older backups.\n\
-         2. If backups include the key, run `coffer backup` with --passphrase-file once per target.\n\
+         2. If backups include the key, run `coffer backup create` with --passphrase-file once per target.\n\
          3. Run `coffer store-key retire`.\n",
         one_line(&status.id)
     )

@@ -15,7 +15,6 @@ use crate::table::{joined, optional, table};
 #[derive(Subcommand)]
 pub(crate) enum KmsCommand {
     /// List the keys; "managed" (SSE-S3) and "default" appear when they are first used
-    #[command(visible_alias = "ls")]
     List,
     /// Count what is encrypted with a key, by scanning all objects
     Usage(KeyArg),

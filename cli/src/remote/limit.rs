@@ -12,7 +12,6 @@ use crate::table::{optional, table};
 #[derive(Subcommand)]
 pub(crate) enum LimitCommand {
     /// List rate limits, bucket quotas, and who was throttled in the last 15 minutes
-    #[command(visible_alias = "ls")]
     List,
     /// Set a rate limit, replacing both values of an earlier one
     #[command(group = ArgGroup::new("rate").required(true).multiple(true))]

@@ -32,7 +32,6 @@ const START_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Subcommand)]
 pub(crate) enum NodeCommand {
     /// Show the nodes, the leader, and how many more nodes may fail
-    #[command(visible_alias = "ls")]
     List {
         /// Also show the drives of each node
         #[arg(long)]
@@ -84,8 +83,8 @@ pub(crate) struct DrainArgs {
     /// Return immediately; `coffer node list` shows the progress
     #[arg(long, group = "instead")]
     no_wait: bool,
-    /// Dry run: show how the data would be redistributed
-    #[arg(long, group = "instead")]
+    /// Only show how the data would be redistributed
+    #[arg(long = "dry-run", alias = "preview", group = "instead")]
     preview: bool,
     #[command(flatten)]
     args: StatusArgs,

@@ -14,8 +14,8 @@ use crate::table::{details, table};
 pub(crate) struct ParityArgs {
     /// The number of parity shards
     parity: u8,
-    /// Dry run: show the capacity and the tolerated failures afterwards
-    #[arg(long)]
+    /// Only show the capacity and the tolerated failures afterwards
+    #[arg(long = "dry-run", alias = "preview")]
     preview: bool,
     #[command(flatten)]
     confirmation: Confirmation,

@@ -53,7 +53,7 @@ pub(crate) struct RestoreArgs {
     /// objects encrypted with SSE-S3 or SSE-KMS cannot be read
     #[arg(long, group = "key")]
     without_store_key: bool,
-    /// Restore the readable part of a corrupt backup; `coffer check` then lists what is missing
+    /// Restore the readable part of a corrupt backup; `coffer store check` then lists what is missing
     #[arg(long)]
     accept_loss: bool,
     /// Restore only this bucket, into the running server; existing objects are not overwritten
@@ -65,7 +65,7 @@ pub(crate) struct RestoreArgs {
     /// Restore into a bucket with this name [default: the original name]
     #[arg(long = "as", value_name = "NAME", value_parser = BucketName::parse, conflicts_with = "drive")]
     into: Option<BucketName>,
-    /// Only repair the bucket's versions that `coffer unreadable` lists; they keep their IDs
+    /// Only repair the bucket's versions that `coffer object unreadable` lists; they keep their IDs
     #[arg(long, conflicts_with_all = ["drive", "into"])]
     replace_unreadable: bool,
     #[command(flatten)]

@@ -21,6 +21,8 @@ use crate::output::{json, note, print, warn};
 use crate::terminal::one_line;
 use crate::values::ObjectPath;
 
+const S3_URL_VARIABLE: &str = "COFFER_S3_URL";
+
 /// A group of subcommands, with the flags that all of them accept.
 #[derive(Args)]
 pub(crate) struct CommandGroup<C: clap::Subcommand> {
@@ -49,7 +51,7 @@ impl<C: clap::Subcommand + Run> CommandGroup<C> {
 #[derive(Args)]
 pub(crate) struct S3Args {
     /// URL of the S3 port [default: the URL that the server reports]
-    #[arg(long, value_name = "URL", env = "COFFER_S3_URL", global = true)]
+    #[arg(long, value_name = "URL", env = S3_URL_VARIABLE, global = true)]
     s3_endpoint: Option<String>,
 }
 
@@ -161,6 +163,14 @@ impl Session {
         self.report(&serde_json::json!({ "deleted": name }), &format!("Deleted {kind} {name}."))
     }
 
+    pub(super) fn client(&self) -> &Client {
+        &self.client
+    }
+
+    pub(super) fn runtime(&self) -> &Runtime {
+        &self.runtime
+    }
+
     pub(super) fn management_url(&self) -> &Url {
         self.client.http().endpoint()
     }
@@ -175,7 +185,9 @@ impl Session {
                 ))
             })
         };
-        let url = match flag.filter(|url| !url.is_empty()) {
+        // The variable belongs to the server of the environment, not to one that a flag has chosen.
+        let foreign = std::env::var(S3_URL_VARIABLE).ok().filter(|_| self.server.is_chosen());
+        let url = match flag.filter(|url| !url.is_empty() && flag != foreign.as_deref()) {
             Some(url) => parse(url)?,
             None => on_same_host(parse(&server.s3)?, self.management_url()),
         };
@@ -185,7 +197,7 @@ impl Session {
     pub(super) fn s3(&self, args: &S3Args) -> Result<S3Client, Failure> {
         let S3Location { url, region } = self.s3_location(args.s3_endpoint.as_deref())?;
         let known = self.client.trust().cloned();
-        let trust = url.tls.then(|| known.map_or_else(|| trust(self.server.ca.as_deref()), Ok));
+        let trust = url.tls.then(|| known.map_or_else(|| trust(self.server.ca()?.as_deref()), Ok));
         let http = HttpClient::pooled(url, trust.transpose()?);
         let http = http.map_err(|error| Failure::from_error(&error))?;
         let signer = self.client.signer(&region, "s3");

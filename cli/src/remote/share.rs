@@ -22,11 +22,10 @@ pub(crate) enum ShareCommand {
     /// Create a share link for an object, a folder or uploads; the link is printed only once
     Create(CreateArgs),
     /// List the share links that have not expired or been revoked
-    #[command(visible_alias = "ls")]
     List,
     /// Revoke a share link
-    #[command(visible_alias = "delete")]
-    Revoke {
+    #[command(alias = "revoke")]
+    Delete {
         /// Share ID
         #[arg(value_parser = ShareId::from_path)]
         id: ShareId,
@@ -70,7 +69,7 @@ impl Run for ShareCommand {
         match self {
             Self::Create(args) => create(session, args),
             Self::List => list(session),
-            Self::Revoke { id, confirmation } => {
+            Self::Delete { id, confirmation } => {
                 confirmation.ask(&format!("Revoke share link {id}?"))?;
                 session.call(&id, &RevokeShare {})?;
                 session.report(&json!({ "revoked": id }), &format!("Revoked share link {id}."))

@@ -8,12 +8,13 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use coffer_mgmt_api::CreateSignInLink;
+use coffer_server::backup::TargetKey;
 use coffer_server::config::Settings;
 use coffer_server::failure::Failure;
 use coffer_server::host::shell::quoted;
 
 use super::call_error::CallError;
-use super::{credentials, local_client, runtime};
+use super::{RemoteArgs, credentials, local_client, runtime};
 use crate::output::print;
 
 /// Runs the command. Only the link goes to standard output, so that
@@ -21,7 +22,7 @@ use crate::output::print;
 pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
     let key =
         credentials::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
-    let client = local_client(settings, drive, key, ca)?;
+    let client = local_client(settings, drive, TargetKey { key, session_token: None }, ca)?;
     let asked = client.call(&runtime()?, &(), &CreateSignInLink {});
     let link = asked.map_err(|error| match error {
         // Its own advice is for commands that can be given the URL.
@@ -31,7 +32,16 @@ pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Re
         )),
         other => other.into(),
     })?;
+    print_link(link.url.expose())
+}
+
+/// The same for a server that connection options name.
+pub(crate) fn signin_at(server: &RemoteArgs) -> Result<(), Failure> {
+    print_link(server.call(&CreateSignInLink {})?.url.expose())
+}
+
+fn print_link(url: &str) -> Result<(), Failure> {
     // If nobody can read it, the link is still worth printing.
     let _ = writeln!(io::stderr(), "One-time sign-in link, valid for 15 minutes:");
-    print(&format!("{}\n", link.url.expose()))
+    print(&format!("{url}\n"))
 }

@@ -97,7 +97,9 @@ fn alerts(need: Need) -> Vec<String> {
             ];
             let is_partial = count > found.len() as u64;
             lines.extend(found);
-            lines.extend(is_partial.then(|| "and more: `coffer unreadable` lists all".to_owned()));
+            lines.extend(
+                is_partial.then(|| "and more: `coffer object unreadable` lists all".to_owned()),
+            );
             return lines;
         }
         Need::Policies { mut found, count } => {
@@ -109,7 +111,7 @@ fn alerts(need: Need) -> Vec<String> {
         }
         Need::DriveFull { percent } => format!("storage is {percent} % full"),
         Need::NotEncrypted => "this connection is not encrypted: set up TLS".to_owned(),
-        Need::OneCopy => "one drive and no backup: run `coffer backup TARGET`".to_owned(),
+        Need::OneCopy => "one drive and no backup: run `coffer backup create TARGET`".to_owned(),
         Need::KeysUnused { keys } => {
             format!("{} unused for 90 days", count(keys.len() as u64, "access key"))
         }

@@ -1,6 +1,7 @@
 //! Work on many objects by the command itself: counting, progress, and what happens when one fails
 //! or already exists.
 
+use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -72,8 +73,19 @@ impl Totals {
     }
 
     pub(super) fn summary_of(&self, verb: &str, noun: &str) -> String {
-        let mut parts =
-            vec![format!("{verb} {} ({})", count(self.objects, noun), bytes(self.bytes))];
+        self.with_exceptions(self.transferred(verb, noun))
+    }
+
+    pub(super) fn sentence(&self, verb: &str, destination: &dyn Display) -> String {
+        self.with_exceptions(format!("{} to {destination}", self.transferred(verb, "object"))) + "."
+    }
+
+    fn transferred(&self, verb: &str, noun: &str) -> String {
+        format!("{verb} {} ({})", count(self.objects, noun), bytes(self.bytes))
+    }
+
+    fn with_exceptions(&self, transferred: String) -> String {
+        let mut parts = vec![transferred];
         parts.extend((self.skipped > 0).then(|| format!("{} skipped", self.skipped)));
         parts.extend((self.failed > 0).then(|| format!("{} failed", self.failed)));
         parts.join(", ")
@@ -162,7 +174,7 @@ impl Transfer {
         };
         state.totals.failed += 1;
         state.line.clear();
-        note(&format!("error: {}: {reason}", escape(name)));
+        note(&format!("coffer: {}: {reason}", escape(name)));
         Ok(())
     }
 

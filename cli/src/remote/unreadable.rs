@@ -1,4 +1,4 @@
-//! `coffer unreadable`: all versions that a running store knows to be unreadable.
+//! `coffer object unreadable`: all versions that a running store knows to be unreadable.
 
 use std::thread;
 
@@ -8,24 +8,21 @@ use coffer_server::units::{bytes, count};
 
 use super::call_error::CallError;
 use super::session::Session;
-use super::status::StatusArgs;
 use crate::progress::{POLL_INTERVAL, ProgressLine};
 use crate::table::table;
 
 /// Runs the command.
-pub(crate) fn unreadable(args: StatusArgs) -> Result<(), Failure> {
-    Session::run(args.server, args.json, |session| {
-        let all = list_all(session)?;
-        session.print(&all, || describe(&all))?;
-        if all.objects.is_empty() {
-            return Ok(());
-        }
-        Err(Failure::found(format!(
-            "{} cannot be read: bring back missing nodes and drives, run `coffer restore SOURCE \
+pub(crate) fn unreadable(session: &Session) -> Result<(), Failure> {
+    let all = list_all(session)?;
+    session.print(&all, || describe(&all))?;
+    if all.objects.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::found(format!(
+        "{} cannot be read: bring back missing nodes and drives, run `coffer restore SOURCE \
              --bucket NAME --replace-unreadable`, or delete them",
-            count(all.objects.len() as u64, "version")
-        )))
-    })
+        count(all.objects.len() as u64, "version")
+    )))
 }
 
 fn list_all(session: &Session) -> Result<UnreadableObjects, CallError> {

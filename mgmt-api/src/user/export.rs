@@ -10,16 +10,19 @@ use coffer_types::{GroupName, PolicyName, UserName};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::{ChangeUser, CreateUser};
+
 /// Exports the account's users, groups and policies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ExportIam {}
 
-/// Users, groups and policies. Passwords and access keys are not included.
+/// Users, groups and policies. Passwords and access keys are not included. Unknown fields are
+/// rejected, so that an import drops nothing silently.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct IamExport {
     /// The account's own policies, without the built-in ones.
     pub policies: Vec<ExportedPolicy>,
@@ -32,7 +35,7 @@ pub struct IamExport {
 /// A policy in an export.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExportedPolicy {
     /// The policy name.
     pub name: PolicyName,
@@ -43,7 +46,7 @@ pub struct ExportedPolicy {
 /// A group in an export.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExportedGroup {
     /// The group name.
     pub name: GroupName,
@@ -54,7 +57,7 @@ pub struct ExportedGroup {
 /// A user in an export.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "camelCase")]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExportedUser {
     /// The user name.
     pub name: UserName,
@@ -64,6 +67,20 @@ pub struct ExportedUser {
     pub groups: Vec<GroupName>,
     /// The directly attached policies.
     pub policies: Vec<PolicyName>,
+}
+
+impl ExportedUser {
+    /// The request that creates the user.
+    pub fn creation(&self) -> CreateUser {
+        let Self { name, groups, policies, .. } = self.clone();
+        CreateUser { groups, policies, ..CreateUser::named(name) }
+    }
+
+    /// The request that follows for a disabled user, who has no credentials in between.
+    pub fn deactivation(&self) -> Option<ChangeUser> {
+        let Self { active, groups, policies, .. } = self.clone();
+        (!active).then_some(ChangeUser { active, groups, policies, grants: None, seen: None })
+    }
 }
 
 /// A name that already means something else on the target, so that imported users would get other

@@ -31,6 +31,8 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
     Ok(Me {
         name,
         kind,
+        user: api.access.user_of(principal).map(|user| user.name.to_string()),
+        role: principal.role().map(|role| role.name.to_string()),
         has_totp: principal.user().is_some_and(|user| user.has_totp()),
         provider: principal.user().and_then(|user| Some(user.external.as_ref()?.provider.clone())),
         account: account.name.clone(),

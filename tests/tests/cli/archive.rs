@@ -207,8 +207,13 @@ fn damaged_objects_do_not_stop_a_download_and_are_repaired_by_an_import() {
 
     let shell = site.root();
     let rescue = shell.pipe("object download docs rescued", b"", 1);
-    assert_eq!(rescue.text(), "Downloaded 1 object (6 B), 2 failed.\n", "{}", rescue.stderr);
-    assert!(rescue.stderr.contains("error: a-large: "), "{}", rescue.stderr);
+    assert_eq!(
+        rescue.text(),
+        "Downloaded 1 object (6 B) to rescued, 2 failed.\n",
+        "{}",
+        rescue.stderr
+    );
+    assert!(rescue.stderr.contains("coffer: a-large: "), "{}", rescue.stderr);
     assert_eq!(std::fs::read_dir(site.path("rescued")).expect("read").count(), 1);
 
     shell.fails("bucket import docs good.tar", 1, "a-large: already exists, but cannot be read");

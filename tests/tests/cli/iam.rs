@@ -193,3 +193,40 @@ fn bucket_settings_are_shown_and_changed() {
     assert_eq!(admin.json("bucket delete logs --yes")["deleted"], "logs");
     site.server.stop();
 }
+
+#[test]
+fn users_move_to_another_server_whole_or_not_at_all() {
+    let (old, new) = (Site::start(), Site::start());
+    old.root().run("group create readers --policy readonly");
+    old.root().run("user create editor --group readers --write team");
+    old.root().run("user disable editor");
+    let export = old.root().run("user export");
+
+    let root = new.root();
+    new.write("users.json", &export);
+    new.write("more.json", export.replace(r#""active""#, r#""password":"x","active""#));
+    root.fails("user import more.json", 2, "unknown field `password`");
+    assert_eq!(root.json("user import users.json --dry-run")["groups"], 1);
+    assert_eq!(root.json("user import users.json")["users"], 1);
+    assert_eq!(root.json("user import users.json")["skipped"], 1);
+    assert_eq!(root.run("user export"), export);
+}
+
+#[test]
+fn a_grant_can_withhold_sharing() {
+    let site = Site::start();
+    let root = site.root();
+    root.run("bucket create team");
+    site.put("/team/pay/a", b"private");
+    site.put("/team/open", b"public");
+    let user = site.with_key(&root.json("user create reader --read team --with-key")["key"]);
+    assert!(user.run("object presign team/pay/a --expires 1h").contains("X-Amz-Expires=3600"));
+
+    let shown = root.run("user grant reader --read team/pay --no-share");
+    assert!(shown.contains("team (read, share), team/pay/ (read)"), "{shown}");
+    for line in ["share create team/pay/a", "share create team/pay/", "object presign team/pay/a"] {
+        user.fails(line, 1, "coffer:CreateShare");
+    }
+    assert_eq!(user.run("object cat team/pay/a"), "private");
+    user.run("share create team/open");
+}

@@ -1,6 +1,7 @@
 //! The commands for users, groups, policies, keys, buckets, objects, shares and jobs.
 
 mod archive;
+mod connections;
 mod iam;
 mod interrupt;
 mod objects;
@@ -82,6 +83,7 @@ impl Shell<'_> {
         let mut command = coffer();
         command.args(line.split(' ')).current_dir(self.site.directory.path());
         command.env("COFFER_ENDPOINT", format!("http://{}", self.site.server.management));
+        command.env("XDG_CONFIG_HOME", self.site.path("config"));
         command.env("COFFER_ACCESS_KEY", &self.keys.access);
         command.env("COFFER_SECRET_KEY", &self.keys.secret);
         command

@@ -31,7 +31,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     assert_eq!(fetch().text(), "all is well");
 
     user.fails("object delete team/reports/", 2, "--yes");
-    user.fails("object delete team/ --yes", 2, "coffer empty team");
+    user.fails("object delete team/ --yes", 2, "coffer bucket empty team");
     user.fails("object delete team/reports --yes", 1, "write team/reports/");
     user.pipe("object delete team/reports/ --all-versions --yes", b"", 1);
     assert_eq!(user.keys_in("team"), keys, "write access cannot delete versions");

@@ -3,27 +3,57 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use coffer_tests::{coffer, run_for_output};
+use coffer_tests::{Output, coffer, run_for_output};
 
-use crate::interface::{TIMEOUT, assert_kept, assert_listed};
+use crate::interface::{TIMEOUT, assert_kept, assert_listed, released};
 
 #[test]
 fn commands_and_flags_are_kept() {
     let mut current = BTreeSet::new();
-    list_command("coffer", &mut current);
+    list_command("coffer", "", &mut current);
+    // These also work without a verb, and an argument selects that form.
+    list_command("coffer audit", " --limit 1", &mut current);
+    list_command("coffer backup", " ./target", &mut current);
     let invented = ["coffer serve --port VALUE", "coffer serve --accept-loss VALUE", "coffer stop"];
+    for line in released("commands.txt").iter().map(String::as_str).chain(invented) {
+        if !current.contains(line) {
+            add_if_hidden(line, &mut current);
+        }
+    }
     assert_listed("commands.txt", &invented, &current);
 }
 
+fn help_of(line: &str) -> Output {
+    run_for_output(coffer().args(line.split(' ').skip(1)).arg("-h"), TIMEOUT)
+}
+
+/// The help does not show old spellings, so they are tried.
+fn add_if_hidden(line: &str, lines: &mut BTreeSet<String>) {
+    if let Some(flag) = line.strip_suffix(" VALUE") {
+        lines.extend(help_of(flag).text.contains("a value is required").then(|| line.to_owned()));
+    } else if help_of(line).code == Some(0) {
+        if line.rsplit(' ').next().is_some_and(|last| last.starts_with("--")) {
+            lines.insert(line.to_owned());
+        } else if !line.contains(" -") && !line.contains(" argument ") {
+            list_command(line, "", lines);
+        }
+    }
+}
+
 /// Adds what the help of a command and of its subcommands shows, visible aliases included.
-fn list_command(command: &str, lines: &mut BTreeSet<String>) {
-    let help = run_for_output(coffer().args(command.split(' ').skip(1)).arg("-h"), TIMEOUT);
+fn list_command(command: &str, arguments: &str, lines: &mut BTreeSet<String>) {
+    let help = help_of(&format!("{command}{arguments}"));
     assert_eq!(help.code, Some(0), "{command}: {}", help.text);
     lines.insert(command.to_owned());
-    for entry in entries(&help.text, "Commands:") {
+    let headings = help.text.lines().filter(|line| {
+        line.ends_with(':')
+            && !line.starts_with(' ')
+            && !["Arguments:", "Options:", "Examples:"].contains(line)
+    });
+    for entry in headings.flat_map(|heading| entries(&help.text, heading)) {
         let names = entry.split(' ').take(1).chain(aliases(&entry));
         for name in names.filter(|name| *name != "help") {
-            list_command(&format!("{command} {name}"), lines);
+            list_command(&format!("{command} {name}"), "", lines);
         }
     }
     for (position, entry) in (1..).zip(entries(&help.text, "Arguments:")) {

@@ -14,7 +14,8 @@ use super::{BucketArg, settings};
 use crate::prompt::Confirmation;
 use crate::remote::session::{Run, Session};
 
-const IRREVERSIBLE: &str = "Object lock can never be disabled, and `coffer empty` no longer works.";
+const IRREVERSIBLE: &str =
+    "Object lock can never be disabled, and `coffer bucket empty` no longer works.";
 
 #[derive(Subcommand)]
 pub(crate) enum LockCommand {

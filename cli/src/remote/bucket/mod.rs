@@ -37,6 +37,7 @@ use self::quota::QuotaArgs;
 use self::tags::TagsCommand;
 use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
+use super::empty::{EmptyArgs, empty};
 use super::iam::key::all_keys;
 use super::session::{Run, Session, warn_all};
 use crate::output::warn;
@@ -46,19 +47,21 @@ use crate::table::{details, joined, optional, table, yes_or_no};
 #[derive(Subcommand)]
 pub(crate) enum BucketCommand {
     /// List the buckets that you can access
-    #[command(visible_alias = "ls")]
     List,
     /// Show a bucket's size, versioning and access
     Show(BucketArg),
     /// Create a bucket, optionally with an access key that is limited to it
     Create(CreateArgs),
-    /// Delete an empty bucket; `coffer empty` deletes its contents
+    /// Delete an empty bucket; `coffer bucket empty` deletes its contents
     Delete {
         #[command(flatten)]
         bucket: BucketArg,
         #[command(flatten)]
         confirmation: Confirmation,
     },
+    /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
+    /// prefix
+    Empty(EmptyArgs),
     /// Enable or suspend versioning
     Versioning {
         /// What to do
@@ -143,6 +146,7 @@ impl Run for BucketCommand {
                 let sentence = format!("{} versioning for bucket {name}.", versioning(state));
                 session.report(&json!({ "name": name, "versioning": state }), &sentence)
             }
+            Self::Empty(args) => empty(session, &args),
             Self::Policy(args) => args.run(session),
             Self::Quota(args) => args.run(session),
             Self::PublicAccess(command) => command.run(session),

@@ -17,7 +17,6 @@ use crate::table::{details, joined, table};
 #[derive(Subcommand)]
 pub(crate) enum GroupCommand {
     /// List groups
-    #[command(visible_alias = "ls")]
     List,
     /// Show a group's policies and members
     Show(GroupArg),

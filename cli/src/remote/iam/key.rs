@@ -27,7 +27,6 @@ use crate::values::{expiry, now};
 #[derive(Subcommand)]
 pub(crate) enum KeyCommand {
     /// List access keys
-    #[command(visible_alias = "ls")]
     List {
         /// Only the keys of this user
         #[arg(long, value_parser = UserName::parse)]
@@ -45,7 +44,8 @@ pub(crate) enum KeyCommand {
         options: KeyOptions,
     },
     /// Change the description or expiry of an access key, or replace its restrictions
-    Update {
+    #[command(alias = "update")]
+    Set {
         #[command(flatten)]
         key: KeyArg,
         #[command(flatten)]
@@ -94,7 +94,7 @@ pub(crate) struct KeyOptions {
     #[command(flatten)]
     grants: GrantArgs,
     /// JSON file with a policy that restricts the key; - reads standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["read", "write"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["read", "write", "no_share"])]
     policy_file: Option<PathBuf>,
 }
 
@@ -121,7 +121,7 @@ impl Run for KeyCommand {
                 let key = session.call(&(), &request)?;
                 printer.print(&key, &key, &format!("Created access key {}.", key.access_key))
             }
-            Self::Update { key: KeyArg { id }, options, never_expires } => {
+            Self::Set { key: KeyArg { id }, options, never_expires } => {
                 let old = unchanged(find(session, id)?);
                 let request = ChangeAccessKey {
                     policy: options.policy(session)?.or(old.policy),
@@ -147,7 +147,7 @@ impl Run for KeyCommand {
                 if rotated.expires_at == Some(rotated.old_key_expires_at) {
                     warn(&format!(
                         "the new key expires together with the old one, whose expiry it inherits; \
-                         change that with `coffer key update {new}` and --expires or --never-expires"
+                         change that with `coffer key set {new}` and --expires or --never-expires"
                     ));
                 }
                 printer.print(&rotated.key, &rotated, &sentence)

@@ -10,6 +10,7 @@ pub(super) mod new_key;
 mod policy;
 mod role;
 mod token;
+mod transfer;
 mod user;
 
 pub(crate) use self::group::GroupCommand;

@@ -1,14 +1,15 @@
-//! Prints a new access key, whose secret cannot be retrieved again.
+//! Prints a new access key, whose secret cannot be retrieved again, or the key in use.
 
-use coffer_mgmt_api::{Hidden, NewAccessKey, TemporaryCredentials};
+use coffer_access::Secret;
+use coffer_mgmt_api::{NewAccessKey, TemporaryCredentials};
 use coffer_server::config::{ACCESS_VARIABLE, ENDPOINT_VARIABLE, SECRET_VARIABLE};
 use coffer_server::failure::Failure;
 use coffer_server::host::shell::quoted;
 use coffer_server::units::date_time;
-use coffer_types::AccessKeyId;
 use serde::Serialize;
 
-use crate::output::{json, note, print_secret};
+use crate::output::{json, note, print, print_secret};
+use crate::remote::RemoteArgs;
 use crate::remote::session::{S3Location, Session, warn_all};
 use crate::terminal::lines;
 
@@ -37,7 +38,10 @@ impl<'a> KeyPrinter<'a> {
             return print_secret(&json(result), &subject);
         }
         note(&format!("{sentence} Save the secret key now: it cannot be shown again."));
-        print_secret(&lines(&self.shell_commands(&key.access_key, &key.secret_key)), &subject)
+        print_secret(
+            &lines(&self.shell_commands(key.access_key.as_str(), key.secret_key.expose(), None)),
+            &subject,
+        )
     }
 
     /// The same for a temporary key.
@@ -47,15 +51,15 @@ impl<'a> KeyPrinter<'a> {
             return print_secret(&json(key), &subject);
         }
         note(&format!("The key works until {}.", date_time(key.expires_at)));
-        let commands = self.shell_commands(&key.access_key, &key.secret_key);
-        let token = quoted(key.session_token.expose());
-        print_secret(&lines(&format!("{commands}export AWS_SESSION_TOKEN={token}\n")), &subject)
+        let token = Some(key.session_token.expose());
+        let commands = self.shell_commands(key.access_key.as_str(), key.secret_key.expose(), token);
+        print_secret(&lines(&commands), &subject)
     }
 
-    fn shell_commands(&self, id: &AccessKeyId, secret: &Hidden) -> String {
+    fn shell_commands(&self, id: &str, secret: &str, token: Option<&str>) -> String {
         let variables = [
-            ("AWS_ACCESS_KEY_ID", id.as_str()),
-            ("AWS_SECRET_ACCESS_KEY", secret.expose()),
+            ("AWS_ACCESS_KEY_ID", id),
+            ("AWS_SECRET_ACCESS_KEY", secret),
             ("AWS_ENDPOINT_URL", &self.s3.url.url()),
             ("AWS_REGION", &self.s3.region),
             ("AWS_DEFAULT_REGION", &self.s3.region),
@@ -64,6 +68,20 @@ impl<'a> KeyPrinter<'a> {
         let exports = variables.map(|(name, value)| format!("export {name}={}\n", quoted(value)));
         // These would take precedence over the new key, or invalidate its signatures.
         let unset = format!("unset AWS_SESSION_TOKEN {ACCESS_VARIABLE} {SECRET_VARIABLE}\n");
-        exports.concat() + &unset
+        let token = token.map(|token| format!("export AWS_SESSION_TOKEN={}\n", quoted(token)));
+        exports.concat() + &unset + &token.unwrap_or_default()
     }
+}
+
+/// `coffer env` for a server that connection options name.
+pub(crate) fn print_environment(server: RemoteArgs) -> Result<(), Failure> {
+    Session::run(server, false, |session| {
+        let (key, token) = (session.client().key(), session.client().session_token());
+        let commands = KeyPrinter::new(session)?.shell_commands(
+            &key.access_key,
+            key.secret.expose(),
+            token.map(Secret::expose),
+        );
+        print(&lines(&commands))
+    })
 }

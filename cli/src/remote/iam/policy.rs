@@ -22,7 +22,6 @@ use crate::terminal::lines;
 #[derive(Subcommand)]
 pub(crate) enum PolicyCommand {
     /// List built-in and custom policies
-    #[command(visible_alias = "ls")]
     List,
     /// Show a policy and where it is attached
     Show {
@@ -35,7 +34,8 @@ pub(crate) enum PolicyCommand {
     /// Create a policy from a JSON file, or from --read and --write
     Create(DocumentArgs),
     /// Replace the document of a policy
-    Update {
+    #[command(alias = "update")]
+    Set {
         #[command(flatten)]
         document: DocumentArgs,
         /// Fail if the policy has changed since `coffer policy show` printed this revision
@@ -78,7 +78,7 @@ pub(crate) struct DocumentArgs {
     #[command(flatten)]
     policy: PolicyArg,
     /// JSON file with the policy document; - reads standard input
-    #[arg(long, conflicts_with_all = ["read", "write"])]
+    #[arg(long, conflicts_with_all = ["read", "write", "no_share"])]
     file: Option<PathBuf>,
     #[command(flatten)]
     grants: GrantArgs,
@@ -127,7 +127,7 @@ impl Run for PolicyCommand {
                 let request = CreatePolicy { text: args.text(session)?, name: args.policy.name };
                 report_saved(session, &session.call(&(), &request)?, "Created")
             }
-            Self::Update { document, if_revision } => {
+            Self::Set { document, if_revision } => {
                 let seen = if_revision.map(Timestamp::from_millis);
                 let request = ChangePolicy { text: document.text(session)?, seen };
                 report_saved(session, &session.call(&document.policy.name, &request)?, "Updated")

@@ -25,7 +25,6 @@ use crate::terminal::lines;
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {
     /// List roles
-    #[command(visible_alias = "ls")]
     List,
     /// Show a role's policies and its trust policy
     Show(RoleArg),
@@ -38,7 +37,8 @@ pub(crate) enum RoleCommand {
         policy: Vec<PolicyName>,
     },
     /// Change a role; the --trust flags replace its trust policy
-    Update(RoleSettings),
+    #[command(alias = "update")]
+    Set(RoleSettings),
     /// Get a temporary access key that acts as a role
     Assume(AssumeArgs),
     /// End all current sessions of a role
@@ -102,7 +102,7 @@ pub(crate) struct AssumeArgs {
     #[arg(long, value_name = "ID")]
     external_id: Option<String>,
     /// JSON file with a policy that narrows the session; - reads standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["read", "write"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["read", "write", "no_share"])]
     policy_file: Option<PathBuf>,
     #[command(flatten)]
     grants: GrantArgs,
@@ -128,7 +128,7 @@ impl Run for RoleCommand {
                 warn_all(&role.warnings);
                 session.report(&role, &format!("Created role {}.", role.arn))
             }
-            Self::Update(settings) => {
+            Self::Set(settings) => {
                 show(session, &session.call(&settings.role.name, &settings.to_change(session)?)?)
             }
             Self::Assume(args) => args.run(session),

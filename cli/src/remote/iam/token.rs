@@ -24,12 +24,12 @@ use crate::values::expiry;
 #[derive(Subcommand)]
 pub(crate) enum TokenCommand {
     /// List bearer tokens
-    #[command(visible_alias = "ls")]
     List,
     /// Create a bearer token that acts for you, and ends with your access key
     Create(CreateArgs),
     /// Revoke a bearer token
-    Revoke {
+    #[command(alias = "revoke")]
+    Delete {
         /// Token ID, as `coffer token list` shows it
         #[arg(value_parser = AccessKeyId::parse)]
         id: AccessKeyId,
@@ -70,7 +70,7 @@ impl Run for TokenCommand {
         match self {
             Self::List => list(session),
             Self::Create(args) => create(session, args),
-            Self::Revoke { id } => {
+            Self::Delete { id } => {
                 session.call(&id, &RevokeToken {})?;
                 session.report(&json!({ "revoked": id }), &format!("Revoked token {id}."))
             }

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
+use super::transfer::{ImportArgs, export};
 use super::{enabled_or_disabled, last_used};
 use crate::output::note;
 use crate::prompt::{Confirmation, PasswordArgs};
@@ -22,7 +23,6 @@ use crate::values::ObjectPath;
 #[derive(Subcommand)]
 pub(crate) enum UserCommand {
     /// List users
-    #[command(visible_alias = "ls")]
     List {
         /// Only members of this group
         #[arg(long, value_parser = GroupName::parse)]
@@ -68,6 +68,10 @@ pub(crate) enum UserCommand {
         #[arg(value_name = "BUCKET[/PREFIX]")]
         path: ObjectPath,
     },
+    /// Print all users, groups and policies as JSON, without passwords and access keys
+    Export,
+    /// Create the users, groups and policies of an export that do not exist yet
+    Import(ImportArgs),
 }
 
 #[derive(Args)]
@@ -101,6 +105,8 @@ impl Run for UserCommand {
         match self {
             Self::List { group } => list(session, group),
             Self::Show(UserArg { name }) => show(session, &session.call(&name, &GetUser {})?),
+            Self::Export => export(session),
+            Self::Import(args) => args.run(session),
             Self::Create(args) => create(session, args),
             Self::Delete { user: UserArg { name }, confirmation } => {
                 if confirmation.is_needed() {
@@ -272,7 +278,7 @@ fn change_grants(
     if let (None, Some(policy)) = (&user.grants, &user.grants_policy) {
         return Err(Failure::failed(format!(
             "policy {policy} was edited directly, or you may not read it: change it with `coffer \
-             policy update`"
+             policy set`"
         )));
     }
     let mut grants = user.grants.clone().unwrap_or_default();

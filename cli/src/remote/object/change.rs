@@ -190,7 +190,7 @@ impl DeleteArgs {
         // `BUCKET/$FOLDER` with an unset variable must not delete everything.
         if path.key.is_empty() {
             return Err(Failure::usage(format!(
-                "name an object or a folder; to delete everything, run `coffer empty {}`",
+                "name an object or a folder; to delete everything, run `coffer bucket empty {}`",
                 path.bucket
             )));
         }

@@ -1,4 +1,4 @@
-//! `coffer object download`.
+//! `coffer object download` and `cat`.
 //!
 //! Invariant: a key never leads outside the destination directory, neither with `..` nor through a
 //! symbolic link that is already there.
@@ -36,6 +36,29 @@ pub(crate) struct DownloadArgs {
     s3: S3Args,
 }
 
+#[derive(Args)]
+pub(crate) struct CatArgs {
+    /// Object
+    #[arg(value_name = "BUCKET/KEY")]
+    source: ObjectPath,
+    /// Version to read [default: the current version]
+    #[arg(long, value_name = "ID")]
+    version_id: Option<String>,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+impl CatArgs {
+    pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
+        if self.source.is_folder() {
+            let advice = "is a folder: use `coffer object list` or `coffer object download`";
+            return Err(Failure::usage(format!("{} {advice}", self.source)));
+        }
+        let s3 = session.s3(&self.s3)?;
+        copy_to_stdout(get(session, &s3, &self.source, self.version_id.as_deref())?)
+    }
+}
+
 impl DownloadArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
         self.recursive.check(&self.source)?;
@@ -45,40 +68,30 @@ impl DownloadArgs {
         }
         let s3 = session.s3(&self.s3)?;
         if to_stdout {
-            return copy_to_stdout(self.get_single(session, &s3)?);
+            return copy_to_stdout(get(session, &s3, &self.source, self.version_id.as_deref())?);
         }
         session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Downloaded", self.conflicts);
+        let mut destination = self.destination.clone();
         let result = if self.source.is_folder() {
             for_each_parallel(s3.list(&self.source.bucket, &self.source.key), |key| {
                 let key = key?;
                 transfer.record(key.as_str(), self.download_into_directory(&s3, &key, &transfer))
             })
         } else {
-            let response = self.get_single(session, &s3)?;
-            let saved = self.single_path().and_then(|path| save(|| Ok(response), &path, &transfer));
+            let response = get(session, &s3, &self.source, self.version_id.as_deref())?;
+            let saved = self.single_path().and_then(|path| {
+                destination = path;
+                save(|| Ok(response), &destination, &transfer)
+            });
             transfer.record(&self.source.key, saved)
         };
         let totals = transfer.finish(result)?;
         if totals.is_empty() {
             return Err(no_match(&self.source));
         }
-        session.report(&totals, &format!("{}.", totals.summary("Downloaded")))?;
+        session.report(&totals, &totals.sentence("Downloaded", &destination.display()))?;
         totals.check()
-    }
-
-    fn get_single<'a>(
-        &self,
-        session: &Session,
-        s3: &'a S3Client,
-    ) -> Result<S3Response<'a>, Failure> {
-        match s3.get(&self.source.bucket, &self.source.object_key()?, self.version_id.as_deref()) {
-            Err(error) if error.has_code("NoSuchKey") => Err(no_match(&self.source)),
-            Err(error) if error.has_code("AccessDenied") => {
-                Err(session.denied(&self.source, &error))
-            }
-            other => Ok(other?),
-        }
     }
 
     fn single_path(&self) -> Result<PathBuf, NotTransferred> {
@@ -106,6 +119,19 @@ impl DownloadArgs {
         }
         create_directories(&self.destination, &segments(relative)?)?;
         Ok(0)
+    }
+}
+
+fn get<'a>(
+    session: &Session,
+    s3: &'a S3Client,
+    source: &ObjectPath,
+    version_id: Option<&str>,
+) -> Result<S3Response<'a>, Failure> {
+    match s3.get(&source.bucket, &source.object_key()?, version_id) {
+        Err(error) if error.has_code("NoSuchKey") => Err(no_match(source)),
+        Err(error) if error.has_code("AccessDenied") => Err(session.denied(source, &error)),
+        other => Ok(other?),
     }
 }
 

@@ -4,6 +4,7 @@ mod attributes;
 mod change;
 mod download;
 mod list;
+mod presign;
 mod upload;
 
 use clap::{Args, Subcommand};
@@ -11,16 +12,18 @@ use coffer_server::failure::Failure;
 
 use self::attributes::{AclCommand, HoldArgs, RetentionCommand, TagsCommand};
 use self::change::{CopyArgs, DeleteArgs, MoveArgs, RestoreArgs};
-use self::download::DownloadArgs;
+use self::download::{CatArgs, DownloadArgs};
 use self::list::ListArgs;
+use self::presign::PresignArgs;
 use self::upload::UploadArgs;
 use super::session::{Run, Session};
+use super::unreadable::unreadable;
 use crate::values::ObjectPath;
 
 #[derive(Subcommand)]
 pub(crate) enum ObjectCommand {
     /// List or search the objects in a bucket or folder; --json prints one line per entry
-    #[command(visible_aliases = ["ls", "search"])]
+    #[command(visible_alias = "search")]
     List(ListArgs),
     /// Show the properties and metadata of an object
     Show {
@@ -41,6 +44,10 @@ pub(crate) enum ObjectCommand {
     Upload(UploadArgs),
     /// Download an object, or the contents of a folder
     Download(DownloadArgs),
+    /// Write an object to standard output
+    Cat(CatArgs),
+    /// Print a URL that downloads an object without credentials, signed with your access key
+    Presign(PresignArgs),
     /// Copy an object, or the contents of a folder, on the server
     #[command(visible_alias = "cp")]
     Copy(CopyArgs),
@@ -48,7 +55,6 @@ pub(crate) enum ObjectCommand {
     #[command(visible_alias = "mv")]
     Move(MoveArgs),
     /// Delete an object or a folder; with versioning enabled, it can be restored
-    #[command(visible_alias = "rm")]
     Delete(DeleteArgs),
     /// Restore deleted objects, or the versions that were current at an earlier time
     Restore(RestoreArgs),
@@ -63,6 +69,8 @@ pub(crate) enum ObjectCommand {
     Retention(RetentionCommand),
     /// Place or lift a legal hold, which protects a version for as long as it is on
     Hold(HoldArgs),
+    /// List the object versions that are known to be unreadable; exit code 3 if there are any
+    Unreadable,
 }
 
 impl Run for ObjectCommand {
@@ -73,6 +81,9 @@ impl Run for ObjectCommand {
             Self::Versions { path } => list::versions(session, &path),
             Self::Upload(args) => args.run(session),
             Self::Download(args) => args.run(session),
+            Self::Cat(args) => args.run(session),
+            Self::Presign(args) => args.run(session),
+            Self::Unreadable => unreadable(session),
             Self::Copy(args) => args.run(session),
             Self::Move(args) => args.run(session),
             Self::Delete(args) => args.run(session),

@@ -70,7 +70,11 @@ impl UploadArgs {
             }),
         };
         let totals = transfer.finish(result)?;
-        session.report(&totals, &format!("{}.", totals.summary("Uploaded")))?;
+        let destination = match &self.sources[..] {
+            [source] if source.is_dir() => self.destination.as_folder(),
+            _ => self.destination.clone(),
+        };
+        session.report(&totals, &totals.sentence("Uploaded", &destination))?;
         totals.check()
     }
 

@@ -14,9 +14,10 @@ use zeroize::Zeroizing;
 
 use super::Outcome;
 use super::api::{Api, ApiError, RepositoryUrl};
-use super::profile::{self, LOGINS_FILE, Login, Logins};
+use super::logins::{LOGINS_FILE, Login, Logins};
 use crate::output;
 use crate::prompt::read_secret;
+use crate::user_config;
 
 #[derive(Args)]
 pub(super) struct LoginArgs {
@@ -38,7 +39,7 @@ pub(super) struct LoginArgs {
 
 impl LoginArgs {
     pub(super) fn run(&self, ca: Option<&Path>) -> Result<Outcome, Failure> {
-        let file = profile::path(LOGINS_FILE)?;
+        let file = user_config::path(LOGINS_FILE)?;
         let mut api = Api::new(RepositoryUrl::parse(&self.url)?, ca)?;
         let token = if let Some(user) = &self.user {
             let password = secret(self.password_file.as_deref(), "password")?;

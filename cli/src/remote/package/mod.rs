@@ -4,8 +4,8 @@
 mod api;
 mod git_ignored;
 mod login;
+mod logins;
 mod pack;
-mod profile;
 mod publish;
 mod secrets;
 mod signing;

@@ -15,13 +15,15 @@ use serde_json::{Value, json};
 
 use super::Outcome;
 use super::api::{Api, ApiError};
+use super::logins::{LOGINS_FILE, Logins};
 use super::pack::{Packed, Project};
-use super::profile::{self, LOGINS_FILE, Logins};
 use super::signing::{KEY_FILE, KeyArgs};
 use crate::output;
 use crate::prompt::{read_input, read_secret};
 use crate::remote::new_file::{NewFile, WriteError};
+use crate::remote::profiles::PROFILES_FILE;
 use crate::terminal::one_line;
+use crate::user_config;
 
 #[derive(Args)]
 pub(super) struct PublishArgs {
@@ -158,7 +160,8 @@ impl PublishArgs {
     }
 
     fn project(&self) -> Project<'_> {
-        let stored = [LOGINS_FILE, KEY_FILE].map(|name| profile::path(name).ok());
+        let stored =
+            [LOGINS_FILE, PROFILES_FILE, KEY_FILE].map(|name| user_config::path(name).ok());
         let named = [self.token_file.clone(), self.signing.key.clone()];
         let outputs =
             self.output.iter().flat_map(|it| [it.clone(), it.with_added_extension("sig")]);

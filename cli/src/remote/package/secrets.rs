@@ -1,6 +1,6 @@
 //! Recognizes files that usually hold credentials.
 
-use super::profile::LOGINS_FILE;
+use super::logins::LOGINS_FILE;
 
 /// Files and directories.
 const NAMES: [&str; 9] = [

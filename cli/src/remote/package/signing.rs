@@ -11,8 +11,9 @@ use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use zeroize::Zeroizing;
 
-use super::{Outcome, profile};
+use super::Outcome;
 use crate::prompt::{input_name, is_standard_stream, read_input};
+use crate::user_config;
 
 pub(super) const KEY_FILE: &str = "signing-key.pem";
 /// The DER bytes before the 32-byte seed (RFC 8410, section 7).
@@ -28,7 +29,7 @@ pub(super) struct KeyArgs {
 
 impl KeyArgs {
     fn path(&self) -> Result<PathBuf, Failure> {
-        self.key.clone().map_or_else(|| profile::path(KEY_FILE), Ok)
+        self.key.clone().map_or_else(|| user_config::path(KEY_FILE), Ok)
     }
 
     pub(super) fn generate(&self) -> Result<Outcome, Failure> {
@@ -49,7 +50,7 @@ impl KeyArgs {
             )),
             _ => Failure::failed(format!("cannot write {name}: {error}")),
         };
-        let staged = profile::stage_private(&path, &Zeroizing::new(pem)).map_err(failed)?;
+        let staged = user_config::stage_private(&path, &Zeroizing::new(pem)).map_err(failed)?;
         staged.persist_noclobber(&path).map_err(|error| failed(error.error))?;
         self.show()
     }

@@ -23,7 +23,8 @@ pub(super) enum CommentCommand {
         reply_to: Option<u64>,
     },
     /// Edit one of your comments
-    Edit {
+    #[command(alias = "edit")]
+    Set {
         #[command(flatten)]
         target: PackageArgs,
         /// Comment number
@@ -72,7 +73,7 @@ impl RegistryArgs {
                 let comment = self.call(name, &request)?;
                 self.print(&comment, || format!("Posted comment {}.\n", comment.id))
             }
-            CommentCommand::Edit { target: PackageArgs { name, package }, id, text } => {
+            CommentCommand::Set { target: PackageArgs { name, package }, id, text } => {
                 let request = EditComment { name: package.clone(), id: *id, text: text.clone() };
                 self.print(&self.call(name, &request)?, || format!("Edited comment {id}.\n"))
             }

@@ -1,4 +1,4 @@
-//! `coffer registry schema describe`: a declarative repository in plain words.
+//! `coffer registry schema show`: a declarative repository in plain words.
 
 use std::fmt::Write;
 

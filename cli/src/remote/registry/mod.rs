@@ -166,7 +166,8 @@ enum Command {
     },
     /// Delete a version or a tag; unless the repository is declarative, it can be restored until
     /// packages.keep_deleted expires
-    Remove(VersionArgs),
+    #[command(alias = "remove")]
+    Unpublish(VersionArgs),
     /// Restore a deleted version, or point a tag back to an earlier manifest
     Restore {
         #[command(flatten)]
@@ -312,7 +313,7 @@ impl RegistryArgs {
             Command::Yank { version, reason, undo } => {
                 self.yank(version, (!undo).then(|| reason.clone()))
             }
-            Command::Remove(version) => self.remove(version),
+            Command::Unpublish(version) => self.remove(version),
             Command::Restore { version, digest } => self.restore(version, digest.clone()),
             Command::Forget { package, version, .. } => self.forget(package, version.as_deref()),
             Command::Usage(args) => self.show_usage(args),

@@ -42,6 +42,7 @@ pub(super) enum SchemaCommand {
     /// Print a repository's schema exactly as it was loaded
     Export(RepositoryArg),
     /// Describe a repository's entities, storage, routes, scopes and state in plain words
+    #[command(name = "show", alias = "describe")]
     Describe(RepositoryArg),
     /// Print the OpenAPI document of a repository's routes
     Openapi(RepositoryArg),
@@ -187,7 +188,7 @@ fn require_valid(report: &SchemaReport, subject: &str) -> Result<(), Failure> {
         output::warn(&line(warning));
     }
     for problem in &report.problems {
-        output::note(&format!("error: {}", line(problem)));
+        output::note(&format!("coffer: {}", line(problem)));
     }
     if report.valid {
         return Ok(());

@@ -1,9 +1,9 @@
 //! Exporting users, groups and policies to a file, and importing such a file.
 
 use coffer_mgmt_api::{
-    ChangeUser, CreateGroup, CreatePolicy, CreateUser, ExportIam, ExportedGroup, ExportedPolicy,
-    ExportedUser, IamExport,
+    CreateGroup, CreatePolicy, ExportIam, ExportedGroup, ExportedPolicy, ExportedUser, IamExport,
 };
+use coffer_types::json_error;
 use js_sys::futures::JsFuture;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -79,8 +79,10 @@ async fn read(file: &File) -> Result<IamExport, Failed> {
         return Err(Failed::told(text::iam_import_too_large(FILE_MAX >> 20)));
     }
     let json = JsFuture::from(file.text()).await.ok().and_then(|json| json.as_string());
-    serde_json::from_str(&json.unwrap_or_default())
-        .map_err(|error| Failed::told(text::iam_import_invalid(error)))
+    let json = json.unwrap_or_default();
+    serde_json::from_str(&json).map_err(|error| {
+        Failed::told(text::iam_import_invalid(json_error::describe(&json, &error)))
+    })
 }
 
 async fn missing(export: IamExport) -> Result<IamExport, Failed> {
@@ -102,20 +104,15 @@ async fn create(plan: IamExport) -> Result<(), Failed> {
         api::call(&(), &create).await.map_err(|failed| stopped(create.name.as_str(), failed))?;
     }
     for user in plan.users {
-        create_user(user.clone()).await.map_err(|failed| stopped(user.name.as_str(), failed))?;
+        create_user(&user).await.map_err(|failed| stopped(user.name.as_str(), failed))?;
     }
     Ok(())
 }
 
-async fn create_user(user: ExportedUser) -> Result<(), Failed> {
-    let ExportedUser { name, active, groups, policies } = user;
-    let create = CreateUser { groups, policies, ..CreateUser::named(name) };
-    api::call(&(), &create).await?;
-    // The user has no credentials yet, so being enabled until now gave no access.
-    if !active {
-        let CreateUser { name, groups, policies, .. } = create;
-        api::call(&name, &ChangeUser { active, groups, policies, grants: None, seen: None })
-            .await?;
+async fn create_user(user: &ExportedUser) -> Result<(), Failed> {
+    api::call(&(), &user.creation()).await?;
+    if let Some(change) = user.deactivation() {
+        api::call(&user.name, &change).await?;
     }
     Ok(())
 }

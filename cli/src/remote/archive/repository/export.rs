@@ -124,7 +124,7 @@ impl<W: Write> Exporter<'_, W> {
             return self.writer.finish();
         }
         Err(Failure::failed(
-            "the repository never stopped changing: pause its publishers, or use `coffer backup`",
+            "the repository never stopped changing: pause its publishers, or use `coffer backup create`",
         ))
     }
 

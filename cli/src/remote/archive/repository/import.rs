@@ -86,7 +86,7 @@ impl RepositoryImportArgs {
         destination.claim(&reader.manifest().sha256)?;
         let resumable = |failure: Failure| {
             Failure::failed(format!(
-                "{failure}. Run the import again to continue, or discard it with `coffer empty \
+                "{failure}. Run the import again to continue, or discard it with `coffer bucket empty \
                  {} --prefix {prefix}`",
                 self.bucket
             ))
@@ -145,7 +145,7 @@ impl RepositoryImportArgs {
         session.call(&(), &request).map_err(|error| {
             Failure::failed(format!(
                 "the objects are imported, but the repository was not created: {error}. Discard \
-                 them with `coffer empty {bucket} --prefix {prefix}` and import again. Or keep them \
+                 them with `coffer bucket empty {bucket} --prefix {prefix}` and import again. Or keep them \
                  with `coffer registry create {name} --format {} --bucket {bucket} --prefix {prefix} \
                  --take-over`, and repeat the exported settings as flags, such as --signatures",
                 exported.format

@@ -1,0 +1,212 @@
+//! The rules that all commands follow: `coffer NOUN VERB`, with global flags in any position.
+//!
+//! A command line is brought into that form before clap parses it, so each command is defined once.
+
+mod guesses;
+mod help;
+#[cfg(test)]
+mod tests;
+
+use std::collections::VecDeque;
+use std::ffi::OsString;
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Command, Error};
+
+use crate::terminal;
+
+/// The flags that select a server and a key. Each takes a value.
+pub(crate) const CONNECTION_FLAGS: [&str; 5] =
+    ["endpoint", "profile", "data-dir", "credentials", "ca"];
+
+/// Released single words, and the commands that they stand for.
+const OLD_SPELLINGS: [(&str, [&str; 2]); 5] = [
+    ("check", ["store", "check"]),
+    ("empty", ["bucket", "empty"]),
+    ("rebuild-index", ["store", "rebuild-index"]),
+    ("reset-store-key", ["store", "reset-key"]),
+    ("unreadable", ["object", "unreadable"]),
+];
+
+/// Adds the short verbs and the overview to the definition of the commands.
+pub(crate) fn complete(root: Command) -> Command {
+    help::with_overview(with_short_verbs(root))
+}
+
+fn with_short_verbs(noun: Command) -> Command {
+    // `registry remove` deletes one version, so `registry rm` must not delete the repository.
+    let has_rm = noun.get_name() != "registry";
+    noun.mut_subcommands(|verb| match verb.get_name() {
+        "list" => verb.visible_alias("ls"),
+        "delete" if has_rm => verb.visible_alias("rm"),
+        "remove" => verb.visible_aliases(["delete", "rm"]),
+        _ => with_short_verbs(verb),
+    })
+}
+
+/// Parses the arguments that follow the program's name.
+pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgMatches, Error> {
+    let line = Line::read(&root, arguments);
+    if let Some(advice) = line.advice(&root) {
+        return Err(Error::raw(ErrorKind::InvalidSubcommand, advice));
+    }
+    let implied = line.implied_verb();
+    let words = line.in_order(implied);
+    let matches = root.try_get_matches_from(words)?;
+    let leaf = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1)).last();
+    let leaf = leaf.unwrap_or(&matches);
+    check_one_server(leaf)?;
+    if implied == Some("create") {
+        check_target_is_no_verb(leaf)?;
+    }
+    if matches!(matches.subcommand_name(), Some("serve" | "signin")) {
+        check_drive_is_no_verb(leaf)?;
+    }
+    Ok(matches)
+}
+
+/// Prints the help, or a usage error with the prefix of all other errors.
+pub(crate) fn report(error: &Error) -> ExitCode {
+    let text = error.to_string();
+    let Some(message) = text.strip_prefix("error: ") else { error.exit() };
+    let _ = writeln!(io::stderr(), "coffer: {}", terminal::lines(message.trim_end()));
+    ExitCode::from(2)
+}
+
+/// A command line, split after the last word that names a command.
+struct Line<'a> {
+    command: &'a Command,
+    path: Vec<&'a str>,
+    /// The global flags up to there.
+    flags: Vec<GlobalFlag>,
+    rest: VecDeque<OsString>,
+}
+
+struct GlobalFlag {
+    name: &'static str,
+    words: Vec<OsString>,
+}
+
+impl<'a> Line<'a> {
+    fn read(root: &'a Command, rest: VecDeque<OsString>) -> Self {
+        let mut line = Self { command: root, path: Vec::new(), flags: Vec::new(), rest };
+        while line.command.has_subcommands()
+            && let Some(word) = line.rest.pop_front()
+        {
+            let old = OLD_SPELLINGS.iter().find(|(old, _)| line.path.is_empty() && word == *old);
+            if let Some(name) = global_flag(&word) {
+                let has_value = name != "json" && !word.as_encoded_bytes().contains(&b'=');
+                let mut words = vec![word];
+                words.extend(line.rest.pop_front_if(|_| has_value));
+                line.flags.retain(|earlier| earlier.name != name);
+                line.flags.push(GlobalFlag { name, words });
+            } else if let Some((_, [noun, verb])) = old {
+                line.rest.push_front(verb.into());
+                line.rest.push_front(noun.into());
+            } else if let Some(command) = line.command.find_subcommand(&word) {
+                line.command = command;
+                line.path.push(command.get_name());
+            } else if word == "help" && line.rest.iter().all(|word| word != "--") {
+                // As a flag, it also finds the old spellings.
+                line.rest.push_back("--help".into());
+            } else {
+                line.rest.push_front(word);
+                break;
+            }
+        }
+        line
+    }
+
+    fn asks_for_help(&self) -> bool {
+        self.rest.front().is_some_and(|word| word == "-h" || word == "--help")
+    }
+
+    /// The verb of the two commands that were released without one.
+    fn implied_verb(&self) -> Option<&'static str> {
+        match self.path[..] {
+            _ if self.asks_for_help() => None,
+            ["audit"] => Some("list"),
+            ["backup"] => Some("create"),
+            _ => None,
+        }
+    }
+
+    /// What to use instead of a word that is no command here, if that is known.
+    fn advice(&self, root: &Command) -> Option<String> {
+        if !self.command.has_subcommands() || self.implied_verb().is_some() {
+            return None;
+        }
+        let rest: Vec<_> = self.rest.iter().map_while(|word| word.to_str()).collect();
+        let unknown = rest.first().filter(|word| !word.starts_with('-'))?;
+        let meant = guesses::resolve(root, &[&self.path[..], &rest].concat())?;
+        let typed = [&self.path[..], &[unknown]].concat().join(" ");
+        Some(format!(
+            "`coffer {typed}` is not a command: use `coffer {}`",
+            meant.join("` or `coffer ")
+        ))
+    }
+
+    fn in_order(mut self, implied_verb: Option<&'static str>) -> Vec<OsString> {
+        // The last occurrence of a flag counts.
+        let options = self.rest.iter().take_while(|word| *word != "--");
+        let repeated: Vec<_> = options.filter_map(global_flag).collect();
+        self.flags.retain(|flag| !repeated.contains(&flag.name));
+        // clap would complain about these flags, instead of showing which commands there are.
+        if self.path.is_empty() || self.asks_for_help() {
+            self.flags.clear();
+        }
+        let path = ["coffer"].into_iter().chain(self.path).chain(implied_verb).map(OsString::from);
+        path.chain(self.flags.into_iter().flat_map(|flag| flag.words)).chain(self.rest).collect()
+    }
+}
+
+fn global_flag(word: &OsString) -> Option<&'static str> {
+    let name = word.as_encoded_bytes().strip_prefix(b"--")?.split(|byte| *byte == b'=').next()?;
+    CONNECTION_FLAGS.into_iter().chain(["json"]).find(|flag| flag.as_bytes() == name)
+}
+
+/// clap's own check for conflicts would also count `COFFER_ENDPOINT`, which the others override.
+fn check_one_server(matches: &ArgMatches) -> Result<(), Error> {
+    let given = matches.ids().filter(|id| {
+        ["endpoint", "profile", "data_dir"].contains(&id.as_str())
+            && matches.value_source(id.as_str()) == Some(ValueSource::CommandLine)
+    });
+    if given.count() > 1 {
+        let message = "give only one of --endpoint, --profile and --data-dir";
+        return Err(Error::raw(ErrorKind::ArgumentConflict, message));
+    }
+    Ok(())
+}
+
+/// `coffer backup prune` must not copy the store into a new directory of that name.
+fn check_target_is_no_verb(matches: &ArgMatches) -> Result<(), Error> {
+    let target = matches.get_raw("target").and_then(|mut values| values.next()?.to_str());
+    let is_typo = |word: &str| guesses::is_mistyped_verb(word) && !Path::new(word).exists();
+    let Some(word) = target.filter(|word| guesses::is_verb(word) || is_typo(word)) else {
+        return Ok(());
+    };
+    let message = format!(
+        "\"{word}\" is not taken as a target: use `coffer backup create`, `list`, `verify`, `status` \
+         or `cancel`, with flags after the verb, or `coffer restore`. For a directory of that name, \
+         write ./{word}"
+    );
+    Err(Error::raw(ErrorKind::InvalidSubcommand, message))
+}
+
+/// `coffer serve stop` must not start a new store.
+fn check_drive_is_no_verb(matches: &ArgMatches) -> Result<(), Error> {
+    let verbs = ["create", "help", "list", "restart", "start", "status", "stop"];
+    match matches.get_one::<String>("drives") {
+        Some(word) if verbs.contains(&word.as_str()) && !Path::new(word).exists() => {
+            let message = format!(
+                "this command takes a data directory, not a verb; for a new one, write ./{word}"
+            );
+            Err(Error::raw(ErrorKind::InvalidSubcommand, message))
+        }
+        _ => Ok(()),
+    }
+}

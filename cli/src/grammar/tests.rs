@@ -1,0 +1,127 @@
+//! The whole tree of commands follows the grammar, and other spellings lead to it.
+
+use super::*;
+use crate::command_tree;
+
+fn parsed(line: &str) -> Result<ArgMatches, Error> {
+    parse(command_tree(), line.split(' ').map(OsString::from).collect())
+}
+
+fn message(line: &str) -> String {
+    parsed(line).expect_err(line).to_string()
+}
+
+fn check_rules(command: &Command) {
+    let path = command.get_bin_name().unwrap_or_default();
+    let name = command.get_name();
+    assert!(
+        !["ls", "rm", "get", "info", "describe", "new", "update", "edit"].contains(&name),
+        "{path}"
+    );
+    let verb = |word| command.find_subcommand(word).map(Command::get_name);
+    assert_eq!(verb("ls"), verb("list"), "{path}");
+    assert_eq!(verb("rm"), verb("delete").filter(|_| name != "registry"), "{path}");
+    let flags: Vec<_> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
+    for other in ["preview", "simulate", "who", "username", "confirm", "assume-yes"] {
+        assert!(!flags.contains(&other), "{path} --{other}");
+    }
+    if flags.contains(&"endpoint") {
+        assert!(CONNECTION_FLAGS.iter().all(|flag| flags.contains(flag)), "{path}");
+    }
+    command.get_subcommands().for_each(check_rules);
+}
+
+#[test]
+fn all_commands_use_the_same_verbs_and_flags() {
+    let mut root = command_tree().disable_help_subcommand(true);
+    root.build();
+    check_rules(&root);
+    let single_words = root.get_subcommands().filter(|command| !command.has_subcommands());
+    assert_eq!(
+        single_words.map(Command::get_name).collect::<Vec<_>>().join(" "),
+        "serve restore status scrub whoami health env api signin completions man"
+    );
+}
+
+#[test]
+fn the_help_has_every_command_and_only_valid_examples() {
+    let root = command_tree();
+    let mut listed: Vec<_> = help::TASKS.iter().flat_map(|task| task.commands).copied().collect();
+    let mut all: Vec<_> = root.get_subcommands().map(Command::get_name).collect();
+    listed.sort_unstable();
+    all.sort_unstable();
+    assert_eq!(listed, all);
+    for line in help::EXAMPLES {
+        parsed(line).expect(line);
+    }
+    for command in guesses::HABITS.iter().flat_map(|(_, commands)| *commands) {
+        assert_eq!(
+            parsed(&format!("{command} -h")).expect_err(command).exit_code(),
+            0,
+            "{command}"
+        );
+    }
+}
+
+#[test]
+fn other_spellings_mean_the_same() {
+    for (other, canonical) in [
+        ("--json --profile a drive ls", "drive list --json --profile a"),
+        ("node --endpoint=a list", "node list --endpoint=a"),
+        ("bucket --endpoint a list --endpoint b", "bucket list --endpoint b"),
+        ("--profile check empty check --yes", "bucket empty --profile check check --yes"),
+        ("backup last", "backup create last"),
+        ("backup", "backup create"),
+        ("backup --json ./ls", "backup create --json ./ls"),
+        ("backup --json ls", "backup list --json"),
+        ("audit --who a --target b", "audit list --user a --resource b"),
+        ("reset-store-key a --yes", "store reset-key a --yes"),
+        ("registry remove abc b 1", "registry unpublish abc b 1"),
+        ("drive drain a --preview", "drive drain a --dry-run"),
+    ] {
+        assert!(parsed(other).expect(other) == parsed(canonical).expect(canonical), "{other}");
+    }
+}
+
+#[test]
+fn a_line_with_two_meanings_is_rejected() {
+    for line in [
+        "backup prune",
+        "backup LS",
+        "backup verfy",
+        "backup lsit",
+        "backup --take-over list",
+        "backup show --json",
+    ] {
+        assert!(message(line).contains("is not taken as a target"), "{line}");
+    }
+    assert!(message("--profile a bucket list --endpoint b").contains("only one of"));
+    assert!(message("--profile a store reset-key --yes").contains("--profile"));
+    assert!(message("serve stop").contains("not a verb"));
+    assert!(message("bucket create ab\u{a0}c").contains("not '<U+00A0>'"));
+    assert!(message("user create a --no-share").contains("--read"));
+}
+
+#[test]
+fn habits_from_other_tools_name_the_right_command() {
+    for (guess, meant) in [
+        ("s3 ls s3://photos", "object list"),
+        ("--profile a mb photos", "bucket create"),
+        ("cat photos/a", "object cat"),
+        ("rm photos/a", "object delete"),
+        ("quota set photos", "bucket quota"),
+        ("admin user add a", "user create"),
+        ("user info a", "user show"),
+        ("buckets list", "bucket list"),
+        ("share download photos/a", "share create"),
+        ("s3api put-bucket-lifecycle-configuration --bucket a", "bucket lifecycle set"),
+        ("s3api list-objects-v2", "object list"),
+        ("iam create-access-key", "key create"),
+        ("sts get-caller-identity", "whoami"),
+        ("registry rm a", "registry unpublish"),
+        ("object cp ./a photos/", "object upload"),
+    ] {
+        let message = message(guess);
+        assert!(message.contains(&format!("`coffer {meant}`")), "{guess}: {message}");
+    }
+}
