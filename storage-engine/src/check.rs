@@ -111,7 +111,7 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     report.notes.extend(loaded.report.left_out.iter().cloned());
     if DrivesBySlot::of(&loaded).is_ok_and(|drives| drives.topology.is_some()) {
         let note = "this is one node of a cluster, so only the shards on its own drives were read; \
-                    `coffer scrub` and `coffer unreadable` cover a running cluster";
+                    `coffer scrub` and `coffer object unreadable` cover a running cluster";
         report.notes.push(note.to_owned());
     }
     report.missing_drives = loaded.segments.set().members().away().count();

@@ -116,8 +116,8 @@ impl FailedReads {
             .collect();
         sentences.extend(self.parts().values().cloned());
         if self.is_cut.load(Ordering::Relaxed) {
-            let more = "more objects may be damaged: `coffer unreadable` lists those that are known, \
-                        and `coffer check` reads a stopped store";
+            let more = "more objects may be damaged: `coffer object unreadable` lists those that are known, \
+                        and `coffer store check` reads a stopped store";
             sentences.push(more.to_owned());
         }
         sentences
@@ -149,7 +149,7 @@ mod tests {
         let sentences = reads.sentences(|_| true);
         assert_eq!(sentences.len(), NAMED + 1);
         assert!(sentences[NAMED - 1].contains("key-099"), "{sentences:?}");
-        assert!(sentences[NAMED].contains("coffer check"), "{sentences:?}");
+        assert!(sentences[NAMED].contains("coffer store check"), "{sentences:?}");
     }
 
     #[test]

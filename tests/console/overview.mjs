@@ -70,6 +70,6 @@ walk("a damaged object is named, with what to do", async (open) => {
   await needs.getByRole("button", { name: "How to fix" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("photos/harbour.jpg").first().waitFor();
-  await dialog.getByText("coffer check").first().waitFor();
+  await dialog.getByText("coffer store check").first().waitFor();
   await look(page, "damaged");
 });

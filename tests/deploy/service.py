@@ -133,7 +133,7 @@ class Pages(Case):
         self.assertIn("anna", self.type(with_copy, users))
         self.type("systemctl reset-failed", *lose, code=1)
         self.assertIn("belongs to user", self.type("coffer serve /var/lib/coffer", code=1))
-        self.assertIn("belongs to user", self.type("coffer reset-store-key /var/lib/coffer --yes", code=1))
+        self.assertIn("belongs to user", self.type("coffer store reset-key /var/lib/coffer --yes", code=1))
         self.assertRegex(self.type(*without), "(?s)Users deleted: 1.*ResetStoreKey.*user/anna")
         self.assertNotIn("anna", self.type(HAS_THE_OBJECT, users))
 

@@ -133,7 +133,7 @@ fn a_lost_identity_is_mended_and_both_lost_have_a_way_out() {
     fs::write(drive.join("notes.txt"), "of mine").expect("written");
     for refused in [second(&drive), offline("check", &drive)] {
         assert_eq!(refused.code, Some(1), "{}", refused.text);
-        let remedy = format!("`coffer rebuild-index {}`", drive.display());
+        let remedy = format!("`coffer store rebuild-index {}`", drive.display());
         assert!(refused.text.contains(&remedy), "{}", refused.text);
     }
     let rebuilt = offline("rebuild-index", &drive);
@@ -156,7 +156,7 @@ fn a_drive_id_of_another_store_is_refused_and_rebuilt() {
     fs::copy(other.join("drive.id"), drive.join("drive.id")).expect("copied");
     for refused in [second(&drive), offline("check", &drive)] {
         assert_eq!(refused.code, Some(1), "{}", refused.text);
-        let remedy = format!("`coffer rebuild-index {}`", drive.display());
+        let remedy = format!("`coffer store rebuild-index {}`", drive.display());
         for part in ["drive.id belongs to another store", &remedy] {
             assert!(refused.text.contains(part), "{part}: {}", refused.text);
         }

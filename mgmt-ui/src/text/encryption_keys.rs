@@ -48,7 +48,7 @@ texts! {
     store_key_rotate_effect = "New backups cannot be restored without the new key. Afterwards, copy \
         store.key from a drive to a safe place.";
     store_key_overlap = "Copy the new key to a safe place. If your backups include the key, run \
-        `coffer backup` with `--passphrase-file` again. Then retire the previous key.";
+        `coffer backup create` with `--passphrase-file` again. Then retire the previous key.";
     store_key_retire = "Retire previous key";
     store_key_retire_effect = "The server then starts only with the new key. Keep the previous key \
         for older backups.";

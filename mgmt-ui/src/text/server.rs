@@ -151,7 +151,7 @@ texts! {
     audit_why = "Changes, sign-ins and denied requests in this account. Times are in your local \
         time zone.";
     download_lines = "Export as JSON Lines";
-    not_saved = "the browser could not save the file: use `coffer audit --json`";
+    not_saved = "the browser could not save the file: use `coffer audit list --json`";
     topic = "Category";
     audit_writes = "Object writes";
     audit_file_behind = "The audit file is behind";

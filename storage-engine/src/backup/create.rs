@@ -142,7 +142,7 @@ impl Snapshot {
         } else if had_key {
             tracing::warn!(
                 "the store key has changed, so backups to this target no longer include it: run \
-                 `coffer backup` once with --passphrase-file"
+                 `coffer backup create` once with --passphrase-file"
             );
         }
         manifest.summary.notes = options.notes;

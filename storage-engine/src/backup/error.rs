@@ -27,20 +27,20 @@ pub enum BackupError {
     /// The target is empty, although it had backups.
     #[error(
         "the backups that were made to the target are not there: mount it again, or begin anew \
-         with `coffer backup --take-over`"
+         with `coffer backup create --take-over`"
     )]
     Emptied,
     /// Another copy of the store has made the last backup.
     #[error(
         "the last backup there is of another copy of this store, whose backups this one would \
          prune: give this copy a target of its own or, if it replaces the other, run \
-         `coffer backup --take-over`"
+         `coffer backup create --take-over`"
     )]
     OtherCopy,
     /// The drive from which the last backup was made is still at this path.
     #[error(
         "this store is a copy of the one at {0}, whose backups it would prune: give this copy a \
-         target of its own or, if it replaces the other, run `coffer backup --take-over`"
+         target of its own or, if it replaces the other, run `coffer backup create --take-over`"
     )]
     Cloned(String),
     /// A drive of a restore has no space left.

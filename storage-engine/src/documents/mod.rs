@@ -50,7 +50,7 @@ pub enum DocumentError {
     },
     /// A sealed document does not open with the store key.
     #[error(
-        "the document {0} cannot be decrypted with the store key: if `coffer reset-store-key` was \
+        "the document {0} cannot be decrypted with the store key: if `coffer store reset-key` was \
          interrupted, run it again; if this node has missed a rotation, restart it with the new key"
     )]
     Sealed(String),

@@ -71,7 +71,7 @@ pub enum DriveRefused {
     /// Segments in use, but no identity.
     #[error(
         "{} and its copy are missing or damaged although the drive holds data: `coffer \
-         rebuild-index {}` rebuilds them from the segments; nothing was changed",
+         store rebuild-index {}` rebuilds them from the segments; nothing was changed",
         path.display(),
         folder.display()
     )]
@@ -84,7 +84,7 @@ pub enum DriveRefused {
     /// The identity of another store.
     #[error(
         "{} belongs to another store than the segments in this folder, which hold the objects: if \
-         these segments are the right ones, run `coffer rebuild-index {}`; if not, put the right \
+         these segments are the right ones, run `coffer store rebuild-index {}`; if not, put the right \
          ones back; nothing was changed",
         path.display(),
         folder.display()
@@ -193,7 +193,7 @@ pub enum DriveRefused {
     /// No store key.
     #[error(
         "{} is missing: restore it, or give the store key with store_key_file or COFFER_STORE_KEY; \
-         if it is lost for good, see `coffer reset-store-key --help`. In a cluster, copy it from \
+         if it is lost for good, see `coffer store reset-key --help`. In a cluster, copy it from \
          another node",
         path.display()
     )]
@@ -204,7 +204,7 @@ pub enum DriveRefused {
     /// Another store key.
     #[error(
         "the store key is not the one that this drive was formatted with: give the right one; if \
-         it is lost for good, see `coffer reset-store-key --help`"
+         it is lost for good, see `coffer store reset-key --help`"
     )]
     WrongKey,
     /// Another store key is given, and the right one is on the drive.

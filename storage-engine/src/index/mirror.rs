@@ -114,7 +114,7 @@ impl Mirror {
                 let index_file = place.path.display();
                 tracing::error!(%index_file, why, "an index is damaged: check the drive");
                 if set_aside(&place.file_system, &place.path).is_err() {
-                    remedy = "stop the server, and run `coffer rebuild-index`";
+                    remedy = "stop the server, and run `coffer store rebuild-index`";
                 }
             }
             remedy

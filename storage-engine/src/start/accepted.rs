@@ -66,7 +66,7 @@ fn left(loaded: &Loaded) -> Result<String, OpenError> {
     let stored: u64 = loaded.members.iter().map(|member| member.shards.live_bytes()).sum();
     Ok(format!(
         "{} objects in {} are left, and their versions have {} bytes; none of the {stored} bytes \
-         that are stored is deleted{gone}. `coffer check` shows the details",
+         that are stored is deleted{gone}. `coffer store check` shows the details",
         counts.objects,
         plural(buckets, "bucket"),
         counts.bytes

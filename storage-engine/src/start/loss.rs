@@ -119,7 +119,7 @@ impl fmt::Display for Loss {
                 f,
                 "segment {segment:08x}: idx/shards.redb is newer than the file of this segment in \
                  seg/, so files from different points in time were mixed. If those in seg/ are the \
-                 right ones, run `coffer rebuild-index`"
+                 right ones, run `coffer store rebuild-index`"
             ),
             Self::End { end: (segment, offset), missing } => write!(
                 f,

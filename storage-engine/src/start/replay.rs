@@ -404,7 +404,7 @@ fn explain(error: &RecoveryError<BatchRefused>) -> OpenError {
     OpenError::Refused(format!(
         "{why}. The folder holds files of two copies of this store that were used separately; \
          nothing was changed. Restore all files of one copy into an empty folder. If there is no \
-         complete copy, run `coffer rebuild-index`, with --accept-loss if it is refused: then what \
+         complete copy, run `coffer store rebuild-index`, with --accept-loss if it is refused: then what \
          seg/ holds is served"
     ))
 }

@@ -51,14 +51,14 @@ pub(super) fn find(loaded: &Loaded, config: &EngineConfig) -> Result<StoreKey, O
             return OpenError::Refused(format!(
                 "the store key {} was retired: give the one with the ID {needed}, in a cluster \
                  from another node. If that is lost for good, move the retired key out of \
-                 store.key and the settings, and see `coffer reset-store-key --help`",
+                 store.key and the settings, and see `coffer store reset-key --help`",
                 retired.id()
             ));
         }
         OpenError::Refused(format!(
             "the store key is not the one that these drives need, which has the ID {needed}: give \
              that one. A node that was away during a rotation needs the previous key until it has \
-             caught up. If the key is lost for good, see `coffer reset-store-key --help`"
+             caught up. If the key is lost for good, see `coffer store reset-key --help`"
         ))
     })
 }

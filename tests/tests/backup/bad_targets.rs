@@ -48,7 +48,7 @@ fn a_file_on_a_bad_sector_counts_as_damaged() {
     // Reading the start of this file fails with EIO.
     std::os::unix::fs::symlink("/proc/self/mem", &pack).expect("ours");
     site.run("backup verify b", 3, "Corrupt backups: [1]");
-    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
+    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer store check back");
     site.run("backup b", 0, "");
     site.run("backup verify b", 0, "intact (2)");
 }
@@ -64,7 +64,7 @@ fn damage_is_found_and_the_next_backup_mends_it() {
         1,
         "was interrupted",
     );
-    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
+    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer store check back");
     assert!(site.run("check back", 3, "parts").contains("1 problem"));
     site.run("restore b --bucket photos --as again", 3, "including [\"parts\"]");
     assert!(!site.ok("GET", "/again?uploads=", b"").text().contains("<Upload>"));

@@ -28,7 +28,7 @@ fn a_stale_clone_with_the_same_path_and_inode_is_rejected() {
     site.server.stop();
     site.shell("rm -r data/* && cp -a snapshot/. data");
     site.serve("data");
-    site.run("backup b", 1, "coffer backup --take-over");
+    site.run("backup b", 1, "coffer backup create --take-over");
     assert_eq!(numbers(&site), [2]);
     site.run("backup b --take-over", 0, "Backup 3 of");
     site.run("backup b", 0, "Backup 4 of");

@@ -141,7 +141,7 @@ fn a_damaged_object_is_left_out_and_the_backup_is_not_called_good() {
     site.server.announce("a damaged shard");
     site.run("backup b", 3, "is missing objects");
     assert_eq!(site.health(), json!({ "age_seconds": null, "failing": true }));
-    site.run("restore b back --store-key-file KEY", 3, "coffer check back");
+    site.run("restore b back --store-key-file KEY", 3, "coffer store check back");
     assert!(site.run("check back", 3, "b/large").contains("1 problem"));
     site.run("empty photos --prefix b/ --yes", 0, "");
     site.run("backup b", 0, "");

@@ -110,12 +110,12 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
 }
 
 fn check() -> AnyView {
-    let lines = parts::lines(text::check_drive(), "coffer check DRIVE\n".to_owned());
+    let lines = parts::lines(text::check_drive(), "coffer store check DRIVE\n".to_owned());
     vec![crate::pages::unreadable::link(), paragraph(shown(text::check_why())), lines].into_any()
 }
 
 fn free_space() -> AnyView {
-    let line = "coffer empty BUCKET --prefix PREFIX\n".to_owned();
+    let line = "coffer bucket empty BUCKET --prefix PREFIX\n".to_owned();
     (parts::lines(text::empty_bucket(), line), paragraph(shown(text::empty_why()))).into_any()
 }
 

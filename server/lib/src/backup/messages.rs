@@ -9,6 +9,7 @@ use coffer_storage_engine::backup::{
 };
 use coffer_storage_engine::bucket::BucketInfo;
 
+use crate::config::Location;
 use crate::units::{bytes, span, utc};
 
 /// Problems and keys that a message names.
@@ -93,7 +94,7 @@ pub(crate) fn holds(number: u64, summary: &Summary) -> String {
     format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
 }
 
-pub(super) fn made(made: &Made) -> JobOutcome {
+pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
     let Made {
         number,
         summary,
@@ -106,7 +107,8 @@ pub(super) fn made(made: &Made) -> JobOutcome {
     } = made;
     let (backup, copied) = (holds(*number, summary), bytes(summary.written));
     let with = if *has_key { "with" } else { "without" };
-    let mut text = vec![format!("{backup} was created {with} the store key; {copied} copied.")];
+    let mut text =
+        vec![format!("{backup} was created {with} the store key; {copied} copied to {target}.")];
     // Damage is reported once the drives are back: only then is it known which objects it concerns.
     if *unavailable > 0 {
         text.push(
@@ -116,15 +118,15 @@ pub(super) fn made(made: &Made) -> JobOutcome {
         );
     } else if summary.lacking > 0 {
         text.push(
-            "It is missing objects that are corrupt in the store: find them in the console or \
-             with `coffer check`, and delete or replace them."
+            "It is missing objects that are corrupt in the store: `coffer object unreadable` lists \
+             them, and says what to do."
                 .to_owned(),
         );
     }
     if let Some(last) = last_with_key {
         text.push(format!(
             "The store key was rotated, so the passphrase restores nothing newer than backup \
-             {last}: run `coffer backup` once with --passphrase-file."
+             {last}: run `coffer backup create` once with --passphrase-file."
         ));
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
@@ -132,7 +134,7 @@ pub(super) fn made(made: &Made) -> JobOutcome {
     if *protected > 0 {
         text.push(format!(
             "Backups kept from before the store moved to this volume: {protected}. If no other \
-             copy of it is in use, `coffer backup --take-over` prunes them."
+             copy of it is in use, `coffer backup create --take-over` prunes them."
         ));
     }
     if *is_versioned {

@@ -247,7 +247,7 @@ impl Service {
         let is_complete = made.summary.lacking == 0 && made.last_with_key.is_none();
         let good = is_complete.then_some(time).or_else(|| self.last(target)?.good);
         self.note(target, LastBackup { made: time, good, unfinished: false }).await;
-        Ok(messages::made(&made))
+        Ok(messages::made(&made, target))
     }
 
     pub(super) async fn verify(

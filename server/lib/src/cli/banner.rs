@@ -133,7 +133,7 @@ fn findings(report: &StartReport) -> Vec<String> {
     let damage = report.damage.iter().chain(&report.gone);
     lines.extend(damage.map(|damage| format!("Damaged      {damage}")));
     lines.extend(report.accepted_loss.then(|| {
-        "Kept         all object data, even if its metadata was lost; `coffer rebuild-index` \
+        "Kept         all object data, even if its metadata was lost; `coffer store rebuild-index` \
          frees the space of such data"
             .to_owned()
     }));

@@ -156,14 +156,16 @@ fn describe_restore(
         KeyPlace::Unchanged => format!("Start the server with: coffer serve {drive}"),
     });
     lines.push(
-        "If it replaces the original store, run `coffer backup --take-over` to continue its \
+        "If it replaces the original store, run `coffer backup create --take-over` to continue its \
          backups."
             .to_owned(),
     );
     if lacking == 0 {
         return JobOutcome::new(JobState::Done, lines.join("\n"));
     }
-    lines.push(format!("The data of some objects is missing: `coffer check {drive}` lists them."));
+    lines.push(format!(
+        "The data of some objects is missing: `coffer store check {drive}` lists them."
+    ));
     JobOutcome::new(JobState::Damaged, lines.join("\n"))
 }
 

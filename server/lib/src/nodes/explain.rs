@@ -47,7 +47,7 @@ pub(super) fn advice(engine: &Engine) -> Vec<String> {
     advice.extend(parity::recommended(engine).map(|ParityEffect { parity, tolerates, .. }| {
         format!(
             "with parity {parity}, {tolerates} nodes could fail: see `coffer node parity {parity} \
-             --preview`"
+             --dry-run`"
         )
     }));
     advice
@@ -58,7 +58,7 @@ fn data_at_risk(rebalancing: &Rebalancing) -> Option<String> {
     if counted.unreadable.extents > 0 {
         return Some(format!(
             "{} cannot be read: bring back the missing nodes and drives, or restore or delete what \
-             `coffer unreadable` lists",
+             `coffer object unreadable` lists",
             count(counted.unreadable.objects, "object")
         ));
     }
@@ -75,7 +75,7 @@ fn activity(status: &ClusterStatus, rebalancing: &Rebalancing) -> Option<&'stati
     Some(if rebalancing.moving.is_some() {
         "data is being moved: `coffer status` shows the progress"
     } else if rebalancing.is_paused && (lacks_shards || any(NodeState::Draining)) {
-        "rebuilds and drains are paused: resume them with `coffer drive pace 33`"
+        "rebuilds and drains are paused: resume them with `coffer drive throttle 33`"
     } else if any(NodeState::Away) && lacks_shards {
         "the shards of a missing node are rebuilt only after `heal_after`, or once it is removed \
          or replaced, and as far as they fit"

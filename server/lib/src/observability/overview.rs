@@ -32,7 +32,7 @@ const REST: Duration = Duration::from_millis(40);
 const FEW: u64 = 100;
 
 const NO_BACKUP: &str = "no backup yet, and parity does not protect against deletion or loss of \
-                         the server: run `coffer backup TARGET`";
+                         the server: run `coffer backup create TARGET`";
 
 const EPHEMERAL: &str = "this server is ephemeral: all data is deleted when it stops";
 
@@ -206,7 +206,9 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
             Some(Drives { parity: 1.., .. }) => Need::Backup { why: NO_BACKUP.to_owned() },
             Some(_) => Need::OneCopy,
             // The status cannot be read, so the number of drives is unknown.
-            None => Need::Backup { why: "no backup yet: run `coffer backup TARGET`".to_owned() },
+            None => {
+                Need::Backup { why: "no backup yet: run `coffer backup create TARGET`".to_owned() }
+            }
         }));
     }
     needs
@@ -242,7 +244,7 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     } else if let Some(scrub) = needed_scrub(all) {
         scrub
     } else if all.pace == 0 {
-        "the rebuild is paused: resume it with `coffer drive pace 33`".to_owned()
+        "the rebuild is paused: resume it with `coffer drive throttle 33`".to_owned()
     } else if refuses_writes {
         "redundancy is restored once writes are accepted again".to_owned()
     } else {

@@ -134,7 +134,7 @@ fn next_step(health: &Health, addresses: &Addresses) -> Markup {
         State::Degraded => html! {
             p {
                 "Next: if writes are affected, follow the message above. If anything is damaged, "
-                "stop the server and run " code { "coffer check DRIVE" }
+                "stop the server and run " code { "coffer store check DRIVE" }
                 ", which lists everything that is."
             }
         },
@@ -179,7 +179,7 @@ mod tests {
         );
         assert!(page.contains("Damage found: 1.") && !page.contains("secret-plan"), "{page}");
         assert!(!page.contains("<script") && !page.contains("src=") && !page.contains("https://"));
-        assert!(page.contains("coffer check"));
+        assert!(page.contains("coffer store check"));
     }
 
     #[test]

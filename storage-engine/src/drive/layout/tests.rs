@@ -299,7 +299,7 @@ fn an_identity_lost_with_its_copy_is_made_anew_from_the_segments() {
     world.disk.remove(&paths.id());
     world.disk.remove(&paths.id_copy());
     let refused = open(&world).expect_err("nobody asked for it");
-    assert!(words(&refused).contains("`coffer rebuild-index /drive`"), "{refused}");
+    assert!(words(&refused).contains("`coffer store rebuild-index /drive`"), "{refused}");
     let other = Some(StoreKey::new(Zeroizing::new([7; 32])));
     assert!(matches!(open_or_rebuild(&world, other, true), Err(DriveRefused::KeyOnDrive { .. })));
     let opened = open_or_rebuild(&world, None, true).expect("the segments tell");
@@ -329,7 +329,9 @@ fn an_identity_of_another_store_is_refused_and_a_rebuild_goes_by_the_segments() 
             world.disk.remove(&paths.id_copy());
         }
         let refused = words(&open(&world).expect_err("of another store"));
-        for part in ["/drive/drive.id belongs to another store", "`coffer rebuild-index /drive`"] {
+        for part in
+            ["/drive/drive.id belongs to another store", "`coffer store rebuild-index /drive`"]
+        {
             assert!(refused.contains(part), "{refused}");
         }
         assert_eq!(world.disk.device_bytes(&paths.id()), other.encode(), "nothing was changed");

@@ -436,7 +436,7 @@ fn a_drive_index_of_a_later_day_is_never_believed() {
         let world = day();
         for _ in 0..2 {
             let text = refusal(&world);
-            assert!(text.contains("coffer rebuild-index"), "{text}");
+            assert!(text.contains("coffer store rebuild-index"), "{text}");
         }
         if !accepts {
             let rebuild = crate::check::rebuild_index(config(false), world.ports.clone());

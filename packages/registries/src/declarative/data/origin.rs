@@ -157,7 +157,7 @@ async fn require_no_copies(view: View<'_>, package: &str) -> Result<(), Failure>
     }
     let message = format!(
         "{} has versions from an upstream: choose another name, or delete them first with `coffer \
-         registry remove`",
+         registry unpublish`",
         quoted(package)
     );
     Err(Failure::new(Kind::Conflict, message).coded("FETCHED_FROM_UPSTREAM"))
