@@ -134,7 +134,7 @@ impl Checkpoints {
     /// each other's pages instead.
     fn may_outgrow_reserve(&self, rows: usize) -> bool {
         rows * PAGE_LEN >= self.limits.checkpoint_bytes
-            && self.drives.members().in_service().any(|pool| !pool.is_roomy())
+            && self.drives.members().in_service().any(|pool| pool.needs_small_checkpoints())
     }
 
     /// Begins the checkpoint of a group, unless another one runs or all writes are refused.

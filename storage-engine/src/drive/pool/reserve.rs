@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::SegmentPool;
 use crate::format::segment::Stream;
-use crate::ports::{OpenMode, WriteClass};
+use crate::ports::{OpenMode, Overwrite, WriteClass};
 
 /// How the name of a dump ends while it is being written.
 const UNFINISHED_DUMP: &str = ".dump.tmp";
@@ -19,6 +19,13 @@ impl SegmentPool {
     /// Whether there is enough space to prepare segments long before they are needed.
     pub(crate) fn is_roomy(&self) -> bool {
         self.state().space.is_roomy()
+    }
+
+    /// Whether space is scarce, and reusing an index's pages is certain to save some. Under a
+    /// snapshot, further checkpoints would only copy more blocks.
+    pub(crate) fn needs_small_checkpoints(&self) -> bool {
+        let space = &self.state().space;
+        space.overwrite() == Overwrite::InPlace && !space.is_roomy()
     }
 
     /// Whether uploads get no segment: nothing may be stored under the epoch of this start before
