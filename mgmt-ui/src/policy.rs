@@ -72,7 +72,7 @@ mod tests {
     #[test]
     fn the_example_fits_the_form() {
         let grants = coffer_mgmt_api::grants_from_policy(&example()).expect("generated");
-        assert_eq!(summary(&grants), "my-bucket/ (Read, Write, List)");
+        assert_eq!(summary(&grants), "my-bucket/ (Read, Write, List, Share)");
     }
 
     #[test]

@@ -42,7 +42,7 @@ fn users_are_created_changed_and_deleted() {
     assert_eq!(admin.json("user disable analyst")["active"], false);
     admin.assert_table("user list", "NAME", "Disabled");
     assert_eq!(admin.json("user enable analyst")["active"], true);
-    assert!(admin.run("user show analyst").contains("scratch (read, write)"));
+    assert!(admin.run("user show analyst").contains("scratch (read, write, share)"));
     assert_eq!(admin.json("user show analyst")["name"], "analyst");
 
     admin.fails("user delete analyst", 2, "--yes");
@@ -108,7 +108,7 @@ fn keys_are_restricted_rotated_and_disabled() {
     assert!(changed["ends"].is_u64(), "{changed}");
     let table = admin.run("key list --user shipper");
     assert!(table.lines().count() == 2 && !table.contains('\u{1b}'), "{table}");
-    assert!(admin.run(&format!("key show {id}")).contains("logs (read)"));
+    assert!(admin.run(&format!("key show {id}")).contains("logs (read, share)"));
     site.write("a.txt", "a");
     first.fails("object upload a.txt logs", 1, "AccessDenied");
 

@@ -133,7 +133,7 @@ fn keys_stay_text_and_never_lead_outside_the_destination() {
 
     let listing = shell.run("object list odd --recursive");
     assert_eq!(listing.lines().count(), 7, "{listing}");
-    assert!(listing.contains(r"\n\u{1b}[2Jtwo"), "{listing}");
+    assert!(listing.contains(r"\n<U+001B>[2Jtwo"), "{listing}");
     site.server.stop();
 }
 
