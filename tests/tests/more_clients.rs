@@ -221,7 +221,7 @@ fn cluster_unfit_nodes() {
 
 #[test]
 fn cluster_outlasts_a_full_node() {
-    cluster_script("full_node.py").passes(2, LIMIT);
+    cluster_script("full_node.py").passes(4, LIMIT);
 }
 
 #[test]

@@ -29,7 +29,9 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
 }
 
 fn parity(all: &Drives) -> String {
-    if all.safe {
+    if all.parity == 0 {
+        "none: add drives or nodes".to_owned()
+    } else if all.safe {
         format!("{} can fail without data loss", count(all.parity.into(), "drive"))
     } else {
         format!("degraded, below the target of {}", all.parity)

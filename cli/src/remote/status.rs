@@ -92,7 +92,7 @@ fn alerts(need: Need) -> Vec<String> {
         | Need::Backup { why } => why,
         Need::Damaged { found, count } => {
             let mut lines = vec![
-                "corruption found: check the drive, and see docs/operations/durability.md"
+                "data is missing or corrupt: check the drives, and see docs/operations/durability.md"
                     .to_owned(),
             ];
             let is_partial = count > found.len() as u64;

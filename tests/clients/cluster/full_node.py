@@ -1,11 +1,15 @@
-"""Another program takes all space on the leader's drive, so that its logs cannot grow."""
+"""Nodes whose drives are filled by another program, by uploads, or by a restore."""
 
 import contextlib
+import os
+import re
+import shutil
 import threading
 import unittest
-from shutil import disk_usage
+from pathlib import Path
 
 from failures import BUCKET, SMALL, content, get, prepare, put
+from losses import repair, unreadable
 from nodes import Cluster, Request, wait
 from small_drives import small_drive
 
@@ -43,7 +47,7 @@ class FullNode(unittest.TestCase):
             cluster.announce("full", "space", "only reads")
             full.kill()
             with filled(first), filled(second):
-                wait("no byte is free", lambda: not any(disk_usage(it).free for it in full.drives))
+                wait("no byte is free", lambda: not any(shutil.disk_usage(it).free for it in full.drives))
                 full.launch()
 
                 def uploads_pass_without_it():
@@ -79,6 +83,48 @@ class FullNode(unittest.TestCase):
             self.assertEqual(get(full, kept).expect(200).body, content(kept, SMALL))
             for key in deleted:
                 get(full, key).expect(404)
+
+    def test_a_restore_without_one_node_leaves_space_for_uploads(self):
+        with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
+            for each in cluster.nodes:
+                small_drive(each.drives[0], 2 * DRIVE_MIB, mounts)
+            node, damaged, offline = cluster.nodes
+            cluster.start()
+            cluster.announce("offline", "leader", "space", "damage", "corrupt", "not be", "unreadable")
+            client, body = node.s3(), os.urandom(4096) * 1024
+            client.create_bucket(Bucket="data")
+            # As two copies, these would not fit on two nodes.
+            count = node.cli_json("drive", "list")["usable"] * 6 // 10 // len(body)
+            for number in range(count):
+                client.put_object(Bucket="data", Key=str(number), Body=body)
+            node.coffer("backup", "create", f"{node.folder}/backup")
+            offline.kill()
+            for each in (node, damaged):
+                for segment in Path(each.drives[0]).glob("seg/*.seg"):
+                    with segment.open("r+b") as file:
+                        for found in re.finditer(re.escape(body[:16]), file.read()):
+                            os.pwrite(file.fileno(), bytes(16), found.start())
+            wait("it has a leader", lambda: unreadable(node) is not None)
+            node.coffer("scrub", code=None, warnings=True)
+            wait("all are listed", lambda: len(unreadable(node) or ()) == count)
+
+            report = repair(node, code=3)
+            self.assertRegex(report, r"repaired: [1-9].*Could not be written")
+            for number in range(3):
+                client.put_object(Bucket="data", Key=f"new-{number}", Body=body)
+
+    def test_no_failure_is_tolerated_while_only_two_nodes_have_space(self):
+        with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
+            small, other, _ = cluster.nodes
+            small_drive(small.drives[0], DRIVE_MIB, mounts)
+            cluster.start()
+            prepare(cluster)
+            cluster.announce("full", "space")
+            for number in range(DRIVE_MIB):
+                if other.status()["tolerates"] == 0:
+                    break
+                put(other, str(number), bytes(4 << 20))
+            self.assertEqual(other.manage("GET", "drives").json()["writeTolerance"], 0)
 
 
 if __name__ == "__main__":

@@ -244,7 +244,8 @@ pub(super) fn replaced(number: u64, summary: &Summary, done: Replaced) -> JobOut
         }),
     );
     text.extend((not_written > 0).then(|| {
-        format!("Could not be written: {not_written}; check `coffer status`, and try again.")
+        format!("Could not be written: {not_written}. While drives are offline, a fifth of the space is \
+             kept for uploads; check `coffer status`, and try again.")
     }));
     if done == Replaced::default() {
         text.push("None is known to be unreadable; `coffer scrub` finds hidden damage.".to_owned());

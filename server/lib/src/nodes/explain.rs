@@ -1,6 +1,6 @@
 //! Says why a cluster is not healthy, in the same words for `node list`, `status` and the console.
 
-use coffer_cluster::{ClusterStatus, NodeState};
+use coffer_cluster::{ClusterStatus, NodeState, NodeStatus};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::engine::{ParityEffect, Rebalancing};
 
@@ -69,6 +69,10 @@ fn data_at_risk(rebalancing: &Rebalancing) -> Option<String> {
 /// What the cluster is doing about it, or waiting for.
 fn activity(status: &ClusterStatus, rebalancing: &Rebalancing) -> Option<&'static str> {
     let any = |state| status.nodes.iter().any(|node| node.state == state);
+    // A replacement has the address of the node that it replaces.
+    let is_awaited = |node: &NodeStatus| {
+        status.nodes.iter().all(|it| it.address != node.address || it.state == NodeState::Away)
+    };
     let lacks_shards = rebalancing
         .redundancy
         .is_some_and(|counted| counted.reduced.extents > 0 || counted.last_copy.extents > 0);
@@ -76,7 +80,7 @@ fn activity(status: &ClusterStatus, rebalancing: &Rebalancing) -> Option<&'stati
         "data is being moved: `coffer status` shows the progress"
     } else if rebalancing.is_paused && (lacks_shards || any(NodeState::Draining)) {
         "rebuilds and drains are paused: resume them with `coffer drive throttle 33`"
-    } else if any(NodeState::Away) && lacks_shards {
+    } else if status.nodes.iter().any(is_awaited) && lacks_shards {
         "the shards of a missing node are rebuilt only after `heal_after`, or once it is removed \
          or replaced, and as far as they fit"
     } else if any(NodeState::Draining) {

@@ -44,8 +44,8 @@ pub enum ParityError {
     OutOfRange(u8, u8),
     /// The data would not fit.
     #[error(
-        "with that parity, the drives can hold about {} MiB of {} MiB: add a node or a drive, or \
-         delete something", .capacity >> 20, .stored.div_ceil(1 << 20)
+        "with that parity, the drives can hold about {} MiB of up to {} MiB: add a node or a \
+         drive, or delete something", .capacity >> 20, .stored.div_ceil(1 << 20)
     )]
     NoSpace {
         /// The bytes of objects.

@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering;
 
 use coffer_types::NodeId;
 
-use super::MemberStore;
 use super::monitor::POLL_TIMEOUT;
+use super::{MemberStore, space};
 use crate::background::{damaged, keepers, scrub};
 use crate::format::roster::Slot;
 use crate::metadata::MetadataError;
@@ -92,7 +92,13 @@ pub(crate) fn write_tolerance(view: &DriveView) -> Option<usize> {
     let majority = view.topology.voters().count() / 2 + 1;
     // Until three nodes vote, the founder keeps all shards.
     let needed = if view.topology.is_formed { 2 } else { 1 };
-    Some(voting.count().checked_sub(majority)?.min(targets.len().checked_sub(needed)?))
+    let spare = voting.count().checked_sub(majority)?.min(targets.len().checked_sub(needed)?);
+    // Full nodes still take deletes, but cannot stand in for a failed node in uploads.
+    let with_space = serving().filter(|drive| !drive.is_draining && drive.accepts_shards);
+    let with_space: BTreeSet<_> = with_space.map(|drive| drive.domain).collect();
+    let can_lose_any =
+        view.topology.nodes.keys().all(|node| space::accepts_uploads_without(view, &[*node]));
+    Some(if can_lose_any { spare.min(with_space.len().saturating_sub(needed)) } else { 0 })
 }
 
 fn still_holds(member: &MemberStore, received: &ReceivedSummary) -> bool {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::plan::Shards;
+use super::plan::{Move, Shards};
 use crate::extents::{Extent, Layout, Targets};
 use crate::format::roster::Slot;
 
@@ -23,6 +23,13 @@ pub(crate) enum Reserve {
     Kept,
     #[default]
     Usable,
+}
+
+impl Reserve {
+    /// While missing drives may return, a restore from a backup can wait for their space.
+    pub(crate) fn for_restore(lacks_drives: bool) -> Self {
+        if lacks_drives { Self::Kept } else { Self::Usable }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -91,6 +98,20 @@ impl SpaceBudget {
         let mut targets = targets.clone();
         targets.rooms.retain(|(slot, _)| has_space(*slot));
         targets.fill(wanted.geometry, extent.id, &shards.whole)
+    }
+
+    /// Places an extent whose bytes come from a backup, and spends the space. `None` if it does not fit.
+    pub(crate) fn plan_restore<'a>(
+        &mut self,
+        targets: &Targets,
+        extent: &'a Extent,
+        shards: Shards,
+        reserve: Reserve,
+    ) -> Option<Move<'a>> {
+        let wanted = targets.mend(extent, &shards.whole)?;
+        let to = self.fit(targets, extent, &shards, &wanted, reserve)?;
+        self.spend(extent, &to);
+        Some(Move { extent, to, shards })
     }
 
     pub(crate) fn spend(&mut self, extent: &Extent, to: &Layout) {

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId};
 
+use self::budget::Reserve;
 use self::damage::KnownDamage;
 use self::packed::PackedShards;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
@@ -132,16 +133,15 @@ impl Mover {
     async fn write_supplied(&self, extents: &[Extent]) -> Result<(), JobError> {
         self.store.extents().census().has_begun_moves = true;
         for some in extents.chunks(self.store.limits().sweep_rows as usize) {
-            let situation = Situation::of(&self.store);
+            let mut situation = Situation::of(&self.store);
             let targets = self.store.extents().targets()?;
+            let members = self.store.drive_ports().members();
+            let lacks_drives = members.away().any(|slot| !members.roster.is_draining(slot));
+            let reserve = Reserve::for_restore(lacks_drives);
             let mut moves = Vec::new();
             for extent in some {
                 let shards = situation.shards(extent).await;
-                moves.extend(targets.mend(extent, &shards.whole).map(|to| Move {
-                    extent,
-                    to,
-                    shards,
-                }));
+                moves.extend(situation.budget.plan_restore(&targets, extent, shards, reserve));
             }
             if !moves.is_empty() {
                 self.move_some(moves, &situation).await?;

@@ -128,18 +128,22 @@ impl<'a> Rebalancer<'a> {
     }
 
     /// Gives new shards to extents whose bytes a restore has supplied.
-    async fn write_supplied(&self, extents: &[Extent]) -> Result<(), PassError> {
+    async fn write_supplied(&mut self, extents: &[Extent]) -> Result<(), PassError> {
         let store = &self.member.store;
         let mut nodes = self.connect().await?;
         for some in extents.chunks(extents_per_command(store)) {
             let listing = nodes.list(some).await?;
             let Ok(targets) = store.extents().targets() else { break };
+            let Planner { mut budget, lacks_drives, .. } = self.planner(&nodes);
+            let reserve = Reserve::for_restore(lacks_drives);
             let moves = some.iter().filter_map(|extent| {
-                let shards = listing.shards(extent);
-                Some(Move { extent, to: targets.mend(extent, &shards.whole)?, shards })
+                budget.plan_restore(&targets, extent, listing.shards(extent), reserve)
             });
             let moves = moves.collect();
             swap::execute(store, &mut nodes, moves).await?;
+            if budget.is_close_to_limit(reserve) {
+                store.sleep(REPORT_DELAY).await;
+            }
         }
         Ok(())
     }

@@ -23,7 +23,7 @@ pub(super) struct Planner {
     /// The drives of nodes that are silent, and may return soon.
     awaited_nodes: BTreeSet<Slot>,
     /// Whether a drive is silent that was neither replaced nor given up.
-    lacks_drives: bool,
+    pub(super) lacks_drives: bool,
     pub(super) budget: SpaceBudget,
 }
 
