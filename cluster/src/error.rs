@@ -115,9 +115,9 @@ pub enum ChangeError {
     Impossible(String),
     /// A removed node cannot return with its shards, and these objects may need them.
     #[error(
-        "{0} objects cannot be read without the nodes and drives that are away, and a removal is \
-         final: bring back what you can and wait until the data is rebuilt or, to give these \
-         objects up, run `coffer node remove` with --accept-loss"
+        "some objects ({0}) cannot be read without the nodes and drives that are offline: bring \
+         back what you can and wait until the data is rebuilt or, to give these objects up, run \
+         `coffer node remove` with --accept-loss"
     )]
     WouldLoseData(u64),
     /// A node that cannot write its log can neither finish a drain nor count as away.

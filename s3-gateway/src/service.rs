@@ -588,7 +588,7 @@ fn no_response(about: &About<'_>, error: &dyn Display) -> Response<Body> {
     tracing::error!(
         { telemetry::REQUEST_ID } = %about.id,
         %error,
-        "the protocol library gave no answer"
+        "the protocol library gave no response"
     );
     about.fail(Failure::of(Code::InternalError))
 }

@@ -165,15 +165,15 @@ fn check_dumps(loaded: &Loaded, report: &mut CheckReport) {
     {
         match dump::newest_intact(&loaded.world.file_system, &folder, &group_name(group)) {
             Ok(survey) => report.problems.extend(survey.damaged.iter().map(|(path, error)| {
-                format!("the dump {} is damaged: {}", path.display(), chain(error))
+                format!("the index snapshot {} is damaged: {}", path.display(), chain(error))
             })),
-            Err(error) => report.problems.push(format!("dumps cannot be read: {error}")),
+            Err(error) => report.problems.push(format!("index snapshots cannot be read: {error}")),
         }
     }
     let book = DumpBook::load(&loaded.segments);
     for group in book.iter().flat_map(DumpBook::missing) {
         report.problems.push(format!(
-            "the dumps of {} are gone, so its index cannot be rebuilt: the next start writes them",
+            "the index snapshots of {} are gone, so its index cannot be rebuilt: the next start writes them",
             group_name(group)
         ));
     }

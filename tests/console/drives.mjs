@@ -91,7 +91,7 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
   const all = {
     drives: [
       drive(0, { slow: true, latencyMicros: 800_000 }),
-      drive(1, { state: "hung", why: "it has not answered for 10 s" }),
+      drive(1, { state: "hung", why: "it has not responded for 10 s" }),
       drive(2, { state: "catchingUp" }),
       drive(3, { leaving: true }),
     ],

@@ -26,7 +26,7 @@ walk("a server without peers lists itself", async (open) => {
   }
 });
 
-walk("a node is away and removed, and the page works without a leader", async (open) => {
+walk("a node is offline and removed, and the page works without a leader", async (open) => {
   const stdio = ["pipe", "pipe", "inherit"];
   const cluster = spawn(process.env.PYTHON, ["-B", "cluster/for_console.py"], { stdio });
   const exited = once(cluster, "exit");

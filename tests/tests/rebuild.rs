@@ -80,7 +80,11 @@ fn a_lost_index_comes_back_from_a_log_that_was_recycled_twice() {
 fn names_from_the_log(launch: &Launch, config: &Path) {
     let refused = offline("rebuild-index", &launch.drive);
     assert_eq!(refused.code, Some(1), "{}", refused.text);
-    assert!(refused.text.contains("neither in the log nor in a dump"), "{}", refused.text);
+    assert!(
+        refused.text.contains("neither in the log nor in an index snapshot"),
+        "{}",
+        refused.text
+    );
     let key = Keys::on(&launch.drive);
     fs::write(config, format!("accept_loss = true\n{CONFIG}")).expect("the configuration");
     let mut live = None;

@@ -168,7 +168,7 @@ impl Inner {
             self.access.key(name).is_some() || self.access.snapshot().user_named(name).is_some();
         tracing::info!(
             target: "audit", request_id = %sent.id, client = %sent.client,
-            tried = is_known.then_some(name), "refused a wrong password"
+            tried = is_known.then_some(name), "rejected a wrong password"
         );
     }
 }

@@ -211,7 +211,7 @@ fn wait_until_removed(session: &Session, id: &str) -> Result<(), Failure> {
         let state = match node.state {
             _ if list.leader.is_none() => "waiting for a leader".to_owned(),
             NodeState::Up => return Err(Failure::failed("the drain was canceled")),
-            NodeState::Away => "the node is away".to_owned(),
+            NodeState::Away => "the node is offline".to_owned(),
             NodeState::Joining | NodeState::Draining => format!("{} left", bytes(node.stored)),
         };
         let moving = session.call(&(), &ListDrives {}).ok().and_then(|drives| drives.moving);

@@ -139,7 +139,7 @@ impl Pinger<'_> {
         if let Some(record) = lock(&self.member.peers).get_mut(&self.node) {
             if self.heard_at.take().is_some() {
                 let reason = advice(&error);
-                tracing::info!(node = %self.node, address = peer.address, reason, "a node is away");
+                tracing::info!(node = %self.node, address = peer.address, reason, "a node is offline");
             }
             record.lost(error, now);
         }

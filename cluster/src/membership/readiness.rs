@@ -32,7 +32,7 @@ pub enum NotReady {
     CatchingUp,
     /// It is cut off, or most voters are down.
     #[error(
-        "the node cannot reach a majority of the cluster; `coffer node list` shows who is away"
+        "the node cannot reach a majority of the cluster; `coffer node list` shows which nodes are offline"
     )]
     NoLeader,
     /// Its drives have failed, hang or are full.

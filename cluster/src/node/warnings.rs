@@ -200,7 +200,7 @@ fn node_problem(node: NodeId, record: &PeerRecord, own_address: &str) -> Option<
     let Some(report) = record.current() else {
         // The caller has named the node already.
         let reason = advice(record.error.as_ref()?).replacen("the node ", "it ", 1);
-        return Some((Problem::Away(node), format!("is away: {reason}")));
+        return Some((Problem::Away(node), format!("is offline: {reason}")));
     };
     if let Some(text) = write_problem(report) {
         return Some((Problem::Unwritable(node), text.to_owned()));

@@ -152,7 +152,10 @@ impl Failure {
     }
 
     fn changed() -> Self {
-        Self::new(Kind::Unavailable, "somebody else has changed this at the same moment: try again")
+        Self::new(
+            Kind::Unavailable,
+            "another request has changed this at the same moment: try again",
+        )
     }
 }
 

@@ -184,7 +184,7 @@ fn a_new_drive_that_hangs_is_refused_and_keeps_no_other_one_out() {
         site.disk.hang(Some(&hung));
         let (refused, added) = futures::join!(engine.add_drive(&hung), engine.add_drive(&spare));
         added.expect("it answers");
-        assert!(refused.is_err_and(|error| error.to_string().contains("has not answered")));
+        assert!(refused.is_err_and(|error| error.to_string().contains("has not responded")));
         site.disk.hang(None);
         until(&engine, |it| it.safety.is_safe).await;
         assert_eq!(engine.status().expect("known").drives.len(), 4);

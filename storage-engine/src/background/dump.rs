@@ -206,7 +206,7 @@ async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Res
             pool.run("dump", |pool| on_fresh_thread(&*pool.world().runtime, "dump", work));
         let written = written.await.flatten();
         if !(pool.has_failed() && pool.is_one_of_many()) {
-            written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?;
+            written.ok_or("the index snapshot was dropped")?.map_err(|error| chain(&error))?;
         }
     }
     space.finish(store, &begun);
@@ -236,7 +236,7 @@ fn write(
         Err(TakeDumpError::Io(cause) | TakeDumpError::Dump(DumpError::Io(cause)))
             if pool.is_one_of_many() =>
         {
-            pool.judge("a dump", cause);
+            pool.judge("an index snapshot", cause);
         }
         Err(_) => {}
     }
@@ -266,7 +266,7 @@ impl Remedy {
                 pool.returned_bytes() > before || pool.give_up_one()
             }
             Self::OlderDump => book.drop_older(pool, group).unwrap_or_else(|error| {
-                tracing::warn!(%error, "an old dump could not be deleted");
+                tracing::warn!(%error, "an old index snapshot could not be deleted");
                 false
             }),
             Self::LastSegment => {

@@ -371,7 +371,7 @@ fn verify_shards(
 fn verify_log(store: &Store) -> Result<(), JobError> {
     for path in store.local().log.segments.verify(|| !store.is_closing())? {
         let segment = path.display();
-        tracing::warn!(%segment, "the log is damaged and is replaced by dumps: check the drive");
+        tracing::warn!(%segment, "the log is damaged and is replaced by index snapshots: check the drive");
         store.extents().count_again();
     }
     Ok(())
@@ -399,12 +399,12 @@ fn verify_dumps(store: &Store, pool: &SegmentPool, group: GroupId) -> Result<(),
     }
     let found = dump::kept(fs, &folder, &group_name(group))?;
     if found.intact.len() + found.damaged.len() < usize::from(older > 0) + usize::from(newest > 0) {
-        tracing::warn!(group = group.0, "a dump is gone and is written again");
+        tracing::warn!(group = group.0, "an index snapshot is gone and is written again");
         store.dump_book().distrust(pool.slot(), group);
     }
     for (path, error) in dump::damaged(fs, &folder, &group_name(group))? {
         let (dump, error) = (path.display(), chain(&error));
-        tracing::warn!(%dump, error, "a dump is damaged and is written again: check the drive");
+        tracing::warn!(%dump, error, "an index snapshot is damaged and is written again: check the drive");
         store.dump_book().distrust(pool.slot(), group);
     }
     Ok(())

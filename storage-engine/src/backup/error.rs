@@ -131,7 +131,7 @@ fn advice(error: &io::Error) -> &'static str {
         NotFound, PermissionDenied, QuotaExceeded, ReadOnlyFilesystem, StorageFull,
     };
     match error.kind() {
-        StorageFull | QuotaExceeded => "make room there or lower backup.keep, then try again",
+        StorageFull | QuotaExceeded => "free some space there or lower backup.keep, then try again",
         PermissionDenied | ReadOnlyFilesystem => "let Coffer read and write there, then try again",
         NotFound => "see that it exists and is mounted, then try again",
         io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData => "check its address and its key",

@@ -52,7 +52,7 @@ pub enum Change {
 #[derive(Debug, thiserror::Error)]
 pub enum CommitError {
     /// One of the changes cannot be made.
-    #[error("change {change} of the commit was refused")]
+    #[error("change {change} of the commit was rejected")]
     Refused {
         /// Its position in the list, from 0.
         change: usize,

@@ -156,7 +156,7 @@ impl DriveHealth {
     pub(crate) fn listen(&self, now: Duration) -> bool {
         let silent = Some(self.silence(now)).filter(|silent| *silent >= SILENT_MAX);
         if let Some(silent) = silent {
-            self.hinder(&format!("the drive has not answered for {} s", silent.as_secs()));
+            self.hinder(&format!("the drive has not responded for {} s", silent.as_secs()));
         }
         silent.is_none()
     }

@@ -123,7 +123,7 @@ impl Members {
     pub(crate) fn out_of_reach(&self) -> Option<&'static str> {
         let are_too_many_away = self.away().count() > self.parity_for(&self.roster).into();
         (self.roster.is_many() && (are_too_many_away || !self.have_all_changes()))
-            .then_some("it cannot be read without the drives that are away")
+            .then_some("it cannot be read without the drives that are offline")
     }
 
     /// Whether one of a pair is left, and has not written that down yet.
@@ -141,7 +141,7 @@ impl Members {
     pub(crate) fn fail_hung(&self, now: Duration) {
         let silent = |least| self.in_service().filter(move |it| it.health().silence(now) >= least);
         if self.can_spare(&silent(SILENT_MAX / 4).map(|pool| pool.slot()).collect::<Vec<_>>()) {
-            let why = || format!("it has not answered for {} s", SILENT_MAX.as_secs());
+            let why = || format!("it has not responded for {} s", SILENT_MAX.as_secs());
             silent(SILENT_MAX).for_each(|pool| pool.health().fail_as(Fault::Hung, why()));
         }
     }

@@ -110,7 +110,7 @@ impl FileSystem for OsFileSystem {
     }
 
     fn create_dir(&self, path: &Path) -> io::Result<()> {
-        let failed = |errno| failure("create folder", path, errno);
+        let failed = |errno| failure("create directory", path, errno);
         match rustix::fs::mkdir(path, DIR_MODE) {
             Ok(()) => Ok(()),
             Err(Errno::EXIST) => {
@@ -125,7 +125,7 @@ impl FileSystem for OsFileSystem {
     }
 
     fn list_dir(&self, path: &Path) -> io::Result<Vec<String>> {
-        const ACTION: &str = "list folder";
+        const ACTION: &str = "list directory";
         let fd = Self::open_dir(path, ACTION)?;
         let mut names = Vec::new();
         for entry in Dir::new(fd).map_err(|errno| failure(ACTION, path, errno))? {
@@ -141,7 +141,7 @@ impl FileSystem for OsFileSystem {
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        const ACTION: &str = "sync folder";
+        const ACTION: &str = "sync directory";
         let fd = Self::open_dir(path, ACTION)?;
         retry_on_intr(|| rustix::fs::fsync(&fd)).map_err(|errno| failure(ACTION, path, errno))
     }

@@ -12,7 +12,7 @@ pub enum DriveRefused {
     /// Another process uses it.
     #[error(
         "{} is in use by another process, most likely a running Coffer server: stop that one, or \
-         name another folder; there is no lock file to delete",
+         name another directory; there is no lock file to delete",
         folder.display()
     )]
     Locked {
@@ -20,14 +20,14 @@ pub enum DriveRefused {
         folder: PathBuf,
     },
     /// It is named as two drives.
-    #[error("{} is named twice: give each drive a folder of its own", folder.display())]
+    #[error("{} is named twice: give each drive a directory of its own", folder.display())]
     NamedTwice {
         /// The folder.
         folder: PathBuf,
     },
     /// Nothing was ever stored in the folder, or there is none.
     #[error(
-        "there is no store in {}: name the folder of a store; nothing was created",
+        "there is no store in {}: name the directory of a store; nothing was created",
         folder.display()
     )]
     NoStore {
@@ -46,7 +46,7 @@ pub enum DriveRefused {
     },
     /// The folder for a restore is not empty.
     #[error(
-        "{} is not empty, it has {name:?}: restore into an empty folder, or bring a bucket back \
+        "{} is not empty, it has {name:?}: restore into an empty directory, or bring a bucket back \
          into a running store with --bucket; nothing was changed",
         folder.display()
     )]
@@ -58,7 +58,7 @@ pub enum DriveRefused {
     },
     /// The folder holds something else.
     #[error(
-        "{} contains {name:?}, which does not belong to a store: name an empty folder; nothing was \
+        "{} contains {name:?}, which does not belong to a store: name an empty directory; nothing was \
          changed",
         folder.display()
     )]
@@ -83,7 +83,7 @@ pub enum DriveRefused {
     },
     /// The identity of another store.
     #[error(
-        "{} belongs to another store than the segments in this folder, which hold the objects: if \
+        "{} belongs to another store than the segments in this directory, which hold the objects: if \
          these segments are the right ones, run `coffer store rebuild-index {}`; if not, put the right \
          ones back; nothing was changed",
         path.display(),
@@ -97,7 +97,7 @@ pub enum DriveRefused {
     },
     /// An identity, and no segment beside it.
     #[error(
-        "{} is missing or holds no segment, but all objects were in there: put the original folder \
+        "{} is missing or holds no segment, but all objects were in there: put the original directory \
          back, or restore the whole drive from one copy; nothing was changed",
         folder.display()
     )]

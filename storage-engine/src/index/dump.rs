@@ -319,7 +319,9 @@ pub fn restore(
                 Ok(None) => return database::put_header(transaction, options, position),
                 Err(error) => {
                     refusal = Some(error);
-                    return Err(redb::Error::Corrupted("the dump is not whole".to_owned()));
+                    return Err(redb::Error::Corrupted(
+                        "the index snapshot is not whole".to_owned(),
+                    ));
                 }
             }
         }

@@ -144,16 +144,16 @@ pub enum TakeDumpError {
     #[error("the index to be dumped could not be read")]
     Index(#[from] IndexError),
     /// The dump could not be written, or was damaged when it was read back.
-    #[error("the dump could not be made")]
+    #[error("the index snapshot could not be made")]
     Dump(#[from] DumpError),
     /// What was read back is a dump, but not the one that was written.
-    #[error("the dump read back from the drive is not the one that was written")]
+    #[error("the index snapshot read back from the drive is not the one that was written")]
     Unverified,
     /// The store began to shut down.
-    #[error("the dump was abandoned for a shutdown")]
+    #[error("the index snapshot was abandoned for a shutdown")]
     Stopped,
     /// The file system returned an error.
-    #[error("the dump's file could not be written")]
+    #[error("the index snapshot's file could not be written")]
     Io(#[from] io::Error),
 }
 
@@ -168,16 +168,16 @@ impl TakeDumpError {
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
     /// The dump could not be read.
-    #[error("the dump could not be read")]
+    #[error("the index snapshot could not be read")]
     Dump(#[from] DumpError),
     /// The dump has a table that this program does not know: a newer one wrote it.
-    #[error("the dump has a table {name:?} that this program does not know")]
+    #[error("the index snapshot has a table {name:?} that this program does not know")]
     UnknownTable {
         /// The table.
         name: String,
     },
     /// The new index could not be written, or the dump belongs to another index.
-    #[error("the index could not be built from the dump")]
+    #[error("the index could not be built from the index snapshot")]
     Open(#[from] OpenIndexError),
 }
 

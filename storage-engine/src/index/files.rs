@@ -48,7 +48,7 @@ pub fn make_room(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<(
         && file_system.space(&aside)?.available / 2
             < file_system.open(&aside, OpenMode::Read)?.len()?
     {
-        tracing::warn!(file = %aside.display(), "a damaged index is removed: the new one needs its room");
+        tracing::warn!(file = %aside.display(), "a damaged index is removed: the new one needs its space");
         file_system.remove_file(&aside)?;
     }
     Ok(())

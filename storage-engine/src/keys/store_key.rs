@@ -68,9 +68,9 @@ pub enum StoreKeyError {
     NotInProgress,
     /// These nodes could not start without the previous key.
     #[error(
-        "the previous key is still needed by {}: bring back or remove nodes that are away, and put \
+        "the previous key is still needed by {}: bring back or remove nodes that are offline, and put \
          the new key into store_key_file or COFFER_STORE_KEY where these are set. --force skips \
-         only nodes that are away; their next start fails and asks for the new key",
+         only nodes that are offline; their next start fails and asks for the new key",
         .0.join(", ")
     )]
     Pending(Vec<String>),

@@ -195,7 +195,7 @@ impl LinkTask {
         while self.context.cluster.is_up(self.node) {
             liveness.changed().await;
         }
-        NetworkError::Unreachable("it is away".to_owned())
+        NetworkError::Unreachable("it is offline".to_owned())
     }
 
     async fn exchange(&self, calls: &mut mpsc::Receiver<Call>) -> NetworkError {

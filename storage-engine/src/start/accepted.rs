@@ -47,7 +47,7 @@ pub(super) fn explain(lost: &str, load_anyway: Load) -> OpenError {
         Err(error) => format!("What is left is unknown ({error})"),
     };
     OpenError::Lost(format!(
-        "{lost}. No data was changed. Restore the whole folder of the drive from a copy, or start \
+        "{lost}. No data was changed. Restore the whole directory of the drive from a copy, or start \
          once with --accept-loss to continue with what is left. {left}"
     ))
 }

@@ -64,7 +64,7 @@ impl<'a> Folders<'a> {
             };
             if let Some(other) = named[..at].iter().find(is_same) {
                 return refuse(&format!(
-                    "{} and {} are the same folder: name it once",
+                    "{} and {} are the same directory: name it once",
                     other.display(),
                     root.display()
                 ));
@@ -107,7 +107,7 @@ impl<'a> Folders<'a> {
             if known.drive == new.drive {
                 return refuse(&format!(
                     "{both} are copies of the same drive: name the one that was used last, and an \
-                     empty folder for a new drive"
+                     empty directory for a new drive"
                 ));
             }
         }
@@ -180,7 +180,9 @@ impl<'a> Folders<'a> {
         if let Some(Identity { roster, .. }) = self.newest() {
             let only = self.drives.iter().find(|(_, it)| roster.slot(it.drive).is_some());
             let missing = || {
-                refuse("the drive that holds this store is not among these folders: name it, too")
+                refuse(
+                    "the drive that holds this store is not among these directories: name it, too",
+                )
             };
             return only.map_or_else(missing, |(root, _)| Ok(root.clone()));
         }
@@ -352,7 +354,7 @@ pub(super) fn why_unusable(error: &DriveRefused) -> (Fault, String) {
 
 pub(super) fn has_left(root: &Path) -> String {
     format!(
-        "{} has left the store, which has its data on other drives: empty the folder to use it again",
+        "{} has left the store, which has its data on other drives: empty the directory to use it again",
         root.display()
     )
 }

@@ -65,7 +65,7 @@ pub(super) fn check<'a>(drives: impl IntoIterator<Item = (&'a Path, bool)>) -> R
 pub(super) fn refusal(some: &str, others: &str) -> String {
     format!(
         "the drives ({some}) and the drives ({others}) have each been used without the other, and \
-         cannot be merged: move those away that are not to count, and name empty folders in their \
+         cannot be merged: move those away that are not to count, and name empty directories in their \
          place"
     )
 }

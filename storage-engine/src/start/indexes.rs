@@ -192,7 +192,9 @@ impl<'a> Indexes<'a> {
             let survey = dump::newest_intact(file_system, &pool.paths().dumps(), &options.name);
             let survey = survey.map_err(|error| refused(&error))?;
             for (path, error) in &survey.damaged {
-                report.damage.push(format!("the dump {} is damaged: {error}", path.display()));
+                report
+                    .damage
+                    .push(format!("the index snapshot {} is damaged: {error}", path.display()));
             }
             intact.extend(survey.intact);
         }

@@ -176,13 +176,14 @@ fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, D
         );
     }
     if (found.store, found.node) != (ours.store, ours.node) {
-        return refuse(root, "belongs to another store: name an empty folder");
+        return refuse(root, "belongs to another store: name an empty directory");
     }
     match members.roster.slot(found.drive) {
         Some(slot) if !members.roster.has(slot) => Err(DriveChangeError(has_left(root))),
-        Some(slot) if members.serves(slot) || !members.roster.is_many() => {
-            refuse(root, "is a drive of this store already, or a copy of one: name an empty folder")
-        }
+        Some(slot) if members.serves(slot) || !members.roster.is_many() => refuse(
+            root,
+            "is a drive of this store already, or a copy of one: name an empty directory",
+        ),
         _ if history::has_parted(&members.roster, &found) => Err(parted(&members, root)),
         slot => Ok(slot),
     }
@@ -324,7 +325,7 @@ fn seat_for(
         members.in_service().any(|it| fs.folder_id(it.paths().root()).is_ok_and(|own| own == id))
     };
     if root.ancestors().filter_map(|folder| fs.folder_id(folder).ok()).any(is_drive) {
-        return refuse(root, "is in the folder of another drive: name one of its own");
+        return refuse(root, "is in the directory of another drive: name one of its own");
     }
     let is_mount = fs.is_mount_point(root).map_err(DriveRefused::io("access", root))?;
     let was_here = |slot: &Slot| root == Path::new(&roster.names([*slot]));
@@ -474,7 +475,7 @@ pub(crate) async fn set_pace(store: &Store, percent: u8) -> Result<(), DriveChan
             return refuse("a store of one drive moves nothing: add another drive first");
         }
         if percent > 100 {
-            return refuse("the pace is a percentage: give a number from 0 to 100");
+            return refuse("the throttle is a percentage: give a number from 0 to 100");
         }
         roster.pace = Some(percent);
         Ok(())
@@ -531,7 +532,7 @@ fn mark_draining(
         return refuse(
             root,
             &format!(
-                "cannot be drained, the other drives can hold about {fits} MiB of {stored} MiB: add a drive, or delete something"
+                "cannot be drained, the other drives can hold about {fits} MiB of up to {stored} MiB: add a drive, or delete something"
             ),
         );
     }
@@ -556,8 +557,8 @@ fn check_capacity(subject: &str, estimate: &DrainEstimate) -> Result<(), DriveCh
         return Ok(());
     }
     Err(DriveChangeError(format!(
-        "{subject} cannot be drained, the other drives in service can hold about {} MiB of {} MiB: \
-         add a node or a drive, or delete something",
+        "{subject} cannot be drained, the other drives in service can hold about {} MiB of up to \
+         {} MiB: add a node or a drive, or delete something",
         estimate.capacity >> 20,
         estimate.stored.div_ceil(1 << 20),
     )))

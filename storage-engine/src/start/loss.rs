@@ -111,7 +111,7 @@ impl fmt::Display for Loss {
             ),
             Self::Dump { group, applied, known } => write!(
                 f,
-                "a dump of group {} has command {known}, but its index and the log end with \
+                "an index snapshot of group {} has command {known}, but its index and the log end with \
                  {applied}: the files in dump/ are newer than the rest of the drive",
                 group.0
             ),
@@ -132,7 +132,7 @@ impl fmt::Display for Loss {
             ),
             Self::Gap { group, commands } => write!(
                 f,
-                "{commands} commands of group {} are neither in the log nor in a dump",
+                "{commands} commands of group {} are neither in the log nor in an index snapshot",
                 group.0
             ),
         }

@@ -651,7 +651,7 @@ async fn start_log(open: OpenLog<LogApplier>, drives: &Drives) -> Result<Arc<Loc
 fn load_dumps(log: &Arc<LogSegments>) -> Result<DumpBook, OpenError> {
     let book = DumpBook::load(log).map_err(|error| refused(&error))?;
     for group in book.missing() {
-        tracing::warn!(group = group.0, "the dumps of an index are gone and are written again");
+        tracing::warn!(group = group.0, "the snapshots of an index are gone and are written again");
         log.set().members().keepers().iter().for_each(|pool| book.distrust(pool.slot(), group));
     }
     Ok(book)

@@ -246,7 +246,7 @@ impl Replay<'_> {
         let dump = self.indexes.newest_dump(group)?;
         let is_further = dump.is_some_and(|dump| is_ahead(dump, now));
         if is_further {
-            attempt.anew.insert(group, "its dump is newer".to_owned());
+            attempt.anew.insert(group, "its index snapshot is newer".to_owned());
         }
         Ok(is_further)
     }
@@ -402,9 +402,9 @@ fn explain(error: &RecoveryError<BatchRefused>) -> OpenError {
         return why;
     }
     OpenError::Refused(format!(
-        "{why}. The folder holds files of two copies of this store that were used separately; \
-         nothing was changed. Restore all files of one copy into an empty folder. If there is no \
-         complete copy, run `coffer store rebuild-index`, with --accept-loss if it is refused: then what \
+        "{why}. The directory holds files of two copies of this store that were used separately; \
+         nothing was changed. Restore all files of one copy into an empty directory. If there is no \
+         complete copy, run `coffer store rebuild-index`, with --accept-loss if it is rejected: then what \
          seg/ holds is served"
     ))
 }

@@ -37,7 +37,7 @@ impl Room<'_> {
             made = self.recycle(states).await;
         }
         if let Err(error) = made {
-            tracing::warn!(error, "the drive is full, and no room could be made for the log");
+            tracing::warn!(error, "the drive is full, and no space could be freed for the log");
         }
     }
 

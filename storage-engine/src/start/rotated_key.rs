@@ -57,7 +57,7 @@ pub(super) fn find(loaded: &Loaded, config: &EngineConfig) -> Result<StoreKey, O
         }
         OpenError::Refused(format!(
             "the store key is not the one that these drives need, which has the ID {needed}: give \
-             that one. A node that was away during a rotation needs the previous key until it has \
+             that one. A node that was offline during a rotation needs the previous key until it has \
              caught up. If the key is lost for good, see `coffer store reset-key --help`"
         ))
     })

@@ -88,7 +88,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     });
     let hindrance = || {
         let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
-        Some(format!("some writes are delayed or refused for now: {why}"))
+        Some(format!("some writes are delayed or rejected for now: {why}"))
     };
     status.write_refusal = failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store));
     if !store.drives().is_many() {
@@ -144,7 +144,7 @@ fn without_room(store: &Store) -> String {
     let members = store.drives().members();
     let full = members.targets().filter(|pool| !pool.admits(WriteClass::Normal));
     format!(
-        "too few drives have room; these are full: {}. Delete something or add a drive",
+        "too few drives have space; these are full: {}. Delete something or add a drive",
         full.map(|pool| pool.slot().to_string()).collect::<Vec<_>>().join(", ")
     )
 }

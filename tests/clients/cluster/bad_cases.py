@@ -41,7 +41,7 @@ class Objects:
 @contextmanager
 def filled_cluster(**options):
     with Cluster(**options) as cluster:
-        cluster.announce("is away", "redundancy")
+        cluster.announce("is offline", "redundancy")
         yield cluster, Objects(cluster.nodes[0])
 
 
@@ -58,7 +58,7 @@ def check_carries_its_share(cluster, objects, node):
     """The cluster becomes healthy, and then works on the vote and the shards of this node."""
     cluster.wait_healthy()
     next(other for other in cluster.running() if other is not node).kill()
-    wait("one is away", lambda: "away" in members(node, "state").values())
+    wait("one is offline", lambda: "away" in members(node, "state").values())
     objects.add(node)
     objects.check(cluster.running())
 

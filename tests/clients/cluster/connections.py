@@ -8,7 +8,7 @@ from nodes import Balancer, Cluster, Request, wait
 class Connections(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
-        self.cluster.announce("is away", "leader", "majority")
+        self.cluster.announce("is offline", "leader", "majority")
 
     def test_no_request_fails_at_the_end_of_a_drain(self):
         node = self.cluster.add()

@@ -44,7 +44,7 @@ def presigned(node, operation, key):
 
 
 def prepare(cluster):
-    cluster.announce("is away", "share a device")
+    cluster.announce("is offline", "share a device")
     cluster.nodes[0].signed(Request("PUT", f"/{BUCKET}")).expect(200)
 
 
@@ -129,7 +129,7 @@ class Outages(unittest.TestCase):
     def assert_failover(self, node, since):
         for survivor in others(self.cluster, node):
             put(survivor, "probe", content(since, LARGE)).expect(200)
-            wait("it is away", lambda survivor=survivor: is_away(node, survivor))
+            wait("it is offline", lambda survivor=survivor: is_away(node, survivor))
         self.assertLess(time.monotonic() - since, FAILOVER_SECONDS)
 
     def kill_in_turn(self, seconds, calls=0):

@@ -7,7 +7,7 @@ import sys
 from nodes import ROOT, Cluster
 
 with Cluster(4) as cluster:
-    cluster.announce("is away", "leader")
+    cluster.announce("is offline", "leader")
     description = {
         "url": f"http://127.0.0.1:{cluster.nodes[0].management}",
         "addresses": [node.address for node in cluster.nodes],

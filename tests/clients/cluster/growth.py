@@ -119,7 +119,7 @@ class Growth(unittest.TestCase):
 
     def test_one_machine_grows_to_five_and_outlives_it(self):
         with Cluster(3, start=False) as cluster:
-            cluster.announce("the clock is", "is away", "waiting for", "share a device")
+            cluster.announce("the clock is", "is offline", "waiting for", "share a device")
             first, second, third = cluster.nodes
             self.serve_alone(first)
             versions_before, counters_before = versions(first), counters(first)
@@ -144,7 +144,7 @@ class Growth(unittest.TestCase):
 
             first.kill()
             cluster.leader()
-            wait("it is away", lambda: "away" in [n["state"] for n in second.status()["nodes"]])
+            wait("it is offline", lambda: "away" in [n["state"] for n in second.status()["nodes"]])
             self.verify_sample(second)
             second.coffer("node", "remove", first.address, "--yes")
             self.settle(cluster, 3)

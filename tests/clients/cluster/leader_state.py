@@ -15,7 +15,7 @@ FILE = Request("GET", "/photos/file")
 class LeaderState(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(3))
-        self.cluster.announce("is away", "leader")
+        self.cluster.announce("is offline", "leader")
         self.nodes = self.cluster.nodes
         self.any = Rotation(self.nodes)
         self.any.signed(Request("PUT", "/photos")).expect(200)

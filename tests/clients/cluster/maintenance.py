@@ -13,7 +13,7 @@ BUCKET = "data"
 class Case(unittest.TestCase):
     def start(self, size=3, **options):
         self.cluster = self.enterContext(Cluster(size, **options))
-        self.cluster.announce("is away")
+        self.cluster.announce("is offline")
         self.nodes, self.objects = list(self.cluster.nodes), {}
         self.nodes[0].s3().create_bucket(Bucket=BUCKET)
         self.fill("first")
@@ -41,7 +41,7 @@ class Case(unittest.TestCase):
     def kill(self, node):
         node.kill()
         for other in self.cluster.running():
-            wait("it is away", lambda other=other: states(other)[node.address] == "away")
+            wait("it is offline", lambda other=other: states(other)[node.address] == "away")
         self.cluster.leader()
 
 

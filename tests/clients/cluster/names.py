@@ -42,7 +42,7 @@ class Names(unittest.TestCase):
         self.switch.add_namespace(self.switch.name)
         self.enterContext(inside(self.switch.name))
         self.cluster = self.enterContext(Cluster(start=False))
-        self.cluster.announce("is away", "waiting for", "leader")
+        self.cluster.announce("is offline", "waiting for", "leader")
         self.nodes = self.cluster.nodes
         self.cluster.peers[:] = [f"node{number}.test:{9002 + number}" for number in range(3)]
         Path(self.cluster.folder, "nss").write_text("hosts: files\n")

@@ -119,7 +119,7 @@ class Node(Store):
 
     def announce_absence(self):
         """Whether the others report it depends on how long the test takes to bring it back."""
-        self.announced.append(f"the node {self.address} is away")
+        self.announced.append(f"the node {self.address} is offline")
 
     def kill(self):
         self.announce_absence()

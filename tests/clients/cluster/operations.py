@@ -63,7 +63,7 @@ def restart(node):
 class UnderLoad(unittest.TestCase):
     def test_the_cluster_key_is_rotated(self):
         with Cluster(3) as cluster, Balancer(cluster.nodes) as balancer:
-            cluster.announce("previous cluster keys", "cluster key", "waiting", "is away")
+            cluster.announce("previous cluster keys", "cluster key", "waiting", "is offline")
             old, new, first = cluster.key, secrets.token_hex(32), cluster.nodes[0]
             with Clients(balancer.s3()):
                 first.write_keys("damaged")
@@ -82,7 +82,7 @@ class UnderLoad(unittest.TestCase):
 
     def test_a_stopping_leader_finishes_what_was_forwarded(self):
         with Cluster(3) as cluster, Balancer(cluster.nodes, keep_alive=True) as balancer:
-            cluster.announce("is away")
+            cluster.announce("is offline")
             leader, follower = cluster.leader(), cluster.followers()[0]
             files = Files(follower)
             upload = files.upload("tool", "1.0.0", pattern(1, 1 << 20))
@@ -104,7 +104,7 @@ class UnderLoad(unittest.TestCase):
 class Restarts(unittest.TestCase):
     def test_a_rolling_restart_fails_no_call(self):
         with Cluster(3) as cluster, Balancer(cluster.nodes, keep_alive=True) as balancer:
-            cluster.announce("is away")
+            cluster.announce("is offline")
             with Clients(balancer.s3()):
                 for node in cluster.nodes:
                     node.stop()
@@ -115,7 +115,7 @@ class Restarts(unittest.TestCase):
 
     def test_only_requests_that_a_frozen_leader_has_begun_fail(self):
         with Cluster(3) as cluster:
-            cluster.announce("is away")
+            cluster.announce("is offline")
             leader, follower = cluster.leader(), cluster.followers()[0]
             files = Files(follower)
             upload = files.upload("tool", "1.0.0", b"late")
@@ -136,7 +136,7 @@ class Restarts(unittest.TestCase):
             return [node.signed(Request("GET", "/"), key).status for key in [ROOT, new]]
 
         with Cluster(3) as cluster:
-            cluster.announce("is away", "root key")
+            cluster.announce("is offline", "root key")
             for node in cluster.nodes:
                 self.assertEqual(statuses(node), [200, 403])
                 node.environment["COFFER_ROOT_ACCESS_KEY"] = new.access
@@ -163,7 +163,7 @@ class Restarts(unittest.TestCase):
             return node.log().count("Scheduled backup")
 
         with Cluster(3, start=False) as cluster:
-            cluster.announce("is away", "Scheduled backup")
+            cluster.announce("is offline", "Scheduled backup")
             for node in cluster.nodes:
                 node.configure(f'[backup]\ntarget = "{cluster.folder}/saved"\nschedule = "2 s"\n')
             cluster.start()

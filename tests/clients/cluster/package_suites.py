@@ -17,7 +17,7 @@ class FollowerStore(store.Store):
     def __init__(self, settings="", drives=1, drives_in=None, environment=None):
         assert drives_in is None, "the nodes choose their own directories"
         self.cluster = Cluster(3, drives, settings, environment)
-        self.cluster.announce("is away", "leader")
+        self.cluster.announce("is offline", "leader")
         self.follower = self.cluster.followers()[0]
 
     def __getattr__(self, name):

@@ -47,7 +47,7 @@ def begin_download(node, path):
 class ClusterCase(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(3))
-        self.cluster.announce("is away", "leader")
+        self.cluster.announce("is offline", "leader")
         self.nodes, self.leader = self.cluster.nodes, self.cluster.leader()
         self.follower, self.other = self.cluster.followers()
         self.leader.signed(Request("PUT", "/photos")).expect(200)

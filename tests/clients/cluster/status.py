@@ -24,7 +24,7 @@ class Status(unittest.TestCase):
     def start(self, drives):
         """Three nodes with 24 MiB of objects. Returns a follower."""
         self.cluster = self.enterContext(Cluster(3, drives))
-        self.cluster.announce("is away", "leader", "drive")
+        self.cluster.announce("is offline", "leader", "drive")
         node = self.cluster.followers()[0]
         s3 = node.s3()
         s3.create_bucket(Bucket="data")
@@ -53,7 +53,7 @@ class Status(unittest.TestCase):
         [away] = set(self.cluster.followers()) - {node}
         away.kill()
         wait("it is counted", lambda: "no redundancy: " in node.coffer("drive", "list"))
-        wait("it is reported", lambda: "is away" in self.warnings(node))
+        wait("it is reported", lambda: "is offline" in self.warnings(node))
         with self.subTest("no rebuild is promised"):
             wait("it says so", lambda: "heal_after" in node.coffer("status", code=None), 5)
             self.assertNotIn("and rebuilt", node.coffer("status", code=None))
@@ -67,7 +67,7 @@ class Status(unittest.TestCase):
         node.kill()
         node.launch()
         wait("it listens", lambda: node.log().count("listening for other nodes") == 2)
-        wait("it misses both", lambda: self.warnings(node).count("is away") == 2)
+        wait("it misses both", lambda: self.warnings(node).count("is offline") == 2)
         with self.subTest("writes have stopped"):
             self.assertRegex(node.coffer("status", code=None), "Writes: +stopped")
         with self.subTest("an unknown size is not zero"):

@@ -73,7 +73,7 @@ class UnfitNodes(unittest.TestCase):
         with Cluster(start=False) as cluster, contextlib.ExitStack() as mounts:
             hung, node, victim = cluster.nodes
             mount = freezable_drive(hung, mounts)
-            cluster.announce("cannot write", "is away")
+            cluster.announce("cannot write", "is offline")
             cluster.start()
             cluster.add()
             cluster.wait_healthy()
@@ -86,14 +86,14 @@ class UnfitNodes(unittest.TestCase):
                 self.assertEqual(node.status()["tolerates"], 0)
                 wait("it is replaced", lambda: members(node, "role")[hung_id] == "learner", 90)
                 victim.kill()
-                wait("one is away", lambda: "is away" in warnings(node))
+                wait("one is offline", lambda: "is offline" in warnings(node))
                 objects.add(node)
             cluster.start()
             objects.check([hung])
 
     def test_a_node_that_does_not_encrypt_by_default_is_named(self):
         with Cluster(start=False, settings="encryption.by_default = true") as cluster:
-            cluster.announce("encryption.by_default", "is away")
+            cluster.announce("encryption.by_default", "is offline")
             node, _, plain = cluster.nodes
             plain.configure("")
             cluster.start()

@@ -115,7 +115,7 @@ class FullDisk(unittest.TestCase):
 class ThreeNodes(unittest.TestCase):
     def test_every_file_is_complete_after_the_leader_changes(self):
         cluster = self.enterContext(Cluster(3, settings=SETTINGS))
-        cluster.announce("is away", "leader", "cannot write the audit file")
+        cluster.announce("is offline", "leader", "cannot write the audit file")
         files = [Path(node.folder, "audit.log") for node in cluster.nodes]
         first = cluster.nodes[0]
         first.signed(Request("PUT", "/photos")).expect(200)

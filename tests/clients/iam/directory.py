@@ -261,7 +261,7 @@ class Rechecks(DirectoryCase):
             self.ldap.change(dn_of("anna"), "delete")
             wait("her key is rejected", lambda: status_of(followers[1], key) == 403)
             console.call("GET", "me").expect(401)
-            cluster.announce(FAILING, "is away")
+            cluster.announce(FAILING, "is offline")
             self.ldap.stop()
             (follower,) = cluster.followers()
             wait("the alert", lambda: b"ldap is failing" in follower.manage("GET", "overview").body)

@@ -1,4 +1,4 @@
-"""Rotating the store key and the root key through a follower, while a node is away."""
+"""Rotating the store key and the root key through a follower, while a node is offline."""
 
 import os
 import shutil
@@ -21,7 +21,7 @@ from key_rotation_fixture import (
 class Rotation(unittest.TestCase):
     def test_a_node_that_is_away_holds_the_overlap_open(self):
         with Cluster(3) as cluster:
-            cluster.announce("is away")
+            cluster.announce("is offline")
             node, away = cluster.followers()
             before = Secrets(node)
             away.kill()
@@ -40,7 +40,7 @@ class Rotation(unittest.TestCase):
 
     def test_a_node_that_has_missed_the_overlap_needs_a_copy(self):
         with Cluster(3) as cluster:
-            cluster.announce("is away", "consensus log", "store key")
+            cluster.announce("is offline", "consensus log", "store key")
             node, away = cluster.followers()
             data = Secrets(node)
             away.kill()
@@ -55,7 +55,7 @@ class Rotation(unittest.TestCase):
 
     def test_a_node_that_replays_a_whole_rotation_works_or_stops(self):
         with Cluster(3) as cluster:
-            cluster.announce("is away")
+            cluster.announce("is offline")
             node, away = cluster.followers()
             data = Secrets(node)
             away.kill()
@@ -72,7 +72,7 @@ class Rotation(unittest.TestCase):
 
     def test_a_key_off_the_drives(self):
         with Cluster(3, start=False) as cluster:
-            cluster.announce("is away", "consensus log")
+            cluster.announce("is offline", "consensus log")
             file = write_secret(f"{cluster.folder}/key")
             for node in cluster.nodes:
                 node.environment["COFFER_STORE_KEY_FILE"] = file
@@ -109,7 +109,7 @@ class Rotation(unittest.TestCase):
 
     def test_no_election_brings_the_root_key_back(self):
         with Cluster(3) as cluster:
-            cluster.announce("is away", "was rotated out")
+            cluster.announce("is offline", "was rotated out")
             leader = cluster.leader()
             node, away = cluster.followers()
             away.kill()

@@ -10,7 +10,7 @@ from fixture import Cluster, Request
 class RemovedNode(unittest.TestCase):
     def test_its_file_is_final(self):
         cluster = self.enterContext(Cluster(4, settings=SETTINGS))
-        cluster.announce("is away", "leader", "removed")
+        cluster.announce("is offline", "leader", "removed")
         leader, leaving = cluster.leader(), cluster.followers()[-1]
         current, final = (Path(node.folder, "audit.log") for node in (leader, leaving))
         leaving_id = leaving.status()["self"]

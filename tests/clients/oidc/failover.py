@@ -16,7 +16,7 @@ class Failover(SignInCase):
     def start(self, grace_period):
         settings = self.settings(MANAGEMENT_URL="http://localhost", SSO_GRACE_PERIOD=grace_period)
         self.cluster = self.enterContext(Cluster(3, environment=settings))
-        self.cluster.announce(*OUTAGE_WARNINGS, "is away", "leader")
+        self.cluster.announce(*OUTAGE_WARNINGS, "is offline", "leader")
         self.store = self.cluster.followers()[0]
         self.store.signed(Request("PUT", "/photos")).expect(200)
         self.users[7] = {"login": "octo", "orgs": ACME}

@@ -222,7 +222,7 @@ fn pass(mut client: TcpStream, to: SocketAddr, relay: &Mutex<(Way, usize)>) -> i
 fn a_backup_that_was_cut_short_goes_on_where_it_was() {
     let mut it = Relayed::stalled("");
     it.site.run("backup b", 1, "another job is running (Backup to s3://far/)");
-    it.ends(Way::Refused("507", "Full"), "make room there");
+    it.ends(Way::Refused("507", "Full"), "free some space there");
     it.ends(Way::Refused("403", "AccessDenied"), "");
     it.site.run("backup s3://far", 1, "let Coffer read and write there");
     it.site.server.kill();

@@ -21,10 +21,10 @@ fn wrong_folders() {
     site.shell("mkdir mine a/inner && touch mine/letter");
     for (line, words) in [
         ("add other", "belongs to another store"),
-        ("add mine", "name an empty folder"),
+        ("add mine", "name an empty directory"),
         ("add b", "a drive of this store already"),
         ("add nowhere", "create or mount it"),
-        ("add a/inner", "in the folder of another drive"),
+        ("add a/inner", "in the directory of another drive"),
         ("drain mine", "is no drive of this store"),
         ("drain a --cancel", "is not being drained"),
     ] {
@@ -33,10 +33,10 @@ fn wrong_folders() {
     refuses(&site, "c", "in use by another process");
     site.server.stop();
     site.shell("cp -r a copy");
-    refuses(&site, "a b ./a", "the same folder");
+    refuses(&site, "a b ./a", "the same directory");
     refuses(&site, "a b copy", "copies of the same drive");
     refuses(&site, "a b other", "different stores");
-    refuses(&site, "a b c mine", "name an empty folder");
+    refuses(&site, "a b c mine", "name an empty directory");
     refuses(&site, "copy", "too many drives are missing");
     site.run("rebuild-index a b c", 0, "rebuilt");
     site.serve("c");
@@ -175,7 +175,7 @@ fn drives_that_have_what_was_given_up_are_not_taken_back_and_emptied() {
         site.server.stop();
         site.shell(&format!("rm -r a && mv older a && mkdir away && mv {others} away"));
         site.serve(&format!("a --accept-degraded{flags}"));
-        site.server.announce("dumps");
+        site.server.announce("snapshots");
         site.shell("mv away/* .");
         site.run("drive add b", 1, "cannot be merged");
         site.server.stop();

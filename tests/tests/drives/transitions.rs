@@ -147,7 +147,7 @@ fn a_drain_repairs_the_copy_that_stays() {
 #[test]
 fn unreadable_dumps_on_a_drive_do_not_hold_up_its_drain() {
     let mut site = Site::on("a b");
-    site.server.announce("dump");
+    site.server.announce("snapshot");
     site.until_healthy(2);
     assert_eq!(site.ask("PUT", "key", b"kept").status, 200);
     // A link to itself cannot be opened, like a file with a damaged inode.

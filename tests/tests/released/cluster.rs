@@ -27,7 +27,7 @@ fn launches(sample: &Sample) -> Vec<Launch> {
 fn start(launches: &[Launch]) -> Vec<Server> {
     let mut nodes: Vec<_> = launches.iter().map(Launch::start_unready).collect();
     for node in &mut nodes {
-        for text in ["the clock is", "is away", "still waiting"] {
+        for text in ["the clock is", "is offline", "still waiting"] {
             node.announce(text);
         }
     }

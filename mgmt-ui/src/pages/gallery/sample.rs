@@ -35,7 +35,7 @@ const OVERVIEW: &str = r#"{
         ]
     },
     "needs": [
-        {"kind": "writesRefused", "why": "the drive has no room for new objects"},
+        {"kind": "writesRefused", "why": "the drive has no space for new objects"},
         {"kind": "damaged", "found": ["photos/DSC_0412.jpg: a block does not match"], "count": 1},
         {"kind": "driveFull", "percent": 91},
         {"kind": "notEncrypted"},

@@ -90,7 +90,7 @@ impl Contents {
 }
 
 pub(crate) fn refused(why: &str) -> Failure {
-    Failure::invalid(format!("the archive is refused: {why}"))
+    Failure::invalid(format!("the archive is rejected: {why}"))
 }
 
 /// Reads all of an uploaded archive.

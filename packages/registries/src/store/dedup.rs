@@ -74,7 +74,7 @@ impl Reader {
             Err(ObjectError::NoSuchKey { .. }) => "is missing".to_owned(),
             Err(error) => format!("cannot be read ({error})"),
         };
-        let message = format!("{path} {wrong}: publishing the same bytes again mends it");
+        let message = format!("{path} {wrong}: publishing the same bytes again repairs it");
         Err(Failure::new(Kind::Conflict, message))
     }
 

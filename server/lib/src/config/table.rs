@@ -262,7 +262,7 @@ pub const SETTINGS: &[Setting] = &[
              nothing.",
     ),
     one("audit.max_entries", None, "100000")
-        .about("Maximum number of audit entries per account and topic")
+        .about("Maximum number of audit entries per account and category")
         .details("At least 100. The oldest entries are removed once a minute."),
     one("backup.target", None, "")
         .about("Default backup target: a directory or s3://bucket/prefix")

@@ -38,7 +38,9 @@ pub enum CredentialsError {
     #[error("cannot read the credentials file {0}")]
     Encoding(PathBuf, #[source] DecodeError),
     /// Not written.
-    #[error("cannot write the credentials file {0}: check that the drive is writable and has room")]
+    #[error(
+        "cannot write the credentials file {0}: check that the drive is writable and has space"
+    )]
     Write(PathBuf, #[source] io::Error),
     /// Not as this module writes it.
     #[error(
@@ -95,7 +97,7 @@ fn write_durably(drive: &Path, path: &Path, root: &Credentials) -> io::Result<()
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     let text = Zeroizing::new(format!(
-        "# Root access key of this Coffer store. Whoever reads it may do everything.\n\
+        "# Root access key of this Coffer store. Anyone who reads it may do everything.\n\
          # For curl: --config with this file. For aws-cli and SDKs: eval \"$(coffer env)\"\n\
          user = \"{}:{}\"\n",
         *escaped(&root.access_key),

@@ -156,7 +156,9 @@ impl Maintenance {
         drop(self.stop);
         let both = futures::future::join(keep(&self.audit), self.recording);
         if tokio::time::timeout(LAST_WRITES, both).await.is_err() {
-            tracing::info!("the drive is slow: the newest figures and refusals may not be stored");
+            tracing::info!(
+                "the drive is slow: the newest figures and denied requests may not be stored"
+            );
         }
     }
 }
@@ -164,6 +166,6 @@ impl Maintenance {
 async fn keep(audit: &Audit) {
     // A drive that is full or has failed raises its own alarm.
     if let Err(error) = audit.upkeep().await {
-        tracing::info!(%error, "the newest refusals are not in the audit yet");
+        tracing::info!(%error, "the newest denied requests are not in the audit yet");
     }
 }

@@ -183,7 +183,7 @@ impl ClusterAccounts {
         }
         tracing::warn!(
             "the configured root key and accounts are not in effect, and the previous ones stay \
-             valid, because a node is away: start it with the same settings, or remove it"
+             valid, because a node is offline: start it with the same settings, or remove it"
         );
     }
 

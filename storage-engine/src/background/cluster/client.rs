@@ -18,7 +18,7 @@ use crate::sync::lock;
 /// Why there is no response. Unless it was rejected, the request may still be executed.
 #[derive(Debug, thiserror::Error)]
 enum CallError {
-    #[error("the node is away")]
+    #[error("the node is offline")]
     Away,
     #[error("the node did not respond in time")]
     Timeout,

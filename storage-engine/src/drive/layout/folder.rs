@@ -41,7 +41,7 @@ pub struct Folder {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LookError {
     /// The check itself failed; the next one may succeed.
-    #[error("cannot check whether the drive is still in its folder: {0}")]
+    #[error("cannot check whether the drive is still in its directory: {0}")]
     Unclear(io::Error),
     /// The drive is not in its folder any more.
     #[error("{0}")]
@@ -103,7 +103,7 @@ impl Folder {
                  something was mounted over it; mount it again"
             }
             Ok(_) => {
-                "is another folder than the one that was opened, which was moved or deleted: put \
+                "is another directory than the one that was opened, which was moved or deleted: put \
                  that one back"
             }
             Err(error) => match error.kind() {

@@ -73,7 +73,7 @@ impl IndexFile {
             return answer;
         }
         self.is_abandoned.store(true, Ordering::Release);
-        Err(io::Error::new(io::ErrorKind::TimedOut, "its drive does not answer"))
+        Err(io::Error::new(io::ErrorKind::TimedOut, "its drive does not respond"))
     }
 
     /// Writes what was gathered.

@@ -83,7 +83,7 @@ impl MemberFolder<'_> {
         let (clock, patience) = (&self.world.clock, self.limits.look_every * PATIENCE);
         let until = clock.monotonic() + patience;
         abandonable(&*self.world.runtime, work, || clock.monotonic() < until).ok_or_else(|| {
-            let why = format!("it has not answered for {} s", patience.as_secs());
+            let why = format!("it has not responded for {} s", patience.as_secs());
             DriveRefused::io("access", self.root)(io::Error::new(io::ErrorKind::TimedOut, why))
         })
     }

@@ -399,7 +399,7 @@ fn the_identity_is_missed_when_it_goes() {
     let reached = opened.folder.open(&opened.paths.id_copy(), OpenMode::Read);
     assert_eq!(reached.expect_err("not here").kind(), io::ErrorKind::NotFound);
     world.disk.create_dir(Path::new(ROOT)).expect("a folder");
-    assert!(why().contains("another folder"));
+    assert!(why().contains("another directory"));
     let made = opened.folder.open(&Path::new(ROOT).join("file"), OpenMode::CreateNew);
     made.expect_err("nothing is made in another folder");
     assert!(!world.disk.names().contains(&Path::new(ROOT).join("file")));

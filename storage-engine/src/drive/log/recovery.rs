@@ -127,7 +127,7 @@ pub(crate) enum RecoveryError<E> {
     #[error("a segment cannot be read")]
     Io(#[source] std::io::Error),
     /// The callback failed; the damage found until then may be the cause.
-    #[error("the contents of the log were refused")]
+    #[error("the contents of the log were rejected")]
     Refused(#[source] E, Vec<Damage>),
 }
 

@@ -118,7 +118,7 @@ impl LogStream {
             self.end_segment();
             // "Full" promises that nothing was written, but the next start may find this batch.
             let unknown = |why| match why {
-                DriveError::Full => DriveError::NotNow("no drive has room for the log".to_owned()),
+                DriveError::Full => DriveError::NotNow("no drive has space for the log".to_owned()),
                 other => other,
             };
             if lacked_space {

@@ -398,7 +398,7 @@ impl SegmentPool {
                 Ok(())
             }
             Err(LookError::Unclear(error)) if self.is_one_of_many() && member::is_fault(&error) => {
-                self.health.fail_in("its folder", &error);
+                self.health.fail_in("its directory", &error);
                 Err(AcquireError::Io(error))
             }
             Err(error @ LookError::Unclear(_)) => {

@@ -435,8 +435,8 @@ fn a_drive_that_does_not_answer_is_told_until_it_does() {
     world.runtime.advance(Duration::from_secs(3));
     assert!(!pool.listen());
     let told = pool.health().hindrance();
-    assert_eq!(told.as_deref(), Some("the drive has not answered for 12 s"));
-    // The drive is still in its folder, but has not answered yet.
+    assert_eq!(told.as_deref(), Some("the drive has not responded for 12 s"));
+    // The drive is still in its folder, but has not responded yet.
     pool.look().expect("there");
     assert!(pool.health().hindrance().is_some());
     drop(asked);

@@ -277,7 +277,7 @@ impl SegmentPool {
 
 fn warn_given_up() {
     tracing::warn!(
-        "the file system is full: a free segment was deleted, so that deletes have the room they \
+        "the file system is full: a free segment was deleted, so that deletes have the space they \
          need"
     );
 }

@@ -58,7 +58,7 @@ impl Extents {
         if nodes.node_count() < if topology.is_formed { 2 } else { 1 } {
             return Err(DriveError::TooFew(
                 "too few nodes have drives in service to write safely; `coffer node list` shows \
-                 which are away"
+                 which are offline"
                     .to_owned(),
             ));
         }

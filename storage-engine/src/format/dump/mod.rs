@@ -129,7 +129,7 @@ impl fmt::Display for Part {
 #[derive(Debug, thiserror::Error)]
 pub enum DumpError {
     /// A part is damaged or missing.
-    #[error("{part} of the dump is damaged: {what}")]
+    #[error("{part} of the index snapshot is damaged: {what}")]
     Damaged {
         /// The part.
         part: Part,
@@ -137,19 +137,19 @@ pub enum DumpError {
         what: &'static str,
     },
     /// A newer version of this program wrote it.
-    #[error("the dump has format {found}, this program knows up to {VERSION}")]
+    #[error("the index snapshot has format {found}, this program knows up to {VERSION}")]
     NewerVersion {
         /// The version in the dump.
         found: u16,
     },
     /// A row does not fit into a block.
-    #[error("a row of {bytes} bytes is too large for a dump")]
+    #[error("a row of {bytes} bytes is too large for an index snapshot")]
     RowTooLarge {
         /// Bytes of key and value.
         bytes: usize,
     },
     /// The file system refused.
-    #[error("the dump could not be read or written")]
+    #[error("the index snapshot could not be read or written")]
     Io(#[source] io::Error),
 }
 

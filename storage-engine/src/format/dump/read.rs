@@ -60,7 +60,7 @@ impl<R: Read> DumpReader<R> {
         let damaged = |what| DumpError::Damaged { part: Part::Header, what };
         let mut bytes = take(&mut input, HEADER_FIXED, Part::Header)?;
         if &bytes[..8] != MAGIC {
-            return Err(damaged("it does not begin as a dump does"));
+            return Err(damaged("it does not have the header of an index snapshot"));
         }
         let whole = u32_at(&bytes, 12) as usize;
         if !(HEADER_FIXED + 10..=HEADER_MAX).contains(&whole) {

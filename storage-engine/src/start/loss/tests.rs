@@ -224,7 +224,7 @@ fn without_index_and_dumps_names_come_from_the_log_and_no_byte_is_collected() {
         }
     }
     let text = refusal(&world);
-    assert!(text.contains("neither in the log nor in a dump"), "{text}");
+    assert!(text.contains("neither in the log nor in an index snapshot"), "{text}");
     assert!(text.contains("--accept-loss"), "{text}");
     let (store, report) = start(&world, true).expect("accepted");
     assert!(report.accepted_loss, "{report:?}");
@@ -350,7 +350,7 @@ fn dumps_of_a_later_day_take_no_index_away() {
     }
     for _ in 0..2 {
         let text = refusal(&world);
-        assert!(text.contains("a dump of group"), "{text}");
+        assert!(text.contains("an index snapshot of group"), "{text}");
         let check = crate::check::check(config(false), world.ports.clone());
         assert!(!world.runtime.run(check).expect("checked").problems.is_empty());
         let rebuild = crate::check::rebuild_index(config(false), world.ports.clone());

@@ -241,7 +241,7 @@ fn dumps_that_were_deleted_before_a_start_are_missed_and_written_again() {
     for dump in dump::kept(fs, &folder, "group-0").expect("listed").intact {
         fs.remove_file(&dump.path).expect("removed");
     }
-    assert!(matches!(&problems()[..], [one] if one.contains("dumps of group-0 are gone")));
+    assert!(matches!(&problems()[..], [one] if one.contains("snapshots of group-0 are gone")));
     serve();
     assert_eq!(problems(), [""; 0]);
 }
