@@ -38,8 +38,8 @@ mod temporary;
 
 pub use authorize::throttling::{Bandwidth, RateExceeded};
 pub use authorize::{
-    ActionDenied, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
-    ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
+    ActionDenied, ApiHeaders, AuthType, Authorized, Denied, Explanation, Headers,
+    ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
 pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy};
 pub use changes::ChangeQueue;
@@ -64,6 +64,7 @@ pub use model::connections::{
     Approval, ApprovedVariable, BoundSecret, ConnectionChange, Follow, RepositoryConnections,
 };
 pub use model::credentials::{Credentials, RefusedCredentials};
+pub use model::denial::{Decided, Denial, Denials, Place};
 pub use model::entry::{Actor, Entry, Properties};
 pub use model::grant::{Grant, publisher_policy};
 pub use model::identity::{

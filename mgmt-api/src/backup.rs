@@ -21,6 +21,9 @@ pub struct GetBackupState {}
 pub struct BackupState {
     /// The configured target, or else that of the last backup.
     pub target: Option<String>,
+    /// The time of the last backup that was written there.
+    #[serde(default)]
+    pub last: Option<Timestamp>,
     /// The time of the next scheduled backup.
     pub next: Option<Timestamp>,
     /// The endpoint of `s3://` targets.
@@ -96,6 +99,25 @@ pub struct Backup {
     pub written: u64,
     /// A problem that is known without a verification.
     pub problem: Option<String>,
+}
+
+/// Lists the buckets that can be restored from a backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ListBackupBuckets {
+    /// An absolute path on the server, or `s3://bucket/prefix`; by default the configured target.
+    pub target: Option<String>,
+    /// The backup; by default the newest.
+    pub number: Option<u64>,
+}
+
+/// The buckets of all accounts in a backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct BackupBuckets {
+    /// Their names, sorted.
+    pub buckets: Vec<String>,
 }
 
 /// Starts a backup that includes every write acknowledged so far.

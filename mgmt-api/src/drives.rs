@@ -16,7 +16,7 @@ pub struct ListDrives {}
 pub struct AddDrive {
     /// The absolute path of the drive on the server. A range such as `/mnt/disk{5...8}` adds several.
     pub path: String,
-    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    /// In a cluster: the address of the drive's node. By default it is the one that receives the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
 }
@@ -28,7 +28,7 @@ pub struct AddDrive {
 pub struct DrainDrive {
     /// The absolute path of the drive on the server.
     pub path: String,
-    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    /// In a cluster: the address of the drive's node. By default it is the one that receives the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     /// Only report the effect, and change nothing.
@@ -43,7 +43,7 @@ pub struct DrainDrive {
 pub struct CancelDrain {
     /// The absolute path of the drive on the server.
     pub path: String,
-    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    /// In a cluster: the address of the drive's node. By default it is the one that receives the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
 }

@@ -13,9 +13,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::{
-    ApplyEventBatch, BATCH_BODY_MAX, BODY_MAX, CheckSchema, CreateRepository, DOCUMENT_BODY_MAX,
-    LoadSchema, Me, MergeSchemaTemplate, PreviewLifecycle, RULES_BODY_MAX, SetBucketTags, SetCors,
-    SetLifecycle, SetWebsite,
+    ApplyEventBatch, BATCH_BODY_MAX, BODY_MAX, CheckConnection, CheckSchema, CreateRepository,
+    DOCUMENT_BODY_MAX, LoadSchema, Me, MergeSchemaTemplate, PROBE_SIZES, PreviewLifecycle,
+    RULES_BODY_MAX, SetBucketTags, SetCors, SetLifecycle, SetWebsite,
 };
 
 /// What all paths of the API begin with.
@@ -113,6 +113,8 @@ impl Line {
             DOCUMENT_BODY_MAX
         } else if *self == ApplyEventBatch::LINE {
             BATCH_BODY_MAX
+        } else if *self == CheckConnection::LINE {
+            PROBE_SIZES[0]
         } else {
             BODY_MAX
         }

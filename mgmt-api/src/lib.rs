@@ -20,6 +20,7 @@ mod bucket;
 mod bucket_settings;
 mod community;
 mod declarative;
+mod diagnostics;
 mod drives;
 mod encryption;
 mod endpoint;
@@ -50,6 +51,7 @@ mod sso;
 mod table;
 mod token;
 mod totp;
+mod trace;
 mod user;
 
 pub use access_key::*;
@@ -60,6 +62,7 @@ pub use bucket::*;
 pub use bucket_settings::*;
 pub use community::*;
 pub use declarative::*;
+pub use diagnostics::*;
 pub use drives::*;
 pub use encryption::*;
 pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
@@ -88,6 +91,7 @@ pub use table::openapi_document;
 pub use table::{ENDPOINTS, Visitor, visit_endpoints};
 pub use token::*;
 pub use totp::*;
+pub use trace::*;
 pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.

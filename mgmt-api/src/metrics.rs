@@ -42,10 +42,16 @@ pub struct ListMetrics {
     pub range: TimeRange,
     /// Only this operation, such as `GetObject`.
     pub operation: Option<String>,
+    /// Only requests to this bucket. It cannot be combined with `operation`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bucket: Option<String>,
+    /// In a cluster: only the node with this address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
 }
 
 /// Request metrics for a time range.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Metrics {
@@ -53,7 +59,17 @@ pub struct Metrics {
     pub until: Timestamp,
     /// The operations that occur in the range, by name.
     pub operations: Vec<String>,
-    /// Oldest first. There are none for times when the server was not running.
+    /// The buckets that have figures in the range. Each period keeps the 20 busiest.
+    #[serde(default)]
+    pub buckets: Vec<String>,
+    /// In a cluster: the addresses of all nodes.
+    #[serde(default)]
+    pub nodes: Vec<String>,
+    /// The nodes that did not report, so that the figures lack them.
+    #[serde(default)]
+    pub missing_nodes: Vec<String>,
+    /// Oldest first. There are none for times when the server was not running, or did not keep the
+    /// figures of the requested bucket.
     pub periods: Vec<Period>,
 }
 
@@ -90,6 +106,21 @@ pub struct Period {
     /// The 99th percentile of latency.
     #[serde(skip_serializing_if = "is_default")]
     pub p99_micros: Option<u64>,
+    /// The CPU time of the server. This and the next fields ignore `operation` and `bucket`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub cpu_millis: Option<u64>,
+    /// Its resident memory at the end of the interval.
+    #[serde(skip_serializing_if = "is_default")]
+    pub memory: Option<u64>,
+    /// Bytes that it read from disks, not from the page cache.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disk_read: Option<u64>,
+    /// Bytes that it wrote to disks.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disk_written: Option<u64>,
+    /// Raw bytes of all objects at the end of the interval.
+    #[serde(skip_serializing_if = "is_default")]
+    pub stored: Option<u64>,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

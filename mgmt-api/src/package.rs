@@ -208,6 +208,17 @@ pub struct GetPackage {
     pub new: bool,
 }
 
+/// Gets the platforms, layers and referrers of a container image.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct GetImage {
+    /// The image's name.
+    pub name: String,
+    /// A tag, or the digest of a manifest.
+    pub reference: String,
+}
+
 /// Yanks a version: existing lock files keep working, but it is no longer selected. npm calls this
 /// deprecating. Image tags cannot be yanked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

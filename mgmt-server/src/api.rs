@@ -8,8 +8,9 @@ use coffer_access::{
     Access, Audit, Authorized, BucketSettings, Iam, RedirectProvider, Server, Store, action,
 };
 use coffer_mgmt_api::{
-    BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
-    Place, RestoreBucket, ServerDefaults, SetBackupRemote, Settings, VerifyBackups,
+    BackupBuckets, BackupJob, BackupState, Backups, CreateBackup, ListBackupBuckets, ListBackups,
+    ListMetrics, Metrics, Overview, Place, RestoreBucket, ServerDefaults, SetBackupRemote,
+    Settings, Speed, Trace, TraceRequests, VerifyBackups,
 };
 use coffer_package_registries::Registries;
 use coffer_types::Clock;
@@ -29,6 +30,20 @@ pub trait Process: Send + Sync + 'static {
         allowed: &Authorized<action::ListMetrics, Server>,
         list: &ListMetrics,
     ) -> Metrics;
+
+    /// This node's requests for a watcher; `None` if there are too many watchers.
+    fn trace(
+        &self,
+        allowed: &Authorized<action::TraceRequests, Server>,
+        request: &TraceRequests,
+    ) -> Option<Trace>;
+
+    /// Measures this node's drives, and then runs `links`; `None` while another test runs.
+    fn speed_test<'a>(
+        &'a self,
+        allowed: &Authorized<action::RunDiagnostics, Server>,
+        links: Option<BoxFuture<'a, Vec<Speed>>>,
+    ) -> BoxFuture<'a, Option<Vec<Speed>>>;
 
     /// The settings in effect.
     fn settings(&self, allowed: &Authorized<action::ListSettings, Server>) -> Settings;
@@ -103,6 +118,11 @@ pub trait BackupService: Send + Sync + 'static {
         allowed: Authorized<action::ListBackups, Server>,
         list: ListBackups,
     ) -> BackupFuture<'_, Backups>;
+    fn list_buckets(
+        &self,
+        allowed: Authorized<action::RestoreBucket, Server>,
+        list: ListBackupBuckets,
+    ) -> BackupFuture<'_, BackupBuckets>;
     fn create(
         &self,
         allowed: Authorized<action::CreateBackup, Server>,

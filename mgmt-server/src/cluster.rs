@@ -3,7 +3,7 @@
 use coffer_access::{Authorized, Server, action};
 use coffer_mgmt_api::{
     self as api, Endpoint, Line, ListMetrics, Metrics, NodeDrain, Nodes, Overview, ParityChange,
-    SetParity,
+    SetParity, Speed, Trace, TraceRequests,
 };
 use coffer_types::NodeId;
 use futures::future::BoxFuture;
@@ -18,25 +18,26 @@ pub enum RunsOn {
     ThisNode,
     /// The same, and without a leader too: then with the keys and sessions that it last knew.
     ThisNodeAlways,
+    /// The node that the field `node` of the body names; without one, like [`Self::ThisNode`].
+    NamedNode,
 }
 
 /// What an operator needs to diagnose an outage. None of these changes anything.
-const ALWAYS_LOCAL: [Line; 6] = [
+const ALWAYS_LOCAL: [Line; 8] = [
     api::GetMe::LINE,
     api::GetOverview::LINE,
     api::GetScrub::LINE,
     api::ListDrives::LINE,
+    ListMetrics::LINE,
     api::ListNodes::LINE,
+    api::ListSettings::LINE,
     api::ListSignInProviders::LINE,
 ];
 
 /// Endpoints about the node itself, and changes of membership, which must outlive a term.
-const LOCAL: [Line; 11] = [
-    ListMetrics::LINE,
-    api::ListSettings::LINE,
-    api::AddDrive::LINE,
-    api::DrainDrive::LINE,
-    api::CancelDrain::LINE,
+const LOCAL: [Line; 8] = [
+    TraceRequests::LINE,
+    api::CheckConnection::LINE,
     api::BeginScrub::LINE,
     api::CancelScrub::LINE,
     api::DrainNode::LINE,
@@ -44,6 +45,10 @@ const LOCAL: [Line; 11] = [
     api::RemoveNode::LINE,
     api::ReadmitNode::LINE,
 ];
+
+/// Endpoints about the drives of one node, which a client behind a load balancer cannot reach.
+const ON_NAMED_NODE: [Line; 4] =
+    [api::AddDrive::LINE, api::DrainDrive::LINE, api::CancelDrain::LINE, api::RunSpeedTest::LINE];
 
 /// Which node serves a request to the API. The leader is the safe default for new endpoints.
 pub fn runs_on(method: &Method, path: &str) -> RunsOn {
@@ -53,6 +58,8 @@ pub fn runs_on(method: &Method, path: &str) -> RunsOn {
         RunsOn::ThisNodeAlways
     } else if LOCAL.iter().any(matches) {
         RunsOn::ThisNode
+    } else if ON_NAMED_NODE.iter().any(matches) {
+        RunsOn::NamedNode
     } else {
         RunsOn::Leader
     }
@@ -139,6 +146,12 @@ pub trait ClusterService: Send + Sync + 'static {
 
     /// Adds the other nodes' requests to those of this node.
     fn metrics(&self, local: Metrics, list: ListMetrics) -> BoxFuture<'_, Metrics>;
+
+    /// Adds the requests that the other nodes have recorded for a watcher.
+    fn trace(&self, local: Trace, request: TraceRequests) -> BoxFuture<'_, Trace>;
+
+    /// Measures the links from the other nodes to this one.
+    fn measure_links(&self) -> BoxFuture<'_, Vec<Speed>>;
 }
 
 #[cfg(test)]
@@ -149,7 +162,7 @@ mod tests {
     fn only_reads_are_served_without_a_leader() {
         assert!(ALWAYS_LOCAL.iter().all(|line| line.method == api::Method::Get));
         assert_eq!(runs_on(&Method::GET, "/api/v1/drives"), RunsOn::ThisNodeAlways);
-        assert_eq!(runs_on(&Method::POST, "/api/v1/drives"), RunsOn::ThisNode);
+        assert_eq!(runs_on(&Method::POST, "/api/v1/drives"), RunsOn::NamedNode);
         assert_eq!(runs_on(&Method::GET, "/api/v1/users"), RunsOn::Leader);
     }
 }

@@ -26,6 +26,7 @@ mod model;
 mod moment;
 mod mounts;
 mod objects;
+mod proxy;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
@@ -34,6 +35,7 @@ pub use handlers::audit::shown_audit_entry;
 pub use handlers::declarative::{schema_report, schema_templates};
 pub use handlers::drives::{shown_drain, shown_drives};
 pub use handlers::scrub::shown_scrub;
+pub use handlers::try_access::shown as shown_statement;
 pub use objects::BrowserState;
 
 use std::convert::Infallible;

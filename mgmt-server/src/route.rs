@@ -23,6 +23,7 @@ use hyper::header::{self, HeaderName, HeaderValue};
 use crate::api::Api;
 use crate::auth::{self, Sender, Signed};
 use crate::failure::Failure;
+use crate::proxy::Forwarding;
 use crate::{answer, body};
 
 /// What the server does for an endpoint.
@@ -53,6 +54,7 @@ pub(crate) struct Asked<E: Endpoint> {
     pub(crate) what: E,
     /// What was signed, unless it comes from the console.
     pub(crate) signed: Option<Signed>,
+    pub(crate) forwarding: Forwarding,
 }
 
 impl<E: Endpoint> Asked<E> {
@@ -144,6 +146,7 @@ struct Authenticated<'a> {
     principal: Principal,
     visit: Visit,
     signed: Option<Signed>,
+    forwarding: Forwarding,
     placeholder: Result<String, String>,
     query: &'a str,
     body: &'a [u8],
@@ -199,6 +202,7 @@ impl Route {
             principal,
             visit,
             signed,
+            forwarding: Forwarding::of(&head),
             placeholder: placeholder.ok_or_else(|| "the path is not valid UTF-8".to_owned()),
             query: head.uri.query().unwrap_or_default(),
             body: &body,
@@ -214,13 +218,13 @@ impl Route {
 
 /// Parses a request for `E`, and calls its handler.
 fn start<'a, E: Handled>(api: &'a Api, request: Authenticated<'_>) -> Result<Running<'a>, Failure> {
-    let Authenticated { principal, visit, signed, placeholder, query, body } = request;
+    let Authenticated { principal, visit, signed, forwarding, placeholder, query, body } = request;
     let at = placeholder.and_then(|text| E::At::from_path(&text));
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(query, body)?;
     what.check_body(body)?;
     let access = Arc::clone(&api.access);
-    let handler = E::handle(api, Asked { principal, access, visit, at, what, signed });
+    let handler = E::handle(api, Asked { principal, access, visit, at, what, signed, forwarding });
     Ok(Box::pin(async move {
         let Reply { answer, cookie } = handler.await?;
         Ok(Reply { answer: answer::body(&answer), cookie })

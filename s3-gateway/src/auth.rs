@@ -96,10 +96,23 @@ pub(crate) fn admit_stranger(
     }
     let resource = bucket.as_ref().map_or(Resource::Service, Resource::Bucket);
     api.access.admit(&Principal::Anonymous, (sent, headers), resource).map_err(|denied| {
-        let action = format!("s3:{operation}");
+        let action = format!("s3:{}", action_of(operation));
         api.access.count_refusal(&Principal::Anonymous, sent, &action, resource, denied);
         denied.into()
     })
+}
+
+/// The action that policies name for a common operation; others mostly have their own name.
+fn action_of(operation: &str) -> &str {
+    match operation {
+        "ListBuckets" => "ListAllMyBuckets",
+        "HeadBucket" | "ListObjects" | "ListObjectsV2" => "ListBucket",
+        "ListObjectVersions" => "ListBucketVersions",
+        "HeadObject" => "GetObject",
+        "CopyObject" | "CreateMultipartUpload" | "UploadPart" => "PutObject",
+        "DeleteObjects" => "DeleteObject",
+        other => other,
+    }
 }
 
 fn note(operation: &str, state: &RequestState) -> Result<usize, Failure> {

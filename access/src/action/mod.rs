@@ -113,6 +113,8 @@ actions! {
     ReadmitNode(Service): "coffer:ReadmitNode";
     SetParity(Service): "coffer:SetParity";
     ListUnreadableObjects(Service): "coffer:ListUnreadableObjects";
+    TraceRequests(Service): "coffer:TraceRequests";
+    RunDiagnostics(Service): "coffer:RunDiagnostics";
     ListLimits(Service): "coffer:ListLimits";
     // Of any account's bucket. It is an action on the server, so that no tenant lifts its own quota.
     SetBucketQuota(Service): "coffer:SetBucketQuota";

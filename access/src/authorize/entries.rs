@@ -2,13 +2,16 @@
 
 use coffer_types::{AccountId, AuditTopic};
 
-use super::{Authorized, Denied};
+use super::facts::{self, Facts};
+use super::stored::Stored;
+use super::{ActionDenied, Authorized, Denied, Headers};
 use crate::action::Action;
 use crate::directory::Access;
 use crate::model::client::{Client, Sent};
+use crate::model::denial::Denial;
 use crate::model::entry::{Actor, Entry};
 use crate::model::principal::Principal;
-use crate::model::resource::{Resource, Subject};
+use crate::model::resource::{Details, Resource, Subject};
 
 impl Access {
     /// The entry for a change that this proof allows.
@@ -48,6 +51,26 @@ impl Access {
         }
     }
 
+    /// Counts a denial, and finds its statement if requests are being traced.
+    #[cold]
+    pub(super) fn report_denial(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        ActionDenied { action, cause }: ActionDenied,
+        resource: Resource<'_>,
+        details: Details<'_>,
+        stored: &Stored<'_>,
+    ) {
+        self.count_refusal(principal, sent, action, resource, cause);
+        self.denials.record(|| {
+            let details = facts::as_sent(details, headers);
+            let facts = Facts { stored: Some(stored), ..Facts::new(sent, headers, details) };
+            let statement = self.denying_statement(principal, action, resource, &facts);
+            Denial { statement, ..denial(sent, action, cause.to_string()) }
+        });
+    }
+
     /// Counts a request that was denied.
     #[cold]
     pub fn count_refusal(
@@ -60,6 +83,7 @@ impl Access {
     ) {
         let entry = self.entry_of(AuditTopic::Refusals, principal, sent, action, resource);
         self.tally.count(sent.time, Entry { refused: Some(why.to_string()), ..entry });
+        self.denials.record(|| denial(sent, action, why.to_string()));
     }
 
     /// Counts a request that claimed to come from this user or access key, and did not get in. A
@@ -67,6 +91,7 @@ impl Access {
     #[cold]
     pub fn count_failed_authentication(&self, sent: &Sent, claimed: &str, why: &str) {
         let (topic, action) = (AuditTopic::Refusals, "coffer:Authenticate");
+        self.denials.record(|| denial(sent, action, why.to_owned()));
         let entry = self.entry_of(topic, &Principal::Anonymous, sent, action, Resource::Service);
         let directory = self.glance();
         let (owner, target) = match (directory.keys.get(claimed), directory.user_named(claimed)) {
@@ -77,4 +102,8 @@ impl Access {
         self.tally
             .count(sent.time, Entry { owner, target, refused: Some(why.to_owned()), ..entry });
     }
+}
+
+pub(super) fn denial(sent: &Sent, action: &str, reason: String) -> Denial {
+    Denial { request: sent.id, action: action.to_owned(), reason, statement: None }
 }

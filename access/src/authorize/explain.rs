@@ -13,11 +13,11 @@ use crate::acl::{Grantee, Permission};
 use crate::action::{self, Action};
 use crate::directory::Access;
 use crate::model::client::Sent;
-use crate::model::grant::Grant;
+use crate::model::denial::{Decided, Place};
 use crate::model::identity::PeopleOf;
 use crate::model::resource::{Details, Resource};
 use crate::model::rules::BucketRules;
-use crate::policy::{ActionName, Reason, Side, Statement, Verdict};
+use crate::policy::{ActionName, Reason, Side, Verdict};
 
 /// Whether something is allowed, and which statement says so.
 #[derive(Clone, Debug)]
@@ -31,24 +31,13 @@ pub struct Explanation {
     pub by_acl: bool,
 }
 
-/// A statement that decided.
-#[derive(Clone, Debug)]
-pub struct Decided {
-    /// Where its policy is.
-    pub place: Place,
-    /// The statement.
-    pub statement: Statement,
-}
-
-/// Where a policy is.
-#[derive(Clone, Debug)]
-pub enum Place {
-    /// It is attached to the user or a group.
-    Grant(Grant),
-    /// It limits the access key.
-    AccessKey,
-    /// It is that of the bucket.
-    Bucket,
+fn decided(decision: &Decision<'_>, Reason { side, statement }: Reason<'_>) -> Decided {
+    let place = match side {
+        Side::Identity(at) => Place::Grant(decision.grant(at).clone()),
+        Side::Key => Place::AccessKey,
+        Side::Bucket => Place::Bucket,
+    };
+    Decided { place, statement: statement.clone() }
 }
 
 impl Access {
@@ -93,15 +82,24 @@ impl Access {
             Some(Verdict::Denied(reason)) if !allowed => Some(reason),
             _ => None,
         };
-        let decided = reason.map(|Reason { side, statement }| {
-            let place = match side {
-                Side::Identity(at) => Place::Grant(decision.grant(at).clone()),
-                Side::Key => Place::AccessKey,
-                Side::Bucket => Place::Bucket,
-            };
-            Decided { place, statement: statement.clone() }
-        });
-        Explanation { allowed, decided, by_acl }
+        Explanation { allowed, decided: reason.map(|reason| decided(&decision, reason)), by_acl }
+    }
+
+    /// The `Deny` statement that applies to a request, if one does.
+    #[cold]
+    pub(super) fn denying_statement(
+        &self,
+        principal: &Principal,
+        action: &str,
+        resource: Resource<'_>,
+        facts: &Facts<'_>,
+    ) -> Option<Decided> {
+        let directory = self.glance();
+        let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
+        match decision.verdict(action, resource, facts)? {
+            Verdict::Denied(reason) => Some(decided(&decision, reason)),
+            _ => None,
+        }
     }
 
     /// The folders that the principal's policies name and allow listing, without duplicates.
@@ -210,6 +208,8 @@ impl Access {
             action::ReadmitNode.name(),
             action::SetParity.name(),
             action::ListUnreadableObjects.name(),
+            action::TraceRequests.name(),
+            action::RunDiagnostics.name(),
             action::SetPace.name(),
             action::BeginScrub.name(),
             action::CancelScrub.name(),

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use coffer_storage_engine::object::ObjectError;
 
 use super::decision::Decision;
+use super::entries::denial;
 use super::facts::Facts;
 use super::{Denied, Headers};
 use crate::action::{self, Action};
@@ -28,7 +29,13 @@ impl Access {
         object: Resource<'_>,
         error: &ObjectError,
     ) -> Result<(), Denied> {
-        if reveals_absence(error) { self.may_know_absence(principal, from, object) } else { Ok(()) }
+        if !reveals_absence(error) {
+            return Ok(());
+        }
+        self.may_know_absence(principal, from, object).inspect_err(|_| {
+            let reason = "the object does not exist, which only callers who may list it are told";
+            self.denials.record(|| denial(from.0, action::ListBucket.name(), reason.to_owned()));
+        })
     }
 
     pub(super) fn may_know_absence(

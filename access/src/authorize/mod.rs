@@ -32,7 +32,7 @@ use coffer_storage_engine::engine::Asker;
 
 use self::binding::Basis;
 use self::decision::Decision;
-pub use self::explain::{Decided, Explanation, Place};
+pub use self::explain::Explanation;
 use self::facts::Facts;
 use self::headers::RetainedHeaders;
 pub use self::headers::{
@@ -267,7 +267,7 @@ impl Access {
                 && self.may_know_absence(principal, from, resource).is_ok();
             if !may_find_missing {
                 if mode != Mode::Silent {
-                    self.count_refusal(principal, from.0, denied.action, resource, denied.cause);
+                    self.report_denial(principal, from, denied, resource, details, &stored);
                 }
                 return Err(denied);
             }

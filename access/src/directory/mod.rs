@@ -36,6 +36,7 @@ use crate::documents::DocumentStore;
 use crate::lookup::Lookup;
 use crate::model::account::{AccessKey, Account};
 use crate::model::connections::RepositoryConnections;
+use crate::model::denial::Denials;
 use crate::model::grant::{self, Grant};
 use crate::model::identity::{
     BearerToken, EmailStatus, Entity, EntityDetails, EntityOf, Group, NamedPolicy, Registration,
@@ -60,6 +61,8 @@ pub struct Access {
     today: AtomicU32,
     /// Entries of the audit that are not written yet.
     pub(crate) tally: Tally,
+    /// Why recent requests were denied, while an administrator watches.
+    pub denials: Arc<Denials>,
     pub(crate) session_cache: SessionCache,
     /// What callers with a rate limit have used.
     pub(crate) meters: Meters,
@@ -118,6 +121,7 @@ impl Access {
             revision,
             today,
             tally,
+            denials: Arc::default(),
             session_cache: SessionCache::default(),
             meters: Meters::default(),
             lookup,

@@ -6,6 +6,7 @@ pub(crate) mod backup_state;
 pub(crate) mod client;
 pub(crate) mod connections;
 pub(crate) mod credentials;
+pub(crate) mod denial;
 pub(crate) mod entry;
 pub(crate) mod grant;
 pub(crate) mod identity;

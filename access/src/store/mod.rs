@@ -67,7 +67,9 @@ impl Store {
     /// Writes to the audit who begins or stops a job. A drive that is full or failing needs its
     /// backup and its scrub most, so then the entry goes to the log alone.
     pub async fn audit_job<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
-        let after = properties([("job", job)]);
+        // In a cluster, the paths of drives and targets are those of one node.
+        let node = self.engine.peer(self.engine.node_id()).map(|own| ("node", own.address));
+        let after = properties([("job", job)].into_iter().chain(node));
         let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, proof) };
         if self.changed_by(proof).commit(Vec::new(), &entry).await.is_err() {
             entry.log();

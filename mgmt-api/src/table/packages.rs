@@ -1,13 +1,14 @@
 //! The endpoints for package repositories.
 
 use coffer_package_types::{
-    Checked, Discovery, Package, PackageDownloads, PackageRelations, RepositoryUsage, SearchResults,
+    Checked, Discovery, ImageManifest, Package, PackageDownloads, PackageRelations,
+    RepositoryUsage, SearchResults,
 };
 use coffer_types::RepositoryName;
 
 use crate::{
     ChangeRepository, CreateRepository, DeleteCategory, DeletePackage, DeleteRepository,
-    FeaturePackage, ForgetPackage, GetDiscovery, GetPackage, GetPackageDownloads,
+    FeaturePackage, ForgetPackage, GetDiscovery, GetImage, GetPackage, GetPackageDownloads,
     GetPackageRelations, GetRepositoryContents, GetRepositoryUsage, ListPackages, ListRepositories,
     Needs, Packages, PurgeRepository, PutCategory, ReindexRepository, Repositories, Repository,
     RepositoryContents, RestorePackage, SearchPackages, VerifyRepository, YankPackage,
@@ -46,6 +47,8 @@ endpoints! {
         Needs::Action("coffer:AdministerRepository"), "Delete the definition of a category";
     GetPackage: Get "/api/v1/repositories/{repository}/package", RepositoryName => 200 Package,
         Needs::Action("coffer:ReadPackage"), "Get a package and its versions";
+    GetImage: Get "/api/v1/repositories/{repository}/image", RepositoryName => 200 ImageManifest,
+        Needs::Action("coffer:ReadPackage"), "Get the platforms, layers and referrers of an image";
     GetPackageDownloads: Get "/api/v1/repositories/{repository}/downloads", RepositoryName => 200 PackageDownloads,
         Needs::Action("coffer:ReadPackage"), "Get the downloads of a package";
     GetRepositoryUsage: Get "/api/v1/repositories/{repository}/usage", RepositoryName => 200 RepositoryUsage,

@@ -4,12 +4,13 @@ use coffer_types::BucketName;
 
 use crate::audit::{AuditStatus, GetAuditStatus, SetBucketAudit};
 use crate::{
-    AddDrive, AuditEntries, BackupJob, BackupState, Backups, BeginScrub, CancelBackupJob,
-    CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode, CreateBackup, Drain, DrainDrive,
-    DrainNode, Drives, GetBackupState, GetOverview, GetScrub, ListAuditEntries, ListBackups,
-    ListDrives, ListMetrics, ListNodes, ListSettings, ListUnreadableObjects, Metrics, Needs,
-    NodeDrain, Nodes, Overview, ParityChange, ReadmitNode, RemoveNode, RestoreBucket, Scrub,
-    SetBackupRemote, SetPace, SetParity, Settings, UnreadableObjects, VerifyBackups,
+    AddDrive, AuditEntries, BackupBuckets, BackupJob, BackupState, Backups, BeginScrub,
+    CancelBackupJob, CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode, CheckConnection,
+    Checks, CreateBackup, Drain, DrainDrive, DrainNode, Drives, GetBackupState, GetOverview,
+    GetScrub, ListAuditEntries, ListBackupBuckets, ListBackups, ListDrives, ListMetrics, ListNodes,
+    ListSettings, ListUnreadableObjects, Metrics, Needs, NodeDrain, Nodes, Overview, ParityChange,
+    ReadmitNode, RemoveNode, RestoreBucket, RunSpeedTest, Scrub, SetBackupRemote, SetPace,
+    SetParity, Settings, SpeedTest, Trace, TraceRequests, UnreadableObjects, VerifyBackups,
 };
 
 endpoints! {
@@ -17,6 +18,12 @@ endpoints! {
         Needs::Action("coffer:GetOverview"), "Get health, capacity, traffic and alerts";
     ListMetrics: Get "/api/v1/metrics", () => 200 Metrics,
         Needs::Action("coffer:ListMetrics"), "Get S3 request metrics for an hour, day or month";
+    TraceRequests: Post "/api/v1/diagnostics/trace", () => 200 Trace,
+        Needs::Action("coffer:TraceRequests"), "Take the requests that finished since the last call";
+    CheckConnection: Post "/api/v1/diagnostics/connection", () => 200 Checks,
+        Needs::Action("coffer:RunDiagnostics"), "Check what a proxy does to a request";
+    RunSpeedTest: Post "/api/v1/diagnostics/speed", () => 200 SpeedTest,
+        Needs::Action("coffer:RunDiagnostics"), "Measure the drives and links of a node";
     ListSettings: Get "/api/v1/settings", () => 200 Settings,
         Needs::Action("coffer:ListSettings"), "List settings with their values and sources";
     ListNodes: Get "/api/v1/nodes", () => 200 Nodes,
@@ -53,6 +60,8 @@ endpoints! {
         Needs::Action("coffer:ListBackups"), "Get the backup schedule and recent jobs";
     ListBackups: Get "/api/v1/backups", () => 200 Backups,
         Needs::Action("coffer:ListBackups"), "List the backups in a target, newest first";
+    ListBackupBuckets: Get "/api/v1/backups/buckets", () => 200 BackupBuckets,
+        Needs::Action("coffer:RestoreBucket"), "List the buckets in a backup";
     CreateBackup: Post "/api/v1/backups", () => 202 BackupJob,
         Needs::Action("coffer:CreateBackup"), "Start a backup of the whole store";
     VerifyBackups: Post "/api/v1/backups/verify", () => 202 BackupJob,

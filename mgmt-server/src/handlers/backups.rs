@@ -2,8 +2,8 @@
 
 use coffer_access::{Server, action};
 use coffer_mgmt_api::{
-    BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState, ListBackups,
-    RestoreBucket, SetBackupRemote, VerifyBackups,
+    BackupBuckets, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
+    ListBackupBuckets, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
 };
 
 use crate::api::Api;
@@ -25,6 +25,13 @@ impl Handled for ListBackups {
             let _ = asked.may_also(action::CreateBackup, Server)?;
         }
         Ok(Reply::new(api.backups.list(allowed, asked.what).await?))
+    }
+}
+
+impl Handled for ListBackupBuckets {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<BackupBuckets>, Failure> {
+        let allowed = asked.may(action::RestoreBucket, Server)?;
+        Ok(Reply::new(api.backups.list_buckets(allowed, asked.what).await?))
     }
 }
 

@@ -64,16 +64,15 @@ impl Handled for SetPace {
     }
 }
 
-fn own_address(api: &Api) -> Option<String> {
+pub(super) fn own_address(api: &Api) -> Option<String> {
     api.cluster.as_ref()?.address()
 }
 
-/// Nodes often have the same paths, and a load balancer may pick any of them.
-fn check_node(api: &Api, meant: Option<&str>) -> Result<(), Failure> {
+/// Rejects a request that could not be forwarded to its node. Nodes often have the same paths.
+pub(super) fn check_node(api: &Api, meant: Option<&str>) -> Result<(), Failure> {
     let Some(meant) = meant.filter(|_| meant != own_address(api).as_deref()) else { return Ok(()) };
     let detail = format!(
-        "the request is for node {meant}, but reached another: connect to that node's own \
-         management port, not to a load balancer"
+        "node {meant} is offline, runs an older version, or is not a member: see `coffer node list`"
     );
     Err(Failure::new(StatusCode::CONFLICT, "drive-refused", "Wrong node", detail).code("WrongNode"))
 }

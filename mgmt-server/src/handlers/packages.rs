@@ -2,7 +2,8 @@
 //! its name, so the registries authorize each call themselves.
 
 use coffer_mgmt_api::{
-    DeletePackage, ForgetPackage, GetPackage, ListPackages, Packages, RestorePackage, YankPackage,
+    DeletePackage, ForgetPackage, GetImage, GetPackage, ListPackages, Packages, RestorePackage,
+    YankPackage,
 };
 use coffer_package_registries::{PackageQuery, VersionRef};
 
@@ -28,6 +29,14 @@ impl Handled for GetPackage {
             may_be_new: asked.what.new,
         };
         Ok(Reply::new(api.registries.package(&asked.caller(), query).await?))
+    }
+}
+
+impl Handled for GetImage {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { name, reference } = &asked.what;
+        let manifest = VersionRef { repository: &asked.at, name, version: reference };
+        Ok(Reply::new(api.registries.inspect_image(&asked.caller(), manifest).await?))
     }
 }
 

@@ -120,7 +120,7 @@ impl Named {
 }
 
 /// Converts a statement to the API's type.
-pub(super) fn shown(decided: Decided) -> DecidingStatement {
+pub fn shown(decided: Decided) -> DecidingStatement {
     let Decided { place, statement } = decided;
     let (of, grant) = match place {
         Place::Grant(grant) => (PolicyPlace::User, Some(grant)),

@@ -4,6 +4,7 @@
 
 mod capabilities;
 mod community;
+mod image;
 mod package;
 mod search;
 mod settings;
@@ -14,6 +15,7 @@ pub use community::{
     Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
     Namespace, PackageOwners, PackageRole, Stars, TrustedKey, TrustedKeys, Vote,
 };
+pub use image::{ImageManifest, ImagePart, is_attachment_tag};
 pub use package::{
     Checked, Package, PackageDetail, PackageFile, PackageLine, PackageVersion, Setup,
 };

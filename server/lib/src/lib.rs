@@ -31,5 +31,6 @@ pub mod units;
 mod wiring;
 
 pub use self::observability::overview::shared_devices;
+pub use self::observability::speed;
 pub use self::routes::console_assets::{Asset, Packed};
 pub use self::wiring::CheckReport;

@@ -16,6 +16,11 @@ pub fn bytes(number: u64) -> String {
     }
 }
 
+/// Microseconds, shown as milliseconds.
+pub fn latency(micros: u64) -> String {
+    format!("{}.{:02} ms", micros / 1_000, micros % 1_000 / 10)
+}
+
 /// A duration in seconds, rounded down to one unit.
 pub fn span(seconds: u64) -> String {
     match seconds {

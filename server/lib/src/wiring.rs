@@ -465,6 +465,7 @@ impl OpenStore {
             self.defaults.clone(),
             Arc::clone(lifecycle),
             requests,
+            Arc::clone(&self.access.denials),
         );
         let process = Arc::new(process);
         let maintenance =

@@ -58,6 +58,18 @@ impl Backup {
         })
     }
 
+    /// The names of all buckets, sorted.
+    pub fn bucket_names(&self) -> BoxFuture<'_, Result<Vec<String>, BackupError>> {
+        Box::pin(async move {
+            let mut names = Vec::new();
+            for chunk in self.chunks(GroupId::SYSTEM, NameRow::TABLE, &[]) {
+                let table = self.repository.table(chunk).await?;
+                names.extend(table.rows().map(|(name, _)| String::from_utf8_lossy(name).into()));
+            }
+            Ok(names)
+        })
+    }
+
     /// A document that is not sealed.
     pub fn document<'a>(
         &'a self,

@@ -88,6 +88,9 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
         "ListNodes" | "ListUnreadableObjects" => (String::new(), String::new()),
         "ReadmitNode" => body(json!({ "node": "0".repeat(32), "address": "127.0.0.1:9002" })),
+        "TraceRequests" => body(json!({ "watcher": 1 })),
+        "CheckConnection" => body(json!({ "url": "http://localhost" })),
+        "RunSpeedTest" => body(json!({ "node": "127.0.0.1:9002" })),
         "SetParity" => body(json!({ "parity": 9 })),
         _ if line.path.starts_with(NODES) => body(json!({ "node": "127.0.0.1:9002" })),
         "SetPace" => body(json!({ "percent": 50 })),
@@ -264,6 +267,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
         // The server has no peers.
+        _ if line.name == "RunSpeedTest" => 409,
         _ if line.path.starts_with(NODES) && line.method == "POST" => 409,
         // The key is not scheduled for deletion, and no test can wait for that.
         _ if line.name == "DeleteKmsKey" => 409,
@@ -280,7 +284,7 @@ fn expected_for_other_account(line: &Line) -> u16 {
         // The server's state, and a bucket or repository of the root account.
         None if matches!(&*line.name, "GetAuditStatus" | "ListUnreadableObjects") => 403,
         None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-        None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS]
+        None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS, "/api/v1/diagnostics"]
             .iter()
             .any(|it| line.path.starts_with(it)) =>
         {

@@ -14,6 +14,7 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
     let name = format!("repository-{number}");
     match line.name.as_str() {
         "ListRepositories" => return (String::new(), String::new()),
+        "GetImage" => return (with_image(server, &name), String::new()),
         // The usual bucket is the root account's, and another account could not use it.
         "CreateRepository" => {
             let new = json!({ "name": name, "format": "files", "bucket": name });
@@ -56,4 +57,14 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
         other => panic!("{other} has no line in the matrix: add a valid request of it here"),
     };
     (name, body.to_string())
+}
+
+/// Creates a repository with an image, and returns the placeholder and query that name it.
+fn with_image(server: &Server, name: &str) -> String {
+    make(server, REPOSITORIES, "name", &json!({ "name": name, "format": "oci" }));
+    let index = br#"{"schemaVersion": 2, "manifests": []}"#;
+    let put = Request::new("PUT", &format!("/v2/{name}/app/manifests/v1")).signed_body(index);
+    let pushed = server.call(&put, index);
+    assert_eq!(pushed.status, 201, "{}", pushed.text());
+    format!("{name}?name=app&reference=v1")
 }

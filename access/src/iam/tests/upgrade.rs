@@ -21,8 +21,13 @@ use crate::{
 const RELEASED: &str = include_str!("released_rights.txt");
 
 /// The actions added since the last release that do not amount to root.
-const NOT_ROOT: &[&str] =
-    &["coffer:ListUnreadableObjects", "coffer:ReadmitNode", "coffer:SetParity"];
+const NOT_ROOT: &[&str] = &[
+    "coffer:ListUnreadableObjects",
+    "coffer:ReadmitNode",
+    "coffer:RunDiagnostics",
+    "coffer:SetParity",
+    "coffer:TraceRequests",
+];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.
 const STORED: [(&str, &str, &str); 5] = [

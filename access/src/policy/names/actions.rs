@@ -103,6 +103,7 @@ actions! {
         SetParity;
     "coffer" on Other: CreateEncryptionKey DeleteEncryptionKey ListEncryptionKeys
         RotateEncryptionKey UpdateEncryptionKey;
+    "coffer" on Other: RunDiagnostics TraceRequests;
     "coffer" on Other: ApproveUpstream;
     "coffer" on Other: ListSigningKeys RotateSigningKey;
     "coffer" on Other: GetStoreKeyStatus RotateRootKey RotateStoreKey;

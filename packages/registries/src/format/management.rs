@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coffer_access::Repository;
 use coffer_access::action::{AdministerRepository, DeletePackage};
-use coffer_package_types::{Checked, Package};
+use coffer_package_types::{Checked, ImageManifest, Package};
 use futures::future::{BoxFuture, err, ok};
 use hyper::HeaderMap;
 
@@ -55,6 +55,17 @@ pub(crate) trait Management: Conventions {
         _selection: Selection<'a>,
     ) -> BoxFuture<'a, Result<page::Package, Failure>> {
         Box::pin(page::load(caller, key))
+    }
+
+    /// The manifest that a tag or a digest names.
+    fn inspect_image<'a>(
+        &self,
+        caller: &'a Asker,
+        _name: &'a str,
+        _reference: &'a str,
+    ) -> BoxFuture<'a, Result<ImageManifest, Failure>> {
+        let message = format!("{} is not a repository of images", caller.repository.name);
+        Box::pin(err(Failure::invalid(message)))
     }
 
     /// Yanks a version for a reason, or undoes that.

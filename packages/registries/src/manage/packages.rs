@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_access::action::PublishPackage;
-use coffer_package_types::{Package, PackageLine};
+use coffer_package_types::{ImageManifest, Package, PackageLine};
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
@@ -78,6 +78,18 @@ impl Registries {
             let mut shown = format_of(asker.repository.format).describe(&asker, query).await?;
             add_session_token(&mut shown.install, &caller.principal);
             Ok(shown)
+        })
+    }
+
+    /// The platforms, layers and referrers of an image.
+    pub fn inspect_image<'a>(
+        &'a self,
+        caller: &'a Caller,
+        VersionRef { repository, name, version }: VersionRef<'a>,
+    ) -> BoxFuture<'a, Result<ImageManifest, Failure>> {
+        Box::pin(async move {
+            let asker = self.asker(caller, repository)?;
+            format_of(asker.repository.format).inspect_image(&asker, name, version).await
         })
     }
 

@@ -3,6 +3,7 @@
 //! The commit of a manifest requires its layers and writes what holds them; that which removes a layer
 //! requires that nothing holds it. So whichever comes second is refused.
 
+use coffer_package_types::is_attachment_tag;
 use coffer_types::Timestamp;
 
 use super::layout::Reference;
@@ -57,7 +58,8 @@ impl Image<'_> {
         }
         let mut summary = writer.summary(self.0).await?.unwrap_or_default();
         self.0.clone_into(&mut summary.name);
-        if let Some(tag) = tags.last().filter(|_| is_new || summary.latest.is_empty()) {
+        let release = tags.iter().rfind(|tag| !is_attachment_tag(tag));
+        if let Some(tag) = release.filter(|_| is_new || summary.latest.is_empty()) {
             tag.clone_into(&mut summary.latest);
             manifest.description().unwrap_or_default().clone_into(&mut summary.description);
         }
@@ -94,16 +96,27 @@ impl Image<'_> {
 
     /// Refuses to delete what a manifest needs that is not deleted itself.
     pub(super) async fn check_unused(self, reader: &Reader, held: &Digest) -> Result<(), Failure> {
+        let Some(holder) = self.holder(reader, held, None).await? else { return Ok(()) };
+        let message = format!("the manifest {holder} needs {held}: delete that first");
+        Err(Failure::new(Kind::Conflict, message))
+    }
+
+    /// A manifest other than `except` that needs `held`, and is not deleted.
+    pub(super) async fn holder(
+        self,
+        reader: &Reader,
+        held: &Digest,
+        except: Option<&str>,
+    ) -> Result<Option<String>, Failure> {
         let (prefix, mut after) = (self.hold(held, ""), None);
         loop {
             let page = reader.list((&prefix, ""), after.as_deref(), 100).await?;
             for holder in page.paths {
-                if reader.has(&self.manifest(&holder)).await? {
-                    let message = format!("the manifest {holder} needs {held}: delete that first");
-                    return Err(Failure::new(Kind::Conflict, message));
+                if except != Some(&holder) && reader.has(&self.manifest(&holder)).await? {
+                    return Ok(Some(holder));
                 }
             }
-            let Some(next) = page.next else { return Ok(()) };
+            let Some(next) = page.next else { return Ok(None) };
             after = Some(next);
         }
     }
@@ -179,7 +192,10 @@ impl Image<'_> {
         };
         if tags.contains(&summary.latest) {
             let (others, _) = lists::tags_after(reader, self, None, 1_000).await?;
-            summary.latest = others.into_iter().rfind(|it| !tags.contains(it)).unwrap_or_default();
+            summary.latest = others
+                .into_iter()
+                .rfind(|it| !tags.contains(it) && !is_attachment_tag(it))
+                .unwrap_or_default();
         }
         Ok(Some(summary))
     }

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 
 use coffer_access::action::{AdministerRepository, DeletePackage};
-use coffer_package_types::{Checked, Package};
+use coffer_package_types::{Checked, ImageManifest, Package};
 use futures::future::{BoxFuture, err, ok};
 
+use super::inspect::inspect;
 use super::{Image, Oci};
 use crate::facts::Detail;
 use crate::failure::Failure;
@@ -37,6 +38,18 @@ impl Management for Oci {
         selection: Selection<'a>,
     ) -> BoxFuture<'a, Result<page::Package, Failure>> {
         Box::pin(load_image(caller, key, selection))
+    }
+
+    fn inspect_image<'a>(
+        &self,
+        caller: &'a Asker,
+        name: &'a str,
+        reference: &'a str,
+    ) -> BoxFuture<'a, Result<ImageManifest, Failure>> {
+        Box::pin(async move {
+            let image = Image::parse(name)?;
+            inspect(&caller.read(Some(name))?, image, reference).await
+        })
     }
 
     fn yank<'a>(

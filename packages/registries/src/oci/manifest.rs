@@ -20,7 +20,7 @@ const IMAGE: &str = "application/vnd.oci.image.manifest.v1+json";
 const MANIFEST_TYPES: [&str; 4] =
     [IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json", DOCKER_INDEX];
 /// The most layers or manifests that one names: one commit has to hold them all.
-const PARTS_MAX: usize = 400;
+pub(super) const PARTS_MAX: usize = 400;
 const DESCRIPTION: &str = "org.opencontainers.image.description";
 
 pub(crate) struct Manifest {
@@ -30,7 +30,7 @@ pub(crate) struct Manifest {
     /// Each once.
     pub(super) parts: Vec<Part>,
     pub(super) subject: Option<Digest>,
-    artifact_type: Option<String>,
+    pub(super) artifact_type: Option<String>,
     annotations: Option<BTreeMap<String, String>>,
 }
 

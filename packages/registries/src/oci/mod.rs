@@ -11,6 +11,7 @@ mod blob;
 pub(crate) mod catalog;
 mod check;
 mod image;
+mod inspect;
 mod layout;
 mod lists;
 mod management;

@@ -6,11 +6,13 @@ use std::time::Duration;
 use coffer_access::action::{self, Action};
 use coffer_access::{Authorized, Credentials, Remote, Secret, Server};
 use coffer_mgmt_api::{
-    self as api, BackupJob, BackupState, CreateBackup, ListBackups, RestoreBucket, SetBackupRemote,
-    VerifyBackups,
+    self as api, BackupBuckets, BackupJob, BackupState, CreateBackup, ListBackupBuckets,
+    ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
 };
 use coffer_mgmt_server::{BackupRequestError, BackupService};
-use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress, RestoreObjects, Which};
+use coffer_storage_engine::backup::{
+    BackupError, BackupOptions, Progress, Repository, RestoreObjects, Which,
+};
 use coffer_storage_engine::ports::Target;
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
@@ -29,6 +31,27 @@ const TOKEN_MAX: usize = 8 << 10;
 const TIMEOUT: Duration = Duration::from_secs(25);
 
 impl Backups {
+    /// Reads from a target on another thread, since a directory may hang.
+    async fn read<T: Send + 'static>(
+        &self,
+        target: Option<&str>,
+        read: impl AsyncFnOnce(Repository) -> Result<T, BackupError> + Send + 'static,
+    ) -> Result<T, BackupRequestError> {
+        let (target, service) = (self.target(target)?, Arc::clone(&self.0));
+        let (sender, receiver) = oneshot::channel();
+        jobs::spawn_thread(async move || {
+            let Ok(_turn) = service.listings.try_acquire() else { return };
+            let result = async { read(service.repository_within(&target, BRIEF_RETRY)?).await };
+            // The caller may have timed out.
+            let _ = sender.send(result.await);
+        })?;
+        let result = match tokio::time::timeout(TIMEOUT, receiver).await {
+            Ok(Ok(result)) => result.map_err(|error| error.to_string()),
+            _ => Err("the target timed out: check it, and try again".to_owned()),
+        };
+        result.map_err(BackupRequestError::Unavailable)
+    }
+
     fn target(&self, named: Option<&str>) -> Result<Location, BackupRequestError> {
         let invalid = |message| BackupRequestError::InvalidField("target", message);
         let Some(named) = named else {
@@ -85,8 +108,10 @@ async fn probe(
 
 impl BackupService for Backups {
     fn state(&self, _: &Authorized<action::ListBackups, Server>) -> BackupState {
+        let target = self.0.default_target();
         BackupState {
-            target: self.0.default_target().map(|target| target.to_string()),
+            last: target.as_ref().and_then(|target| self.0.last(target)).map(|last| last.made),
+            target: target.map(|target| target.to_string()),
             next: self.0.next(),
             remote: self.0.book.remote().ok().flatten().map(|remote| remote.url),
             jobs: self.0.jobs.shown(),
@@ -102,21 +127,20 @@ impl BackupService for Backups {
             if list.target.is_none() && self.0.default_target().is_none() {
                 return Ok(api::Backups::default());
             }
-            let (target, service) = (self.target(list.target.as_deref())?, Arc::clone(&self.0));
-            let (sender, receiver) = oneshot::channel();
-            jobs::spawn_thread(async move || {
-                let Ok(_turn) = service.listings.try_acquire() else { return };
-                let list = async {
-                    messages::list(&service.repository_within(&target, BRIEF_RETRY)?).await
-                };
-                // The caller may have timed out.
-                let _ = sender.send(list.await);
-            })?;
-            let listed = match tokio::time::timeout(TIMEOUT, receiver).await {
-                Ok(Ok(listed)) => listed.map_err(|error| error.to_string()),
-                _ => Err("the target timed out: check it, and try again".to_owned()),
-            };
-            listed.map_err(BackupRequestError::Unavailable)
+            self.read(list.target.as_deref(), async |backups| messages::list(&backups).await).await
+        })
+    }
+
+    fn list_buckets(
+        &self,
+        _: Authorized<action::RestoreBucket, Server>,
+        list: ListBackupBuckets,
+    ) -> BoxFuture<'_, Result<BackupBuckets, BackupRequestError>> {
+        let which = list.number.map_or(Which::Newest, Which::Number);
+        let names =
+            async move |backups: Repository| backups.find(which).await?.bucket_names().await;
+        Box::pin(async move {
+            Ok(BackupBuckets { buckets: self.read(list.target.as_deref(), names).await? })
         })
     }
 

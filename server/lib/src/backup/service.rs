@@ -300,7 +300,7 @@ impl Service {
         }
     }
 
-    fn last(&self, target: &Location) -> Option<LastBackup> {
+    pub(super) fn last(&self, target: &Location) -> Option<LastBackup> {
         self.history().last.get(&target.to_string()).copied()
     }
 

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use coffer_mgmt_api::{Forecast, Metrics, Need, Overview, Period, State, TimeRange};
+use coffer_mgmt_api::{
+    Forecast, Metrics, Need, Overview, Period, State, TimeRange, Trace, TracedRequest,
+};
 use coffer_types::Timestamp;
 
 use super::reports::Report;
@@ -87,6 +89,14 @@ fn earlier(first: Forecast, second: Forecast) -> Forecast {
     })
 }
 
+/// Adds the live requests of the node with this address.
+pub(super) fn add_trace(total: &mut Trace, trace: Trace, address: &str) {
+    let on_node = |request| TracedRequest { node: Some(address.to_owned()), ..request };
+    total.requests.extend(trace.requests.into_iter().map(on_node));
+    total.dropped += trace.dropped;
+    total.started |= trace.started;
+}
+
 /// Sums the requests of all nodes. Each node counts periods from its own start, so they are moved to
 /// a common grid, by less than one step.
 pub(super) fn sum_metrics(
@@ -101,14 +111,28 @@ pub(super) fn sum_metrics(
         add_periods(&mut grid, &other.periods, step);
         total.until = total.until.max(other.until);
         total.operations.extend(other.operations);
+        total.buckets.extend(other.buckets);
     }
-    total.operations.sort_unstable();
-    total.operations.dedup();
+    for names in [&mut total.operations, &mut total.buckets] {
+        names.sort_unstable();
+        names.dedup();
+    }
     total.periods = grid.into_values().collect();
+    if let Some(last) = total.periods.last() {
+        // The newest period has moved too, and the range must not end in a gap for that.
+        let end = last.began.as_millis() + u64::from(last.seconds) * 1_000;
+        if total.until.as_millis().abs_diff(end) <= step {
+            total.until = Timestamp::from_millis(end);
+        }
+    }
     total
 }
 
 fn add_periods(grid: &mut BTreeMap<u64, Period>, periods: &[Period], step: u64) {
+    let add = |sum: &mut Option<u64>, more: Option<u64>| {
+        *sum = sum.iter().copied().chain(more).reduce(u64::saturating_add);
+    };
+    let mut previous_start = None;
     for period in periods {
         let start = period.began.as_millis() / step * step;
         let sum = grid.entry(start).or_default();
@@ -122,6 +146,14 @@ fn add_periods(grid: &mut BTreeMap<u64, Period>, periods: &[Period], step: u64) 
         sum.sent += period.sent;
         sum.p50_micros = sum.p50_micros.max(period.p50_micros);
         sum.p99_micros = sum.p99_micros.max(period.p99_micros);
+        add(&mut sum.cpu_millis, period.cpu_millis);
+        add(&mut sum.disk_read, period.disk_read);
+        add(&mut sum.disk_written, period.disk_written);
+        // Around a restart, a node has several periods in one step, but its memory only once.
+        if previous_start.replace(start) != Some(start) {
+            add(&mut sum.memory, period.memory);
+            add(&mut sum.stored, period.stored);
+        }
     }
 }
 
@@ -141,6 +173,7 @@ mod tests {
             until: Timestamp::from_millis(40_000),
             operations: vec![operation.to_owned()],
             periods: starts.iter().map(period).collect(),
+            ..Metrics::default()
         }
     }
 

@@ -1,6 +1,7 @@
 //! The cluster as the management API shows and changes it.
 
 mod explain;
+mod links;
 mod merge;
 mod names;
 mod parity;
@@ -11,10 +12,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coffer_access::{Access, Authorized, Server, action};
-use coffer_cluster::{ChangeError, Node, NodeStatus};
+use coffer_cluster::{ChangeError, ClusterStatus, Node, NodeStatus};
 use coffer_mgmt_api::{
-    ListMetrics, Metrics, NodeDrain, NodeInfo, NodeRole, NodeState, Nodes, Overview, ParityChange,
-    SetParity, StopCheck,
+    ListMetrics, Metrics, Need, NodeDrain, NodeInfo, NodeRole, NodeState, Nodes, Overview,
+    ParityChange, SetParity, Speed, StopCheck, Trace, TraceRequests,
 };
 use coffer_mgmt_server::{ClusterService, NodeChange, NodeChangeError, ScrubCommand, shown_drain};
 use coffer_storage_engine::engine::Rebalancing;
@@ -23,7 +24,7 @@ use coffer_storage_engine::replica::Role;
 use coffer_types::NodeId;
 use futures::future::BoxFuture;
 
-use self::reports::{Query, Reports, local_drives, local_scrub};
+use self::reports::{Query, Report, Reports, local_drives, local_scrub};
 use crate::config::node_address;
 use crate::observability::process::ServerProcess;
 
@@ -179,6 +180,12 @@ impl ClusterService for ClusterAdmin {
     fn overview(&self, mut overview: Overview) -> BoxFuture<'_, Overview> {
         Box::pin(async move {
             let status = self.node.status();
+            // Behind a load balancer, the user cannot know which node has responded.
+            for need in &mut overview.needs {
+                if let (Need::Drives { why }, Some(address)) = (need, self.address()) {
+                    *why = format!("node {address}: {why}");
+                }
+            }
             for report in self.reports.collect(&status, &Query::Overview).await {
                 merge::add_overview(&mut overview, report);
             }
@@ -191,13 +198,50 @@ impl ClusterService for ClusterAdmin {
         })
     }
 
-    fn metrics(&self, local: Metrics, list: ListMetrics) -> BoxFuture<'_, Metrics> {
+    fn metrics(&self, mut local: Metrics, mut list: ListMetrics) -> BoxFuture<'_, Metrics> {
         Box::pin(async move {
+            let mut status = self.node.status();
+            local.nodes = status.nodes.iter().map(|node| node.address.clone()).collect();
+            local.nodes.sort_unstable();
+            local.nodes.dedup();
+            if let Some(wanted) = list.node.take() {
+                status.nodes.retain(|node| node.address == wanted);
+                if self.address() != Some(wanted) {
+                    local.periods.clear();
+                }
+            }
             let range = list.range;
-            let reports = self.reports.collect(&self.node.status(), &Query::Metrics(list)).await;
+            let reports = self.reports.collect(&status, &Query::Metrics(list)).await;
+            local.missing_nodes = missing_nodes(&status, &reports);
             merge::sum_metrics(local, reports.into_iter().map(|report| report.body), range)
         })
     }
+
+    fn trace(&self, local: Trace, request: TraceRequests) -> BoxFuture<'_, Trace> {
+        Box::pin(async move {
+            let status = self.node.status();
+            // A node with too many watchers responds with null, and so counts as missing.
+            let reports = self.reports.collect(&status, &Query::Trace(request)).await;
+            let mut total =
+                Trace { missing_nodes: missing_nodes(&status, &reports), ..Trace::default() };
+            merge::add_trace(&mut total, local, &self.address().unwrap_or_default());
+            for report in reports {
+                merge::add_trace(&mut total, report.body, &report.address);
+            }
+            total.requests.sort_by_key(|request| request.time);
+            total
+        })
+    }
+
+    fn measure_links(&self) -> BoxFuture<'_, Vec<Speed>> {
+        Box::pin(links::measure_all(&self.reports))
+    }
+}
+
+/// The addresses of the other nodes that have sent no report.
+fn missing_nodes<T>(status: &ClusterStatus, reports: &[Report<T>]) -> Vec<String> {
+    let has_reported = |id| id == status.this_node || reports.iter().any(|it| it.node == id);
+    status.nodes.iter().filter(|it| !has_reported(it.id)).map(|it| it.address.clone()).collect()
 }
 
 fn change_error(error: &ChangeError) -> NodeChangeError {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use coffer_access::{Access, RateUsage};
 use coffer_cluster::{ClusterStatus, Node};
-use coffer_mgmt_api::{DriveInfo, ListMetrics, Scrub};
+use coffer_mgmt_api::{DriveInfo, ListMetrics, Scrub, TraceRequests};
 use coffer_mgmt_server::{shown_drives, shown_scrub};
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::ports::network::{Channel, Network, NetworkError, Peer, Service};
@@ -24,6 +24,7 @@ use crate::observability::process::ServerProcess;
 
 /// A node that takes longer is left out, so that it cannot stall the console.
 const TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const FILLER_MAX: usize = 256 << 10;
 const CONCURRENT_QUERIES: usize = 16;
 
 #[derive(Serialize, Deserialize)]
@@ -37,6 +38,9 @@ pub(super) enum Query {
     /// The response to these two says whether the node has done it.
     BeginScrub,
     CancelScrub,
+    Trace(TraceRequests),
+    /// For speed tests. The response is not JSON, but so many bytes, up to [`FILLER_MAX`].
+    Filler(usize),
 }
 
 /// The response of another node.
@@ -108,9 +112,14 @@ impl Reports {
         peer: &Peer,
         query: &Query,
     ) -> Result<T, NetworkError> {
+        receive(&mut self.open(peer, query).await?).await
+    }
+
+    /// Sends a query, and returns the channel for its response.
+    pub(super) async fn open(&self, peer: &Peer, query: &Query) -> Result<Channel, NetworkError> {
         let mut channel = self.network.open(peer, Service::Reports).await?;
         send(&mut channel, query).await?;
-        receive(&mut channel).await
+        Ok(channel)
     }
 }
 
@@ -144,6 +153,8 @@ async fn respond(
         Query::Scrub => send(&mut channel, &local_scrub(node)).await,
         Query::BeginScrub => send(&mut channel, &node.engine().begin_scrub().is_ok()).await,
         Query::CancelScrub => send(&mut channel, &node.engine().cancel_scrub().is_ok()).await,
+        Query::Trace(request) => send(&mut channel, &process.local_trace(&request)).await,
+        Query::Filler(len) => channel.sender.send(vec![vec![0; len.min(FILLER_MAX)].into()]).await,
         Query::Drives => send(&mut channel, &local_drives(node)).await,
         Query::Metrics(list) => send(&mut channel, &process.local_metrics(&list)).await,
     }

@@ -8,18 +8,20 @@ use std::time::Instant;
 
 use coffer_access::share::SECRET_LEN;
 use coffer_access::{Actor, Client};
-use coffer_mgmt_api::{Line, Problem};
+use coffer_mgmt_api::{Line, Problem, TEST_BUCKET_PREFIX, TracedRequest};
+use coffer_runtime::SystemClock;
 use coffer_s3_gateway::{ErrorName, RateLimited};
-use coffer_types::RequestId;
+use coffer_types::{Clock, RequestId};
 use hyper::{Method, Request, Response, StatusCode, Uri};
 use percent_encoding::percent_decode_str;
 use tracing::field::display;
 
 use crate::http::body::{Ending, Progress};
+use crate::observability::live_requests::LiveRequests;
 use crate::observability::logging;
 use crate::observability::metrics::Metrics;
 use crate::observability::traces::{Outcome, RequestSpan, Traces};
-use crate::observability::traffic::FinishedRequest;
+use crate::observability::traffic::{Counters, FinishedRequest};
 
 /// The target of these lines, which `log.access` sets to the level `debug`.
 pub(crate) const TARGET: &str = "access";
@@ -36,6 +38,17 @@ pub(crate) struct ErrorCode(pub(crate) &'static str);
 /// Marks the response to a forwarded request, which the node that served it logs and counts.
 #[derive(Clone, Copy)]
 pub(crate) struct ServedElsewhere;
+
+/// Where a request names its bucket.
+pub(crate) enum Addressing {
+    /// It is not an S3 request.
+    Other,
+    PathStyle,
+    VirtualHost(String),
+}
+
+/// The longest path that watchers of live requests get.
+const TRACED_PATH_MAX: usize = 2_048;
 
 /// The path segment after this prefix is the secret of a share link.
 const SHARE_PATH: &str = "/s/";
@@ -54,6 +67,7 @@ pub(crate) struct Exchange {
     /// As sent, so they may contain secrets. They are redacted only if a line is written.
     raw_path: String,
     raw_query: Option<String>,
+    pub(crate) addressing: Addressing,
     request_id: RequestId,
     op: &'static str,
     registry_code: Option<&'static str>,
@@ -95,6 +109,7 @@ impl Exchange {
             raw_path: request.uri().path().to_owned(),
             raw_query: request.uri().query().map(str::to_owned),
             request_id,
+            addressing: Addressing::Other,
             op: "none",
             registry_code: None,
             code: None,
@@ -166,6 +181,62 @@ impl Exchange {
         self.actor = extensions.remove::<Actor>().unwrap_or_default();
     }
 
+    /// Splits the request's decoded path into the bucket and the key.
+    fn bucket_and_key<'a>(&'a self, path: &'a str) -> Option<(&'a str, &'a str)> {
+        let path = path.strip_prefix('/')?;
+        let (bucket, key) = match &self.addressing {
+            Addressing::Other => return None,
+            Addressing::PathStyle => path.split_once('/').unwrap_or((path, "")),
+            Addressing::VirtualHost(bucket) => (bucket.as_str(), path),
+        };
+        (3..=63).contains(&bucket.len()).then_some((bucket, key))
+    }
+
+    /// Counts the request for the charts, unless a stranger may have made the bucket's name up.
+    fn count_in_bucket(&self, counters: &Counters, request: FinishedRequest) {
+        let is_known = match self.code.as_deref() {
+            Some("NoSuchBucket" | "InvalidBucketName") => false,
+            _ if request.status < 400 => self.method != Method::OPTIONS,
+            Some("AccessDenied" | "NoSuchKey") => !matches!(self.op, "none" | "CreateBucket"),
+            _ => self.actor.account.is_some(),
+        };
+        let path = percent_decode_str(&self.raw_path).decode_utf8_lossy();
+        if is_known
+            && let Some((bucket, _)) = self.bucket_and_key(&path)
+            && !bucket.starts_with(TEST_BUCKET_PREFIX)
+        {
+            counters.count_in_bucket(bucket, request);
+        }
+    }
+
+    #[cold]
+    fn show_to_watchers(&self, watchers: &LiveRequests) {
+        let path = redacted_parts(&self.raw_path, self.raw_query.as_deref());
+        // Filters see the redacted path too, or they could be used to guess what was removed.
+        let decoded =
+            percent_decode_str(path.split('?').next().unwrap_or_default()).decode_utf8_lossy();
+        let (bucket, key) = self.bucket_and_key(&decoded).unzip();
+        let request = TracedRequest {
+            time: SystemClock::new().wall(),
+            request_id: self.request_id.to_string(),
+            client: self.client.address.to_string(),
+            account: self.actor.account.as_ref().map(ToString::to_string),
+            user: self.actor.user.as_ref().map(ToString::to_string),
+            access_key: self.actor.key.as_ref().map(ToString::to_string),
+            method: format!("{:.16}", self.method.as_str()),
+            operation: (self.op != "none").then(|| self.op.to_owned()),
+            bucket: bucket.map(str::to_owned),
+            path: path[..path.floor_char_boundary(TRACED_PATH_MAX)].to_owned(),
+            status: self.status.map_or(CLIENT_GONE, |status| status.as_u16()),
+            error: self.code.clone().or_else(|| self.error.clone()),
+            micros: self.begun.elapsed().as_micros().try_into().unwrap_or(u64::MAX),
+            received: self.progress.received(),
+            sent: self.sent,
+            ..TracedRequest::default()
+        };
+        watchers.record(self.request_id, request, key.unwrap_or_default(), Instant::now());
+    }
+
     fn write_line(&self) {
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         let is_server_error = (500..600).contains(&status) && !self.is_rate_limited;
@@ -226,6 +297,10 @@ impl Drop for Exchange {
         let ended = FinishedRequest { operation: self.op, status, took, received, sent: self.sent };
         if let Some(metrics) = &self.metrics {
             metrics.requests().count(ended);
+            self.count_in_bucket(metrics.requests(), ended);
+            if metrics.live_requests.is_watched() {
+                self.show_to_watchers(&metrics.live_requests);
+            }
             if let Some(code) = self.registry_code {
                 metrics.count_registry_error(self.op, code);
             }
@@ -291,7 +366,7 @@ fn without_pasted_token(mut path: String) -> String {
 /// request fails, but decoding it gives a URL that works.
 fn without_embedded_signature(mut target: String) -> String {
     let lower_case = target.to_ascii_lowercase();
-    let ends = ["signature", "security-token"]
+    let ends = ["signature", "security-token", "&token", "%26token"]
         .into_iter()
         .flat_map(|name| lower_case.match_indices(name).map(|(start, name)| start + name.len()));
     let has_value = |end: &usize| {
@@ -373,5 +448,6 @@ mod tests {
     fn a_secret_in_the_place_of_a_name_is_cut() {
         let uri: Uri = format!("/b?{}", "s".repeat(40)).parse().expect("a target");
         assert_eq!(redacted(&uri), "/b?…");
+        assert_eq!(redacted_parts("/r/z/a%3Fv=1%26token=T", None), "/r/z/a%3Fv=1%26token…");
     }
 }

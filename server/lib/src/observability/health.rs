@@ -51,6 +51,7 @@ use crate::audit_file::{AuditFileHealth, AuditFileStatus};
 use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
 use crate::http::tls::managed::ManagedCertificate;
+use crate::observability::live_requests::LiveRequests;
 use crate::observability::traces::Traces;
 
 /// Storage is reported as nearly full above this percentage.
@@ -113,6 +114,7 @@ pub(crate) struct Lifecycle {
     pub(crate) certificate: Option<Arc<ManagedCertificate>>,
     /// `None` without a collector.
     pub(crate) traces: Option<Traces>,
+    pub(crate) live_requests: Arc<LiveRequests>,
 }
 
 /// The current state of the process.
@@ -247,6 +249,7 @@ impl Lifecycle {
             is_ephemeral: false,
             certificate: None,
             traces: None,
+            live_requests: Arc::default(),
         }
     }
 

@@ -29,6 +29,7 @@ use crate::http::body::ResponseBody;
 use crate::http::connection_metrics::ConnectionMetrics;
 use crate::http::response;
 use crate::observability::health::Lifecycle;
+use crate::observability::live_requests::LiveRequests;
 use crate::observability::traffic::{Counters, Totals};
 
 /// Upper bounds of the latency classes in microseconds: 0.1 ms to 25 s.
@@ -58,6 +59,7 @@ struct ErrorLabels {
 pub(crate) struct Metrics {
     registry: Registry,
     requests: Arc<Counters>,
+    pub(crate) live_requests: Arc<LiveRequests>,
     s3_connections: ConnectionMetrics,
     management_connections: ConnectionMetrics,
     registry_errors: Family<ErrorLabels, Counter>,
@@ -74,6 +76,10 @@ impl Metrics {
             <(ConnectionMetrics, ConnectionMetrics)>::default();
         s3_connections.register(&mut registry, "s3");
         management_connections.register(&mut registry, "management");
+        let live_requests = Arc::clone(&lifecycle.live_requests);
+        let help =
+            "Requests left out of `coffer trace` or Live requests because the client was too slow";
+        registry.register("live_requests_dropped", help, live_requests.dropped.clone());
         registry.register_collector(Box::new(EngineCollector(lifecycle)));
         let registry_errors = Family::<ErrorLabels, Counter>::default();
         let help = "Error responses of the package registries, by operation and error code";
@@ -84,6 +90,7 @@ impl Metrics {
         Self {
             registry,
             requests,
+            live_requests,
             s3_connections,
             management_connections,
             registry_errors,

@@ -38,7 +38,7 @@ const EPHEMERAL: &str = "this server is ephemeral: all data is deleted when it s
 
 /// Knows the process and its store.
 pub(crate) struct Overviews {
-    engine: Engine,
+    pub(super) engine: Engine,
     /// Only users of the root account see all this, so it is the account that asks.
     root: AccountId,
     lifecycle: Arc<Lifecycle>,
@@ -177,7 +177,7 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
         exposure(all, health.write_refusal.is_some())
             .filter(|_| is_local)
             .or_else(|| needed_scrub(all).filter(|_| health.damage.is_empty()))
-            .or_else(|| shared_devices(all))
+            .or_else(|| shared_devices_warning(all, health.cluster.is_some()))
     };
     needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
     if let Some(percent) = health.store.as_ref().and_then(StoreHealth::nearly_full) {
@@ -218,7 +218,10 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
 fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
     let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
-    let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
+    let away = away
+        .map(|drive| format!("{} (slot {})", drive.path, drive.slot))
+        .collect::<Vec<_>>()
+        .join(", ");
     let todo = if !away.is_empty() && all.lacks_changes {
         format!(
             "offline drives: {away}. Reconnect them. If they are lost, restore a backup, or \
@@ -271,11 +274,18 @@ fn needed_scrub(all: &Drives) -> Option<String> {
 
 /// A warning if parity does not protect against the failure of a disk as it seems to.
 pub fn shared_devices(all: &Drives) -> Option<String> {
+    shared_devices_warning(all, all.node.is_some())
+}
+
+fn shared_devices_warning(all: &Drives, has_other_nodes: bool) -> Option<String> {
     let names = |slots: &Vec<u16>| slots.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
     let groups: Vec<_> = all.shared_devices.iter().map(names).collect();
     let largest = all.shared_devices.iter().map(Vec::len).max()?;
-    let effect =
-        if largest > all.parity.into() { "loses data" } else { "takes several drives offline" };
+    let effect = if !has_other_nodes && largest > all.parity.into() {
+        "loses data"
+    } else {
+        "takes several drives offline"
+    };
     Some(format!(
         "drives share a device ({}), so the failure of one disk {effect}: put each drive on its \
          own disk",

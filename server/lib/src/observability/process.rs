@@ -3,19 +3,26 @@
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use coffer_access::{Audit, Authorized, Server, action};
-use coffer_mgmt_api::{ListMetrics, Metrics, Overview, ServerDefaults, Setting, Settings};
+use coffer_access::{Audit, Authorized, Denials, Server, action};
+use coffer_mgmt_api::{
+    ListMetrics, Metrics, Overview, ServerDefaults, Setting, Settings, Speed, Trace, TraceRequests,
+};
 use coffer_mgmt_server::Process;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
 use coffer_types::Clock;
+use futures::future::BoxFuture;
+use tokio::sync::Semaphore;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::observability::health::Lifecycle;
 use crate::observability::overview::Overviews;
-use crate::observability::traffic::{Counters, History, Journal, SAMPLE_EVERY, Sample, Totals};
+use crate::observability::speed;
+use crate::observability::traffic::{
+    Counters, History, Journal, Resources, SAMPLE_EVERY, Sample, Totals,
+};
 
 /// How often refusals are written to the audit.
 const AUDIT_EVERY: Duration = Duration::from_mins(1);
@@ -31,6 +38,8 @@ pub(crate) struct ServerProcess {
     requests: Arc<Counters>,
     clock: SystemClock,
     history: Mutex<History>,
+    denials: Arc<Denials>,
+    speed_tests: Arc<Semaphore>,
 }
 
 impl ServerProcess {
@@ -40,12 +49,13 @@ impl ServerProcess {
         defaults: ServerDefaults,
         lifecycle: Arc<Lifecycle>,
         requests: Arc<Counters>,
+        denials: Arc<Denials>,
     ) -> Self {
         let clock = SystemClock::new();
         let (wall, monotonic) = (clock.wall(), clock.monotonic());
         // The counters outlive a store that is reopened, and its history has their earlier counts.
         let totals = if lifecycle.has_reopened() { requests.totals() } else { Totals::new() };
-        let first = Sample { wall, monotonic, totals, stored: None };
+        let first = Sample { wall, monotonic, totals, stored: None, resources: Resources::now() };
         Self {
             overviews,
             settings,
@@ -54,6 +64,8 @@ impl ServerProcess {
             requests,
             clock,
             history: History::begin(first).into(),
+            denials,
+            speed_tests: Arc::new(Semaphore::new(1)),
         }
     }
 
@@ -67,6 +79,10 @@ impl ServerProcess {
     /// The charts of this node alone.
     pub(crate) fn local_metrics(&self, list: &ListMetrics) -> Metrics {
         self.history().metrics(list)
+    }
+
+    pub(crate) fn local_trace(&self, request: &TraceRequests) -> Option<Trace> {
+        self.lifecycle.live_requests.poll(request, &self.denials, Instant::now())
     }
 
     /// Takes samples until the sender of `stop` is dropped. It blocks, on a drive that hangs for good.
@@ -85,6 +101,7 @@ impl ServerProcess {
                 (journal, drive) = (Journal::open(&other, |_| ()), other);
             }
             let stored = self.lifecycle.engine_status().0.map(|status| status.live_bytes);
+            self.history().add_buckets(&self.requests.take_buckets());
             let ended = self.history().add(Sample { stored, ..self.sample() }, is_last);
             if let Ok(journal) = &mut journal
                 && let Err(error) = journal.write(&ended, || self.history().points())
@@ -96,7 +113,13 @@ impl ServerProcess {
 
     fn sample(&self) -> Sample {
         let (wall, monotonic) = (self.clock.wall(), self.clock.monotonic());
-        Sample { wall, monotonic, totals: self.requests.totals(), stored: None }
+        Sample {
+            wall,
+            monotonic,
+            totals: self.requests.totals(),
+            stored: None,
+            resources: Resources::now(),
+        }
     }
 
     fn history(&self) -> MutexGuard<'_, History> {
@@ -119,6 +142,30 @@ impl Process for ServerProcess {
 
     fn metrics(&self, _: &Authorized<action::ListMetrics, Server>, list: &ListMetrics) -> Metrics {
         self.local_metrics(list)
+    }
+
+    fn trace(
+        &self,
+        _: &Authorized<action::TraceRequests, Server>,
+        request: &TraceRequests,
+    ) -> Option<Trace> {
+        self.local_trace(request)
+    }
+
+    fn speed_test<'a>(
+        &'a self,
+        _: &Authorized<action::RunDiagnostics, Server>,
+        links: Option<BoxFuture<'a, Vec<Speed>>>,
+    ) -> BoxFuture<'a, Option<Vec<Speed>>> {
+        Box::pin(async move {
+            let permit = Arc::new(Arc::clone(&self.speed_tests).try_acquire_owned().ok()?);
+            let mut results =
+                speed::of_drives(self.overviews.engine.drive_folders(), &permit).await;
+            if let Some(links) = links {
+                results.extend(links.await);
+            }
+            Some(results)
+        })
     }
 
     fn settings(&self, _: &Authorized<action::ListSettings, Server>) -> Settings {

@@ -13,8 +13,10 @@ use coffer_mgmt_api::{ListMetrics, Metrics, Period, TimeRange, Traffic};
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::buckets::BucketTotals;
 use super::counters::{Total, Totals};
 use super::latency::Latency;
+use super::resources::Resources;
 
 /// How often [`History::add`] has to be called.
 pub(crate) const SAMPLE_EVERY: Duration = Duration::from_secs(TimeRange::Hour.step() as u64);
@@ -29,6 +31,7 @@ pub(crate) struct Sample {
     pub(crate) totals: Totals,
     /// Bytes that objects take on the drive, if that was read.
     pub(crate) stored: Option<u64>,
+    pub(crate) resources: Resources,
 }
 
 /// The bytes stored at one moment.
@@ -41,6 +44,7 @@ pub(crate) struct UsageSample {
 /// Requests, client errors, server errors, bytes received, bytes sent, p50, p99. An array, because
 /// names would be most of the journal.
 type Figures = [u64; 7];
+type NamedFigures = [(Box<str>, Figures)];
 
 /// One period of one range.
 #[derive(Debug, Serialize, Deserialize)]
@@ -52,7 +56,14 @@ pub(crate) struct Point {
     started: bool,
     stored: Option<u64>,
     all: Figures,
-    operations: Box<[(Box<str>, Figures)]>,
+    operations: Box<NamedFigures>,
+    #[serde(default)]
+    buckets: Box<NamedFigures>,
+    /// Whether a bucket that is not listed had no requests.
+    #[serde(default)]
+    all_buckets: bool,
+    #[serde(default)]
+    resources: Resources,
 }
 
 #[derive(Debug)]
@@ -62,6 +73,8 @@ struct Ring {
     points: VecDeque<Arc<Point>>,
     /// Where the period began that is not over yet.
     open: Arc<Sample>,
+    /// The requests of that period.
+    buckets: BucketTotals,
     /// Whether that is the first one of this process.
     started: bool,
 }
@@ -80,6 +93,7 @@ impl History {
             range,
             points: VecDeque::new(),
             open: Arc::clone(&first),
+            buckets: BucketTotals::default(),
             started: true,
         };
         Self { rings: TimeRange::ALL.map(ring), minute: [first].into() }
@@ -88,6 +102,13 @@ impl History {
     /// Takes a period of an earlier process.
     pub(crate) fn restore(&mut self, point: Point) {
         self.rings[point.range as usize].push(Arc::new(point));
+    }
+
+    /// Takes the requests by bucket that belong to the next sample.
+    pub(crate) fn add_buckets(&mut self, buckets: &BucketTotals) {
+        for ring in &mut self.rings {
+            ring.buckets.add(buckets);
+        }
     }
 
     /// Takes a sample. Returns the periods that end with it: all, if it is the last of this process.
@@ -100,6 +121,7 @@ impl History {
                 let point = Arc::new(ring.up_to(&sample));
                 ring.push(Arc::clone(&point));
                 (ring.open, ring.started) = (Arc::clone(&sample), false);
+                ring.buckets = BucketTotals::default();
                 ended.push(point);
             }
         }
@@ -127,14 +149,20 @@ impl History {
         let (ring, newest) = (&self.rings[list.range as usize], self.newest());
         let open = (!Arc::ptr_eq(&ring.open, newest)).then(|| ring.up_to(newest));
         let points = || ring.before(newest.wall).chain(&open);
-        let mut periods: Vec<_> =
-            points().map(|point| point.period(list.operation.as_deref())).collect();
+        let mut periods: Vec<_> = points().filter_map(|point| point.period(list)).collect();
         // The clock may have been set back.
         periods.sort_by_key(|period| period.began);
-        let mut names = BTreeSet::new();
-        names.extend(points().flat_map(|point| &point.operations).map(|(name, _)| &**name));
-        let operations = names.into_iter().map(str::to_owned).collect();
-        Metrics { until: newest.wall, operations, periods }
+        let names = |of: fn(&Point) -> &NamedFigures| {
+            let names: BTreeSet<_> = points().flat_map(of).map(|(name, _)| &**name).collect();
+            names.into_iter().map(str::to_owned).collect()
+        };
+        Metrics {
+            until: newest.wall,
+            operations: names(|point| &point.operations),
+            buckets: names(|point| &point.buckets),
+            periods,
+            ..Metrics::default()
+        }
     }
 
     /// The oldest and the newest figure of stored bytes within a month.
@@ -169,6 +197,7 @@ impl Ring {
     fn up_to(&self, now: &Sample) -> Point {
         let then = &self.open.totals;
         let each = now.totals.iter().map(|one| ((*one.0).into(), figures(then, [one].into_iter())));
+        let since_zero = |total| figures(&Totals::new(), [(&"", total)].into_iter());
         Point {
             range: self.range,
             began: self.open.wall,
@@ -177,21 +206,32 @@ impl Ring {
             stored: now.stored,
             all: figures(then, now.totals.iter()),
             operations: each.filter(|(_, [requests, ..])| *requests > 0).collect(),
+            buckets: self
+                .buckets
+                .busiest()
+                .map(|(name, it)| (name.into(), since_zero(it)))
+                .collect(),
+            all_buckets: self.buckets.are_all_kept(),
+            resources: now.resources.since(self.open.resources),
         }
     }
 }
 
 impl Point {
-    fn period(&self, operation: Option<&str>) -> Period {
-        let of = |wanted| {
-            let found = self.operations.iter().find(|(name, _)| &**name == wanted);
-            found.map_or_else(Figures::default, |(_, figures)| *figures)
+    /// `None` if the figures of the requested bucket were not kept.
+    fn period(&self, list: &ListMetrics) -> Option<Period> {
+        let find = |all: &NamedFigures, wanted: &str| {
+            all.iter().find(|(name, _)| &**name == wanted).map(|(_, figures)| *figures)
         };
-        let [requests, client_errors, server_errors, received, sent, p50, p99] =
-            operation.map_or(self.all, of);
+        let figures = match (&list.bucket, &list.operation) {
+            (Some(name), _) => find(&self.buckets, name).or(self.all_buckets.then_some([0; 7]))?,
+            (None, Some(name)) => find(&self.operations, name).unwrap_or_default(),
+            (None, None) => self.all,
+        };
+        let [requests, client_errors, server_errors, received, sent, p50, p99] = figures;
         let [p50_micros, p99_micros] = [p50, p99].map(|micros| (requests > 0).then_some(micros));
-        let Self { began, seconds, started, .. } = *self;
-        Period {
+        let Self { began, seconds, started, stored, resources, .. } = *self;
+        Some(Period {
             began,
             seconds,
             started,
@@ -202,7 +242,12 @@ impl Point {
             sent,
             p50_micros,
             p99_micros,
-        }
+            cpu_millis: resources.cpu_millis,
+            memory: resources.memory,
+            disk_read: resources.read,
+            disk_written: resources.written,
+            stored,
+        })
     }
 }
 

@@ -6,13 +6,16 @@
 //!                                                               └─► Journal, for the next start
 //! ```
 
+mod buckets;
 mod counters;
 mod history;
 mod journal;
 mod latency;
+mod resources;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use counters::{Counters, FinishedRequest, Totals};
 pub(crate) use history::{History, SAMPLE_EVERY, Sample, UsageSample};
 pub(crate) use journal::Journal;
+pub(crate) use resources::Resources;

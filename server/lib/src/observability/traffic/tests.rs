@@ -11,7 +11,13 @@ use super::*;
 
 fn sample(counters: &Counters, seconds: u64) -> Sample {
     let (wall, monotonic) = (Timestamp::from_millis(seconds * 1_000), Duration::from_secs(seconds));
-    Sample { wall, monotonic, totals: counters.totals(), stored: Some(seconds) }
+    Sample {
+        wall,
+        monotonic,
+        totals: counters.totals(),
+        stored: Some(seconds),
+        resources: Resources::default(),
+    }
 }
 
 fn count(counters: &Counters, operation: &'static str, status: u16, micros: u64) {
@@ -20,7 +26,13 @@ fn count(counters: &Counters, operation: &'static str, status: u16, micros: u64)
 }
 
 fn periods(history: &History, range: TimeRange, operation: Option<&str>) -> Vec<Period> {
-    history.metrics(&ListMetrics { range, operation: operation.map(str::to_owned) }).periods
+    history
+        .metrics(&ListMetrics {
+            range,
+            operation: operation.map(str::to_owned),
+            ..ListMetrics::default()
+        })
+        .periods
 }
 
 #[test]
@@ -97,4 +109,31 @@ fn a_line_of_the_first_release_is_read() {
     history.restore(serde_json::from_str(line).expect("a point"));
     let period = periods(&history, TimeRange::Hour, Some("GetObject"))[0];
     assert_eq!((period.requests, period.sent, period.p99_micros), (6, 4, Some(60)));
+}
+
+#[test]
+fn a_bucket_that_was_not_kept_has_a_gap_and_not_a_zero() {
+    let counters = Counters::default();
+    let mut history = History::begin(sample(&counters, 0));
+    let request = FinishedRequest {
+        operation: "GetObject",
+        status: 200,
+        took: Duration::ZERO,
+        received: 0,
+        sent: 0,
+    };
+    for (seconds, buckets) in [(10, 1), (20, 30)] {
+        for bucket in (0..buckets).flat_map(|last| 0..=last) {
+            counters.count_in_bucket(&format!("b{bucket}"), request);
+        }
+        history.add_buckets(&counters.take_buckets());
+        history.add(sample(&counters, seconds), false);
+    }
+    let requests = |range, bucket: &str| {
+        let list = ListMetrics { range, bucket: Some(bucket.into()), ..ListMetrics::default() };
+        history.metrics(&list).periods.iter().map(|it| it.requests).collect::<Vec<_>>()
+    };
+    assert_eq!(requests(TimeRange::Hour, "b0"), [1, 30]);
+    assert_eq!(requests(TimeRange::Day, "b0"), [31]);
+    assert_eq!(requests(TimeRange::Hour, "b29"), [0]);
 }

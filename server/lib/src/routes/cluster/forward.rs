@@ -18,9 +18,10 @@ use crate::observability::access_log::ServedElsewhere;
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Router {
-    /// The channel on which `leader` is ready to serve a request. Nothing has begun yet.
-    pub(super) async fn offer(&self, leader: NodeId, head: RequestHead) -> Option<Channel> {
-        let peer = self.node.peer(leader)?;
+    /// The channel on which `node` is ready to serve a request. Nothing has begun yet.
+    pub(super) async fn offer(&self, node: NodeId, head: RequestHead) -> Option<Channel> {
+        let peer = self.node.peer(node)?;
+        let needs_leader = !head.is_for_named_node();
         let offer = async {
             let mut channel = self.network.open(&peer, Service::Forwarding).await?;
             channel.send(&head).await?;
@@ -29,7 +30,8 @@ impl Router {
                 Reply::SendBody | Reply::Response(_) => Err(NetworkError::Malformed),
             }
         };
-        unless(|| !self.follows(leader), offer).await
+        unless(|| if needs_leader { !self.follows(node) } else { !self.node.is_up(node) }, offer)
+            .await
     }
 
     /// Lets the leader serve a request that it was offered.

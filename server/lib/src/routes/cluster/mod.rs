@@ -12,12 +12,13 @@
 //! | S3, also from the console | any node; bucket changes on the leader | `S3Gateway::needs_leader` |
 //! | registries | downloads on any node, the rest on the leader | `Registries::needs_leader` |
 //! | share links | the leader | `Backend::needs_leader` |
-//! | management API | mostly the leader | `coffer_mgmt_server::runs_on` |
+//! | management API | mostly the leader; changes of drives on their node | `coffer_mgmt_server::runs_on` |
 //!
 //! The node that serves a request also logs and counts it.
 
 mod forward;
 mod gate;
+mod named;
 mod receive;
 mod revocation;
 mod wire;
@@ -55,6 +56,7 @@ const HANDOVER_PAUSE: Duration = Duration::from_secs(5);
 pub(crate) enum Unavailable {
     NoLeader,
     LeaderLost,
+    NodeLost,
     AccessUnreadable,
     CallerUnknown,
 }
@@ -70,6 +72,7 @@ impl Unavailable {
                 "The leader of the cluster was lost during the request, which may have taken \
                  effect. Try again."
             }
+            Self::NodeLost => "The node was lost during the request, which may have taken effect.",
             Self::AccessUnreadable => {
                 "This node cannot read the current keys and policies. Use another node."
             }

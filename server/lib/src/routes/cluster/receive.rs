@@ -1,4 +1,4 @@
-//! The leader's side of a forwarded request. It never forwards one further.
+//! The receiving side of a forwarded request. It never forwards one further.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -49,7 +49,11 @@ impl Router {
         // The barrier comes after the gate, so that no handover lies between the two.
         let Some(running) = self.leading.enter() else { return Ok(()) };
         let Ok(barrier) = self.synchronize().await else { return Ok(()) };
-        let Some(term) = self.node.engine().leader_term_of(barrier) else { return Ok(()) };
+        let term = match self.node.engine().leader_term_of(barrier) {
+            _ if head.is_for_named_node() => None,
+            None => return Ok(()),
+            term => term,
+        };
         channel.send(&Reply::Ready).await?;
         timeout(LEADER_TIMEOUT, channel.receive_frame())
             .await
@@ -68,7 +72,10 @@ impl Router {
         request.extensions_mut().insert(Routed);
         let is_head = request.method() == Method::HEAD;
         let response = target.serve_forwarded(request.map(InboundBody::Forwarded), origin);
-        let mut response = std::pin::pin!(term.scope(response));
+        let mut response = std::pin::pin!(match term {
+            Some(term) => term.scope(response).left_future(),
+            None => response.right_future(),
+        });
         let response = tokio::select! {
             biased;
             response = &mut response => response,

@@ -19,6 +19,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use coffer_access::{Client, TlsVersion};
+use coffer_mgmt_server::{RunsOn, runs_on};
 use coffer_storage_engine::ports::network::{FrameSender, NetworkError};
 use futures::StreamExt;
 use futures::stream::BoxStream;
@@ -105,6 +106,14 @@ impl RequestHead {
             headers: header_list(request.headers()),
             body_len: exact_len(request.body()),
         }
+    }
+
+    /// Whether it is forwarded to the node that it names, and not to the leader.
+    pub(super) fn is_for_named_node(&self) -> bool {
+        let (Ok(method), Ok(uri)) = (self.method.parse(), self.uri.parse::<hyper::Uri>()) else {
+            return false;
+        };
+        matches!(self.port, Port::Management) && runs_on(&method, uri.path()) == RunsOn::NamedNode
     }
 
     pub(super) fn origin(&self) -> Origin {

@@ -40,6 +40,7 @@ impl OpenApi {
                 let request = request.map(|body| router.synchronize_after(body));
                 router.route(request, origin, |_| ready(false).boxed(), serve).boxed()
             }
+            RunsOn::NamedNode => router.route_to_named(request, origin, serve).boxed(),
             RunsOn::Leader => router.route(request, origin, |_| ready(true).boxed(), serve).boxed(),
         };
         response.unwrap_or_else(move |error| render(unavailable(id, error))).boxed()

@@ -30,7 +30,7 @@ use crate::http::connections::RunningRequest;
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
 use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
-use crate::observability::access_log::{Exchange, Operation};
+use crate::observability::access_log::{Addressing, Exchange, Operation};
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
 use crate::routes::cluster::{Origin, Port, Router};
@@ -151,10 +151,10 @@ impl<F: Backend> S3Handler<F> {
         request: Request<InboundBody>,
         client: Client,
         id: RequestId,
+        protocol: Protocol,
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
         let backend = self.backend.load_full();
-        let protocol = self.protocol(&request);
         let refuse = |error: S3Error| error.into_response(id, protocol == Protocol::Registry);
         if head_bytes(&request) > self.config.header_bytes {
             return refuse(S3Error::HEADERS_TOO_LARGE);
@@ -208,10 +208,21 @@ impl<F: Backend> S3Handler<F> {
     ) -> Response<Counted> {
         let id = self.requests.next();
         let mut exchange = Exchange::begin(Arc::clone(&self.metrics), &request, id, client);
+        let protocol = self.protocol(&request);
+        if protocol == Protocol::S3 {
+            let bucket = host_bucket(&request, &self.config.domains);
+            exchange.addressing = bucket.map_or(Addressing::PathStyle, Addressing::VirtualHost);
+        }
         request.extensions_mut().insert(client);
         exchange.trace(self.lifecycle.traces.as_ref(), &request);
         let mut response = exchange
-            .in_span(std::pin::pin!(self.respond(request, client, id, exchange.progress())))
+            .in_span(std::pin::pin!(self.respond(
+                request,
+                client,
+                id,
+                protocol,
+                exchange.progress()
+            )))
             .await;
         if !response.headers().contains_key(REQUEST_ID_HEADER) {
             response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
@@ -288,18 +299,23 @@ fn head_bytes<B>(request: &Request<B>) -> usize {
 
 /// Whether the host is a subdomain of one of the domains, and so names a bucket.
 fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
+    host_bucket(request, domains).is_some()
+}
+
+fn host_bucket<B>(request: &Request<B>, domains: &[String]) -> Option<String> {
+    if domains.is_empty() {
+        return None;
+    }
     let from_header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
-    let Some(host) = request.uri().host().or(from_header) else {
-        return false;
-    };
+    let host = request.uri().host().or(from_header)?;
     // Cuts off the port. An IPv6 address without a port loses its end instead, but it is in no
     // domain anyway.
     let host = host.rsplit_once(':').map_or(host, |(name, _)| name).to_ascii_lowercase();
     // A dot at the end only says that the name is fully qualified.
     let host = host.strip_suffix('.').unwrap_or(&host);
-    domains.iter().any(|domain| {
-        host.strip_suffix(domain.as_str()).is_some_and(|rest| rest.len() > 1 && rest.ends_with('.'))
-    })
+    let names = domains.iter().filter_map(|it| host.strip_suffix(it.as_str())?.strip_suffix('.'));
+    // One domain may lie below another.
+    names.filter(|name| !name.is_empty()).min_by_key(|name| name.len()).map(str::to_owned)
 }
 
 #[cfg(test)]
