@@ -93,6 +93,11 @@ enum Command {
     Status(Box<StatusArgs>),
     /// Verify the checksums of all stored data on a running server; exit code 3 if it is unhealthy
     Scrub(Box<ScrubArgs>),
+    /// Print the S3 and registry requests of all nodes as they finish, and why any was denied
+    Trace(Box<remote::TraceArgs>),
+    /// Check health, proxies and S3, measure speeds, or save a support bundle; exit code 3 if a
+    /// check fails
+    Doctor(Box<remote::DoctorArgs>),
     /// Show which server the commands reach, and as which user
     Whoami(Box<StatusArgs>),
     /// Save a server and an access key under a name, for --profile
@@ -377,6 +382,8 @@ fn dispatch(
         Command::Drive(command) => command.run(),
         Command::Node(command) => command.run(log),
         Command::Scrub(args) => remote::scrub(&args),
+        Command::Trace(args) => args.run(),
+        Command::Doctor(args) => args.run(),
         Command::Whoami(args) => remote::whoami(*args),
         Command::Profile(args) => args.run(),
         Command::Registry(args) => args.run(),

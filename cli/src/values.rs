@@ -99,6 +99,11 @@ impl ObjectPath {
     }
 }
 
+/// A bucket's name, also as `s3://NAME`.
+pub(crate) fn bucket(text: &str) -> Result<BucketName, InvalidValue> {
+    Ok(BucketName::parse(text.strip_prefix("s3://").map_or(text, |it| it.trim_end_matches('/')))?)
+}
+
 impl FromStr for ObjectPath {
     type Err = InvalidValue;
 

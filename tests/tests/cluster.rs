@@ -88,3 +88,8 @@ fn repairs_from_a_backup() {
 fn zones_parity_and_a_new_disk() {
     cluster_script("rollouts.py").arg("Changes").passes(1, LIMIT);
 }
+
+#[test]
+fn requests_are_traced_and_nodes_examined_through_any_node() {
+    cluster_script("diagnostics.py").passes(5, LIMIT);
+}

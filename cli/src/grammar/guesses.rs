@@ -26,6 +26,8 @@ pub(super) const HABITS: &[(&[&str], &[&str])] = &[
     (&["get-caller-identity"], &["whoami"]),
     (&["info"], &["status"]),
     (&["ping", "ready"], &["health"]),
+    (&["watch", "logs", "top"], &["trace"]),
+    (&["support", "diag", "perf", "speedtest"], &["doctor"]),
     (&["heal"], &["scrub"]),
     (&["decommission"], &["drive drain", "node drain"]),
     (&["server", "start", "run"], &["serve"]),
@@ -78,6 +80,9 @@ pub(super) fn resolve(root: &Command, words: &[&str]) -> Option<Vec<String>> {
     let (first, rest) = words.split_first()?;
     if PREFIXES.contains(first) {
         return resolve(root, rest);
+    }
+    if *first == "config" {
+        return Some(vec!["config check".to_owned()]);
     }
     if let ["registry", "rm", ..] = words {
         return Some(vec!["registry unpublish".to_owned(), "registry delete".to_owned()]);

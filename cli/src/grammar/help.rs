@@ -20,6 +20,8 @@ pub(super) const TASKS: [Task; 6] = [
     Task {
         heading: "Operations",
         commands: &[
+            "trace",
+            "doctor",
             "backup",
             "restore",
             "drive",
@@ -37,7 +39,7 @@ pub(super) const TASKS: [Task; 6] = [
 ];
 
 /// Each is shown in the help of its command, and the first few in the overview too.
-pub(super) const EXAMPLES: [&str; 17] = [
+pub(super) const EXAMPLES: [&str; 19] = [
     "serve ./data",
     "bucket create photos --data-dir ./data",
     "object upload cat.jpg photos/2026/",
@@ -45,6 +47,8 @@ pub(super) const EXAMPLES: [&str; 17] = [
     "profile create prod --endpoint https://store.example:9001 --credentials key.csv",
     "status --profile prod",
     "bucket lifecycle add photos --prefix tmp/ --expire-days 7",
+    "trace --bucket photos --status 4xx",
+    "doctor --speed --bundle support.json",
     "object list photos/2026/ --recursive",
     "object download photos/2026/ ./photos",
     "share create photos/2026/cat.jpg --expires 7d",

@@ -32,6 +32,16 @@ const OLD_SPELLINGS: [(&str, [&str; 2]); 5] = [
     ("unreadable", ["object", "unreadable"]),
 ];
 
+/// How Rust and clap describe an invalid number, and what users read instead.
+const NUMBER_ERRORS: [(&str, &str); 6] = [
+    ("invalid digit found in string", "expected a whole number"),
+    ("cannot parse integer from empty string", "expected a whole number"),
+    ("number too large to fit in target type", "the number is too large"),
+    ("number would be zero for non-zero type", "expected 1 or more"),
+    ("..18446744073709551615", " or more"),
+    ("..=", " to "),
+];
+
 /// Adds the short verbs and the overview to the definition of the commands.
 pub(crate) fn complete(root: Command) -> Command {
     help::with_overview(with_short_verbs(root))
@@ -56,7 +66,13 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
     }
     let implied = line.implied_verb();
     let words = line.in_order(implied);
-    let matches = root.try_get_matches_from(words)?;
+    let matches = root.try_get_matches_from(words).map_err(|mut error| {
+        // An unknown flag is rarely meant as a value, which clap would explain how to pass.
+        if error.kind() == ErrorKind::UnknownArgument {
+            error.remove(clap::error::ContextKind::Suggested);
+        }
+        error
+    })?;
     let leaf = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1)).last();
     let leaf = leaf.unwrap_or(&matches);
     check_one_server(leaf)?;
@@ -73,6 +89,9 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
 pub(crate) fn report(error: &Error) -> ExitCode {
     let text = error.to_string();
     let Some(message) = text.strip_prefix("error: ") else { error.exit() };
+    let message = NUMBER_ERRORS
+        .iter()
+        .fold(message.to_owned(), |text, (rust, plain)| text.replace(rust, plain));
     let _ = writeln!(io::stderr(), "coffer: {}", terminal::lines(message.trim_end()));
     ExitCode::from(2)
 }

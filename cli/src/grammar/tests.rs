@@ -39,7 +39,7 @@ fn all_commands_use_the_same_verbs_and_flags() {
     let single_words = root.get_subcommands().filter(|command| !command.has_subcommands());
     assert_eq!(
         single_words.map(Command::get_name).collect::<Vec<_>>().join(" "),
-        "serve restore status scrub whoami health env api signin completions man"
+        "serve restore status scrub trace doctor whoami health env api signin completions man"
     );
 }
 
@@ -111,6 +111,7 @@ fn habits_from_other_tools_name_the_right_command() {
         ("rm photos/a", "object delete"),
         ("quota set photos", "bucket quota"),
         ("admin user add a", "user create"),
+        ("admin config get", "config check"),
         ("user info a", "user show"),
         ("buckets list", "bucket list"),
         ("share download photos/a", "share create"),

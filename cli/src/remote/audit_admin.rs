@@ -20,7 +20,7 @@ pub(crate) enum AdminCommand {
     /// Turn audit entries for the object writes of a bucket on or off
     Writes {
         /// Bucket name
-        #[arg(value_parser = BucketName::parse)]
+        #[arg(value_parser = crate::values::bucket)]
         bucket: BucketName,
         /// Whether writes and deletions are recorded
         state: Switch,

@@ -118,7 +118,7 @@ fn verify(on: &TargetArgs) -> Result<(), Failure> {
     }
 }
 
-fn status(BackupState { target, next, remote, jobs }: BackupState) -> String {
+fn status(BackupState { target, next, remote, jobs, .. }: BackupState) -> String {
     let fields =
         [("Target", target), ("Next backup", next.map(date_time)), ("S3 endpoint", remote)];
     let text =

@@ -67,7 +67,10 @@ impl CallError {
     /// Whether the same call may succeed in a while: the server may be restarting or overloaded.
     pub(crate) fn is_transient(&self) -> bool {
         match self {
-            Self::Unreachable(..) | Self::TimedOut(..) | Self::Broken(..) => true,
+            Self::Unreachable(..)
+            | Self::TimedOut(..)
+            | Self::Broken(..)
+            | Self::NotManagementApi(_, 502..=504) => true,
             Self::Problem(problem) => problem.status == 503,
             _ => false,
         }

@@ -1,7 +1,7 @@
 //! The drives and their redundancy as text, for `coffer status` and `coffer drive`.
 
 use coffer_mgmt_api::{DriveInfo, DriveState, Drives, Moving, Redundancy};
-use coffer_server::units::{bytes, count, span};
+use coffer_server::units::{bytes, count, latency, span};
 
 use crate::table::{optional, table};
 
@@ -85,14 +85,13 @@ fn row(drive: &DriveInfo) -> [String; 8] {
     let reason = optional(drive.why.as_ref().map(|why| format!(": {why}")));
     // The figures of a drive that is out of service are stale.
     let figure = |text: String| optional(drive.why.is_none().then_some(text));
-    let micros = drive.latency_micros;
     [
         drive.slot.to_string(),
         drive.path.clone(),
         figure(bytes(drive.stored)),
         figure(bytes(drive.available)),
         figure(bytes(drive.total)),
-        figure(format!("{}.{:02} ms", micros / 1_000, micros % 1_000 / 10)),
+        figure(latency(drive.latency_micros)),
         figure(drive.damaged.to_string()),
         format!("{state}{draining}{slow}{scrub}{reason}"),
     ]

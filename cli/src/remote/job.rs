@@ -25,7 +25,7 @@ pub(crate) enum JobCommand {
     /// List jobs, newest first
     List {
         /// Only jobs on this bucket
-        #[arg(long, value_parser = BucketName::parse)]
+        #[arg(long, value_parser = crate::values::bucket)]
         bucket: Option<BucketName>,
         /// Only running jobs
         #[arg(long)]

@@ -57,13 +57,13 @@ pub(crate) struct RestoreArgs {
     #[arg(long)]
     accept_loss: bool,
     /// Restore only this bucket, into the running server; existing objects are not overwritten
-    #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "store_key_file", "external_key_file", "without_store_key", "accept_loss"])]
+    #[arg(long, value_name = "NAME", value_parser = crate::values::bucket, conflicts_with_all = ["drive", "store_key_file", "external_key_file", "without_store_key", "accept_loss"])]
     bucket: Option<BucketName>,
     /// Restore only keys with this prefix
     #[arg(long, conflicts_with = "drive")]
     prefix: Option<String>,
     /// Restore into a bucket with this name [default: the original name]
-    #[arg(long = "as", value_name = "NAME", value_parser = BucketName::parse, conflicts_with = "drive")]
+    #[arg(long = "as", value_name = "NAME", value_parser = crate::values::bucket, conflicts_with = "drive")]
     into: Option<BucketName>,
     /// Only repair the bucket's versions that `coffer object unreadable` lists; they keep their IDs
     #[arg(long, conflicts_with_all = ["drive", "into"])]

@@ -80,7 +80,7 @@ fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
     format!("{began}, {done} of {expected} verified, corrupt extents: {damaged}")
 }
 
-fn alerts(need: Need) -> Vec<String> {
+pub(super) fn alerts(need: Need) -> Vec<String> {
     let alert = match need {
         Need::WritesRefused { why }
         | Need::Drives { why }

@@ -88,9 +88,9 @@ class Status(unittest.TestCase):
             gains = {gain["path"]: gain["bytes"] for gain in preview["gains"]}
             self.assertEqual(set(gains), set(self.cluster.peers))
             self.assertAlmostEqual(gains[node.address], preview["bytes"], delta=MIB)
-        with self.subTest("a request for another node is rejected"):
+        with self.subTest("a request for an unknown node is rejected"):
             for path in ["drives", "drives/drain", "drives/cancel-drain"]:
-                response = node.manage("POST", path, {"path": drive, "node": other.address})
+                response = node.manage("POST", path, {"path": drive, "node": "127.0.0.1:1"})
                 self.assertEqual(response.expect(409).json()["code"], "WrongNode")
         with self.subTest("a balancer is detected"), ManagementBalancer([node, other]) as balancer:
             node.coffer("drive", "pace", "0")

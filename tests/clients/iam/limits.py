@@ -22,7 +22,12 @@ class Quotas(IamCase):
 
     def test_concurrent_writes_fill_it_exactly(self):
         self.s3.create_bucket(Bucket=self.name)
-        self.quota("10kB")
+        self.s3.create_bucket(Bucket="2026")
+        self.assertIn("None", self.store.coffer("bucket", "quota", "show", "2026"))
+        self.quota("20kB")
+        for verb, size, expected in [("show", [], 20_000), ("rm", [], None), ("set", ["10kB"], 10_000)]:
+            printed = self.store.coffer("bucket", "quota", verb, self.name, *size, "--json")
+            self.assertEqual(json.loads(printed)["bytes"], expected)
         with ThreadPoolExecutor(10) as pool:
             codes = list(pool.map(lambda key: self.put(key, 1000), range(30)))
         self.assertEqual((codes.count(None), codes.count("QuotaExceeded")), (10, 20))

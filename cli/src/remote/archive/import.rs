@@ -26,7 +26,7 @@ use crate::remote::versioning::warn_if_suspended;
 #[derive(Args)]
 pub(crate) struct ImportArgs {
     /// Destination bucket; created if it does not exist
-    #[arg(value_parser = BucketName::parse)]
+    #[arg(value_parser = crate::values::bucket)]
     bucket: BucketName,
     /// Archive from `coffer bucket export`; - reads standard input
     file: PathBuf,

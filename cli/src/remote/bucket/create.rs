@@ -39,7 +39,7 @@ pub(crate) struct CreateArgs {
     kms_key: Option<String>,
     /// Copy versioning, tags, CORS, website, ownership, lifecycle, encryption and, with
     /// --object-lock, the default retention from this bucket
-    #[arg(long, value_name = "BUCKET", value_parser = BucketName::parse)]
+    #[arg(long, value_name = "BUCKET", value_parser = crate::values::bucket)]
     copy_settings_from: Option<BucketName>,
     /// Also create an access key that can read and write only this bucket, and print it as shell
     /// variables

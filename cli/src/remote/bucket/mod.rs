@@ -111,7 +111,7 @@ pub(crate) enum BucketCommand {
 #[derive(Args)]
 pub(crate) struct BucketArg {
     /// Bucket name
-    #[arg(value_name = "BUCKET", value_parser = BucketName::parse)]
+    #[arg(value_name = "BUCKET", value_parser = crate::values::bucket)]
     name: BucketName,
 }
 

@@ -7,7 +7,7 @@ pub(super) mod grants;
 mod group;
 pub(super) mod key;
 pub(super) mod new_key;
-mod policy;
+pub(super) mod policy;
 mod role;
 mod token;
 mod transfer;

@@ -58,7 +58,7 @@ pub(crate) enum PolicyCommand {
         /// JSON file; - reads standard input
         file: PathBuf,
         /// Validate it as the policy of this bucket
-        #[arg(long, value_parser = BucketName::parse)]
+        #[arg(long, value_parser = crate::values::bucket)]
         bucket: Option<BucketName>,
     },
     /// Test whether a request would be allowed, and by which statement; exit code 3 if it is denied
@@ -283,7 +283,7 @@ fn simulate(session: &Session, args: SimulateArgs) -> Result<(), Failure> {
     if result.allowed { Ok(()) } else { Err(Failure::found("the request would be denied")) }
 }
 
-fn describe(statement: &DecidingStatement) -> String {
+pub(crate) fn describe(statement: &DecidingStatement) -> String {
     let DecidingStatement { of, policy, group, number, sid, line } = statement;
     let policy = match of {
         PolicyPlace::User => format!("policy {}", optional(policy.as_ref())),

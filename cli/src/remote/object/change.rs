@@ -109,6 +109,13 @@ impl CopyArgs {
     ) -> Result<(), Failure> {
         let Self { source, destination, recursive, conflicts, wait } = self;
         recursive.check(&source)?;
+        let is_local = std::path::Path::new(source.bucket.as_str()).exists();
+        if is_local && session.bucket(&source.bucket).is_err_and(|error| error.no_bucket()) {
+            let name = &source.bucket;
+            return Err(Failure::failed(format!(
+                "bucket {name} does not exist; for local files, use `coffer object upload`"
+            )));
+        }
         let prefix = if source.is_folder() {
             destination.as_folder().key
         } else if destination.is_folder() {

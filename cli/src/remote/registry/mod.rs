@@ -153,6 +153,8 @@ enum Command {
         /// Package or image name
         package: String,
     },
+    /// Show the size, platforms, layers and referrers of an image's tag or digest
+    Image(VersionArgs),
     /// Yank a version: existing users can still download it, but resolvers no longer select it
     Yank {
         #[command(flatten)]
@@ -309,6 +311,7 @@ impl RegistryArgs {
             Command::Reindex { name } => self.reindex(name),
             Command::Purge { name, .. } => self.purge(name),
             Command::Search(command) => self.search(command),
+            Command::Image(args) => self.image(args),
             Command::Package { name, package } => self.package(name, package),
             Command::Yank { version, reason, undo } => {
                 self.yank(version, (!undo).then(|| reason.clone()))

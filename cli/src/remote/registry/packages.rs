@@ -1,7 +1,7 @@
 //! The commands about packages.
 
 use coffer_mgmt_api::{
-    DeletePackage, ForgetPackage, GetPackage, ListDependents, RestorePackage, YankPackage,
+    DeletePackage, ForgetPackage, GetImage, GetPackage, ListDependents, RestorePackage, YankPackage,
 };
 use coffer_package_types::Capabilities;
 use coffer_package_types::Package;
@@ -11,7 +11,7 @@ use coffer_types::RepositoryName;
 
 use super::{PackageArgs, RegistryArgs, VersionArgs, one_line};
 use crate::output;
-use crate::table::joined;
+use crate::table::{details, joined, optional, table};
 
 impl RegistryArgs {
     pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {
@@ -20,6 +20,33 @@ impl RegistryArgs {
         }
         let package = self.call(repository, &GetPackage { name: name.to_owned(), new: false })?;
         self.print(&package, || shown(&package))
+    }
+
+    pub(super) fn image(&self, args: &VersionArgs) -> Result<(), Failure> {
+        let request = GetImage { name: args.package.clone(), reference: args.version.clone() };
+        let image = self.call(&args.name, &request)?;
+        if image.truncated {
+            output::warn("the image has more tags or parts than are listed");
+        }
+        let facts = details([
+            ("Digest", image.digest.clone()),
+            ("Tags", joined(&image.tags)),
+            ("Platform", optional(image.platform.as_ref())),
+            ("Size", bytes(image.size)),
+        ]);
+        let kinds = [
+            ("platform", &image.platforms),
+            ("layer", &image.layers),
+            ("referrer", &image.referrers),
+        ];
+        let rows = kinds.into_iter().flat_map(|(kind, parts)| {
+            parts.iter().map(|it| {
+                [kind.to_owned(), it.digest.clone(), bytes(it.size), it.description.clone()]
+            })
+        });
+        self.print(&image, || {
+            format!("{facts}\n{}", table(["PART", "DIGEST", "SIZE", "DESCRIPTION"], rows))
+        })
     }
 
     pub(super) fn yank(&self, args: &VersionArgs, reason: Option<String>) -> Result<(), Failure> {

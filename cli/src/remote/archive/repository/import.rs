@@ -36,7 +36,7 @@ pub(crate) struct RepositoryImportArgs {
     /// Archive from `coffer registry export`; - reads standard input
     file: PathBuf,
     /// Bucket that stores the packages; created if missing
-    #[arg(long, value_parser = BucketName::parse, default_value = DEFAULT_BUCKET)]
+    #[arg(long, value_parser = crate::values::bucket, default_value = DEFAULT_BUCKET)]
     bucket: BucketName,
     /// Key prefix within the bucket [default: NAME/]
     #[arg(long)]
