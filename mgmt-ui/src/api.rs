@@ -95,6 +95,11 @@ impl Question {
     pub(crate) fn of<E: Endpoint>(at: &E::At, request: &E) -> Self {
         Self { method: E::LINE.method, target: target(at, request), body: body(request) }
     }
+
+    /// A GET of a path with its query.
+    pub(crate) fn get(target: String) -> Self {
+        Self { method: Method::Get, target, body: Vec::new() }
+    }
 }
 
 /// Sends a request. `known` is for what is asked again and again: the tag of what is known already,

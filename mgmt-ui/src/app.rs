@@ -13,9 +13,9 @@ use leptos_router::{NestedRoute, PossibleRouteMatch, path};
 use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    audit, backups, bucket, buckets, connect, drives, encryption, first, gallery, jobs, keys,
-    limits, manual, metrics, nodes, not_found, overview, packages, people, policies, sessions,
-    settings, shares, shell, sign_in, unreadable, welcome,
+    audit, backups, bucket, buckets, connect, diagnostics, encryption, first, gallery, jobs, keys,
+    limits, live_requests, manual, metrics, not_found, overview, packages, people, policies,
+    sessions, settings, shares, shell, sign_in, storage, unreadable, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -65,9 +65,12 @@ fn routes() -> Vec<Route> {
         ("/traffic", metrics::page),
         ("/audit", audit::page),
         ("/limits", limits::page),
-        ("/nodes", nodes::page),
+        ("/requests", live_requests::page),
+        ("/help", diagnostics::page),
+        ("/cluster", storage::page),
+        ("/nodes", storage::redirect),
         ("/drives/unreadable", unreadable::page),
-        ("/drives", drives::page),
+        ("/drives", storage::redirect),
         ("/backups", backups::page),
         ("/settings", settings::page),
         ("/manual", manual::contents),
@@ -121,7 +124,7 @@ fn layout() -> AnyView {
         {gone(session)}
         <div class=frame>
             {move || if bare.get() { ().into_any() } else { shell::page(session) }}
-            <main>{outlet(signed_in)}</main>
+            <main id="content" tabindex="-1">{outlet(signed_in)}</main>
             <div class="trays">{jobs::tray()}{tray(uploads)}</div>
         </div>
     }

@@ -26,6 +26,22 @@ pub(crate) fn local(time: Timestamp) -> String {
     format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
 }
 
+/// How many milliseconds local time is ahead of UTC.
+#[allow(clippy::cast_possible_truncation)] // whole minutes
+pub(crate) fn utc_offset() -> i64 {
+    -60_000 * js_sys::Date::new_0().get_timezone_offset() as i64
+}
+
+/// A number that tells tabs apart. It is not a secret.
+pub(crate) fn random() -> u32 {
+    whole(js_sys::Math::random() * f64::from(u32::MAX)).try_into().unwrap_or_default()
+}
+
+/// Downloads a text as a file.
+pub(crate) fn save_text(name: &str, text: &str) -> Result<(), JsValue> {
+    save(name, &js_sys::Array::of1(&text.into()))
+}
+
 /// The time that a field for date and time has; `None` if it has none.
 pub(crate) fn time_in(field: &str) -> Option<Timestamp> {
     let millis = js_sys::Date::parse(field);

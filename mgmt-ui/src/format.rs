@@ -196,6 +196,12 @@ pub(crate) fn initials(name: &str) -> String {
     letters.to_uppercase()
 }
 
+/// A short duration with its unit.
+pub(crate) fn latency(micros: u64) -> String {
+    let (figure, unit) = brief(micros);
+    format!("{figure} {unit}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,7 +29,6 @@ pub(crate) const POLICY: &str = r#"<path d="M8 1.8 13 3.6v4c0 3.2-2 5.4-5 6.6-3-
 pub(crate) const CHART: &str = r#"<path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.3 2L13.3 4"/>"#;
 pub(crate) const CLOCK: &str = r#"<circle cx="8" cy="8" r="6"/><path d="M8 4.5V8l2.3 1.5"/>"#;
 pub(crate) const SLIDERS: &str = r#"<path d="M2.5 5h11M2.5 11h11M6 3v4M10 9v4"/>"#;
-pub(crate) const DRIVE: &str = r#"<path d="M2 9l2-5.5h8L14 9v3.5H2zM2 9h12M11.5 10.8h.01"/>"#;
 pub(crate) const NODES: &str =
     r#"<path d="M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.8h.01M4.5 11.3h.01"/>"#;
 pub(crate) const PLUS: &str = r#"<path d="M8 3v10M3 8h10"/>"#;
@@ -46,6 +45,16 @@ pub(crate) const COPY: &str = r#"<rect x="5.5" y="5.5" width="8" height="8" rx="
 
 pub(crate) const FOLDER: &str = r#"<path d="M1.8 4.3V13h12.4V5.5H7.5L6 3.5H1.8z"/>"#;
 pub(crate) const FILE: &str = r#"<path d="M9 1.8H3.8v12.4h8.4V5zM9 1.8V5h3.2"/>"#;
+pub(crate) const IMAGE: &str =
+    r#"<path d="M2 2.8h12v10.4H2zM2 11l3.5-3.5 3 3 2-2L14 12M10.5 5.7h.01"/>"#;
+pub(crate) const VIDEO: &str = r#"<path d="M1.8 4h8.7v8H1.8zM10.5 7l3.7-2v6l-3.7-2"/>"#;
+pub(crate) const AUDIO: &str = r#"<path d="M2.5 7v2M5.3 4.5v7M8 2.5v11M10.7 5.5v5M13.5 7v2"/>"#;
+pub(crate) const ARCHIVE: &str = r#"<path d="M2 2.8h12v3H2zM3 5.8v7.4h10V5.8M6.5 8.5h3"/>"#;
+pub(crate) const TABLE: &str = r#"<path d="M2 2.8h12v10.4H2zM2 6.3h12M2 9.7h12M6.3 2.8v10.4"/>"#;
+pub(crate) const CODE: &str = r#"<path d="M5.5 4.5 2 8l3.5 3.5M10.5 4.5 14 8l-3.5 3.5"/>"#;
+pub(crate) const DOCUMENT: &str = r#"<path d="M9 1.8H3.8v12.4h8.4V5zM6 8h4M6 10.8h4"/>"#;
+pub(crate) const MORE: &str = r#"<path stroke-width="2.4" d="M3 8h.01M8 8h.01M13 8h.01"/>"#;
+pub(crate) const PULSE: &str = r#"<path d="M1.5 8h3l2-5 3 10 2-5h3"/>"#;
 pub(crate) const FIND: &str = r#"<circle cx="7" cy="7" r="4"/><path d="m10 10 3.5 3.5"/>"#;
 pub(crate) const UPLOAD: &str = r#"<path d="M8 11V2.8M4.8 6 8 2.8 11.2 6M2.5 13.5h11"/>"#;
 pub(crate) const DOWNLOAD: &str = r#"<path d="M8 2.5v8.2M4.8 7.5 8 10.7l3.2-3.2M2.5 13.5h11"/>"#;

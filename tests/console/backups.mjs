@@ -26,13 +26,18 @@ walk("from no backup to a bucket that is back", async (open) => {
   await dialog.getByText("neither an absolute path").waitFor();
   await look(page, "form");
   await send({ Target: folder, Passphrase: "twelve letters or more" }, "Create backup");
-  await page.getByText(/Backup 1 of .* was created/).waitFor();
+  const result = async (text) => {
+    await page.locator("details").filter({ hasText: text }).click();
+    await page.getByText(text).waitFor();
+  };
+  await page.getByRole("row", { name: "Succeeded" }).waitFor();
   await page.getByRole("button", { name: "Verify" }).click();
-  await page.getByText("All backups are intact").waitFor();
+  await page.getByText("All backups are intact").waitFor({ state: "attached" });
 
   await page.getByRole("button", { name: "Restore from backup 1" }).click();
-  await send({ Bucket: "photos", "Restore as": "again" }, "Restore");
-  await page.getByText(/Objects restored: [1-9]/).waitFor();
+  await dialog.getByLabel("Bucket", { exact: true }).selectOption({ label: "photos" });
+  await send({ "Restore as": "again" }, "Restore");
+  await result(/Objects restored: [1-9]/);
   const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
   assert.deepEqual(await listed("again"), await listed("photos"));
 
@@ -42,8 +47,10 @@ walk("from no backup to a bucket that is back", async (open) => {
   await look(page, "page");
 
   await page.getByRole("link", { name: "Overview" }).click();
-  await page.getByText("Last backup").waitFor();
+  await page.getByRole("region", { name: "Summary" }).waitFor();
   assert.equal(await page.getByText("No backup yet").count(), 0);
   assert.notEqual(await page.locator("dt:text('Last backup') + dd").innerText(), "Never");
   await rm(folder, { recursive: true });
+  await page.goBack();
+  await page.getByText("The target is missing or empty.").waitFor();
 });

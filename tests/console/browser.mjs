@@ -273,7 +273,7 @@ function unreachableControls() {
   const faults = [];
   for (const control of layer.querySelectorAll("a[href], button, input, select, textarea")) {
     // Breadcrumbs and the tables of documents scroll sideways by design.
-    if (!control.checkVisibility() || control.closest(".sr, .crumbs, .readme")) continue;
+    if (!control.checkVisibility() || control.closest(".sr, .skip, .crumbs, .readme")) continue;
     const fault = (isCutOff(control) && "cut off") || (isCovered(control) && "covered");
     if (fault) faults.push(`${fault}: ${control.outerHTML.slice(0, 120)}`);
   }

@@ -82,7 +82,7 @@ walk("a lifecycle rule is previewed, saved and carried out", async (open) => {
   await button(dialog, "Save rules").click();
   await becomes(async () => (await count(page, "logs", "tmp/")).objects, 0);
   await refresh(page);
-  await card(page, "Progress").getByText("Due 6, done 6").waitFor();
+  await card(page, "Progress").getByText("0 pending, 6 deleted").waitFor();
   assert.equal((await count(page, "logs", "")).objects, 2);
 
   await go(page, "/buckets/logs?tab=settings");
@@ -143,13 +143,13 @@ walk("CORS, a website and tags are saved, but never over what was not read", asy
 
 walk("ACLs make a bucket and an object public, and survive a text edit", async (open) => {
   const page = await openAs(open, ANNA, "/buckets/backups?tab=settings");
-  const [ownership, block, acl] = ["Object ownership", "Public access block", "Bucket ACL"]
+  const [ownership, block, acl] = ["Object ownership", "Block Public Access", "Bucket ACL"]
     .map((name) => card(page, name));
   await button(acl, "Edit ACL").and(page.locator(":disabled")).waitFor();
   await button(ownership, "Edit ownership").click();
   await choose(ownership, "Object ownership", "ACLs enabled: bucket owner preferred");
   await save(ownership);
-  await button(block, "Edit switches").click();
+  await button(block, "Edit Block Public Access").click();
   for (const name of ["Reject new public ACLs", "Ignore existing public ACLs"]) {
     await block.getByRole("checkbox", { name }).uncheck();
   }

@@ -9,9 +9,10 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   const folder = await mkdtemp(`${process.env.FOLDER}/drives-`);
   const page = await open("/drives");
   await signIn(page, ANNA);
-  await page.getByText("No redundancy.").waitFor();
+  const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").innerText();
+  await becomes(() => figure("Status"), "No redundancy");
   const dialog = page.getByRole("dialog");
-  const drive = (slot) => page.getByRole("region", { name: `Drive ${slot}` });
+  const drive = (slot) => page.getByRole("button", { name: `Drive ${slot}` });
   const objects = (level) => page.getByRole("row", { name: level }).getByRole("cell").nth(1).innerText();
   const add = async (name) => {
     await dialog.getByLabel("Path").fill(`${folder}/${name}`);
@@ -23,7 +24,7 @@ walk("drives are added, lost, replaced and drained", async (open) => {
     await add(name);
     await dialog.waitFor({ state: "detached" });
   };
-  const isSafe = () => page.getByText("Drives that can fail without data loss: 1.").waitFor();
+  const isSafe = () => becomes(() => figure("Drives that can fail"), "1");
 
   await page.getByRole("button", { name: "Add drive" }).click();
   expect(page, /status of 4\d\d .*\/drives$/);
@@ -35,19 +36,19 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   await becomes(() => objects("Full redundancy"), "5");
 
   // A mirror stores everything twice: raw and usable figures differ, and say which they are.
-  const usable = async () =>
-    Number(/Usable free space: ([\d.]+)/.exec(await page.getByRole("main").innerText())[1]);
-  const onDrivesPage = await usable();
+  const onDrivesPage = Number.parseFloat(await figure("Usable free space"));
   await page.getByRole("link", { name: "Overview" }).click();
-  const capacity = page.getByRole("region", { name: "Raw capacity" });
-  await capacity.getByText("Data and parity 10.5 MiB").waitFor();
+  const capacity = page.getByRole("region", { name: "Capacity" });
+  const usable = async () => Number.parseFloat(await capacity.locator(".fig").innerText());
+  await capacity.getByText("Used 10.5 MiB").waitFor();
   // Other tests write to the same file system meanwhile.
   assert.ok(Math.abs((await usable()) / onDrivesPage - 1) < 0.2, "both pages show the same figure");
 
   await rename(`${folder}/b`, `${folder}/away`);
   await heading(page, "Degraded: redundancy is reduced");
-  await page.getByText(`${folder}/b`).waitFor();
-  await page.getByRole("link", { name: "View drives" }).click();
+  await page.getByText(`Drive 1 (${folder}/b): offline.`).waitFor();
+  await look(page, "overview");
+  await page.getByRole("link", { name: "View nodes and drives" }).click();
   await drive(1).getByText("Offline", { exact: true }).waitFor();
   await becomes(() => objects("No redundancy"), "5");
   await look(page, "one-missing");
@@ -58,20 +59,31 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   await isSafe();
 
   const setPace = async (label) => {
-    await page.getByRole("button", { name: "Set speed limit" }).click();
-    await dialog.getByLabel("Speed limit", { exact: true }).selectOption({ label });
-    await dialog.getByRole("button", { name: "Set speed limit" }).click();
+    await page.getByRole("button", { name: "Set throttle" }).click();
+    await dialog.getByLabel("Throttle", { exact: true }).selectOption({ label });
+    await dialog.getByRole("button", { name: "Set throttle" }).click();
   };
-  await page.getByRole("columnheader", { name: "Completed since startup" }).waitFor();
+  await page.getByText("Completed since startup").waitFor();
   await setPace("Paused");
   await page.getByText("Rebuild and rebalance are paused.").waitFor();
-  await setPace("100%");
-  await page.getByText("Speed limit: 100%").waitFor();
 
-  await page.getByRole("button", { name: `Drain ${folder}/c` }).click();
-  await dialog.getByText("1 now, 1 afterwards").waitFor();
-  await dialog.getByRole("row", { name: `${folder}/d` }).getByText("MiB").waitFor();
+  const previewDrain = async () => {
+    await drive(2).click();
+    await dialog.getByRole("button", { name: "Preview drain" }).click();
+    await dialog.getByText("1 now, 1 afterwards").waitFor();
+    await dialog.getByRole("row", { name: `${folder}/d` }).getByText("MiB").waitFor();
+  };
+  await previewDrain();
   await look(page, "drain");
+  await dialog.getByRole("button", { name: "Drain" }).click();
+  await drive(2).getByText("Draining").click();
+  await dialog.getByRole("button", { name: "Cancel drain" }).click();
+  await drive(2).getByText("Online").waitFor();
+
+  await setPace("100%");
+  await page.getByText("Throttle: 100%").waitFor();
+  await isSafe();
+  await previewDrain();
   await dialog.getByRole("button", { name: "Drain" }).click();
   await drive(2).waitFor({ state: "detached" });
   assert.equal((await call(page, "GET", "/api/v1/drives")).drives.length, 2);
@@ -99,6 +111,14 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
     redundancy: { counted: true, full: tally(7), reduced: tally(3), lastCopy: tally(0), unreadable: tally(0) },
     moving: { done: 2 ** 30, expected: 2 ** 32, bytesPerSecond: 2 ** 20, secondsLeft: 3_072 },
   };
+  // The largest cluster. Its last node has the troubled drives.
+  const nodes = Array.from({ length: 7 }, (_, index) => ({
+    id: `${index}`, address: `10.0.0.${index + 1}:9002`, zone: "abc"[index % 3], role: "voter", state: "up",
+    version: "0.1.0", applied: 1, stored: 2 ** 44,
+    drives: Array.from({ length: 12 }, (_, slot) => (index === 6 && all.drives[slot]) || drive(slot)),
+  }));
+  const cluster = { cluster: "c", epoch: 1, self: "0", leader: "0", healthy: false, tolerates: 1, nodes };
+  await page.route("**/api/v1/nodes?*", (route) => route.fulfill({ json: cluster }));
   await page.route("**/api/v1/drives", (route) => route.fulfill({ json: all }));
   await page.route("**/api/v1/drives/cancel-drain", (route) => {
     all.drives.find((it) => it.path === route.request().postDataJSON().path).leaving = false;
@@ -106,7 +126,8 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
   });
   await page.goto(`${process.env.CONSOLE}/drives`);
   await signIn(page, ANNA);
-  const card = (slot) => page.getByRole("region", { name: `Drive ${slot}` });
+  const first = page.getByRole("region", { name: "Node 10." }).first();
+  const card = (slot) => first.getByRole("button", { name: new RegExp(`^Drive ${slot} `) });
   for (const [slot, state] of ["Slow", "Unresponsive", "Rebuilding", "Draining"].entries()) {
     await card(slot).getByText(state, { exact: true }).waitFor();
   }
@@ -115,7 +136,10 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
   await verifying.waitFor();
   await look(page, "troubled");
   all.unchecked = false;
-  await page.getByRole("button", { name: "Cancel drain of /mnt/3" }).click();
+  all.moving.done *= 2;
+  await card(3).click();
+  await page.getByRole("button", { name: "Cancel drain" }).click();
+  await page.getByText("2.0 GiB of 4.0 GiB").waitFor();
   await card(3).getByText("Draining").waitFor({ state: "detached" });
   await verifying.waitFor({ state: "detached" });
 });

@@ -28,7 +28,7 @@ walk("a deleted policy is found by who and by what, and is in the download", asy
   const ofPolicy = ["iam:DeletePolicy", "iam:CreatePolicyVersion", "iam:CreatePolicy"];
   await page.getByLabel("User", { exact: true }).pressSequentially("anna");
   await becomes(actions, [...ofPolicy, "coffer:SignIn"]);
-  await page.getByLabel("Target", { exact: true }).fill("policy/doomed");
+  await page.getByLabel("Resource", { exact: true }).fill("policy/doomed");
   await page.waitForURL(/who=anna&target=policy%2Fdoomed/);
   await page.reload();
   await becomes(actions, ofPolicy);
@@ -69,18 +69,41 @@ walk("100 requests raise the line and are in the table, also after a restart", a
 
   await page.getByLabel("View", { exact: true }).selectOption("Charts");
   const chart = page.getByRole("region", { name: "Requests" });
-  assert.match(await chart.locator("path").getAttribute("d"), / \d{1,4}H/, "above the ground");
+  assert.match(await chart.locator("path.s1").getAttribute("d"), / \d{1,4}H/, "above the ground");
   await chart.locator(".chart").hover();
   await page.getByText("No data at").waitFor();
   await page.getByRole("region", { name: "Throughput" }).getByText("Sent: –").waitFor();
+
+  await go(page, "/traffic?bucket=logs");
+  const total = page.getByRole("group", { name: "Requests" }).locator(".value");
+  await page.getByLabel("Operation").waitFor({ state: "detached" });
+  assert.ok(Number(await total.innerText()) >= 100);
+  await page.getByLabel("Bucket", { exact: true }).selectOption("photos");
+  await becomes(async () => Number(await total.innerText()) < 100, true);
+  await page.getByRole("slider").press("End");
+  await page.getByRole("region", { name: "Server memory" }).getByText(/Resident: \d.* MiB/).waitFor();
+
+  const { x, y, width } = await chart.locator(".chart").boundingBox();
+  await page.mouse.move(x + width * 0.9, y + 20);
+  await page.mouse.down();
+  await page.mouse.move(x + width + 5, y + 20);
+  await chart.locator(".tooltip").getByText("Requests:").waitFor();
+  await page.mouse.up();
+  await page.waitForURL(/zoom=/);
+  const [from, to] = new URL(page.url()).searchParams.get("zoom").split("-");
+  assert.ok(Math.abs(to - from - 360) < 20, "the last tenth of the hour");
+  await page.getByRole("link", { name: "Reset zoom" }).click();
+  await page.waitForURL(/bucket=photos$/);
 });
 
 walk("a setting names its source, and what changing it takes", async (open) => {
   const page = await at(open, "/settings", "Settings");
-  await page.getByRole("row", { name: /management\.names.*console\.test.*toml:2.*restart/ }).waitFor();
+  const changed = page.getByRole("table").first().getByRole("row", { name: /console\.test.*toml:2/ });
+  await changed.locator("summary").click();
+  await changed.getByText("restart").waitFor();
   await page.getByRole("searchbox").fill("COFFER_AUDIT_MAX_AGE");
   await becomes(() => page.getByRole("row").count(), 2);
-  await page.getByRole("row", { name: /audit\.max_age.*365 d.*Default/ }).waitFor();
+  await page.getByRole("row").filter({ hasText: /audit\.max_age.*365 d.*Default/ }).waitFor();
 });
 
 walk("who can read an object, and two who edit the policy of its bucket", async (open) => {

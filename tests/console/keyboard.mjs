@@ -1,6 +1,7 @@
 // The console without a mouse.
 
-import { ANNA, becomes, heading, look, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, heading, look, signIn, walk } from "./browser.mjs";
+import { must } from "./registry.mjs";
 
 async function home(open) {
   const page = await open("/");
@@ -33,13 +34,22 @@ walk("three letters lead to a bucket, a person or an action", async (open) => {
   const first = async () => (await palette.getByRole("option").allInnerTexts()).slice(0, 4);
   await becomes(first, ["anna", "logs", "photos", "Overview"]);
   await look(page, "palette");
-  await page.keyboard.type("create bu");
+  await page.keyboard.press("Escape");
+  await palette.waitFor({ state: "detached" });
+  await call(page, "POST", "/api/v1/repositories", { name: "builds", format: "files" });
+  await must("PUT", "/r/builds/greeter/1.0/file", { body: "hello" });
+  await go("greet", "greeter");
+  await go("doctor", "Diagnostics");
+  await go("max_age", "Settings");
+  await find("create bu");
   await page.keyboard.press("Enter");
   await page.getByRole("dialog", { name: "Create bucket" }).waitFor();
 });
 
 walk("keys lead to pages, through rows, and to the question before deleting", async (open) => {
   const page = await home(open);
+  await page.getByRole("link", { name: "Skip to content" }).press("Enter");
+  await page.locator("main:focus").waitFor();
   await page.keyboard.press("?");
   await page.getByRole("dialog", { name: "Keyboard" }).waitFor();
   await look(page, "help");
@@ -63,6 +73,13 @@ walk("keys lead to pages, through rows, and to the question before deleting", as
   await page.getByRole("dialog").waitFor({ state: "hidden" });
   await page.keyboard.press("u");
   await asked;
+
+  await page.getByRole("row", { name: "2026-12-01.txt" }).getByRole("button", { name: "More actions" }).press("Enter");
+  await page.locator("[role=menuitem]:focus").waitFor();
+  await look(page, "row-menu");
+  await page.getByRole("menuitem", { name: "Delete" }).press("Enter");
+  await page.getByRole("dialog").getByText("2026-12-01.txt").waitFor();
+  await page.keyboard.press("Escape");
 
   await page.getByRole("button", { name: "Account" }).click();
   await page.getByRole("menuitem", { name: "Toggle compact rows" }).click();

@@ -78,7 +78,7 @@ walk("the manual is searched and read without leaving the server", async (open) 
   await page.goto(CONSOLE);
   await heading(page, "Healthy");
   assert.equal(downloads(), 0, "the manual is loaded on demand");
-  await page.getByRole("link", { name: "Manual", exact: true }).click();
+  await page.getByRole("link", { name: "Documentation", exact: true }).click();
   const main = page.getByRole("main");
   await main.getByRole("link", { name: "Backup and restore" }).waitFor();
   const paths = await main.getByRole("link").evaluateAll((all) => all.map((a) => a.pathname));
@@ -86,7 +86,7 @@ walk("the manual is searched and read without leaving the server", async (open) 
   const groups = await main.getByRole("heading", { level: 2 }).allTextContents();
   assert.deepEqual(groups, ["Start", "S3", "Identity", "Packages", "Operations", "Reference"]);
 
-  await page.getByRole("searchbox", { name: "Search the manual" }).fill("coming minio");
+  await page.getByRole("searchbox", { name: "Search the documentation" }).fill("coming minio");
   await main.getByRole("link", { name: "Operations › Coming from MinIO" }).waitFor();
   await look(page, "search");
   await main.getByRole("link", { name: "Operations › Coming from MinIO" }).click();

@@ -3,16 +3,17 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { rename } from "node:fs/promises";
 import { createInterface } from "node:readline";
 
 import { call, expect, go, heading, look, openAs, ROOT, signIn, until, walk } from "./browser.mjs";
 
 walk("a server without peers lists itself", async (open) => {
   const page = await openAs(open, ROOT, "/nodes");
-  await page.getByText("This server is not part of a cluster.").waitFor();
+  await page.getByText("Not part of a cluster").waitFor();
   const node = page.getByRole("region", { name: "This node" });
   await node.getByText("Online").waitFor();
-  assert.equal(await node.getByRole("button").count(), 0);
+  assert.equal(await node.getByRole("button", { name: "Drain" }).count(), 0);
 
   // These states pass too quickly in a real cluster.
   const json = await call(page, "GET", "/api/v1/nodes?details=true");
@@ -21,7 +22,7 @@ walk("a server without peers lists itself", async (open) => {
   member.drives = changes.map((change) => ({ ...member.drives[0], ...change }));
   member.state = "joining";
   await page.route("**/api/v1/nodes?*", (route) => route.fulfill({ json }));
-  for (const text of ["Joining", "Slow", "Failed", "Corrupted shards", "receiving the metadata"]) {
+  for (const text of ["Joining", "Slow", "Failed", "Corrupted", "receiving the metadata"]) {
     await node.getByText(text).waitFor();
   }
 });
@@ -32,16 +33,16 @@ walk("a node is offline and removed, and the page works without a leader", async
   const exited = once(cluster, "exit");
   try {
     const [line] = await once(createInterface({ input: cluster.stdout }), "line");
-    const { url, addresses, user } = JSON.parse(line);
+    const { url, addresses, user, spare } = JSON.parse(line);
     const page = await open(`${url}/nodes`);
     const node = (number) => page.getByRole("region", { name: `Node ${addresses[number]}` });
     const dialog = page.getByRole("dialog");
     await signIn(page, user);
-    await page.getByText("Nodes that can fail without an outage: 1.").waitFor();
+    await page.getByRole("group", { name: "Nodes that can fail" }).getByText("1", { exact: true }).waitFor();
     await node(3).getByText("Online").waitFor();
 
-    await page.getByRole("button", { name: "Scrub all nodes" }).click();
-    await node(3).getByText("Last scrub").waitFor();
+    await page.getByRole("button", { name: "Start scrub" }).click();
+    await page.getByText("Last full scrub").waitFor();
     await page.getByRole("button", { name: "Change parity" }).click();
     await dialog.getByLabel("Parity shards").fill("2");
     await dialog.getByRole("button", { name: "Preview" }).click();
@@ -53,13 +54,23 @@ walk("a node is offline and removed, and the page works without a leader", async
     await dialog.getByText("without data loss: 2 now, 1 afterwards.").waitFor();
     await dialog.getByText("Estimated duration").waitFor();
     await dialog.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("button", { name: "Set speed limit" }).waitFor();
-    await go(page, "/drives");
-    await page.getByText(`These are the drives of node ${addresses[0]}.`).waitFor();
-    await go(page, "/nodes");
+    await page.getByRole("button", { name: "Set throttle" }).waitFor();
+
+    // The page is served by node 0, and changes the drives of another.
+    await page.getByRole("button", { name: "Add drive" }).click();
+    await dialog.getByLabel("Node").selectOption({ label: addresses[3] });
+    await dialog.getByLabel("Path").fill(spare);
+    await dialog.getByRole("button", { name: "Add drive" }).click();
+    await node(3).getByRole("button", { name: "Drive 1 Online" }).waitFor();
+    const { entries } = await call(page, "GET", "/api/v1/audit?action=AddDrive");
+    assert.ok(JSON.stringify(entries).includes(addresses[3]), "the audit log names the node");
+    await rename(spare, `${spare}-unplugged`);
+    await go(page, "/");
+    await page.getByText(`Drive 1 of node ${addresses[3]}: offline.`).waitFor();
+    await page.getByRole("link", { name: "View nodes and drives" }).click();
 
     cluster.stdin.write("3\n");
-    await node(3).getByText("Away", { exact: true }).waitFor();
+    await node(3).locator("header").getByText("Offline", { exact: true }).waitFor();
     await look(page, "away");
     await page.getByRole("button", { name: "Add node" }).click();
     const peers = (await dialog.locator("pre").textContent()).match(/127\.0\.0\.1:\d+/g);
@@ -68,7 +79,7 @@ walk("a node is offline and removed, and the page works without a leader", async
     await page.getByRole("region", { name: "Redundancy" }).waitFor();
     await page.getByRole("link", { name: "Overview" }).click();
     await heading(page, "Degraded: the cluster is not healthy");
-    await page.getByRole("link", { name: "View nodes" }).first().click();
+    await page.getByRole("link", { name: "View nodes" }).click();
     await node(3).getByRole("button", { name: "Remove" }).click();
     await dialog.getByRole("button", { name: "Remove" }).click();
     await node(3).waitFor({ state: "detached" });
@@ -81,9 +92,10 @@ walk("a node is offline and removed, and the page works without a leader", async
 
     expect(page, /status of 503/);
     cluster.stdin.write("1\n2\n");
-    await page.getByText("No leader.").waitFor();
+    await page.getByText(/^No leader\./).waitFor();
     await page.reload();
-    await node(2).getByText("Away", { exact: true }).waitFor();
+    await node(2).getByText("Offline", { exact: true }).waitFor();
+    await page.getByText("Unknown while the cluster has no leader.").waitFor();
     await go(page, "/");
     await heading(page, "Unavailable: this node is not ready");
     await go(page, "/users");

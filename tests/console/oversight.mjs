@@ -43,9 +43,9 @@ walk("a bucket's settings have its quota and the audit of its writes", async (op
   await submit(page, "Set quota", (dialog) => dialog.getByRole("textbox", { name: "Quota" }).fill("2 GiB"));
   await page.getByText("1.4 MiB of 2.0 GiB used.").waitFor();
   const audited = async () => (await call(page, "GET", "/api/v1/audit/status")).buckets;
-  await submit(page, "Start recording");
+  await submit(page, "Enable audit logging");
   assert.deepEqual(await audited(), ["photos"]);
-  await submit(page, "Stop recording");
+  await submit(page, "Disable audit logging");
   assert.deepEqual(await audited(), []);
 });
 

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, TENANT, call, expect, heading, look, please, signIn, until, walk,
+  ANNA, TENANT, call, expect, heading, look, openAs, please, signIn, until, walk,
 } from "./browser.mjs";
 
 const HEALTHY = "Healthy";
@@ -13,7 +13,7 @@ walk("requests are counted within 20 seconds", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
   await heading(page, HEALTHY);
-  for (const name of ["Raw capacity", "Latency (p99)", "Largest buckets", "Alerts"]) {
+  for (const name of ["Capacity", "Throughput", "Latency (p99)", "Largest buckets", "Alerts"]) {
     await page.getByRole("region", { name }).waitFor();
   }
   const figure = page.getByRole("region", { name: "Requests" });
@@ -50,11 +50,21 @@ walk("another account sees its own lines and no state of the server", async (ope
   const lines = page.getByRole("region", { name: "Shell commands" });
   await lines.getByText("YOUR-SECRET").waitFor();
   const access = page.getByRole("navigation", { name: "Access" });
+  await access.getByRole("link", { name: "Users" }).click();
   await access.getByRole("link", { name: "Sessions" }).waitFor();
   const main = page.getByRole("navigation", { name: "Main" });
   assert.equal(await main.getByRole("link", { name: "Overview" }).count(), 0);
   await look(page, "tenant");
   assert.ok(!asked.includes("/api/v1/overview"), "a question that can only be refused");
+});
+
+walk("a user without buckets lands on the page that their policy opens", async (open) => {
+  const admin = await openAs(open, ANNA);
+  const text = JSON.stringify({ Statement: { Effect: "Allow", Action: "coffer:ReadPackage", Resource: "*" } });
+  const user = { name: "installer", password: "a long enough phrase" };
+  await call(admin, "POST", "/api/v1/policies", { name: "install", text });
+  await call(admin, "POST", "/api/v1/users", { ...user, policies: ["install"] });
+  await heading(await openAs(open, user, "/"), "Packages");
 });
 
 // The last one: the damage stays.

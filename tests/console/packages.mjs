@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 
-import { ANNA, becomes, call, go, heading, look, please, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, go, heading, look, please, signIn, walk } from "./browser.mjs";
 import { archive, ask, must } from "./registry.mjs";
 
 const NAME = "@acme/greeter";
@@ -171,6 +171,58 @@ walk("a tag that was moved names the earlier image again", async (open) => {
   await press(history, `Restore: ${good.slice(0, 19)}`);
   await row.getByText(good.slice(0, 19)).waitFor();
   assert.equal(digest((await must("GET", "/v2/images/team/app/manifests/stable")).text), good);
+});
+
+walk("an image shows its parts, and a delete names the blobs that it frees", async (open) => {
+  const page = await signedIn(open);
+  await call(page, "POST", "/api/v1/repositories", { name: "apps", format: "oci" });
+  const blob = async (body) => {
+    await must("POST", `/v2/apps/web/blobs/uploads/?digest=${digest(body)}`, { body });
+    return { mediaType: "application/octet-stream", digest: digest(body), size: body.length };
+  };
+  const manifest = async (fields, tag, mediaType = MANIFEST) => {
+    const body = JSON.stringify({ schemaVersion: 2, mediaType, ...fields });
+    await must("PUT", `/v2/apps/web/manifests/${tag ?? digest(body)}`, { body, type: mediaType });
+    return { mediaType, digest: digest(body), size: body.length };
+  };
+  const base = await blob("b".repeat(1 << 20));
+  const image = async (architecture, tag) => {
+    const platform = { os: "linux", architecture };
+    const history = [{ created_by: "ADD rootfs /" }, { created_by: "ENV A=1", empty_layer: true }, { created_by: "COPY <b>app /" }];
+    const config = await blob(JSON.stringify({ ...platform, history }));
+    return { ...(await manifest({ config, layers: [base, await blob(architecture)] }, tag)), platform };
+  };
+  await image("riscv64", "old");
+  const manifests = [await image("amd64"), await image("arm64")];
+  const subject = await manifest({ manifests }, "v2", "application/vnd.oci.image.index.v1+json");
+  await manifest({ artifactType: "application/spdx+json", config: await blob("{}"), layers: [], subject },
+    `${subject.digest.replace(":", "-")}.sbom`);
+  const outer = await manifest({ manifests: [{ ...subject, platform: { os: 1 } }] }, undefined, subject.mediaType);
+  const { size } = await call(page, "GET", `/api/v1/repositories/apps/image?name=web&reference=${outer.digest}`);
+  assert.ok(size > base.size, "an index of an index has the size of its blobs");
+
+  await go(page, "/packages/apps/web");
+  await page.getByRole("group", { name: "Size" }).getByText("1.0 MiB").waitFor();
+  await page.getByRole("link", { name: "application/spdx+json" }).waitFor();
+  await page.getByText(/docker pull .*web:v2/).waitFor();
+  await look(page, "index");
+  await page.getByRole("link", { name: "linux/arm64" }).click();
+  await page.getByRole("row", { name: "ADD rootfs / Shared" }).waitFor();
+  await page.getByRole("row", { name: `COPY <b>app / ${digest("arm64").slice(0, 19)}` }).waitFor();
+
+  await page.getByRole("link", { name: "old", exact: true }).click();
+  await page.getByText("linux/riscv64").waitFor();
+  await page.getByText(/docker pull .*web:old/).waitFor();
+  await press(page, "Delete manifest");
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("row", { name: digest("riscv64").slice(0, 19) }).waitFor();
+  assert.equal(await dialog.locator("tbody tr").count(), 2, "its own layer and its configuration");
+  await look(page, "delete");
+  expect(page, /status of 404 .*\/image\?/);
+  await press(dialog, "Delete");
+  await page.getByRole("row", { name: /^old Deleted/ }).waitFor();
+  await press(page, "Restore: old");
+  await page.getByRole("row", { name: /^old Available/ }).waitFor();
 });
 
 walk("a key for one package publishes that, and no other", async (open) => {

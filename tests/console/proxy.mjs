@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, TENANT, expect, heading, signIn, walk } from "./browser.mjs";
+import { ANNA, TENANT, expect, heading, look, signIn, walk } from "./browser.mjs";
 
 const { PROXY, NAMED } = process.env;
 
@@ -53,4 +53,15 @@ walk("a file larger than the proxy lets through arrives in small parts", async (
   await page.getByRole("link", { name: "film.mov" }).click();
   const details = page.getByRole("complementary", { name: "film.mov" });
   await details.getByText("3.0 MiB").waitFor();
+});
+
+walk("the proxy check names the size limit and what else nginx lacks", async (open) => {
+  const page = await open(`${PROXY}/help`);
+  expect(page, /status of 413 |ERR_CONNECTION_RESET/);
+  await signIn(page, ANNA);
+  await page.getByRole("button", { name: "Check my proxy" }).click();
+  for (const name of [/accepts 1 MiB, but rejects 2 MiB.*client_max_body_size/, /Failed Host/, /trusted_proxies/]) {
+    await page.getByRole("row", { name }).waitFor();
+  }
+  await look(page, "check");
 });

@@ -25,7 +25,7 @@ walk("a role is created, changed and deleted", async (open) => {
   await row.getByText("reports").waitFor();
   await look(page, "list");
 
-  for (const name of ["End sessions", "Delete"]) {
+  for (const name of ["Revoke sessions", "Delete"]) {
     await row.getByRole("button", { name }).click();
     const [response] = await Promise.all([
       page.waitForResponse((it) => it.request().method() === "DELETE"),

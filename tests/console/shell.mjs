@@ -99,7 +99,7 @@ walk("a figure above 2^53 is shown", async (open) => {
   json.drive.total = 2 ** 63;
   await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
   await page.reload();
-  await page.getByText(/free of 8[\d.,]* [PE]iB/).waitFor();
+  await page.getByText(/Raw capacity: 8[\d.,]* [PE]iB/).waitFor();
 });
 
 walk("every tab shows who has signed in last", async (open) => {

@@ -12,6 +12,8 @@ pub(crate) struct FieldSpec {
     pub(crate) kind: Kind,
     pub(crate) label: fn() -> String,
     pub(crate) help: fn() -> String,
+    /// The heading of the group of fields that starts with this one.
+    pub(crate) heading: Option<fn() -> String>,
 }
 
 /// What a field holds. An empty field removes its member, except for a list.

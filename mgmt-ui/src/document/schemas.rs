@@ -32,7 +32,11 @@ const fn explained(
     label: fn() -> String,
     help: fn() -> String,
 ) -> FieldSpec {
-    FieldSpec { path, kind, label, help }
+    FieldSpec { path, kind, label, help, heading: None }
+}
+
+const fn under(heading: fn() -> String, first: FieldSpec) -> FieldSpec {
+    FieldSpec { heading: Some(heading), ..first }
 }
 
 fn summaries<R>(rules: &[R], describe: fn(usize, &R) -> RuleSummary) -> Vec<RuleSummary> {
@@ -45,17 +49,20 @@ pub(crate) const LIFECYCLE: Schema = Schema {
     list: "rules",
     fields: &[
         field("id", Kind::Text, text::rule_name),
-        explained("prefix", Kind::Text, text::rule_prefix, text::rule_prefix_help),
-        field("expireDays", POSITIVE, text::rule_expire_days),
+        field("enabled", Kind::Flag { default: true }, text::rule_enabled),
+        under(
+            text::rule_applies_to,
+            explained("prefix", Kind::Text, text::rule_prefix, text::rule_prefix_help),
+        ),
+        explained("tags", Kind::Tags, text::rule_tags, text::rule_tags_help),
+        field("largerThan", Kind::Size, text::rule_min_size),
+        field("smallerThan", Kind::Size, text::rule_max_size),
+        under(text::rule_actions, field("expireDays", POSITIVE, text::rule_expire_days)),
         explained("expireDate", Kind::Date, text::rule_expire_date, text::rule_expire_date_help),
         field("noncurrentDays", POSITIVE, text::rule_noncurrent_days),
         field("keepNoncurrent", POSITIVE, text::rule_keep_noncurrent),
         field("abortUploadsDays", POSITIVE, text::rule_abort_days),
-        explained("tags", Kind::Tags, text::rule_tags, text::rule_tags_help),
-        field("largerThan", Kind::Size, text::rule_min_size),
-        field("smallerThan", Kind::Size, text::rule_max_size),
         field("expireDeleteMarkers", Kind::Flag { default: false }, text::rule_markers),
-        field("enabled", Kind::Flag { default: true }, text::rule_enabled),
     ],
     presets: &[
         Preset { label: text::rule_add, json: "{}" },

@@ -46,7 +46,7 @@ pub(crate) fn page() -> AnyView {
         parts::filter_among("topic", text::topic(), topics),
         parts::filter("who", "search", text::who()),
         parts::filter("action", "search", text::action()),
-        parts::filter("target", "search", text::target()),
+        parts::filter("target", "search", text::audit_resource()),
         parts::filter("address", "search", text::audit_source_ip()),
         parts::filter("since", "datetime-local", text::since()),
         parts::filter("until", "datetime-local", text::until()),
@@ -104,7 +104,7 @@ fn table(page: AuditEntries, address: Address, opened: Opened) -> AnyView {
         ("", text::time()),
         ("wide", text::who()),
         ("", text::action()),
-        ("wide", text::target()),
+        ("wide", text::audit_resource()),
         ("wider", text::audit_source_ip()),
     ];
     let inside = match (rows.is_empty(), &next) {
@@ -146,7 +146,7 @@ fn who(entry: &AuditEntry) -> String {
 fn details(entry: AuditEntry, opened: Opened) -> AnyView {
     let facts = [
         (text::time(), Some(browser::local(entry.time))),
-        (text::target(), Some(format::name(&entry.target))),
+        (text::audit_resource(), Some(format::name(&entry.target))),
         (text::who(), Some(who(&entry))),
         (text::account(), entry.account),
         (text::access_key(), entry.access_key),

@@ -1,19 +1,29 @@
-//! `Ctrl K`: pages, buckets, people and actions, found by a few of their letters.
+//! `Ctrl K`: pages, buckets, users, packages, settings and actions, found by a few of their letters.
 
 use coffer_mgmt_api::{
-    CreateAccessKey, CreateBucket, CreateRepository, CreateUser, ListBuckets, ListUsers,
+    CreateAccessKey, CreateBucket, CreateRepository, CreateUser, GetPackage, ListBuckets,
+    ListPackages, ListSettings, ListUsers,
 };
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use leptos::{ev, html};
 
-use super::{buckets, keys, packages, people, sections};
+use super::{
+    buckets, diagnostics, keys, live_requests, packages, people, sections, settings, storage,
+};
 use crate::icon::{self, icon};
 use crate::session::Session;
 use crate::{address, api, fuzzy, parts, text};
 
 /// How many places are shown.
 const SHOWN: usize = 9;
+
+/// Other words under which users look for a page.
+const KEYWORDS: [(&str, &str); 3] = [
+    (diagnostics::PATH, "doctor proxy speed test support bundle"),
+    (live_requests::PATH, "trace denied"),
+    (storage::PATH, "cluster disks storage add drive add node scrub heal"),
+];
 
 /// Somewhere to go.
 #[derive(Clone)]
@@ -122,6 +132,23 @@ impl Palette {
         for bucket in api::call(&(), &list).await?.buckets {
             self.add(icon::BUCKET, bucket.name.as_str(), buckets::path_of(&bucket.name));
         }
+        if !prefix.is_empty() && self.session.may::<GetPackage>() {
+            let request = ListPackages { text: prefix.clone(), repository: None };
+            for package in api::call(&(), &request).await?.packages {
+                let name = format!("{} ({})", package.name, package.repository);
+                self.add(
+                    icon::PACKAGE,
+                    &name,
+                    packages::paths::of_package(&package.repository, &package.name),
+                );
+            }
+        }
+        // The settings are loaded once, when the palette opens.
+        if prefix.is_empty() && self.session.may::<ListSettings>() {
+            for setting in api::call(&(), &ListSettings {}).await?.settings {
+                self.add(icon::SLIDERS, &setting.key, settings::path_of(&setting.key));
+            }
+        }
         if self.session.may::<ListUsers>() {
             for user in api::call(&(), &ListUsers { prefix, group: None, after: None }).await?.users
             {
@@ -145,7 +172,13 @@ impl Palette {
         let (typed, recent) = (self.typed.get(), self.recent.get_untracked());
         let mut best: Vec<((u8, usize), Place)> = Vec::new();
         for place in self.places.get() {
-            let Some(rank) = fuzzy::rank(&typed, &place.name) else { continue };
+            let wanted = typed.trim().to_ascii_lowercase();
+            let is_keyword = wanted.len() > 3
+                && KEYWORDS.iter().any(|(to, words)| *to == place.to && words.contains(&wanted));
+            let Some(rank) = is_keyword.then_some(0).or_else(|| fuzzy::rank(&typed, &place.name))
+            else {
+                continue;
+            };
             let order = (rank, recent.iter().rev().take_while(|to| **to != place.to).count());
             best.insert(best.partition_point(|(other, _)| *other <= order), (order, place));
             best.truncate(SHOWN);

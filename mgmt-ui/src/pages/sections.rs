@@ -2,13 +2,13 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListDrives, ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListRoles,
-    ListSessions, ListSettings, ListTokens, ListUsers, Needs,
+    ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListRoles, ListSessions,
+    ListSettings, ListTokens, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest, TraceRequests,
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, encryption, jobs, keys, limits, metrics, nodes,
-    packages, people, policies, settings, shares,
+    audit, backups, buckets, connect, diagnostics, encryption, jobs, keys, limits, live_requests,
+    metrics, packages, people, policies, settings, shares, storage, unreadable,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -21,6 +21,8 @@ pub(crate) struct Section {
     /// The key that leads there after `g`.
     pub(crate) key: &'static str,
     needs: Needs,
+    /// Whether the side bar folds it under the last page before it that is not nested.
+    pub(crate) is_nested: bool,
 }
 
 /// A page that is offered to whoever may call `E`.
@@ -30,32 +32,35 @@ const fn of<E: Endpoint>(
     name: fn() -> String,
     key: &'static str,
 ) -> Section {
-    Section { path, icon, name, key, needs: E::LINE.needs }
+    Section { path, icon, name, key, needs: E::LINE.needs, is_nested: false }
 }
 
 pub(crate) const MAIN: &[Section] = &[
     of::<GetOverview>("/", icon::HOME, text::overview, "o"),
     of::<GetMe>(buckets::PATH, icon::BUCKET, text::buckets, "b"),
-    of::<GetMe>(shares::PATH, icon::LINK, text::shared_links, "l"),
-    of::<GetMe>(jobs::PATH, icon::JOBS, text::jobs, "j"),
+    of::<GetMe>(shares::PATH, icon::LINK, text::shared_links, "l").nested(),
+    of::<GetMe>(jobs::PATH, icon::JOBS, text::jobs, "j").nested(),
+    of::<ListKmsKeys>(encryption::PATH, icon::LOCK, text::kms_keys, "n").nested(),
     of::<GetPackage>(packages::PATH, icon::PACKAGE, text::packages, "g"),
     of::<GetMe>(connect::PATH, icon::CONNECT, text::connect, "c"),
 ];
 pub(crate) const ACCESS: &[Section] = &[
     of::<ListUsers>(people::PATH, icon::PEOPLE, text::users, "u"),
+    of::<ListSessions>("/sessions", icon::SESSIONS, text::sessions, "e").nested(),
     of::<ListAccessKeys>(keys::PATH, icon::KEY, text::access_keys, "k"),
     of::<ListPolicies>(policies::PATH, icon::POLICY, text::policies, "p"),
-    of::<ListKmsKeys>(encryption::PATH, icon::LOCK, text::kms_keys, "n"),
-    of::<ListSessions>("/sessions", icon::SESSIONS, text::sessions, "e"),
+    of::<ListAuditEntries>(audit::PATH, icon::CLOCK, text::audit, "a"),
 ];
 pub(crate) const SERVER: &[Section] = &[
     of::<ListMetrics>(metrics::PATH, icon::CHART, text::metrics, "m"),
-    of::<ListAuditEntries>(audit::PATH, icon::CLOCK, text::audit, "a"),
-    of::<ListNodes>(nodes::PATH, icon::NODES, text::nodes, "v"),
-    of::<ListDrives>(drives::PATH, icon::DRIVE, text::drives, "d"),
+    of::<TraceRequests>(live_requests::PATH, icon::PULSE, text::live_requests, "t").nested(),
+    of::<RunSpeedTest>(diagnostics::PATH, icon::GOOD, text::diagnostics, "i").nested(),
+    of::<ListNodes>(storage::PATH, icon::NODES, text::nodes_and_drives, "d"),
+    of::<ListUnreadableObjects>(unreadable::PATH, icon::FILE, text::unreadable_objects, "x")
+        .nested(),
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
-    of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits, "q"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
+    of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits, "q").nested(),
 ];
 pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];
 /// Parts of those pages that only the palette offers.
@@ -71,6 +76,10 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Section> {
 }
 
 impl Section {
+    const fn nested(self) -> Self {
+        Self { is_nested: true, ..self }
+    }
+
     /// Whether it is worth offering.
     pub(crate) fn is_for(&self, session: Session) -> bool {
         session.meets(self.needs)

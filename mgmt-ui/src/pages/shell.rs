@@ -18,7 +18,8 @@ const DRAWER: &str = "navigation-drawer";
 
 /// Side bar and top bar.
 pub(crate) fn page(session: Session) -> AnyView {
-    (side(session), top(session)).into_any()
+    (parts::jump_link("btn skip", "content", text::skip_to_content()), side(session), top(session))
+        .into_any()
 }
 
 /// On a phone the side bar is a drawer: a popover that the "Menu" button opens. On wider screens
@@ -54,8 +55,14 @@ fn side(session: Session) -> AnyView {
 /// Those of some sections that this person may use.
 fn group(session: Session, name: fn() -> String, all: &'static [Section]) -> AnyView {
     parts::anew(move || {
-        let offered = all.iter().filter(|section| section.is_for(session));
-        let links: Vec<_> = offered.map(|it| link(it.path, it.icon, (it.name)())).collect();
+        let families = all.chunk_by(|_, next| next.is_nested).filter_map(|family| {
+            let offered = family.iter().filter(|section| section.is_for(session));
+            let links: Vec<_> = offered.map(|it| link(it.path, it.icon, (it.name)())).collect();
+            // The stylesheet unfolds the family of the current page.
+            let class = if family[0].is_for(session) { "family" } else { "" };
+            (!links.is_empty()).then(|| parts::within(class, links.into_any()))
+        });
+        let links: Vec<_> = families.collect();
         (!links.is_empty()).then(|| {
             view! { <nav aria-label=name()><p aria-hidden="true">{name()}</p>{links}</nav> }
         })

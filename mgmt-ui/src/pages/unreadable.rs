@@ -12,7 +12,7 @@ use crate::api::Question;
 use crate::parts::{self, Input, Mood};
 use crate::{format, live, text};
 
-const PATH: &str = "/drives/unreadable";
+pub(super) const PATH: &str = "/drives/unreadable";
 
 /// A link to the page.
 pub(super) fn link() -> AnyView {

@@ -6,7 +6,7 @@ use crate::icon::{self, icon};
 use crate::text;
 
 /// What a colour stands for. It always comes with a word and an icon.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Mood {
     /// Nothing special.
     Plain,
@@ -19,7 +19,7 @@ pub(crate) enum Mood {
 }
 
 impl Mood {
-    fn class(self) -> &'static str {
+    pub(crate) fn class(self) -> &'static str {
         match self {
             Self::Plain => "",
             Self::Good => "ok",
@@ -28,7 +28,7 @@ impl Mood {
         }
     }
 
-    fn icon(self) -> Option<AnyView> {
+    pub(crate) fn icon(self) -> Option<AnyView> {
         match self {
             Self::Plain => None,
             Self::Good => Some(icon(icon::GOOD)),
@@ -136,7 +136,7 @@ pub(crate) fn meter(label: String, ours: u64, others: u64) -> AnyView {
             <rect width="400" height="8" rx="4" fill="var(--sunken)"></rect>
             <rect width=ours height="8" rx="4" fill="var(--s1)"></rect>
             <rect x=next width=others height="8"
-                fill="var(--s3)"></rect>
+                fill="var(--other)"></rect>
         </svg>
     }
     .into_any()

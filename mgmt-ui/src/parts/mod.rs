@@ -14,6 +14,7 @@ mod editor;
 mod filter;
 mod form;
 mod grants;
+mod index;
 mod loaded;
 mod markdown;
 mod meanwhile;
@@ -22,6 +23,7 @@ mod page;
 mod pairs;
 mod search;
 mod sheet;
+mod summary;
 mod table;
 mod tabs;
 mod words;
@@ -31,7 +33,7 @@ pub(crate) use card::{
     Mood, act, badge, button, card, data, gets_in, head, link_button, meter, next_page, note,
     nothing, swatch, within,
 };
-pub(crate) use chart::{Chart, Series, Unit};
+pub(crate) use chart::{Chart, Cursor, Series, Unit};
 pub(crate) use choose::{choose, picks};
 pub(crate) use copy::{aws, connect, copy_field, lines, own_tries, placeholder_tries, tries};
 pub(crate) use dialog::{Dialog, ask, dialog};
@@ -43,6 +45,7 @@ pub(crate) use form::{
     Field, Input, checkbox, field, file_field, known_name, submit, tell, text_area,
 };
 pub(crate) use grants::{BucketNames, GrantsForm};
+pub(crate) use index::{Group, indexed, jump_link};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};
 pub(crate) use markdown::{markdown, markdown_with_links};
 pub(crate) use meanwhile::{meanwhile, meanwhile_view};
@@ -51,6 +54,7 @@ pub(crate) use page::Page;
 pub(crate) use pairs::{Pairs, tag_list};
 pub(crate) use search::search;
 pub(crate) use sheet::{Sending, Sheet, sheet};
+pub(crate) use summary::{figure, figures, folded, folded_messages};
 pub(crate) use table::{cell, datum, facts, name, named, narrow, row, table};
 pub(crate) use tabs::{Tab, tabs};
 pub(crate) use words::{alert, words};

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::{Field, Sending, act};
+use super::{Field, Sending, act, button};
 use crate::api::{self, Question};
 use crate::live::Pulse;
 use crate::session::Session;
@@ -46,6 +46,16 @@ impl<F: Clone + Send + Sync> Page<F> {
     /// A button that sends.
     pub(crate) fn sender(self, label: String, spoken: String, question: Question) -> AnyView {
         act(label, spoken, false, move || self.send(question.clone()))
+    }
+
+    /// A main action of the page, which opens a form.
+    pub(crate) fn action(self, class: &'static str, label: String, form: F) -> AnyView {
+        button(class, label, move || self.form.set(Some(form.clone())))
+    }
+
+    /// A main action of the page, which sends a request.
+    pub(crate) fn send_action(self, label: String, request: Question) -> AnyView {
+        button("btn", label, move || self.send(request.clone()))
     }
 
     /// A button that opens a form.

@@ -13,8 +13,8 @@ texts! {
     iam_role_arn = "ARN";
     iam_role_trust = "Trust policy (who can assume the role)";
     iam_role_longest = "Longest session";
-    iam_role_revoke = "End sessions";
-    iam_role_revoke_named(name) = "End sessions of {name}";
+    iam_role_revoke = "Revoke sessions";
+    iam_role_revoke_named(name) = "Revoke sessions of {name}";
     iam_role_sessions_end = "All temporary keys of this role stop working immediately.";
 
     // Bearer tokens.

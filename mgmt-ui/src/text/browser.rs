@@ -48,7 +48,6 @@ texts! {
 
     // Selecting and counting.
     selection = "Selection";
-    selection_hint = "Select objects or folders to download, share, rename, copy, move or delete them.";
     selection_clear = "Clear";
     select_page = "Select all on this page";
     select_row(name) = "Select {name}";
@@ -196,4 +195,6 @@ texts! {
         client_max_body_size in nginx";
     upload_unreadable_entry = "the browser cannot read this file or folder";
     unreadable_file = "cannot read the file: it was changed or removed after you selected it";
+    row_menu = "More actions";
+    row_menu_empty = "You may only list this.";
 }

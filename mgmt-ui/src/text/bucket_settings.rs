@@ -37,9 +37,9 @@ texts! {
         outside this account.";
     bucket_may_have_public_objects = "This bucket is not public, but ACLs are enabled and can make \
         individual objects public.";
-    block_title = "Public access block";
-    block_about = "Four switches that keep ACLs and the bucket policy from making data public.";
-    block_edit = "Edit switches";
+    block_title = "Block Public Access";
+    block_about = "Four settings that keep ACLs and the bucket policy from making data public.";
+    block_edit = "Edit Block Public Access";
     block_acls = "Reject new public ACLs";
     block_ignore_acls = "Ignore existing public ACLs";
     block_policy = "Reject new public policies";
@@ -162,7 +162,16 @@ texts! {
         saved object.";
     audit_writes_on = "Object writes and deletions are recorded.";
     audit_writes_off = "Object writes and deletions are not recorded.";
-    audit_writes_start = "Start recording";
-    audit_writes_stop = "Stop recording";
+    audit_writes_start = "Enable audit logging";
+    audit_writes_stop = "Disable audit logging";
     audit_writes_effect = "This applies to new requests. Existing entries are kept.";
+    topic_protection = "Data protection";
+    topic_protection_has = "Versioning, lock, encryption";
+    topic_permissions = "Permissions";
+    topic_permissions_has = "Public access, policy, ACL";
+    topic_web = "Web";
+    topic_web_has = "CORS, static website";
+    topic_management = "Management";
+    topic_management_has = "Tags, quota, audit log";
+    topic_danger = "Danger zone";
 }

@@ -24,15 +24,15 @@ texts! {
     to_the_first_page = "Go to the home page";
 
     // The manual.
-    manual = "Manual";
-    manual_why = "The documentation for this version of Coffer. It works offline.";
-    manual_search = "Search the manual";
+    manual = "Documentation";
+    manual_why = "The guide to this version of Coffer. It works offline.";
+    manual_search = "Search the documentation";
     manual_group(name) = "{name}";
     manual_contents = "Contents and search";
     manual_on_this_page = "On this page";
     manual_results = "Search results";
     manual_result_count(shown, total) = "Showing {shown} of {total}";
-    manual_unavailable = "Could not download the manual. If the server was upgraded, reload the page.";
+    manual_unavailable = "Could not download the documentation. If the server was upgraded, reload the page.";
 
     // Signing in.
     sign_in = "Sign in";
@@ -184,7 +184,7 @@ texts! {
 
     // The keyboard.
     go_to = "Search (Ctrl+K)";
-    go_to_what = "Search pages, buckets, users and actions";
+    go_to_what = "Search pages, buckets, users, packages and settings";
     keyboard = "Keyboard shortcuts";
     key_find = "Search the current list";
     key_rows = "Move between rows, select a row";
@@ -219,4 +219,6 @@ texts! {
     forms = "Forms";
     states = "Loading, failed and stale";
     dialogs = "Dialogs";
+    more_details = "Details";
+    skip_to_content = "Skip to content";
 }

@@ -7,7 +7,7 @@ texts! {
     limits_quota = "Quota";
     limits_used = "Used";
     limits_rates = "Rate limits";
-    limits_subject = "Caller";
+    limits_subject = "Principal";
     limits_subject_help = "key:ID, user:NAME, account:NAME or address:IP. The name * means each one.";
     limits_requests = "Requests per second";
     limits_bytes = "Bytes per second";

@@ -2,24 +2,18 @@
 
 texts! {
     nodes = "Nodes";
-    nodes_why = "The servers that share this store.";
-    show_nodes = "View nodes";
     cluster = "Cluster";
-    cluster_alert = "Cluster alert.";
     cluster_degraded = "Degraded: the cluster is not healthy";
-    no_peers = "This server is not part of a cluster.";
-    no_peers_why = "With three or more nodes, the store stays available when one fails.";
+    no_peers = "Not part of a cluster";
     no_leader = "No leader.";
     no_leader_why = "This node rejects requests until it reaches a majority of the voters.";
-    nodes_tolerated(count) = "Nodes that can fail without an outage: {count}.";
     zone_tolerated = "Any one zone can fail.";
     zone_not_tolerated = "The failure of a zone is not tolerated.";
-    cluster_advice = "Advice.";
+    cluster_advice = "This cluster could be safer.";
     node_zone = "Zone";
     node_can_stop = "Can be stopped";
     can_stop_yes = "Yes";
     can_stop_no(reason) = "No: {reason}";
-    scrub_all_nodes = "Scrub all nodes";
     change_parity = "Change parity";
     parity_shards = "Parity shards";
     parity_preview = "Preview";
@@ -45,14 +39,9 @@ texts! {
     node_learner = "Learner";
     node_joining = "Joining";
     node_up = "Up";
-    node_away = "Away";
     node_applied = "Log position";
     node_clock = "Clock offset";
-    node_free = "Free";
-    node_latency = "Latency";
     node_unavailable = "Unavailable: this node is not ready";
-    drives_of_node(name) = "These are the drives of node {name}.";
-    drives_of_node_why = "Redundancy and rebuilds concern the whole cluster.";
     drain_node_why(size, duration) = "Up to {size} is written to the other nodes. Estimated \
         duration: {duration}. The node then leaves the cluster and stops. You can cancel until then.";
     drain_duration_unknown = "shown once data is moving";
@@ -60,4 +49,33 @@ texts! {
     remove_node_named(name) = "Remove {name}";
     remove_node_why = "Remove only a node that is lost: its shards are given up, and the \
         other nodes rebuild them. Rotate the cluster key afterwards.";
+    node = "Node";
+    nodes_and_drives = "Nodes and drives";
+    nodes_missing = "These nodes do not report, and are left out:";
+    cluster_unavailable = "Unavailable";
+    parity_is(parity) = "Parity {parity}";
+    usable_space = "Usable free space";
+    drives_online = "Drives online";
+    drives_online_count(count) = "With {count} drives online";
+    nodes_online = "Nodes online";
+    some_of(some, all) = "{some} of {all}";
+    nodes_can_fail = "Nodes that can fail";
+    without_outage = "Without an outage";
+    drives_can_fail = "Drives that can fail";
+    without_loss(writes) = "Without data loss. {writes}";
+    store_verifying = "Verifying";
+    redundancy_unknown = "Unknown while the cluster has no leader.";
+    at_least_one = "At least 1";
+    add_second_drive = "A second drive mirrors the first.";
+    storage_alert = "Storage:";
+    node_is_offline(name) = "Node {name} is offline.";
+    drive_failed(slot, path, state) = "Drive {slot} ({path}): {state}.";
+    drive_of_node_failed(slot, node, state) = "Drive {slot} of node {node}: {state}.";
+    more_failures(count) = "And {count} more.";
+    reconnect_or_replace = "Reconnect or replace what has failed.";
+    in_zone(zone) = "Zone {zone}";
+    drives_unknown = "It does not report its drives.";
+    drive_corrupted = "Corrupted";
+    preview_drain = "Preview drain";
+    background_work = "Background work";
 }

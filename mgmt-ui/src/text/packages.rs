@@ -191,4 +191,24 @@ texts! {
     limit_bandwidth = "Total bandwidth per second";
     limit_invalid = "Enter a whole number, or 0 for no limit.";
     limit_size_invalid = "Enter a size, such as 50 MiB.";
+    image_manifest = "Manifest";
+    image_platform = "Platform";
+    image_platforms = "Platforms";
+    image_all_platforms = "All platforms together";
+    image_layer = "Layer";
+    image_layers = "Layers";
+    image_referrer = "Referrer";
+    image_referrers = "Referrers";
+    image_unique(size) = "{size} unique";
+    image_truncated = "It has more tags or parts than are listed.";
+    image_part_of(index) = "Part of {index}";
+    image_shared = "Shared";
+    image_blob = "Blob to be freed";
+    image_delete = "Delete manifest";
+    image_delete_why = "It can no longer be pulled. You can restore it for a limited time.";
+    image_delete_tags(tags) = "These tags are deleted with it: {tags}.";
+    image_platforms_stay = "The manifests of its platforms stay.";
+    image_frees(size) = "Up to {size} is freed once it cannot be restored.";
+    tag_goes = "The manifest stays and can be pulled by its digest, so no space is freed. You can \
+        restore the tag for a limited time.";
 }

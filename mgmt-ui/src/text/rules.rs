@@ -33,7 +33,7 @@ texts! {
     rule_tags_help = "Such as class=temp, team=web.";
     rule_min_size = "Only larger than";
     rule_max_size = "Only smaller than";
-    rule_markers = "Remove delete markers that hide nothing";
+    rule_markers = "Remove expired delete markers";
     rule_enabled = "Rule is enabled";
     rule_sentence(objects, actions) = "For {objects}: {actions}.";
     rule_is_disabled(sentence) = "Disabled. {sentence}";
@@ -53,7 +53,7 @@ texts! {
     rule_labels_on(class, date) = "label them {class} from {date} (UTC) on";
     rule_labels_noncurrent(class, days) = "label versions {class} {days} after they become noncurrent";
     rule_except_newest(sentence, kept) = "{sentence}, except the newest {kept}";
-    rule_removes_markers = "remove delete markers that hide nothing";
+    rule_removes_markers = "remove expired delete markers";
     rule_aborts_uploads(days) = "abort incomplete uploads after {days}";
     rule_prefix_is_literal(prefix) = "The prefix \"{prefix}\" is matched literally: * is not a \
         wildcard, and keys rarely start with a slash.";
@@ -87,14 +87,14 @@ texts! {
     lifecycle_if_suspended = "Lifecycle rules expire objects in this bucket. Eventually:";
     lifecycle_save = "Save rules";
     lifecycle_progress = "Progress";
-    lifecycle_due_and_done(due, done) = "Due {due}, done {done}";
+    lifecycle_counts(pending, deleted) = "{pending} pending, {deleted} deleted";
     lifecycle_progress_about = "Deletions since the bucket has had rules.";
     lifecycle_checking = "Checking existing objects";
     lifecycle_waiting = "Keys waiting to be checked";
     lifecycle_locked = "Kept because they are locked";
     lifecycle_delayed(date) = "After downtime or a clock change, the rules act only on what was due \
         by {date}. The delay ends when the server has run for 24 hours.";
-    lifecycle_bytes = "Size of those done";
+    lifecycle_bytes = "Deleted size";
     lifecycle_last = "Last deletion";
     lifecycle_next = "Next check";
 
@@ -149,4 +149,6 @@ texts! {
     routing_https = "HTTPS";
     routing_on_status(keys, status) = "{keys} after error {status}";
     routing_sentence(source, target) = "Redirects {source} to {target}.";
+    rule_applies_to = "Applies to";
+    rule_actions = "Actions";
 }

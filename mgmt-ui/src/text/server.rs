@@ -12,19 +12,21 @@ texts! {
     no_news = "Unreachable";
     up(time) = "Uptime: {time}";
     last_start(milliseconds) = "last startup took {milliseconds} ms";
+    check_storage = "Online, but the storage needs attention";
 
     // Figures.
-    capacity = "Raw capacity";
-    free_of(total) = "free of {total}";
-    objects_take(size) = "Data and parity {size}";
-    others_take(size) = "Reserved and other {size}";
+    usable_free = "free for objects";
+    raw_capacity(total) = "Raw capacity: {total}";
+    failed_of(failed, all, seconds) = "{failed} of {all} failed in {seconds} s";
+    capacity = "Capacity";
+    free_of(free, total) = "{free} free of {total}";
+    objects_take(size) = "Used {size}";
+    others_take(size) = "Other {size}";
     free(size) = "Free {size}";
     not_soon = "Not full within 5 years";
-    no_forecast = "Forecast available after 24 hours";
+    no_forecast = "Forecast after 24 hours";
     requests = "Requests";
     per_second = "/s";
-    in_the_last(count, seconds) = "{count} in the last {seconds} s";
-    failed_requests(count) = "{count} failed";
     answer_time = "Latency (p99)";
     p99_why = "99% of requests were at least this fast";
     no_requests = "No requests in the last minute";
@@ -110,7 +112,6 @@ texts! {
     tls_or_proxy = "Then restart the server. Alternatively, terminate TLS at a reverse proxy and \
         mark it as trusted:";
     tls_proxy = "In coffer.toml, with the proxy's IP address";
-    not_protected = "Redundancy is reduced.";
     one_copy = "No redundancy.";
     one_copy_why = "No backup yet. If the drive fails, all data is lost.";
     backup_needs_you = "Check your backups.";
@@ -123,7 +124,7 @@ texts! {
     show_keys = "View access keys";
 
     // Metrics.
-    metrics_why = "S3 request metrics. Times are in your local time zone.";
+    metrics_why = "Drag across a chart to zoom in. Times are in your local time zone.";
     range = "Time range";
     last_hour = "Last hour";
     last_day = "Last 24 hours";
@@ -140,12 +141,22 @@ texts! {
     sent = "Sent";
     received = "Received";
     latency = "Latency";
+    server_errors_total = "Server errors";
+    cpu_chart = "Server CPU (100% is one core)";
+    cpu = "CPU time";
+    memory_chart = "Server memory";
+    memory = "Resident";
+    disk_chart = "Disk I/O";
+    disk_written = "Disk writes";
+    disk_read = "Disk reads";
+    used_chart = "Disk space";
+    reset_zoom = "Reset zoom";
     p50 = "p50";
     p99 = "p99";
     seconds = "Seconds";
     period(seconds, time) = "{seconds} s interval starting at {time}";
     not_measured(time) = "No data at {time}";
-    no_periods = "No data yet. The first data point appears 10 seconds after startup.";
+    no_periods = "No data for this time. The first data point appears 10 seconds after startup.";
 
     // The audit.
     audit_why = "Changes, sign-ins and denied requests in this account. Times are in your local \
@@ -159,6 +170,7 @@ texts! {
     identity = "Users, keys, policies";
     refusals = "Denied requests";
     target = "Target";
+    audit_resource = "Resource";
     since = "From";
     until = "To";
     time = "Time";
@@ -175,40 +187,33 @@ texts! {
 
     // Drives.
     drives_why = "Each drive is a directory on the server, ideally on its own disk.";
-    show_drives = "View drives";
+    show_drives = "View nodes and drives";
     drive_path = "Path";
     redundancy_degraded = "Degraded: redundancy is reduced";
-    usable_space_why = "after any parity and reserved space";
+    usable_space_why = "After parity and reserves";
     drain_needs_no_space = "The other drives need no additional space.";
     protection = "Redundancy";
-    may_be_lost(count) = "Drives that can fail without data loss: {count}.";
     writes_stopped = "Writes have stopped: too few drives are online.";
     writes_would_stop = "Writes stop if one more drive fails.";
-    writes_continue(count) = "Drives that can fail without stopping writes: {count}.";
+    writes_continue(count) = "Without stopping writes: {count}.";
     parity_withheld(usual) = "Not enough free space for parity {usual}. Parity increases once the \
         data would fill at most half of the capacity.";
-    shared_device = "Some drives are on the same disk. They share its capacity and would fail \
-        together.";
-    room_for(size) = "Usable free space: {size}";
-    drive_away_why = "Reconnect it, or add an empty directory as a replacement.";
-    lacks_room = "Not enough free space to rebuild or rebalance. Add a drive.";
     indexes_verifying = "Verifying the indexes after startup.";
     indexes_verifying_why = "Requests are served meanwhile. Backups and drains wait, and the \
         command line does not report the store as healthy yet.";
-    redundancy_scanning = "Scanning objects.";
-    redundancy_scanning_why = "The figures below may be out of date.";
+    redundancy_scanning = "Counting";
     at_last_count = "Redundancy level";
     full_parity = "Full redundancy";
     less_parity = "Reduced redundancy";
     last_copy = "No redundancy";
     lost = "Unreadable";
-    mover = "Rebuild and rebalance";
-    mover_pace(percent) = "Speed limit: {percent}%.";
+    mover = "Rebuild and rebalance.";
+    mover_pace(percent) = "Throttle: {percent}%.";
     mover_paused = "Rebuild and rebalance are paused.";
     pace_why = "The limit applies while clients are active. Objects without redundancy are always \
         rebuilt at full speed.";
-    set_pace = "Set speed limit";
-    share_of_time = "Speed limit";
+    set_pace = "Set throttle";
+    share_of_time = "Throttle";
     paused = "Paused";
     moved_since_start = "Completed since startup";
     took = "Duration";
@@ -223,7 +228,7 @@ texts! {
     read_only = "Read-only";
     hung = "Unresponsive";
     leaving = "Draining";
-    drive_holds = "Data and parity";
+    drive_holds = "Used";
     flush_takes = "Sync latency";
     damaged_fragments = "Corrupted shards";
     add_drive = "Add drive";
@@ -239,7 +244,6 @@ texts! {
     gets_about = "Estimated increase";
     keep = "Cancel drain";
     keep_drive(path) = "Cancel drain of {path}";
-    scrub = "Scrub";
     scrub_now = "Start scrub";
     scrubbing = "Verifying all data.";
     scrubbed(when) = "Last full scrub: {when}.";
@@ -261,8 +265,18 @@ texts! {
     repair_started = "The repair has started.";
     last_backup = "Last backup";
     next_backup = "Next backup";
-    no_schedule = "Not scheduled (set backup.schedule)";
-    no_backups = "No backups yet.";
+    no_schedule = "Not scheduled";
+    no_backups = "No backups.";
+    no_schedule_why = "The setting is backup.schedule";
+    in_time(duration) = "In {duration}";
+    backups_vanished = "The target is missing or empty.";
+    backups_vanished_why(time) = "A backup was written to it at {time}. Check that it is mounted.";
+    backups_kept = "Backups kept";
+    backup_number = "Backup";
+    backup_added = "Added to target";
+    backup_activity = "Jobs since startup";
+    backup_damaged = "Incomplete or corrupt";
+    backup_has_no_buckets = "This backup has no buckets.";
     verify = "Verify";
     target_why = "A directory on the server, for example /mnt/backup, or s3://bucket/prefix.";
     passphrase = "Passphrase";
@@ -273,18 +287,22 @@ texts! {
     remote_why = "The endpoint for s3:// targets, for example https://s3.example.com.";
     its_secret = "Secret key";
     restore_from(number) = "Restore from backup {number}";
-    restore_why = "Existing objects are not overwritten. To restore an entire server, use coffer \
-        restore.";
+    restore_why = "Empty for the same name. Existing objects are not overwritten.";
     key_prefix = "Prefix";
     other_name = "Restore as";
 
     // Settings.
-    settings_why = "The configuration that the server was started with. It is read-only here.";
+    settings_why = "The configuration that the server was started with. Open a setting to see how to change it.";
     find_setting = "Search settings";
     value = "Value";
-    to_change = "How to change";
     not_set = "Not set";
     the_default = "Default";
     set_by(source) = "Set by {source}";
     set_instead(source, default) = "Set by {source} (default: {default})";
+    settings_changed = "Changed";
+    settings_storage = "Storage and keys";
+    settings_network = "Network and TLS";
+    settings_identity = "Identity providers";
+    settings_logs = "Logs and traces";
+    settings_packages = "Registries and mail";
 }

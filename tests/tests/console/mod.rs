@@ -25,8 +25,8 @@ const WELCOME_TESTS: usize = 1;
 const FIRST_USER_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
-const OVERVIEW_TESTS: usize = 4;
-const PACKAGE_TESTS: usize = 3;
+const OVERVIEW_TESTS: usize = 5;
+const PACKAGE_TESTS: usize = 4;
 const DECLARATIVE_TESTS: usize = 6;
 const ZIG_TESTS: usize = 4;
 const SITE_TESTS: usize = 6;
@@ -39,7 +39,8 @@ const PAGE_TESTS: usize = 4;
 const BUTTON_TESTS: usize = 1;
 const NAVIGATION_TESTS: usize = 4;
 const TEXT_TESTS: usize = 2;
-const PROXY_TESTS: usize = 3;
+const PROXY_TESTS: usize = 4;
+const DIAGNOSTIC_TESTS: usize = 2;
 
 #[test]
 fn the_link_of_a_first_start_leads_to_the_first_object() {
@@ -153,6 +154,11 @@ fn limits() {
 #[test]
 fn what_happened() {
     plays("happened", HAPPENED_TESTS);
+}
+
+#[test]
+fn diagnostics() {
+    plays("diagnostics", DIAGNOSTIC_TESTS);
 }
 
 #[test]

@@ -11,13 +11,14 @@ use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 
 /// The parts of the stylesheet. The first declares the order of the cascade layers.
-const STYLE_FILES: [&str; 7] = [
+const STYLE_FILES: [&str; 8] = [
     "style/console.css",
     "style/access.css",
     "style/browser.css",
     "style/bucket.css",
     "style/declarative.css",
     "style/packages.css",
+    "style/server.css",
     "style/shares.css",
 ];
 const INDEX_FILE: &str = "static/index.html";

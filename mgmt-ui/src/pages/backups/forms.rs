@@ -1,11 +1,12 @@
 //! The three forms of the page. Each is a few texts that become one request.
 
-use coffer_mgmt_api::{CreateBackup, Hidden, RestoreBucket, SetBackupRemote};
+use coffer_mgmt_api::{CreateBackup, Hidden, ListBackupBuckets, RestoreBucket, SetBackupRemote};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
 use super::Page;
-use crate::api::Question;
+use crate::api::{self, Question};
+use crate::pages::controls::load_once;
 use crate::parts::{self, Field, Input, Sending, Sheet};
 use crate::text;
 
@@ -31,16 +32,11 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
             (text::back_up(), text::back_up(), vec![target, hidden(passphrase)])
         }
         Form::Restore(_, number) => {
-            let bucket = first("bucket", text::bucket(), text::restore_why());
             let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
-            let name = optional("into", text::other_name(), String::new());
+            let name = optional("into", text::other_name(), text::restore_why());
             let passphrase =
                 optional("passphrase", text::passphrase(), text::restore_passphrase_why());
-            (
-                text::restore_from(number),
-                text::restore(),
-                vec![bucket, prefix, name, hidden(passphrase)],
-            )
+            (text::restore_from(number), text::restore(), vec![prefix, name, hidden(passphrase)])
         }
         Form::Remote => {
             fields[1].value.set("us-east-1".to_owned());
@@ -52,7 +48,12 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
         }
     };
     let mut inside = vec![parts::alert(page.sending.failed)];
-    inside.extend(fields.into_iter().zip(inputs).map(|(field, input)| parts::field(field, input)));
+    let mut fields_left = fields.into_iter();
+    if let Form::Restore(target, number) = &form {
+        let request = ListBackupBuckets { target: target.clone(), number: Some(*number) };
+        inside.extend(fields_left.next().map(|field| bucket_choice(request, field)));
+    }
+    inside.extend(fields_left.zip(inputs).map(|(field, input)| parts::field(field, input)));
     let submit = move || {
         if let Some(question) = question(&form, &fields) {
             page.send(question);
@@ -60,6 +61,20 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
     };
     let sheet = Sheet { title, inside: inside.into_any(), does };
     parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+}
+
+/// Lets the user choose among the buckets of a backup, and writes the name into `field`.
+fn bucket_choice(request: ListBackupBuckets, field: Field) -> AnyView {
+    let names = async move { Ok(api::call(&(), &request).await?.buckets) };
+    load_once(names, move |names: Vec<String>| {
+        if names.is_empty() {
+            return parts::nothing(text::backup_has_no_buckets());
+        }
+        let chosen = RwSignal::new(0);
+        let list = parts::choose("bucket", text::bucket(), names.clone(), chosen);
+        Effect::new(move |_| field.value.set(names[chosen.get()].clone()));
+        list
+    })
 }
 
 /// `None` if a field says what is wrong with it.

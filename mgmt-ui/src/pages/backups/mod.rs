@@ -31,6 +31,7 @@ pub(crate) fn page() -> AnyView {
             Some(jobs.find(|job| job.state != JobState::Running).map(|job| job.began))
         });
         if ended.is_some() && before != Some(ended) {
+            listed.value.set(None);
             spawn_local(async move {
                 let answer = api::call(&(), &ListBackups::default()).await;
                 listed.failed.set(answer.as_ref().err().cloned());
@@ -44,55 +45,123 @@ pub(crate) fn page() -> AnyView {
         table(listed, target.as_ref(), page)
     });
     vec![
-        parts::head(text::backups(), text::backups_why(), parts::age(state)),
+        parts::head(
+            text::backups(),
+            text::backups_why(),
+            vec![
+                parts::age(state),
+                parts::anew(move || state.value.get().map(|it| actions(it.target, page))),
+            ]
+            .into_any(),
+        ),
         parts::alert(sending.failed),
-        parts::loaded(state, move |state| summary(state, page)),
-        parts::card("", text::restore(), ().into_any(), list),
-        parts::anew(move || form.get().map(|form| forms::sheet(form, page))),
+        parts::loaded(state, move |state| {
+            listed.value.with(|it| summary(state, it.as_ref(), page))
+        }),
+        parts::within("card", list),
+        parts::anew(move || activity(state.value.get()?.jobs)),
+        parts::anew(move || form.get().map(|form| untrack(|| forms::sheet(form, page)))),
     ]
     .into_any()
 }
 
-fn summary(state: BackupState, page: Page) -> AnyView {
-    let BackupState { target, next, remote, jobs } = state;
-    let mut acts = Vec::new();
-    if page.session.may::<CreateBackup>() {
-        let form = Form::Create(target.clone().unwrap_or_default());
-        acts.push(page.opener(text::back_up(), text::back_up(), form));
+fn actions(target: Option<String>, page: Page) -> Vec<AnyView> {
+    let mut actions = Vec::new();
+    if page.session.may::<SetBackupRemote>() {
+        actions.push(page.action("btn", text::remote(), Form::Remote));
     }
     if page.session.may::<VerifyBackups>() && target.is_some() {
-        let verify = move || page.send(Question::of(&(), &VerifyBackups::default()));
-        acts.push(parts::act(text::verify(), text::verify(), false, verify));
+        actions
+            .push(page.send_action(text::verify(), Question::of(&(), &VerifyBackups::default())));
     }
-    if page.session.may::<SetBackupRemote>() {
-        acts.push(page.opener(text::remote(), text::remote(), Form::Remote));
+    if page.session.may::<CreateBackup>() {
+        actions.push(page.action(
+            "btn main",
+            text::back_up(),
+            Form::Create(target.unwrap_or_default()),
+        ));
     }
-    let facts = parts::facts(vec![
-        (text::target(), target.unwrap_or_else(text::not_set)),
-        (text::next_backup(), next.map_or_else(text::no_schedule, browser::local)),
-        (text::remote(), remote.unwrap_or_else(text::not_set)),
-    ]);
-    let mut inside = vec![parts::within("in", facts)];
-    inside.extend(jobs.into_iter().map(|it| job(it, page)));
-    parts::card("", text::this_store(), acts.into_any(), inside.into_any())
+    actions
 }
 
-fn job(job: BackupJob, page: Page) -> AnyView {
-    let mut how = vec![parts::words(&format::sentence(&job.message))];
-    let mut beside = browser::local(job.began).into_any();
-    let mood = match job.state {
-        JobState::Done => Mood::Good,
-        JobState::Damaged | JobState::Failed => Mood::Bad,
-        JobState::Running => {
-            how.push(parts::meter(job.message, format::share(job.done, job.expected, 1_000), 0));
-            if page.session.may::<CancelBackupJob>() {
-                let cancel = move || page.send(Question::of(&(), &CancelBackupJob {}));
-                beside = parts::act(text::stop(), text::stop(), true, cancel);
-            }
-            Mood::Plain
-        }
+fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView {
+    let BackupState { target, last: written, next, remote, jobs } = state;
+    let now = browser::now();
+    let last = listed.and_then(|listed| listed.backups.iter().find_map(|backup| backup.time));
+    let is_idle = jobs.iter().all(|job| job.state != JobState::Running);
+    let vanished =
+        written.filter(|_| is_idle && listed.is_some_and(|it| it.backups.is_empty())).map(|time| {
+            let why = text::backups_vanished_why(browser::local(time)).into_any();
+            parts::within(
+                "card",
+                parts::note(Mood::Bad, text::backups_vanished(), why, ().into_any()),
+            )
+        });
+    let if_listed = |value: String| {
+        if listed.is_some() && vanished.is_none() { value } else { "–".to_owned() }
     };
-    parts::note(mood, job.title + ".", how.into_any(), beside)
+    let age = last.map_or_else(text::never, |time| format::capitalized(&format::ago(now, time)));
+    let wait = next.map(|time| format::lasting(time.as_millis().saturating_sub(now.as_millis())));
+    let target = parts::within("path", target.unwrap_or_else(text::not_set).into_any());
+    let figures = parts::figures(vec![
+        parts::figure(
+            text::last_backup(),
+            if_listed(age),
+            last.map(browser::local).unwrap_or_default(),
+        ),
+        parts::figure(
+            text::next_backup(),
+            wait.map_or_else(text::no_schedule, text::in_time),
+            next.map_or_else(text::no_schedule_why, browser::local),
+        ),
+        parts::figure(
+            text::backups_kept(),
+            if_listed(listed.map_or(0, |it| it.backups.len()).to_string()),
+            String::new(),
+        ),
+        parts::figure(text::target(), target, remote.unwrap_or_default()),
+    ]);
+    let newest = jobs.into_iter().next().filter(|job| job.state != JobState::Done);
+    (figures, vanished, newest.map(|job| parts::within("card", running_or_failed(job, page))))
+        .into_any()
+}
+
+fn running_or_failed(job: BackupJob, page: Page) -> AnyView {
+    let (title, message) = (job.title + ".", parts::words(&job.message));
+    if job.state != JobState::Running {
+        return parts::note(Mood::Bad, title, message, ().into_any());
+    }
+    let meter = parts::meter(job.message, format::share(job.done, job.expected, 1_000), 0);
+    let stop = page.session.may::<CancelBackupJob>();
+    let stop = stop.then(|| page.send_action(text::stop(), Question::of(&(), &CancelBackupJob {})));
+    parts::note(Mood::Plain, title, (message, meter).into_any(), stop.into_any())
+}
+
+fn activity(jobs: Vec<BackupJob>) -> Option<AnyView> {
+    let rows = jobs.iter().map(|job| {
+        let state = match job.state {
+            JobState::Running => parts::badge(Mood::Plain, text::job_running()),
+            JobState::Done => parts::badge(Mood::Good, text::job_succeeded()),
+            JobState::Damaged => parts::badge(Mood::Bad, text::backup_damaged()),
+            JobState::Failed => parts::badge(Mood::Bad, text::failed()),
+        };
+        let result = parts::folded(job.title.clone(), parts::words(&job.message));
+        parts::row(vec![
+            parts::cell("wrap", parts::data("", result)),
+            parts::cell("", state),
+            parts::datum("dim wide", browser::local(job.began)),
+        ])
+    });
+    let columns =
+        vec![("", text::job_column()), ("", text::state()), ("wide", text::job_started())];
+    (!jobs.is_empty()).then(|| {
+        parts::card(
+            "",
+            text::backup_activity(),
+            ().into_any(),
+            parts::table(columns, rows.collect()),
+        )
+    })
 }
 
 fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
@@ -100,26 +169,28 @@ fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
         return parts::nothing(text::no_backups());
     }
     let row = |Backup { number, time, objects, bytes, written, problem }| {
-        let when: Vec<_> = time.map(browser::local).into_iter().chain(problem).collect();
+        let problem = problem.map(|problem| parts::within("job-error", parts::words(&problem)));
         let figure = |class, text| parts::datum(class, time.map(|_| text).unwrap_or_default());
         let restore = (time.is_some() && page.session.may::<RestoreBucket>()).then(|| {
             let form = Form::Restore(target.cloned(), number);
             page.opener(text::restore(), text::restore_from(number), form)
         });
         parts::row(vec![
-            parts::datum("wrap", format!("{number} · {}", when.join(" · "))),
+            parts::datum("wide", number.to_string()),
+            parts::cell("wrap", (time.map(browser::local), problem).into_any()),
             figure("r wide", format::count(objects)),
             figure("r", format::bytes(bytes)),
             figure("r wide", format::bytes(written)),
-            parts::cell("acts", restore.into_any()),
+            parts::cell("r", restore.into_any()),
         ])
     };
     let columns = vec![
+        ("wide", text::backup_number()),
         ("", text::time()),
         ("r wide", text::objects()),
         ("r", text::size()),
-        ("r wide", text::copied()),
-        ("r", text::bucket()),
+        ("r wide", text::backup_added()),
+        ("unseen", text::restore()),
     ];
     parts::table(columns, listed.backups.into_iter().map(row).collect())
 }

@@ -22,6 +22,9 @@ pub(crate) fn page() -> AnyView {
     somebody.me.set(Some(sample::me()));
     somebody.away.set(true);
     provide_context(somebody);
+    let traffic = sample::metrics();
+    let axis = crate::plot::Axis::ending(traffic.until, TimeRange::Hour.seconds());
+    let sources = overview::Sources::new(RwSignal::new(Some(traffic.clone())), RwSignal::new(None));
     view! {
         {parts::head(text::gallery(), String::new(), ().into_any())}
         <div class="parts">
@@ -32,11 +35,11 @@ pub(crate) fn page() -> AnyView {
             {dialogs()}
             {parts::within("card", parts::within("in", parts::markdown(sample::MARKDOWN)))}
             {parts::diff::view("one\ntwo\nthree\n", "one\n2\nthree\n")}
-            {overview::view(sample::overview(), None, RwSignal::new(None))}
+            {overview::view(sample::overview(), None, sources)}
             {buckets::table(sample::buckets())}
             {sessions::table(sample::sessions(), RwSignal::new(None))}
             {access()}
-            {metrics::charts(sample::metrics(), TimeRange::Hour, metrics::newest())}
+            {metrics::charts(axis, traffic.periods, sources.cursor)}
         </div>
     }
     .into_any()

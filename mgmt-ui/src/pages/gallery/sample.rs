@@ -208,7 +208,12 @@ pub(super) fn metrics() -> Metrics {
             sent: requests << 16,
             p50_micros: Some(400),
             p99_micros: Some(requests / 3),
+            cpu_millis: Some(requests / 2),
+            memory: Some((90 << 20) + (step << 16)),
+            disk_read: Some(requests << 12),
+            disk_written: Some(requests << 15),
+            stored: Some((700 << 30) + (step << 27)),
         }
     });
-    Metrics { until: time(360), operations: Vec::new(), periods: periods.collect() }
+    Metrics { until: time(360), periods: periods.collect(), ..Metrics::default() }
 }

@@ -1,14 +1,37 @@
 //! The figures. One that could not be read says so; it is never shown as zero.
 
-use coffer_mgmt_api::{BucketSize, Drive, Forecast, Stored, Traffic};
+use coffer_mgmt_api::{BucketSize, Drive, Forecast, Metrics, Period, Stored, Traffic};
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 
 use crate::icon;
-use crate::pages::drives;
-use crate::parts;
+use crate::pages::{buckets, metrics};
+use crate::parts::{self, Cursor};
+use crate::plot::Axis;
 use crate::session::Session;
-use crate::{browser, format, text};
+use crate::{address, browser, format, text};
+
+/// The traffic of the last hour, or of the time for which there are figures.
+pub(super) struct Recent {
+    axis: Axis,
+    periods: Vec<Period>,
+}
+
+impl Recent {
+    pub(super) fn of(Metrics { until, periods, .. }: Metrics) -> Self {
+        let from = periods.first().map_or(until, |period| period.began);
+        Self { axis: Axis::between(from, until), periods }
+    }
+}
+
+pub(super) fn throughput(recent: Option<Recent>, cursor: Cursor) -> AnyView {
+    match recent {
+        Some(Recent { axis, periods }) => {
+            metrics::THROUGHPUT.view("c7", axis, periods.into(), cursor)
+        }
+        None => parts::card("c7", text::throughput(), ().into_any(), unknown()),
+    }
+}
 
 /// How full the drive is, and when it will be full.
 pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
@@ -22,19 +45,19 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
         Forecast::NotSoon => text::not_soon(),
         Forecast::Within { days } => format::forecast(days),
     };
-    let (figure, unit) = format::size(available);
+    let (figure, unit) = format::size(usable);
     let (ours, rest) = (format::share(stored, total, 1_000), format::share(others, total, 1_000));
     let inside = view! {
         <div class="in">
             <p class="fig"><span data-server="">{figure}" "{unit}</span>" "
-                <small>{text::free_of(format::bytes(total))}</small></p>
+                <small>{text::usable_free()}</small></p>
             {parts::meter(text::percent_used(used), ours, rest)}
             <p class="legend">
                 {parts::swatch("s1", text::objects_take(format::bytes(stored)))}
-                {parts::swatch("s3", text::others_take(format::bytes(others)))}
-                {parts::swatch("", text::free(format::bytes(available)))}
+                {parts::swatch("other", text::others_take(format::bytes(others)))}
+                {parts::swatch("free", text::free(format::bytes(available)))}
             </p>
-            <p class="sub usable">{drives::usable_space(usable)}</p>
+            <p class="sub usable">{text::raw_capacity(format::bytes(total))}</p>
         </div>
     };
     let beside = view! { <span class="sub">{forecast}</span> };
@@ -42,27 +65,28 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
 }
 
 /// How many requests there are.
-pub(super) fn requests(traffic: Traffic) -> AnyView {
+pub(super) fn requests(traffic: Traffic, recent: Option<&Recent>) -> AnyView {
     let Traffic { seconds, requests, failed, .. } = traffic;
     let inside = view! {
         <div class="in">
             <p class="fig"><span data-server="">{format::rate(requests, seconds)}</span>" "
                 <small>{text::per_second()}</small></p>
-            <p class="sub">{text::in_the_last(format::count(requests), seconds)}</p>
-            <p class="sub">{text::failed_requests(format::count(failed))}</p>
+            {recent.map(|it| metrics::REQUESTS.sparkline(it.axis, &it.periods))}
+            <p class="sub">{text::failed_of(format::count(failed), format::count(requests), seconds)}</p>
         </div>
     };
     parts::card("c3", text::requests(), ().into_any(), inside.into_any())
 }
 
 /// How long answers take.
-pub(super) fn answer_time(traffic: Traffic) -> AnyView {
+pub(super) fn answer_time(traffic: Traffic, recent: Option<&Recent>) -> AnyView {
     let figure = traffic.p99_micros.map(format::brief);
     let why = if figure.is_some() { text::p99_why() } else { text::no_requests() };
     let (figure, unit) = figure.unwrap_or_else(|| ("–".to_owned(), ""));
     let inside = view! {
         <div class="in">
             <p class="fig" data-server="">{figure}" "<small>{unit}</small></p>
+            {recent.map(|it| metrics::LATENCY.sparkline(it.axis, &it.periods))}
             <p class="sub">{why}</p>
         </div>
     };
@@ -76,19 +100,19 @@ pub(super) fn largest(stored: Option<&Stored>) -> AnyView {
         Some([]) => view! {
             <div class="empty">
                 <p>{text::no_buckets()}</p>
-                {parts::lines(text::create_bucket(), parts::aws("mb s3://BUCKET"))}
+                {parts::link_button("btn", text::new_bucket(), address::of_new(buckets::PATH))}
             </div>
         }
         .into_any(),
         Some(buckets) => table(buckets),
     };
-    parts::card("c7", text::largest_buckets(), ().into_any(), inside)
+    parts::card("c5", text::largest_buckets(), ().into_any(), inside)
 }
 
 fn table(buckets: &[BucketSize]) -> AnyView {
     let rows = buckets.iter().map(|BucketSize { name, objects, bytes }| {
         parts::row(vec![
-            parts::name(icon::BUCKET, name.to_string()),
+            parts::named(buckets::path_of(name), icon::BUCKET, name.to_string(), ().into_any()),
             parts::datum("r dim", format::count(*objects)),
             parts::datum("r", format::bytes(*bytes)),
         ])
@@ -118,7 +142,12 @@ pub(super) fn store(
         facts.push((text::region(), place.region));
         facts.push((text::version(), place.version));
     }
-    parts::card("c5", text::this_store(), ().into_any(), parts::within("in", parts::facts(facts)))
+    parts::card(
+        "c12",
+        text::this_store(),
+        ().into_any(),
+        parts::within("in two-columns", parts::facts(facts)),
+    )
 }
 
 fn unknown() -> AnyView {

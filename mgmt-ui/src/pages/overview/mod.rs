@@ -3,33 +3,52 @@
 mod cards;
 mod needs;
 
-use coffer_mgmt_api::{GetOverview, Need, Overview, State};
+use coffer_mgmt_api::{GetOverview, ListMetrics, ListNodes, Metrics, Need, Nodes, Overview, State};
 use leptos::prelude::*;
 
-use crate::live;
-use crate::parts::{self, Mood};
-use crate::{browser, format, text};
+use super::{metrics, storage};
+use crate::parts::{self, Cursor, Mood};
+use crate::session::Session;
+use crate::{address, browser, format, live, text};
+
+/// What the page shows besides the overview itself.
+#[derive(Clone, Copy)]
+pub(crate) struct Sources {
+    traffic: RwSignal<Option<Metrics>>,
+    nodes: RwSignal<Option<Nodes>>,
+    /// The alert whose dialog is open.
+    help: RwSignal<Option<Need>>,
+    pub(crate) cursor: Cursor,
+}
+
+impl Sources {
+    pub(crate) fn new(traffic: RwSignal<Option<Metrics>>, nodes: RwSignal<Option<Nodes>>) -> Self {
+        let go = address::navigator();
+        let cursor = Cursor::new(Callback::new(move |axis| {
+            go(&address::to(metrics::PATH, &[("zoom", &metrics::zoom_parameter(axis))]), false);
+        }));
+        Self { traffic, nodes, help: RwSignal::new(None), cursor }
+    }
+}
 
 /// The page.
 pub(crate) fn page() -> AnyView {
     let live = live::watch::<GetOverview>();
-    let help = RwSignal::new(None::<Need>);
+    let traffic = Session::get().may::<ListMetrics>().then(|| live::watch::<ListMetrics>().value);
+    let nodes = live::follow(|| ((), ListNodes { details: true })).value;
+    let sources @ Sources { help, .. } = Sources::new(traffic.unwrap_or_default(), nodes);
     let is_old = Memo::new(move |_| live.failed.with(Option::is_some));
     let age = move || is_old.get().then(|| parts::age(live));
     view! {
-        {parts::loaded(live, move |overview| view(overview, age(), help))}
+        {parts::loaded(live, move |overview| view(overview, age(), sources))}
         {parts::anew(move || help.get().map(|need| needs::explain(need, help)))}
     }
     .into_any()
 }
 
-/// The page with its figures. They have an `age` if there are no newer ones. A button of a need puts
-/// it into `help`.
-pub(crate) fn view(
-    overview: Overview,
-    age: Option<AnyView>,
-    help: RwSignal<Option<Need>>,
-) -> AnyView {
+/// The page with its figures. They have an `age` if there are no newer ones.
+pub(crate) fn view(overview: Overview, age: Option<AnyView>, sources: Sources) -> AnyView {
+    let recent = sources.traffic.get().map(cards::Recent::of);
     let (sentence, mood, label) = match age {
         Some(_) => (text::state_unknown(), Mood::Warning, text::no_news()),
         None => state(&overview),
@@ -50,9 +69,10 @@ pub(crate) fn view(
         </div>
         <div class="grid">
             {cards::capacity(drive)}
-            {cards::requests(traffic)}
-            {cards::answer_time(traffic)}
-            {needs::card(needs, help)}
+            {cards::requests(traffic, recent.as_ref())}
+            {cards::answer_time(traffic, recent.as_ref())}
+            {needs::card(needs, sources)}
+            {cards::throughput(recent, sources.cursor)}
             {cards::largest(stored.as_ref())}
             {cards::store(stored.as_ref(), backup, scrubbed)}
         </div>
@@ -64,6 +84,9 @@ pub(crate) fn view(
 fn state(overview: &Overview) -> (String, Mood, String) {
     let refused = overview.needs.iter().any(|need| matches!(need, Need::WritesRefused { .. }));
     match overview.state {
+        State::Serving if overview.needs.iter().any(|need| storage::message_of(need).is_some()) => {
+            (text::check_storage(), Mood::Warning, text::server_online())
+        }
         State::Serving => (text::all_is_well(), Mood::Good, text::server_online()),
         State::Degraded if refused => (text::some_writes_fail(), Mood::Warning, text::degraded()),
         State::Degraded if matches!(overview.needs.first(), Some(Need::Drives { .. })) => {

@@ -3,18 +3,24 @@
 use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
-use crate::pages::{audit, backups, drives, keys, nodes, settings};
+use super::Sources;
+use crate::pages::{audit, backups, keys, settings, storage};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
-/// The card with all of them. Its buttons put a need into `help`.
-pub(super) fn card(needs: Vec<Need>, help: RwSignal<Option<Need>>) -> AnyView {
-    let badge = match needs.len() {
+/// The card with all alerts.
+pub(super) fn card(needs: Vec<Need>, sources: Sources) -> AnyView {
+    let messages: Vec<_> = needs.iter().filter_map(storage::message_of).cloned().collect();
+    let link = parts::link_button("btn", text::show_drives(), storage::PATH.to_owned());
+    let mut combined = sources.nodes.with(|nodes| storage::alert(nodes.as_ref(), &messages, link));
+    let notes =
+        needs.into_iter().filter_map(|need| note(need, sources.help).or_else(|| combined.take()));
+    let notes: Vec<_> = notes.collect();
+    let badge = match notes.len() {
         0 => parts::badge(Mood::Good, text::nothing_needs_you()),
         1 => parts::badge(Mood::Warning, text::one_thing_needs_you()),
         more => parts::badge(Mood::Warning, text::things_need_you(more)),
     };
-    let notes = needs.into_iter().map(|need| note(need, help)).collect::<Vec<_>>();
     view! {
         <section class="card c12" aria-label=text::what_needs_you()>
             <header><h2 class="sr">{text::what_needs_you()}</h2>{badge}</header>
@@ -24,7 +30,8 @@ pub(super) fn card(needs: Vec<Need>, help: RwSignal<Option<Need>>) -> AnyView {
     .into_any()
 }
 
-fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
+/// `None` for nodes and drives, which share one alert.
+fn note(need: Need, help: RwSignal<Option<Need>>) -> Option<AnyView> {
     let mood = match need {
         Need::WritesRefused { .. } | Need::Damaged { .. } => Mood::Bad,
         _ => Mood::Warning,
@@ -33,8 +40,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::WritesRefused { why } => {
             (text::writes_refused(), parts::words(why), text::what_to_do())
         }
-        Need::Drives { why } => (text::not_protected(), parts::words(why), text::show_drives()),
-        Need::Nodes { why } => (text::cluster_alert(), parts::words(why), text::show_nodes()),
+        Need::Drives { .. } | Need::Nodes { .. } => return None,
         Need::Damaged { count, .. } => {
             (text::damaged(format::count(*count)), shown(text::damaged_why()), text::what_to_do())
         }
@@ -55,7 +61,11 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::Clock { why } => (text::clock_alert(), parts::words(why), text::what_to_do()),
         Need::OneCopy => (text::one_copy(), shown(text::one_copy_why()), text::back_up()),
         Need::Provider { why } => (text::identity_provider(), parts::words(why), text::settings()),
-        Need::Backup { why } => (text::backup_needs_you(), parts::words(why), text::back_up()),
+        Need::Backup { why } => {
+            // The button takes the place of the command.
+            let cause = why.split_once(": run `coffer backup create").map_or(&**why, |it| it.0);
+            (text::backup_needs_you(), parts::words(cause), text::back_up())
+        }
         Need::KeysUnused { keys } => {
             (text::keys_unused(keys.len()), shown(text::keys_unused_why()), text::show_keys())
         }
@@ -64,8 +74,6 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::KeysUnused { .. } => Some(keys::PATH),
         Need::Provider { .. } => Some(settings::PATH),
         Need::AuditFile { .. } => Some(audit::PATH),
-        Need::Nodes { .. } => Some(nodes::PATH),
-        Need::Drives { .. } => Some(drives::PATH),
         Need::OneCopy | Need::Backup { .. } => Some(backups::PATH),
         _ => None,
     };
@@ -75,7 +83,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         let explain = move || help.set(Some(need.clone()));
         parts::button("btn", way_out, explain)
     };
-    parts::note(mood, what, why, way_out)
+    Some(parts::note(mood, what, why, way_out))
 }
 
 /// The dialog with the way out.

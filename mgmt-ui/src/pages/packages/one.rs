@@ -1,13 +1,13 @@
 //! One package: how it is installed, its versions, README, owners and comments.
 
 use coffer_mgmt_api::{CreateAccessKey, GetPackage, PUBLISH_RELEASE};
-use coffer_package_types::{Capabilities, Package};
+use coffer_package_types::{Capabilities, Package, is_attachment_tag};
 use coffer_types::PackageFormat;
 use leptos::prelude::*;
 
 use super::scope::Scope;
 use super::versions::{self, Form, Page, Subject};
-use super::{comments, declarative, owners, paths, release, repositories, usage};
+use super::{comments, declarative, image, owners, paths, release, repositories, usage};
 use crate::address::Address;
 use crate::live::Live;
 use crate::pages::{keys, not_found};
@@ -91,12 +91,14 @@ impl Context {
         })
     }
 
+    fn stars(self) -> AnyView {
+        self.while_published(|scope, subject| comments::stars(scope, subject.name))
+    }
+
     fn head(self, package: &Package, website: Option<&str>) -> AnyView {
-        let Subject { repository, is_zig, .. } = self.subject.get_value();
-        let mut beside = vec![
-            parts::age(self.package),
-            self.while_published(|scope, subject| comments::stars(scope, subject.name)),
-        ];
+        let Subject { repository, is_zig, is_image, .. } = self.subject.get_value();
+        let mut beside = vec![parts::age(self.package)];
+        beside.extend((!is_image).then(|| self.stars()));
         beside.extend(website.map(|website| {
             parts::link_button(
                 "btn",
@@ -118,8 +120,31 @@ impl Context {
         )
     }
 
+    /// For images: the manifest that the URL names, or else that of the newest tag.
+    fn image(self) -> AnyView {
+        let address = Address::get();
+        let Subject { name, is_image, .. } = self.subject.get_value();
+        let reference = Memo::new(move |_| {
+            let tags = self.package.value.get().filter(|_| is_image)?.versions;
+            let wanted = address.value(image::REFERENCE);
+            // By digest, so that the page follows a tag that is moved.
+            let tag = match &wanted {
+                Some(wanted) => tags.iter().find(|tag| tag.version == *wanted),
+                None => tags
+                    .iter()
+                    .filter(|it| it.kept_until.is_none() && !is_attachment_tag(&it.version))
+                    .max_by_key(|it| it.published),
+            };
+            tag.and_then(|tag| tag.files.first()).map(|file| file.digest.clone()).or(wanted)
+        });
+        parts::anew(move || {
+            reference.get().map(|it| untrack(|| image::view(self.scope, name.clone(), it)))
+        })
+    }
+
     fn main_column(self) -> Vec<AnyView> {
         vec![
+            self.image(),
             self.with_package(Self::details),
             self.with_package(Self::versions_and_readme),
             self.while_published(|scope, subject| comments::card(scope, subject.name)),
@@ -129,7 +154,9 @@ impl Context {
     fn side_column(self) -> Vec<AnyView> {
         let Subject { repository, name, is_image, is_zig } = self.subject.get_value();
         let mut cards = vec![usage::downloads(repository, name.clone())];
-        if !is_image {
+        if is_image {
+            cards.push(parts::within("row", self.stars()));
+        } else {
             cards.push(self.with_package(|context, package| owners::card(context.scope, &package)));
         }
         if is_zig && let Some((namespace, _)) = name.split_once('/') {
@@ -152,7 +179,9 @@ impl Context {
             package.details.into_iter().map(|detail| (detail.label, detail.value)).collect();
         let link =
             parts::link_button("", repository.to_string(), paths::of_repository(&repository, ""));
-        let mut inside = vec![parts::lines(text::install(), package.install)];
+        let is_image = self.subject.with_value(|subject| subject.is_image);
+        let pull = image::pull_command(&package.install).filter(|_| is_image);
+        let mut inside = vec![parts::lines(text::install(), pull.unwrap_or(package.install))];
         inside.extend(
             package
                 .snippet

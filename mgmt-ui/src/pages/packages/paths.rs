@@ -20,7 +20,7 @@ pub(super) fn of_publishing(repository: &RepositoryName, package: &str) -> Strin
 }
 
 /// A package's page.
-pub(super) fn of_package(repository: &RepositoryName, name: &str) -> String {
+pub(crate) fn of_package(repository: &RepositoryName, name: &str) -> String {
     format!("{PATH}/{repository}/{}", encoded(name))
 }
 

@@ -15,7 +15,7 @@ use crate::{format, parts, text};
 #[derive(Clone, Copy)]
 pub(super) struct Scope {
     repository: StoredValue<RepositoryName>,
-    page: Dialogs,
+    pub(super) page: Dialogs,
 }
 
 impl Scope {

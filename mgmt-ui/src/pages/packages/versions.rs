@@ -8,8 +8,8 @@ use coffer_package_types::{PackageFile, PackageVersion};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
-use super::release;
 use super::scope::Scope;
+use super::{image, release};
 use crate::api::Question;
 use crate::pages::keys;
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
@@ -90,7 +90,11 @@ fn row(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
         (None, None) if it.draft => (Mood::Plain, text::release_draft(), String::new()),
         (None, None) => {
             let named = it.files.first().filter(|_| of.is_image);
-            (Mood::Good, text::available(), named.map(short).unwrap_or_default())
+            (
+                Mood::Good,
+                text::available(),
+                named.map(|file| image::short(&file.digest)).unwrap_or_default(),
+            )
         }
     };
     let state = vec![parts::badge(mood, state), parts::data("sub", why.into_any())];
@@ -99,16 +103,15 @@ fn row(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
         parts::data("sub publisher", format::name(&it.by).into_any()),
     ];
     parts::row(vec![
-        parts::datum("wrap", it.version),
+        if of.is_image {
+            parts::cell("wrap", image::link(it.version.clone(), &it.version))
+        } else {
+            parts::datum("wrap", it.version)
+        },
         parts::cell("wrap", parts::within("row", state.into_any())),
         parts::cell("wide", published.into_any()),
         parts::cell("acts", acts),
     ])
-}
-
-/// As much of a digest as tells it from the others.
-fn short(file: &PackageFile) -> String {
-    file.digest.get(.."sha256:".len() + 12).unwrap_or(&file.digest).to_owned()
 }
 
 fn buttons(of: &Subject, it: &PackageVersion, page: Page) -> AnyView {
@@ -170,7 +173,8 @@ pub(super) fn open(form: Form, page: Page, scope: Scope, secret: keys::Secret) -
             parts::sheet(sheet, own.sending.works, send, close)
         }
         Form::Delete(Subject { repository, name, is_image, .. }, version) => {
-            let mut inside = vec![text::package_goes().into_any()];
+            let mut inside =
+                vec![if is_image { text::tag_goes() } else { text::package_goes() }.into_any()];
             inside.extend((!is_image).then(|| release::dependents_warning(scope, &name, &version)));
             let (title, inside) = (text::delete_this(&version), inside.into_any());
             let question = Question::of(&repository, &DeletePackage { name, version });
@@ -194,7 +198,7 @@ fn files(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
         let last = if !of.is_image {
             format::bytes(file.size).into_any()
         } else if restores && now != Some(&digest) {
-            let spoken = text::does_to(text::restore(), short(file));
+            let spoken = text::does_to(text::restore(), image::short(&digest));
             page.sender(text::restore(), spoken, of.restore(&it.version, Some(digest.clone())))
         } else {
             ().into_any()

@@ -39,7 +39,10 @@ fn all(
     rule: Option<usize>,
     specs: &'static [FieldSpec],
 ) -> AnyView {
-    let fields = specs.iter().map(|spec| one(document, json, Location { rule, spec }));
+    let fields = specs.iter().flat_map(|spec| {
+        let heading = spec.heading.map(|heading| view! { <h3>{heading()}</h3> }.into_any());
+        heading.into_iter().chain([one(document, json, Location { rule, spec })])
+    });
     fields.collect::<Vec<_>>().into_any()
 }
 

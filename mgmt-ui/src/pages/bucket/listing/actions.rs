@@ -28,8 +28,7 @@ struct Offer {
     shows_deleted: bool,
 }
 
-pub(super) fn bar(page: BucketPage) -> AnyView {
-    let failed = RwSignal::new(None::<Failed>);
+pub(super) fn bar(page: BucketPage, failed: RwSignal<Option<Failed>>) -> AnyView {
     let offer = Memo::new(move |_| {
         let extent = page.selected.with(|selected| match selected.items.len() {
             _ if selected.everything_under.is_some() => Some(Extent::Everything),
@@ -44,12 +43,10 @@ pub(super) fn bar(page: BucketPage) -> AnyView {
         page.selected.track();
         failed.set(None);
     });
-    let content = move || match offer.get() {
-        None => view! { <span class="sub hint">{text::selection_hint()}</span> }.into_any(),
-        Some(offer) => {
-            page.track_permissions();
-            untrack(|| (summary(page, offer), buttons(page, offer, failed)).into_any())
-        }
+    let content = move || {
+        let offer = offer.get()?;
+        page.track_permissions();
+        Some(untrack(|| (summary(page, offer), buttons(page, offer, failed)).into_any()))
     };
     view! {
         <div class="selection" role="group" aria-label=text::selection()>
@@ -124,7 +121,7 @@ fn buttons(page: BucketPage, offer: Offer, failed: RwSignal<Option<Failed>>) -> 
 }
 
 /// Downloads one object as it is, and anything else as a zip file.
-async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
+pub(super) async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
     // A browser resolves the keys `.` and `..` in a URL, so only a zip file can deliver them. A
     // deleted object has no content, which the zip request reports and a plain link would not.
     let direct = target.single().filter(|item| {

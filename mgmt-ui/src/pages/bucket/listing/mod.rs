@@ -4,6 +4,7 @@ mod actions;
 mod allowed;
 mod focus;
 mod footer;
+mod menu;
 mod row;
 mod table;
 mod toolbar;
@@ -74,7 +75,14 @@ pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyVi
         place.with(|it| (it.prefix.clone(), it.filters.clone(), it.deleted, it.as_of))
     });
     Effect::watch(move || scope.get(), move |_, _, _| page.selected.set(Selected::default()), true);
-    let context = Context { page, last_opened, trail: Trail::new(), focus: FocusTarget::new() };
+    let context = Context {
+        page,
+        last_opened,
+        trail: Trail::new(),
+        focus: FocusTarget::new(),
+        menu_row: RwSignal::new(None),
+    };
+    let failed = RwSignal::new(None);
     let needs_search = Memo::new(move |_| place.with(query::needs_search));
     let content = move || {
         let needs_search = needs_search.get();
@@ -83,7 +91,8 @@ pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyVi
     view! {
         <section class="card listing" aria-label=text::objects()
             on:click=move |event| context.focus.remember(&event)>
-            {toolbar::view(page)}{actions::bar(page)}{parts::anew(content)}
+            {toolbar::view(page)}{actions::bar(page, failed)}{parts::anew(content)}
+            {menu::view(page, context.menu_row, failed)}
         </section>
     }
     .into_any()
@@ -96,6 +105,8 @@ struct Context {
     last_opened: Memo<Option<String>>,
     trail: Trail,
     focus: FocusTarget,
+    /// The row whose menu was opened last.
+    menu_row: RwSignal<Option<Row>>,
 }
 
 fn listed(context: Context) -> AnyView {

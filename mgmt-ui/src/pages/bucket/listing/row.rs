@@ -4,8 +4,9 @@ use coffer_mgmt_api::Entry;
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 
-use super::Context;
+use super::{Context, menu};
 use crate::icon::{self, icon};
+use crate::kind::{self, Kind, Syntax};
 use crate::pages::bucket::query::{Column, Layout};
 use crate::pages::bucket::target::{Item, Target};
 use crate::pages::bucket::{Action, BucketPage, Place, permissions};
@@ -22,7 +23,7 @@ pub(super) struct Row {
     pub(super) item: Item,
     pub(super) size: u64,
     modified: Option<Timestamp>,
-    is_deleted: bool,
+    pub(super) is_deleted: bool,
 }
 
 impl Row {
@@ -79,6 +80,7 @@ pub(super) fn view(context: Context, layout: &Layout, row: Row) -> AnyView {
                 {deleted}
             </div></td>
             {cells(layout, &row)}
+            <td class="more">{menu::button(context.menu_row, row.clone())}</td>
         </tr>
     }
     .into_any()
@@ -113,6 +115,21 @@ fn checkbox(page: BucketPage, item: StoredValue<Item>, name: &str) -> AnyView {
         .into_any()
 }
 
+/// Listings have no content types, so the extension decides.
+fn outline(item: &Item) -> &'static str {
+    match kind::of("", &item.key) {
+        _ if item.is_folder => icon::FOLDER,
+        Kind::Image => icon::IMAGE,
+        Kind::Audio => icon::AUDIO,
+        Kind::Video => icon::VIDEO,
+        Kind::Archive => icon::ARCHIVE,
+        Kind::Text(Syntax::Delimited) => icon::TABLE,
+        Kind::Text(Syntax::Json) => icon::CODE,
+        Kind::Pdf | Kind::Text(_) => icon::DOCUMENT,
+        Kind::Other => icon::FILE,
+    }
+}
+
 /// The row's icon or thumbnail.
 fn symbol(place: &Place, layout: &Layout, row: &Row) -> AnyView {
     let has_thumbnail = layout.shows(Column::Thumbnail)
@@ -120,7 +137,7 @@ fn symbol(place: &Place, layout: &Layout, row: &Row) -> AnyView {
         && row.size <= THUMBNAIL_BYTES_MAX
         && IMAGE_EXTENSIONS.contains(&row.extension().as_str());
     if !has_thumbnail {
-        return icon(if row.item.is_folder { icon::FOLDER } else { icon::FILE });
+        return icon(outline(&row.item));
     }
     let version = row.item.version.as_deref().map(|id| ("versionId", id));
     let url = s3::url(&place.bucket, &row.item.key, version.as_slice());

@@ -36,7 +36,8 @@ fn table(context: Context, listing: Memo<Listing>, layout: Layout) -> AnyView {
     let rows = move || listing.with(|listing| listing.rows.clone());
     view! {
         <table class="table objects">
-            <thead><tr><th class="tight">{select_page(page, listing)}</th>{headers}</tr></thead>
+            <thead><tr><th class="tight">{select_page(page, listing)}</th>{headers}
+                <th class="more unseen">{text::rule_actions()}</th></tr></thead>
             <tbody>
                 <For each=rows key=Row::clone children=move |it| row::view(context, &layout, it) />
             </tbody>

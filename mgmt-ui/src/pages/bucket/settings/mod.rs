@@ -23,27 +23,60 @@ use leptos::prelude::*;
 
 use super::BucketPage;
 use crate::live::{self, Live};
-use crate::parts;
+use crate::parts::{self, Group};
+use crate::text;
 
 /// The cards of a tab, in the order in which they are shown.
 type Cards = &'static [fn(Settings) -> AnyView];
 
-const SETTINGS_CARDS: Cards = &[
-    versioning::card,
-    |settings| lock::CARD.view(settings),
-    |settings| encryption::CARD.view(settings),
-    public_access::card,
-    |settings| block::CARD.view(settings),
-    policy::card,
-    |settings| acl::OWNERSHIP_CARD.view(settings),
-    |settings| acl::ACL_CARD.view(settings),
-    users::card,
-    |settings| cors::CARD.view(settings),
-    |settings| website::CARD.view(settings),
-    |settings| tags::CARD.view(settings),
-    oversight::quota_card,
-    oversight::audit_card,
-    delete::card,
+/// An entry of the Settings tab's index.
+struct Topic {
+    title: fn() -> String,
+    summary: fn() -> String,
+    cards: Cards,
+}
+
+const TOPICS: [Topic; 5] = [
+    Topic {
+        title: text::topic_protection,
+        summary: text::topic_protection_has,
+        cards: &[
+            versioning::card,
+            |settings| lock::CARD.view(settings),
+            |settings| encryption::CARD.view(settings),
+        ],
+    },
+    Topic {
+        title: text::topic_permissions,
+        summary: text::topic_permissions_has,
+        cards: &[
+            public_access::card,
+            |settings| block::CARD.view(settings),
+            policy::card,
+            |settings| acl::OWNERSHIP_CARD.view(settings),
+            |settings| acl::ACL_CARD.view(settings),
+            users::card,
+        ],
+    },
+    Topic {
+        title: text::topic_web,
+        summary: text::topic_web_has,
+        cards: &[|settings| cors::CARD.view(settings), |settings| website::CARD.view(settings)],
+    },
+    Topic {
+        title: text::topic_management,
+        summary: text::topic_management_has,
+        cards: &[
+            |settings| tags::CARD.view(settings),
+            oversight::quota_card,
+            oversight::audit_card,
+        ],
+    },
+    Topic {
+        title: text::topic_danger,
+        summary: text::bucket_empty_or_delete,
+        cards: &[delete::card],
+    },
 ];
 const LIFECYCLE_CARDS: Cards =
     &[|settings| lifecycle::CARD.view(settings), lifecycle::progress::card];
@@ -63,15 +96,22 @@ struct Settings {
 
 /// The Settings tab.
 pub(super) fn settings_tab(page: BucketPage) -> AnyView {
-    view(page, "bucket-settings", SETTINGS_CARDS)
+    view(page, "bucket-settings", |settings| {
+        let groups = TOPICS.iter().map(|topic| Group {
+            title: (topic.title)(),
+            summary: (topic.summary)(),
+            content: draw(topic.cards, settings),
+        });
+        parts::indexed(groups.collect())
+    })
 }
 
 /// The Lifecycle tab.
 pub(super) fn lifecycle_tab(page: BucketPage) -> AnyView {
-    view(page, "bucket-settings lifecycle", LIFECYCLE_CARDS)
+    view(page, "bucket-settings lifecycle", |settings| draw(LIFECYCLE_CARDS, settings))
 }
 
-fn view(page: BucketPage, class: &'static str, cards: Cards) -> AnyView {
+fn view(page: BucketPage, class: &'static str, content: fn(Settings) -> AnyView) -> AnyView {
     let (bucket, name) = (page.bucket, page.place.with_untracked(|place| place.bucket.clone()));
     let settings = Settings {
         page,
@@ -82,10 +122,11 @@ fn view(page: BucketPage, class: &'static str, cards: Cards) -> AnyView {
         policy_saved: Trigger::new(),
     };
     // The cards outlive a refresh of the bucket, so open dialogs and edits stay.
-    parts::kept(bucket, move || {
-        let cards = cards.iter().map(|card| card(settings)).collect::<Vec<_>>();
-        parts::within(class, cards.into_any())
-    })
+    parts::kept(bucket, move || parts::within(class, content(settings)))
+}
+
+fn draw(cards: Cards, settings: Settings) -> AnyView {
+    cards.iter().map(|card| card(settings)).collect::<Vec<_>>().into_any()
 }
 
 fn section(title: String, inside: impl IntoAny) -> AnyView {

@@ -23,8 +23,10 @@ pub(in super::super) fn card(settings: Settings) -> AnyView {
 }
 
 fn status(status: LifecycleStatus) -> AnyView {
-    let counts =
-        text::lifecycle_due_and_done(format::count(status.due), format::count(status.done));
+    let counts = text::lifecycle_counts(
+        format::count(status.due.saturating_sub(status.done)),
+        format::count(status.done),
+    );
     let scanning = status.scanning.then(|| parts::badge(Mood::Plain, text::lifecycle_checking()));
     let mut facts = vec![
         (text::lifecycle_bytes(), format::bytes(status.bytes)),
