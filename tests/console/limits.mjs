@@ -16,7 +16,7 @@ walk("a quota and a rate limit are set, take effect and are removed", async (ope
   const subject = `user:${ANNA.name}`;
   await submit("Set quota", { Bucket: "photos", Quota: "2 GiB" });
   await page.getByRole("row", { name: /photos.*GiB/ }).waitFor();
-  await submit("Set rate limit", { Caller: subject, "Bytes per second": "5 MB" });
+  await submit("Set rate limit", { Principal: subject, "Bytes per second": "5 MB" });
   const unlimited = page.getByRole("row", { name: /user:.*Unlimited/ });
   await unlimited.waitFor();
   await submit(`Edit the limit of ${subject}`, { "Requests per second": "1" });

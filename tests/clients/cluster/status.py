@@ -125,7 +125,7 @@ class Status(unittest.TestCase):
         with self.subTest("a paused drain says so"):
             node.coffer("drive", "pace", "0")
             node.coffer("node", "drain", added.address, "--no-wait")
-            wait("it says so", lambda: "drive pace 33" in self.warnings(node), 5)
+            wait("it says so", lambda: "drive throttle 33" in self.warnings(node), 5)
         node.coffer("drive", "pace", "33")
         self.assertEqual(added.exit_code(), 0)
 
