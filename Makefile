@@ -263,8 +263,8 @@ test-console: tools build-tests
 	@$(call nextest,$(BLACKBOX) console::) $(SUMMARY)
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
-# Replaces the pictures in the README by those of today's console.
-PICTURES := overview-healthy-light welcome-key-light happened-readers-dark
+# Replaces the manual's pictures. The README's is taken from a store after an hour of traffic.
+PICTURES := welcome-key-light happened-readers-dark
 pictures: test-console
 	mkdir -p docs/pictures
 	cp $(PICTURES:%=$(TARGET)/screenshots/%.png) docs/pictures/
