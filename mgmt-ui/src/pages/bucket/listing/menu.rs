@@ -4,25 +4,12 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::actions::download;
-use super::row::Row;
+use super::row::{MENU_ID, Row};
 use crate::api::Failed;
-use crate::icon::{self, icon};
 use crate::pages::bucket::permissions::{DELETE, READ, SHARE, WRITE};
 use crate::pages::bucket::target::Target;
 use crate::pages::bucket::{Action, BucketPage};
-use crate::{browser, parts, text};
-
-const ID: &str = "row-menu";
-
-pub(super) fn button(opened: RwSignal<Option<Row>>, row: Row) -> AnyView {
-    view! {
-        <button class="icon" type="button" popovertarget=ID aria-haspopup="menu"
-            aria-label=text::row_menu() on:click=move |_| opened.set(Some(row.clone()))>
-            {icon(icon::MORE)}
-        </button>
-    }
-    .into_any()
-}
+use crate::{browser, icon, parts, text};
 
 pub(super) fn view(
     page: BucketPage,
@@ -30,14 +17,14 @@ pub(super) fn view(
     failed: RwSignal<Option<Failed>>,
 ) -> AnyView {
     let items = parts::anew(move || opened.get().map(|row| untrack(|| items(page, row, failed))));
-    parts::menu(ID, ().into_any(), items)
+    parts::menu(MENU_ID, ().into_any(), items)
 }
 
 /// What the user may do with this row.
 fn items(page: BucketPage, row: Row, failed: RwSignal<Option<Failed>>) -> Vec<AnyView> {
     let place = page.place.get();
     let target = StoredValue::new(Target::one(&place.prefix, row.item));
-    let close = || browser::find(&format!("#{ID}")).map(|menu| menu.hide_popover());
+    let close = || browser::find(&format!("#{MENU_ID}")).map(|menu| menu.hide_popover());
     let item = |action, outline, label, needs: &[&str]| {
         let open = move || {
             close();

@@ -4,7 +4,7 @@ use coffer_mgmt_api::Entry;
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 
-use super::{Context, menu};
+use super::Context;
 use crate::icon::{self, icon};
 use crate::kind::{self, Kind, Syntax};
 use crate::pages::bucket::query::{Column, Layout};
@@ -12,6 +12,9 @@ use crate::pages::bucket::target::{Item, Target};
 use crate::pages::bucket::{Action, BucketPage, Place, permissions};
 use crate::parts::{self, Mood};
 use crate::{browser, format, s3, text};
+
+/// The menu that all rows share.
+pub(super) const MENU_ID: &str = "row-menu";
 
 /// A thumbnail is the image itself, scaled by the browser, so only small images get one.
 const THUMBNAIL_BYTES_MAX: u64 = 1 << 20;
@@ -80,7 +83,7 @@ pub(super) fn view(context: Context, layout: &Layout, row: Row) -> AnyView {
                 {deleted}
             </div></td>
             {cells(layout, &row)}
-            <td class="more">{menu::button(context.menu_row, row.clone())}</td>
+            <td class="more">{menu_button(context.menu_row, row.clone())}</td>
         </tr>
     }
     .into_any()
@@ -177,4 +180,14 @@ fn cells(layout: &Layout, row: &Row) -> Vec<AnyView> {
 
 fn cell(class: &'static str, rounded: Option<String>, exact: Option<String>) -> AnyView {
     view! { <td class=class title=exact>{rounded}</td> }.into_any()
+}
+
+fn menu_button(opened: RwSignal<Option<Row>>, row: Row) -> AnyView {
+    view! {
+        <button class="icon" type="button" popovertarget=MENU_ID aria-haspopup="menu"
+            aria-label=text::row_menu() on:click=move |_| opened.set(Some(row.clone()))>
+            {icon(icon::MORE)}
+        </button>
+    }
+    .into_any()
 }

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::counters::Total;
+use super::total::Total;
 
 /// How many buckets are counted in one period.
 const COUNTED_MAX: usize = 1_000;

@@ -14,9 +14,10 @@ use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::buckets::BucketTotals;
-use super::counters::{Total, Totals};
+use super::counters::Totals;
 use super::latency::Latency;
 use super::resources::Resources;
+use super::total::Total;
 
 /// How often [`History::add`] has to be called.
 pub(crate) const SAMPLE_EVERY: Duration = Duration::from_secs(TimeRange::Hour.step() as u64);

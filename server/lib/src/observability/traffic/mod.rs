@@ -14,8 +14,10 @@ mod latency;
 mod resources;
 #[cfg(test)]
 mod tests;
+mod total;
 
-pub(crate) use counters::{Counters, FinishedRequest, Totals};
+pub(crate) use counters::{Counters, Totals};
 pub(crate) use history::{History, SAMPLE_EVERY, Sample, UsageSample};
 pub(crate) use journal::Journal;
 pub(crate) use resources::Resources;
+pub(crate) use total::FinishedRequest;
