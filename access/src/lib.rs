@@ -56,6 +56,10 @@ pub use iam::{
     RedirectProvider, RefusedPassword, Registered, RegistrationError, Returned, RoleEdit, Rotation,
     SessionInfo, SignInError, SignedIn, TokenInfo, UserChange, UserInfo, VersionEdit, Visit,
 };
+pub use iam::{
+    Import, ImportOutcome, ImportedGroup, ImportedKey, ImportedPolicy, ImportedUser, RejectedEntry,
+    parse_given_key_id,
+};
 pub use lookup::Lookup;
 pub use model::account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use model::backup_state::{LastBackup, Remote};

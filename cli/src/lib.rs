@@ -34,9 +34,9 @@ use coffer_server::host::{open_files, shell};
 use self::output::print;
 use self::remote::{
     ApiArgs, AuditCommand, BackupCommand, BucketCommand, CommandGroup, DriveCommand, GroupCommand,
-    JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand, OtherServerArgs,
-    PolicyCommand, RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs, ShareCommand, StatusArgs,
-    StoreKeyCommand, TokenCommand, UserCommand,
+    ImportCommand, JobCommand, KeyCommand, KmsCommand, LimitCommand, ObjectCommand,
+    OtherServerArgs, PolicyCommand, RestoreArgs, RoleCommand, RootKeyCommand, ScrubArgs,
+    ShareCommand, StatusArgs, StoreKeyCommand, TokenCommand, UserCommand,
 };
 
 #[derive(Parser)]
@@ -84,6 +84,8 @@ enum Command {
     StoreKey(Box<CommandGroup<StoreKeyCommand>>),
     /// Limit requests and bandwidth, and see quotas and who is throttled
     Limit(Box<CommandGroup<LimitCommand>>),
+    /// Move in from another server
+    Import(Box<CommandGroup<ImportCommand>>),
     /// Create, list and verify backups
     #[command(subcommand)]
     Backup(Box<BackupCommand>),
@@ -375,6 +377,7 @@ fn dispatch(
         Command::RootKey(group) => group.run(),
         Command::StoreKey(group) => group.run(),
         Command::Limit(group) => group.run(),
+        Command::Import(group) => group.run(),
         Command::Kms(group) => group.run(),
         Command::Backup(args) => remote::backup(*args),
         Command::Restore(args) => args.run(log),

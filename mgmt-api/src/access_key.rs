@@ -116,6 +116,13 @@ pub struct CreateAccessKey {
     /// Keys that are deleted in the same commit: either the old ones work, or the new one.
     #[serde(default)]
     pub replaces: Vec<AccessKeyId>,
+    /// An ID to use instead of a generated one, together with `secretKey`. It requires
+    /// `iam:CreateAccessKey` on `*` in the root account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_key: Option<AccessKeyId>,
+    /// The secret for `accessKey`. The response's `secretKey` is then empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_key: Option<Hidden>,
 }
 
 /// A new access key. Its secret is never shown again.

@@ -14,8 +14,8 @@ use serde::de::DeserializeOwned;
 
 use crate::{
     ApplyEventBatch, BATCH_BODY_MAX, BODY_MAX, CheckConnection, CheckSchema, CreateRepository,
-    DOCUMENT_BODY_MAX, LoadSchema, Me, MergeSchemaTemplate, PROBE_SIZES, PreviewLifecycle,
-    RULES_BODY_MAX, SetBucketTags, SetCors, SetLifecycle, SetWebsite,
+    DOCUMENT_BODY_MAX, ImportMinioIam, LoadSchema, Me, MergeSchemaTemplate, PROBE_SIZES,
+    PreviewLifecycle, RULES_BODY_MAX, SetBucketTags, SetCors, SetLifecycle, SetWebsite,
 };
 
 /// What all paths of the API begin with.
@@ -106,6 +106,7 @@ impl Line {
             LoadSchema::LINE,
             CheckSchema::LINE,
             MergeSchemaTemplate::LINE,
+            ImportMinioIam::LINE,
         ];
         if with_rules.contains(self) {
             RULES_BODY_MAX

@@ -1,11 +1,13 @@
 //! Users of an account, and their groups.
 
 mod export;
+mod minio;
 
 use coffer_types::{GroupName, PolicyName, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
 
 pub use self::export::*;
+pub use self::minio::*;
 use crate::hidden::Hidden;
 use crate::{BucketGrant, NewAccessKey};
 

@@ -74,7 +74,7 @@ fn object_text(body: &[u8]) -> Result<String, Failure> {
 }
 
 /// An upper bound on the values nested in a JSON text: each follows a bracket or a comma.
-fn count_values(json: &str) -> usize {
+pub(crate) fn count_values(json: &str) -> usize {
     let (mut count, mut in_string, mut bytes) = (0, false, json.bytes());
     while let Some(byte) = bytes.next() {
         match byte {

@@ -22,6 +22,7 @@ mod body;
 mod cluster;
 mod failure;
 mod handlers;
+mod minio;
 mod model;
 mod moment;
 mod mounts;

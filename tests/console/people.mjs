@@ -1,6 +1,7 @@
 // Users and groups: who gets in, and what they may do. Two administrators at once lose nothing.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 
 import {
   ANNA, becomes, call, expect, go, heading, look, openAs, paste, secretField, session, until, walk,
@@ -76,12 +77,38 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   const file = await (await download).path();
   const before = await call(page, "GET", "/api/v1/iam-export");
   await call(page, "DELETE", "/api/v1/users/editor");
-  await page.getByRole("button", { name: "Import" }).click();
+  await page.getByRole("button", { name: "Import", exact: true }).click();
   await dialog.getByLabel("Export file").setInputFiles(file);
   await dialog.getByText("users: 1, groups: 0, policies: 1").waitFor();
   await dialog.getByRole("button", { name: "Import" }).click();
   await dialog.waitFor({ state: "detached" });
   assert.deepEqual(await call(page, "GET", "/api/v1/iam-export"), before);
+});
+
+const MINIO_EXPORT = `
+import json, sys, zipfile
+account = {"parent": "boss", "secretKey": "a-secret-from-minio", "status": "on"}
+with zipfile.ZipFile(sys.stdout.buffer, "w") as archive:
+    archive.writestr("svcaccts.json", json.dumps({"moved": account}))
+    for name in "policies users groups user_mappings group_mappings".split():
+        archive.writestr(name + ".json", "{}")`;
+
+walk("an export of MinIO is previewed and imported", async (open) => {
+  const page = await at(open, "/users");
+  const dialog = page.getByRole("dialog");
+  const buffer = execFileSync("python3", ["-c", MINIO_EXPORT]);
+  const file = { name: "iam.zip", mimeType: "application/zip", buffer };
+  await page.getByRole("button", { name: "Import from MinIO" }).click();
+  await dialog.getByLabel("Export file").setInputFiles(file);
+  await dialog.getByText("user/boss: owns service accounts").waitFor();
+  await dialog.getByLabel("MinIO root user").fill("boss");
+  await page.keyboard.press("Tab");
+  await dialog.getByText("users: 1, groups: 0, policies: 1, access keys: 1").waitFor();
+  await look(page, "minio-import");
+  await dialog.getByRole("button", { name: "Import" }).click();
+  await page.getByRole("row", { name: /minio-root/ }).waitFor();
+  await call(page, "DELETE", "/api/v1/users/minio-root");
+  await call(page, "DELETE", "/api/v1/policies/minio-root");
 });
 
 walk("a user gets policies from a group, is changed by two, locked and deleted", async (open) => {

@@ -28,12 +28,22 @@ fn quotas_and_rate_limits() {
 
 #[test]
 fn through_any_node() {
-    iam_script("three_nodes.py").passes(4, LIMIT);
+    iam_script("three_nodes.py").passes(5, LIMIT);
 }
 
 #[test]
 fn two_factor_authentication() {
     iam_script("totp.py").arg("OneNode").passes(6, LIMIT);
+}
+
+#[test]
+fn users_and_keys_move_in_from_minio() {
+    iam_script("minio_import.py").passes(10, LIMIT);
+}
+
+#[test]
+fn a_key_is_created_with_a_given_id_and_secret() {
+    iam_script("given_keys.py").passes(3, LIMIT);
 }
 
 #[test]

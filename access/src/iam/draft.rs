@@ -264,6 +264,9 @@ impl Inner {
             entry.target = format!("key/{id}");
         } else if let Target::Token(id) = target {
             entry.target = format!("token/{id}");
+        } else if let Target::Import(summary) = target {
+            "import".clone_into(&mut entry.target);
+            entry.after.clone_from(summary);
         }
         let store = self.store.asked_by(asker);
         let store = if is_urgent { store.urgent() } else { store };

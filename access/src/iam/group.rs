@@ -72,7 +72,21 @@ impl Inner {
         labels: Option<Labels>,
     ) -> Result<Arc<Group>, PeopleError> {
         let mut draft = self.draft();
-        let GroupOf { account, name } = create.input().clone();
+        let group = self.add_group(&create, &mut draft, create.input(), policies)?;
+        self.label_new(&create, &mut draft, Entity::Group(group.name.clone()), labels)?;
+        self.commit(&create, draft, Target::Group(&group.name)).await?;
+        Ok(group)
+    }
+
+    /// Adds a new group to a draft. The caller has authorized that, but not its policies.
+    pub(super) fn add_group<A: Action, T>(
+        &self,
+        request: &Authorized<A, T>,
+        draft: &mut Draft,
+        group: &GroupOf,
+        policies: Vec<PolicyName>,
+    ) -> Result<Arc<Group>, PeopleError> {
+        let GroupOf { account, name } = group.clone();
         check_name(name.as_str())?;
         let same = |(owner, other): &(AccountId, GroupName)| {
             *owner == account && other.as_str().eq_ignore_ascii_case(name.as_str())
@@ -85,11 +99,8 @@ impl Inner {
             return Err(PeopleError::TooMany("groups", GROUPS_MAX));
         }
         check_policies(&draft.directory, account, &policies)?;
-        self.may_give(&create, create.input(), &[], &policies)?;
-        let group = draft.put_group(Group { account, name, changed: self.now(), policies });
-        self.label_new(&create, &mut draft, Entity::Group(group.name.clone()), labels)?;
-        self.commit(&create, draft, Target::Group(&group.name)).await?;
-        Ok(group)
+        self.may_give(request, group, &[], &policies)?;
+        Ok(draft.put_group(Group { account, name, changed: self.now(), policies }))
     }
 
     async fn change_group(

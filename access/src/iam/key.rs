@@ -145,7 +145,16 @@ impl Iam {
         &self,
         create: Authorized<action::CreateAccessKey, NewKey>,
     ) -> BoxFuture<'_, Result<Credentials, PeopleError>> {
-        self.0.in_order(move |people| people.store_new_key(create))
+        self.0.in_order(move |people| people.store_new_key(create, None))
+    }
+
+    /// Creates an access key with the caller's choice of ID and secret.
+    pub fn create_given_access_key(
+        &self,
+        create: Authorized<action::CreateAccessKey, NewKey>,
+        given: Credentials,
+    ) -> BoxFuture<'_, Result<Credentials, PeopleError>> {
+        self.0.in_order(move |people| people.store_new_key(create, Some(given)))
     }
 
     /// Changes an access key. `seen` is the time of the last change that the caller knows.
@@ -192,6 +201,7 @@ impl Inner {
     async fn store_new_key(
         self: Arc<Self>,
         create: Authorized<action::CreateAccessKey, NewKey>,
+        given: Option<Credentials>,
     ) -> Result<Credentials, PeopleError> {
         let mut draft = self.draft();
         let NewKey { account, user, terms, replaces } = create.input().clone();
@@ -202,6 +212,10 @@ impl Inner {
             Some(name) => Some(user::find(&draft.directory, &UserOf { account, name })?.id.clone()),
         };
         check_within(create.principal(), user.as_ref(), &terms)?;
+        if let Some(given) = &given {
+            self.check_may_choose_ids(&create)?;
+            self.check_given_key(&draft.directory, given, user.as_ref())?;
+        }
         for id in &replaces {
             let old = key_of(&draft.directory, account, *id);
             self.also(&create, action::DeleteAccessKey, &old)?;
@@ -210,7 +224,8 @@ impl Inner {
             check_limits_kept(&key.terms, &terms)?;
             draft.remove_key(&key);
         }
-        let key = self.add_key(&mut draft, account, user, terms)?;
+        let credentials = given.unwrap_or_else(|| Credentials::generate(&*self.world.rand));
+        let key = self.add_key_with(&mut draft, account, user, terms, credentials)?;
         self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
         Ok(Credentials { access_key: key.id.to_string(), secret: key.secret.clone() })
     }
@@ -223,12 +238,22 @@ impl Inner {
         user: Option<UserId>,
         terms: KeyTerms,
     ) -> Result<Arc<AccessKey>, PeopleError> {
+        self.add_key_with(draft, account, user, terms, Credentials::generate(&*self.world.rand))
+    }
+
+    fn add_key_with(
+        &self,
+        draft: &mut Draft,
+        account: AccountId,
+        user: Option<UserId>,
+        terms: KeyTerms,
+        credentials: Credentials,
+    ) -> Result<Arc<AccessKey>, PeopleError> {
         let same = |key: &&Arc<AccessKey>| key.account.id == account && key.user == user;
         if draft.directory.keys.values().filter(same).count() >= KEYS_MAX {
             return Err(PeopleError::TooMany("access keys per owner", KEYS_MAX));
         }
-        let credentials = Credentials::generate(&*self.world.rand);
-        let id = AccessKeyId::parse(&credentials.access_key).expect("it was generated as one");
+        let id = AccessKeyId::parse(&credentials.access_key).expect("generated or validated");
         let account = self.access.account(account);
         let account = account.expect("the proof names it, and accounts are never removed");
         let now = self.now();
@@ -344,14 +369,18 @@ pub(super) fn find<'a>(
     }
 }
 
-fn check_about(terms: &KeyTerms) -> Result<(), PeopleError> {
+pub(super) fn check_about(terms: &KeyTerms) -> Result<(), PeopleError> {
     let fits = terms.about.chars().count() <= ABOUT_MAX;
     if fits { Ok(()) } else { Err(PeopleError::TooMany("characters in a description", ABOUT_MAX)) }
 }
 
 /// Refuses a new end in another unit: a program that counts in seconds would get a key that never
 /// works, and one that counts in microseconds a key that never ends.
-fn check_end(terms: &KeyTerms, old: Option<&KeyTerms>, now: Timestamp) -> Result<(), PeopleError> {
+pub(super) fn check_end(
+    terms: &KeyTerms,
+    old: Option<&KeyTerms>,
+    now: Timestamp,
+) -> Result<(), PeopleError> {
     let is_old = old.is_some_and(|old| old.ends == terms.ends);
     let is_wrong = terms.ends.is_some_and(|ends| ends <= now || ends.as_millis() >= END_MAX);
     if is_wrong && !is_old { Err(PeopleError::End) } else { Ok(()) }

@@ -19,8 +19,10 @@ mod export;
 mod export_labels;
 mod external;
 mod generated_name;
+mod given_key;
 mod group;
 mod hashing;
+mod import;
 mod key;
 mod key_permissions;
 mod last_use;
@@ -66,6 +68,10 @@ pub(crate) use self::cookie::Cookie;
 pub use self::entity::{EntityEdit, EntityError, EntityInfo, NewEntity, PolicyState, VersionEdit};
 pub use self::error::{Missing, PeopleError, RefusedPassword, RegistrationError, SignInError};
 pub use self::export::Export;
+pub use self::given_key::parse_given_key_id;
+pub use self::import::{
+    Import, ImportOutcome, ImportedGroup, ImportedKey, ImportedPolicy, ImportedUser, RejectedEntry,
+};
 pub use self::key::KeyInfo;
 pub use self::key_permissions::KeyPermissions;
 pub use self::link::Link;

@@ -100,7 +100,7 @@ impl Inner {
     }
 }
 
-fn unreadable(error: AccessError) -> PeopleError {
+pub(super) fn unreadable(error: AccessError) -> PeopleError {
     match error {
         AccessError::Store(error) => error.into(),
         other => PeopleError::Invalid(other.to_string()),

@@ -28,6 +28,8 @@ pub(super) enum Target<'a> {
     },
     /// A group, and the users whose membership changes.
     Members(&'a GroupName, &'a [UserName]),
+    /// Many new entries, and their summary.
+    Import(&'a Properties),
 }
 
 impl Target<'_> {
@@ -80,6 +82,7 @@ impl Target<'_> {
             }
             Self::Role(name) => role_state(directory.roles.get(&(account, name.clone()))?),
             Self::Token(id) => token_state(directory, directory.tokens.get(id.as_str())?),
+            Self::Import(_) => return None,
             Self::SigningKeys => signing_keys_state(directory),
             Self::Policy(name) => {
                 let policy = directory.policies.get(&(account, name.clone()))?;

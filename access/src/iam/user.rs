@@ -252,7 +252,7 @@ impl Inner {
     }
 
     /// Whether whoever changes a user may attach and detach what the change does.
-    fn may_attach<A: Action, T>(
+    pub(super) fn may_attach<A: Action, T>(
         &self,
         change: &Authorized<A, T>,
         user: &UserOf,
@@ -335,7 +335,7 @@ pub(super) fn has_more<T: PartialEq>(this: &[T], that: &[T]) -> bool {
     this.iter().any(|one| !that.contains(one))
 }
 
-fn check_attached(
+pub(super) fn check_attached(
     directory: &Directory,
     account: AccountId,
     attached: &Attached,

@@ -24,6 +24,7 @@ pub(super) const TASKS: [Task; 6] = [
             "doctor",
             "backup",
             "restore",
+            "import",
             "drive",
             "node",
             "scrub",

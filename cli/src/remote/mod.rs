@@ -26,6 +26,7 @@ mod health;
 mod can_stop;
 mod credentials;
 mod iam;
+mod import;
 mod interrupt;
 mod job;
 mod key_rotation;
@@ -65,6 +66,7 @@ pub(crate) use self::iam::new_key::print_environment;
 pub(crate) use self::iam::{
     GroupCommand, KeyCommand, PolicyCommand, RoleCommand, TokenCommand, UserCommand,
 };
+pub(crate) use self::import::ImportCommand;
 pub(crate) use self::job::JobCommand;
 pub(crate) use self::key_rotation::{RootKeyCommand, StoreKeyCommand};
 pub(crate) use self::kms::KmsCommand;

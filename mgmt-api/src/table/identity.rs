@@ -8,13 +8,13 @@ use crate::{
     CreateAccessKey, CreateGroup, CreatePolicy, CreateRole, CreateSignInLink, CreateToken,
     CreateUser, CreatedUser, DeleteAccessKey, DeleteGroup, DeletePolicy, DeleteRole, DeleteUser,
     DisableTotp, EnrollTotp, ExportIam, GetMe, GetPolicy, GetRole, GetUser, Group, Groups,
-    IamExport, ListAccessKeys, ListActions, ListGroups, ListPolicies, ListPolicyVersions,
-    ListRoles, ListSessions, ListSignInProviders, ListSigningKeys, ListTokens, ListUsers, Me,
-    Needs, NewAccessKey, NewToken, Policies, Policy, PolicyVersions, RemoveGroupMembers, ResetTotp,
-    RevokeRoleSessions, RevokeSession, RevokeToken, Role, Roles, RotateAccessKey, RotateSigningKey,
-    RotatedAccessKey, Sessions, SetPassword, SignIn, SignInByLink, SignInLink, SignInProviders,
-    SignOut, SigningKeys, TemporaryCredentials, Tokens, TotpEnrollment, TriedAccess, TryAccess,
-    User, Users,
+    IamExport, IamImportReport, ImportMinioIam, ListAccessKeys, ListActions, ListGroups,
+    ListPolicies, ListPolicyVersions, ListRoles, ListSessions, ListSignInProviders,
+    ListSigningKeys, ListTokens, ListUsers, Me, Needs, NewAccessKey, NewToken, Policies, Policy,
+    PolicyVersions, RemoveGroupMembers, ResetTotp, RevokeRoleSessions, RevokeSession, RevokeToken,
+    Role, Roles, RotateAccessKey, RotateSigningKey, RotatedAccessKey, Sessions, SetPassword,
+    SignIn, SignInByLink, SignInLink, SignInProviders, SignOut, SigningKeys, TemporaryCredentials,
+    Tokens, TotpEnrollment, TriedAccess, TryAccess, User, Users,
 };
 
 endpoints! {
@@ -68,6 +68,8 @@ endpoints! {
         Needs::Action("iam:AddUserToGroup"), "Adds users to a group";
     RemoveGroupMembers: Post "/api/v1/groups/{group}/members/remove", GroupName => 200 Group,
         Needs::Action("iam:RemoveUserFromGroup"), "Removes users from a group";
+    ImportMinioIam: Post "/api/v1/iam-import/minio", () => 200 IamImportReport,
+        Needs::Action("iam:CreateUser"), "Imports MinIO's users, groups, policies and access keys";
     ExportIam: Get "/api/v1/iam-export", () => 200 IamExport,
         Needs::Action("iam:ListUsers"), "Exports users, groups and policies, without secrets";
     ListPolicies: Get "/api/v1/policies", () => 200 Policies,

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use coffer_access::policy::WrittenPolicy;
 use coffer_access::{
-    self as access, KeyInfo, KeyOrigin, KeyPermissions, KeyTerms, ListKeys, NewKey, action,
+    self as access, Credentials, KeyInfo, KeyOrigin, KeyPermissions, KeyTerms, ListKeys, NewKey,
+    PeopleError, Secret, action,
 };
 use coffer_mgmt_api::{
     AccessKey, AccessKeyPermissions, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey,
@@ -59,7 +60,8 @@ impl Handled for CreateAccessKey {
     }
 
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NewAccessKey>, Failure> {
-        let Self { user, about, ends, policy, grants, replaces } = asked.what.clone();
+        let Self { user, about, ends, policy, grants, replaces, access_key, secret_key } =
+            asked.what.clone();
         let user = user.or_else(|| api.iam.own_name(&asked.principal));
         if policy.is_some() && !grants.is_empty() {
             return Err(invalid_grants("give either grants or a policy, not both".to_owned()));
@@ -68,7 +70,25 @@ impl Handled for CreateAccessKey {
         let terms = KeyTerms { active: true, about: about.into(), ends, policy };
         let warnings = warnings(terms.policy.as_deref());
         let key = NewKey { account: asked.account()?, user, terms, replaces };
-        let made = api.iam.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
+        let create = asked.may(action::CreateAccessKey, key)?;
+        let made = match (access_key, secret_key) {
+            (None, None) => api.iam.create_access_key(create).await?,
+            (Some(id), Some(secret)) => {
+                let given =
+                    Credentials { access_key: id.into(), secret: Secret::new(secret.expose()) };
+                let created = api.iam.create_given_access_key(create, given).await;
+                let created = created.map_err(|error| match error {
+                    PeopleError::NameTaken(..) => Failure::from(error).in_field("accessKey"),
+                    other => other.into(),
+                })?;
+                // The caller has the secret, and may not expect it in a response that it logs.
+                Credentials { secret: Secret::new(""), ..created }
+            }
+            _ => {
+                let detail = "give both accessKey and secretKey, or neither";
+                return Err(PeopleError::Invalid(detail.to_owned()).into());
+            }
+        };
         Ok(Reply::new(NewAccessKey {
             access_key: AccessKeyId::parse(&made.access_key).expect("`Iam` makes valid ids"),
             secret_key: Hidden::new(made.secret.expose()),

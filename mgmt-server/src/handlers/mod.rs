@@ -24,6 +24,7 @@ mod keys;
 mod limits;
 mod me;
 mod metrics;
+mod minio_import;
 mod nodes;
 mod object_attributes;
 mod object_details;

@@ -144,6 +144,14 @@ texts! {
     iam_import_too_large(mebibytes) = "the file is larger than {mebibytes} MiB";
     iam_import_invalid(reason) =
         "the file is not an export of users, groups and policies: {reason}";
+    minio_import = "Import from MinIO";
+    minio_import_help =
+        "Choose the zip file from “mc admin cluster iam export”. Access keys stay the same.";
+    minio_import_root = "MinIO root user, if it has service accounts";
+    minio_import_skip = "Users and service accounts to skip";
+    minio_import_plan(users, groups, policies, keys, left_out) =
+        "New users: {users}, groups: {groups}, policies: {policies}, access keys: {keys}. Keys left out: {left_out}.";
+    minio_import_unreadable = "the file cannot be read: choose it again";
     iam_import_conflict(conflict) = "nothing was imported: {conflict}";
     iam_import_stopped(name, reason) =
         "the import stopped at {name}, and earlier entries were kept: {reason}";

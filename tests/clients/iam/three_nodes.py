@@ -4,7 +4,8 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from fixture import Cluster, client, code_of, new_key, policy, wait
+from fixture import Cluster, Key, client, code_of, new_key, policy, wait
+from minio_export import SECRET, Export, allow
 
 
 class ThreeNodes(unittest.TestCase):
@@ -23,6 +24,11 @@ class ThreeNodes(unittest.TestCase):
                 UserName="anna", PolicyName="p", PolicyDocument=policy(effect=effect)
             )
             self.assertEqual(code_of(s3.list_buckets), code)
+
+    def test_an_import_through_one_follower_counts_on_the_other(self):
+        request = Export().user("moved", allow("s3:*", "*")).request()
+        self.one.manage("POST", "iam-import/minio", request).expect(200)
+        self.other.s3(key=Key("moved", SECRET)).list_buckets()
 
     def test_a_node_reloads_only_what_has_changed(self):
         iam = client(self.one)

@@ -4,7 +4,7 @@ use super::plays;
 
 #[test]
 fn users() {
-    plays("people", 4);
+    plays("people", 5);
 }
 
 #[test]

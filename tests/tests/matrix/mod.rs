@@ -6,6 +6,7 @@
 mod callers;
 mod community;
 mod declarative;
+mod minio;
 mod objects;
 mod query;
 mod repositories;
@@ -169,6 +170,7 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
         }
         "CheckPolicy" => body(json!({ "text": POLICY })),
         "TryAccess" => body(json!({ "action": "s3:GetObject", "resource": "data/a" })),
+        "ImportMinioIam" => body(json!({ "zip": minio::EMPTY_EXPORT })),
         "CreateAccessKey" => body(json!({})),
         "ChangeAccessKey" | "DeleteAccessKey" => {
             let terms = json!({ "active": true, "about": "", "ends": null, "policy": null });
@@ -284,6 +286,8 @@ fn expected_for_other_account(line: &Line) -> u16 {
         // The server's state, and a bucket or repository of the root account.
         None if matches!(&*line.name, "GetAuditStatus" | "ListUnreadableObjects") => 403,
         None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
+        // Only the root account chooses the IDs of keys.
+        None if line.name == "ImportMinioIam" => 403,
         None if [LIMITS, NODES, DRIVES, SCRUB, BACKUPS, "/api/v1/diagnostics"]
             .iter()
             .any(|it| line.path.starts_with(it)) =>

@@ -17,7 +17,7 @@ use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{enabled_or_disabled, last_used};
 use crate::output::warn;
-use crate::prompt::Confirmation;
+use crate::prompt::{Confirmation, is_standard_stream, read_secret};
 use crate::remote::call_error::CallError;
 use crate::remote::session::{Run, Session, warn_all};
 use crate::table::{details, optional, table};
@@ -40,6 +40,8 @@ pub(crate) enum KeyCommand {
         /// Owner of the key [default: the caller]
         #[arg(long, value_parser = UserName::parse)]
         user: Option<UserName>,
+        #[command(flatten)]
+        given: GivenKey,
         #[command(flatten)]
         options: KeyOptions,
     },
@@ -84,6 +86,16 @@ pub(crate) struct KeyArg {
 }
 
 #[derive(Args)]
+pub(crate) struct GivenKey {
+    /// Use this ID instead of a generated one; for administrators of the root account
+    #[arg(long, value_name = "ID", value_parser = AccessKeyId::parse, requires = "secret_file")]
+    access_key: Option<AccessKeyId>,
+    /// File with the secret for --access-key; - reads standard input
+    #[arg(long, value_name = "FILE", requires = "access_key")]
+    secret_file: Option<PathBuf>,
+}
+
+#[derive(Args)]
 pub(crate) struct KeyOptions {
     /// What the key is used for
     #[arg(long, value_name = "TEXT")]
@@ -109,18 +121,7 @@ impl Run for KeyCommand {
         match self {
             Self::List { user } => list(session, user),
             Self::Show(KeyArg { id }) => show(session, &find(session, id)?),
-            Self::Create { user, options } => {
-                let request = CreateAccessKey {
-                    user,
-                    policy: options.policy(session)?,
-                    ends: options.expires,
-                    about: options.description.unwrap_or_default(),
-                    ..CreateAccessKey::default()
-                };
-                let printer = KeyPrinter::new(session)?;
-                let key = session.call(&(), &request)?;
-                printer.print(&key, &key, &format!("Created access key {}.", key.access_key))
-            }
+            Self::Create { user, given, options } => create(session, user, &given, options),
             Self::Set { key: KeyArg { id }, options, never_expires } => {
                 let old = unchanged(find(session, id)?);
                 let request = ChangeAccessKey {
@@ -161,6 +162,37 @@ impl Run for KeyCommand {
             }
         }
     }
+}
+
+fn create(
+    session: &Session,
+    user: Option<UserName>,
+    given: &GivenKey,
+    options: KeyOptions,
+) -> Result<(), Failure> {
+    let files = [&given.secret_file, &options.policy_file];
+    if files.iter().all(|file| file.as_deref().is_some_and(is_standard_stream)) {
+        return Err(Failure::usage(
+            "--secret-file and --policy-file cannot both read standard input",
+        ));
+    }
+    let secret = given.secret_file.as_deref().map(|file| read_secret(file, "secret key"));
+    let request = CreateAccessKey {
+        user,
+        access_key: given.access_key,
+        secret_key: secret.transpose()?,
+        policy: options.policy(session)?,
+        ends: options.expires,
+        about: options.description.unwrap_or_default(),
+        ..CreateAccessKey::default()
+    };
+    if let Some(id) = given.access_key {
+        warn_all(&session.call(&(), &request)?.warnings);
+        return session.report(&json!({ "accessKey": id }), &format!("Created access key {id}."));
+    }
+    let printer = KeyPrinter::new(session)?;
+    let key = session.call(&(), &request)?;
+    printer.print(&key, &key, &format!("Created access key {}.", key.access_key))
 }
 
 pub(crate) fn all_keys(

@@ -38,6 +38,8 @@ pub(super) enum Open {
     Members(Membership, Choices),
     /// The form for importing a file.
     Import,
+    /// The form for importing MinIO's export.
+    ImportMinio,
     /// The form for a new group.
     NewGroup(Choices),
     /// The form for this group.

@@ -6,6 +6,7 @@ mod detail;
 mod group;
 mod groups;
 mod members;
+mod minio;
 mod password;
 mod roles;
 mod tabs;
@@ -56,6 +57,7 @@ fn above(open: Open, acts: Acts) -> AnyView {
         Open::SwitchUser(user) => user::switch(acts, user),
         Open::Members(change, choices) => members::sheet(acts, change, &choices),
         Open::Import => transfer::import(acts),
+        Open::ImportMinio => minio::import(acts),
         Open::NewGroup(choices) => group::create(acts, &choices),
         Open::ChangeGroup(group, choices) => group::change(acts, group, &choices),
         Open::DeleteGroup(group) => group::delete(acts, &group),

@@ -30,12 +30,14 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     let session = Session::get();
     let (may_export, may_create) = (session.may::<ListPolicies>(), session.may::<CreateUser>());
     let import = move || acts.open.set(Some(Open::Import));
+    let import_minio = move || acts.open.set(Some(Open::ImportMinio));
     let export = move || transfer::export(acts);
     let create = move || acts.choose(Open::NewUser);
     let beside = view! {
         {parts::age(live)}
         {may_export.then(|| parts::button("btn", text::iam_export(), export))}
         {(may_export && may_create).then(|| parts::button("btn", text::iam_import(), import))}
+        {may_create.then(|| parts::button("btn", text::minio_import(), import_minio))}
         {may_create.then(|| parts::button("btn main", text::new_user(), create))}
     };
     let only = move || {

@@ -1,0 +1,79 @@
+//! Access keys whose ID and secret the caller chooses, so that applications can keep theirs.
+//!
+//! IDs are unique across accounts and share the sign-in form with user names. Whoever chooses one
+//! can probe for the keys of others, take over the audit history of a deleted key, or block an ID
+//! that the configuration will need. So only the root account's key administrators may.
+
+use coffer_types::{AccessKeyId, UserId};
+
+use super::root_key::unreadable;
+use super::{Iam, Inner, PeopleError, retired_keys};
+use crate::action::{self, Action};
+use crate::directory::Directory;
+use crate::model::identity::PeopleOf;
+use crate::temporary::is_temporary_key;
+use crate::{Authorized, Credentials, Subject};
+
+const NOT_ALLOWED: &str = "choosing the ID of an access key requires an Allow of \
+                           iam:CreateAccessKey on * in the root account";
+
+/// Parses a chosen ID. It must fit into signatures and into the management API's paths unencoded.
+pub fn parse_given_key_id(id: &str) -> Result<AccessKeyId, PeopleError> {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"+.@_-".contains(&byte);
+    let rule = "an access key ID must be 3 to 128 characters from A-Z a-z 0-9 + . @ _ -";
+    if is_temporary_key(id) {
+        let rule = "IDs of 28 characters that begin with CT are reserved for temporary keys";
+        return Err(PeopleError::Invalid(rule.to_owned()));
+    }
+    let parsed =
+        AccessKeyId::parse(id).ok().filter(|_| id.len() >= 3 && id.bytes().all(is_allowed));
+    parsed.ok_or_else(|| PeopleError::Invalid(rule.to_owned()))
+}
+
+impl Iam {
+    /// Fails unless the caller may import keys. This saves reading a file for nothing.
+    pub fn check_may_import(
+        &self,
+        create: &Authorized<action::CreateUser, PeopleOf>,
+    ) -> Result<(), PeopleError> {
+        self.0.check_may_choose_ids(create)
+    }
+}
+
+impl Inner {
+    pub(super) fn check_may_choose_ids<A: Action, T>(
+        &self,
+        request: &Authorized<A, T>,
+    ) -> Result<(), PeopleError> {
+        let root = request.principal().account().filter(|account| account.root);
+        let everyone = PeopleOf(root.ok_or(PeopleError::NeedsAllow(NOT_ALLOWED))?.id);
+        self.access
+            .require_allow(request, action::CreateAccessKey, everyone.resource())
+            .map_err(|_| PeopleError::NeedsAllow(NOT_ALLOWED))
+    }
+
+    /// Validates a single new key of `owner`.
+    pub(super) fn check_given_key(
+        &self,
+        directory: &Directory,
+        given: &Credentials,
+        owner: Option<&UserId>,
+    ) -> Result<(), PeopleError> {
+        let id = parse_given_key_id(&given.access_key)?;
+        self.check_id_free(directory, id.as_str())?;
+        if let Some(user) = directory.user_named(id.as_str()).filter(|it| Some(&it.id) != owner) {
+            return Err(PeopleError::NameTaken("user", user.name.to_string()));
+        }
+        given.check().map_err(|error| PeopleError::Invalid(error.to_string()))
+    }
+
+    pub(super) fn check_id_free(&self, directory: &Directory, id: &str) -> Result<(), PeopleError> {
+        if directory.keys.contains_key(id) || directory.tokens.contains_key(id) {
+            return Err(PeopleError::NameTaken("key", id.to_owned()));
+        }
+        if !retired_keys::digests(&*self.store, id).map_err(unreadable)?.is_empty() {
+            return Err(PeopleError::NameTaken("retired root key", id.to_owned()));
+        }
+        Ok(())
+    }
+}

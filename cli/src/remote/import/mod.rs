@@ -1,0 +1,23 @@
+//! `coffer import`: moving in from another server.
+
+mod minio_iam;
+
+use clap::Subcommand;
+use coffer_server::failure::Failure;
+
+use self::minio_iam::MinioIamArgs;
+use super::session::{Run, Session};
+
+#[derive(Subcommand)]
+pub(crate) enum ImportCommand {
+    /// Import the users, groups, policies and service accounts of a MinIO server, with their keys
+    MinioIam(MinioIamArgs),
+}
+
+impl Run for ImportCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::MinioIam(args) => args.run(session),
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! `/api/v1/iam-import/minio`: imports the users, groups, policies and keys of a MinIO server.
+
+use coffer_access::{PeopleError, PeopleOf, RejectedEntry, action};
+use coffer_mgmt_api::{IamImportNote, IamImportNoteKind, IamImportReport, ImportMinioIam};
+use coffer_storage_engine::documents::DocumentError;
+use coffer_types::Timestamp;
+use futures::channel::oneshot;
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::minio::{Export, ExportError, Plan};
+use crate::route::{Asked, Handled, Reply};
+
+impl Handled for ImportMinioIam {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<IamImportReport>, Failure> {
+        let create = asked.may(action::CreateUser, PeopleOf(asked.account()?))?;
+        api.iam.check_may_import(&create)?;
+        let dry_run = asked.what.dry_run;
+        let Plan { import, mut notes, keys_left_out } =
+            plan(api, asked.what, asked.visit.sent.time).await?;
+        let has_errors = notes.iter().any(|note| note.kind == IamImportNoteKind::Error);
+        let outcome =
+            api.iam.import(create, import, dry_run || has_errors).await.map_err(failure)?;
+        notes.extend(outcome.rejected.into_iter().map(|RejectedEntry { entry, error }| {
+            IamImportNote { kind: IamImportNoteKind::Error, entry, message: error.to_string() }
+        }));
+        let report = IamImportReport {
+            dry_run,
+            created: outcome.created,
+            unchanged: outcome.unchanged,
+            keys_left_out,
+            notes: notes.into_iter().collect(),
+        };
+        if !dry_run && let Some(IamImportNote { entry, message, .. }) = report.errors().next() {
+            return Err(Failure::conflict(format!(
+                "nothing was imported: {entry}: {message}; a dry run lists all errors"
+            )));
+        }
+        Ok(Reply::new(report))
+    }
+}
+
+/// Runs on a blocking thread, because a large export takes seconds.
+async fn plan(api: &Api, request: ImportMinioIam, now: Timestamp) -> Result<Plan, Failure> {
+    let (sender, receiver) = oneshot::channel::<Result<Plan, ExportError>>();
+    let work = move || {
+        let export = Export::from_base64(request.zip.expose());
+        sender.send(export.map(|export| Plan::new(&export, &request, now))).ok();
+    };
+    api.browser.world.runtime.spawn_blocking("minio-import", Box::new(work));
+    let planned = receiver.await.map_err(|_| Failure::internal("the export could not be read"))?;
+    planned.map_err(|error| {
+        Failure::bad_request("invalid-value", "Invalid value", error.to_string()).in_field("zip")
+    })
+}
+
+fn failure(error: PeopleError) -> Failure {
+    match error {
+        PeopleError::Store(DocumentError::TooLarge(count)) => Failure::conflict(format!(
+            "nothing was imported: {count} entries do not fit into one commit; skip some users, \
+             then repeat the import with all of them"
+        )),
+        other => other.into(),
+    }
+}

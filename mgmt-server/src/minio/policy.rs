@@ -1,0 +1,97 @@
+//! Translates a policy. An `Allow` without an equivalent is left out; such a `Deny` is an error.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use coffer_access::policy::{BYTES_MAX, Problem, WrittenPolicy};
+use serde_json::{Value, json};
+
+use super::export::{Document, Statement};
+use super::notes::{Kind, Notes, Untranslatable};
+use super::resources::{self, Usage};
+use super::variables::Holders;
+use super::{actions, conditions};
+
+/// Returns a policy even after noting an error, so that the rest of the export is still checked.
+pub(super) fn translate(
+    document: &Document,
+    holders: Holders,
+    notes: &mut Notes<'_>,
+) -> Arc<WrittenPolicy> {
+    let (mut statements, mut sids) = (Vec::new(), BTreeSet::new());
+    for (number, statement) in (1..).zip(document.statement.iter().flatten()) {
+        match translate_statement(statement, holders, notes) {
+            Ok(mut parts) => {
+                // MinIO accepts any Sid, and duplicates.
+                let sid = statement.sid.replace(|c: char| !c.is_ascii_alphanumeric(), "");
+                if !parts.is_empty() && !sid.is_empty() && sids.insert(sid.clone()) {
+                    parts[0]["Sid"] = sid.into();
+                }
+                statements.append(&mut parts);
+            }
+            Err(error) if statement.denies() => notes.add(
+                Kind::Error,
+                format!("the Deny in statement {number} cannot be translated: {error}"),
+            ),
+            Err(error) => notes.add(Kind::LeftOut, format!("statement {number}: {error}")),
+        }
+    }
+    if statements.is_empty() {
+        notes.add(Kind::Warning, "the policy allows nothing here");
+    }
+    let policy = compile(&statements).unwrap_or_else(|problem| {
+        notes.add(Kind::Error, format!("after translation, {problem}"));
+        compile(&[]).expect("the empty policy is valid")
+    });
+    for warning in policy.warnings() {
+        notes.add(Kind::Warning, &*warning.message);
+    }
+    Arc::new(policy)
+}
+
+/// Up to two statements: one about S3, and one about administration.
+fn translate_statement(
+    statement: &Statement,
+    holders: Holders,
+    notes: &mut Notes<'_>,
+) -> Result<Vec<Value>, Untranslatable> {
+    let conditions = conditions::translate(statement, holders, notes)?;
+    let actions = actions::translate(statement, notes)?;
+    let mut parts = Vec::new();
+    if !actions.s3.is_empty() {
+        let mut part = json!({ "Action": actions.s3 });
+        for (element, list, restricts) in [
+            ("Resource", &statement.resource.0, statement.denies()),
+            ("NotResource", &statement.not_resource.0, !statement.denies()),
+        ] {
+            let usage =
+                Usage { restricts, has_bucket_actions: actions.has_bucket_actions, holders };
+            if !list.is_empty() {
+                part[element] = json!(resources::translate(list, usage, notes)?);
+            }
+        }
+        parts.push(part);
+    }
+    if !actions.admin.is_empty() {
+        parts.push(json!({ "Action": actions.admin, "Resource": "*" }));
+    }
+    for part in &mut parts {
+        part["Effect"] = if statement.denies() { "Deny" } else { "Allow" }.into();
+        if !conditions.is_empty() {
+            part["Condition"] = json!(conditions);
+        }
+    }
+    compile(&parts)?;
+    Ok(parts)
+}
+
+fn compile(statements: &[Value]) -> Result<WrittenPolicy, Problem> {
+    // A policy needs a statement, and a key without its policy would be unrestricted.
+    let nothing =
+        [json!({ "Sid": "NoEffect", "Effect": "Deny", "NotAction": "*", "Resource": "*" })];
+    let statements = if statements.is_empty() { &nothing[..] } else { statements };
+    let document = json!({ "Version": "2012-10-17", "Statement": statements });
+    let indented = format!("{document:#}");
+    let text = if indented.len() <= BYTES_MAX { indented } else { document.to_string() };
+    WrittenPolicy::parse(&text).map_err(|error| error.problem)
+}

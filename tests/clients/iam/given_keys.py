@@ -1,0 +1,49 @@
+"""Access keys with a given ID and secret."""
+
+import unittest
+from pathlib import Path
+
+from fixture import ROOT, TENANT, IamCase, Key, client
+
+SECRET = "a-secret-from-elsewhere"
+
+
+class Case(IamCase):
+    def create(self, status, access_key, secret=SECRET, by=ROOT):
+        request = {"accessKey": access_key, "secretKey": secret}
+        response = self.store.manage("POST", "access-keys", request, by).expect(status)
+        self.assertNotIn(SECRET.encode(), response.body)
+
+
+class GivenKeys(Case):
+    def test_the_key_works_and_its_secret_is_not_printed(self):
+        self.store.user("app", "readonly")
+        Path(self.store.folder, "secret").write_text(f"\ufeff{SECRET}\r\n", encoding="utf-8")
+        command = ("key", "create", "--user", "app", "--access-key", "app")
+        self.store.coffer(*command, code=2)
+        output = self.store.coffer(*command, "--secret-file", "secret", warnings=True)
+        self.assertEqual(output, "Created access key app.\n")
+        client(self.store, "s3", Key("app", SECRET)).list_buckets()
+
+    def test_rejections(self):
+        for caller in (TENANT, self.store.user("plain", "readwrite")):
+            self.create(403, "mine", by=caller)
+            self.create(403, ROOT.access, by=caller)
+        for malformed in ("ab", "a/b", "a?b", "minioadmin", "CT" + "A" * 26, None):
+            self.create(400, malformed)
+        for secret in ("short", "password", None):
+            self.create(400, "mine", secret)
+        self.create(201, "mine", by=self.store.user("boss", "administrator"))
+        for taken in ("mine", ROOT.access, TENANT.access, "Plain"):
+            self.create(409, taken)
+
+
+class AfterRotation(Case):
+    def test_a_retired_root_key_stays_retired(self):
+        boss = self.store.user("boss", "administrator")
+        self.store.manage("POST", "root-key/rotate", {"overlapSeconds": 0}).expect(200, 201)
+        self.create(409, ROOT.access, by=boss)
+
+
+if __name__ == "__main__":
+    unittest.main()
