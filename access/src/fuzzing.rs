@@ -57,7 +57,12 @@ pub fn policies(text: &str, key: &str) {
         match Policy::parse(text, kind) {
             Err(error) => assert!((1..=text.split('\n').count()).contains(&error.line)),
             Ok(policy) => {
-                let all = Policies::<Policy> { identity: &[], key: None, bucket: Some(&policy) };
+                let all = Policies::<Policy> {
+                    identity: &[],
+                    key: None,
+                    parent_key: None,
+                    bucket: Some(&policy),
+                };
                 let budget = &Budget::new(usize::MAX);
                 let context =
                     Context { caller: Caller::Anonymous, owner: None, facts: &NoFacts, budget };

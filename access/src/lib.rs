@@ -48,6 +48,7 @@ pub use documents::DocumentStore;
 pub use error::{AccessError, RulesError};
 pub use iam::ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use iam::lost_key::{Forgotten, forget_secrets};
+pub use iam::own_session::{OwnSession, OwnSessionKind};
 pub use iam::retired_keys::is_retired_root_key;
 pub use iam::{
     Applicant, BucketAccess, Callback, Challenge, CreatedToken, CreatedUser, EntityEdit,
@@ -95,6 +96,7 @@ pub use record::RecordError;
 pub use repositories::{Repositories, RepositoryError};
 pub use services::audit::{Audit, AuditFilter, ListedEntry};
 pub use services::backups::BackupBook;
+pub use services::provision::{Provision, ProvisionFailure, ProvisionedKey, ProvisionedUser};
 pub use services::{acme, audit_export, job, share};
 pub use setting::{SettingField, SimpleSetting, SimpleSettings, cors, website};
 pub use store::store_key::StoreKeyReport;

@@ -77,6 +77,8 @@ class Mc(Command):
         self.mc("rm", "--force", "--purge", "there/mc-find/red", code=1)
         self.mc("version", "enable", "--exclude-folders", "there/mc-find", code=1)
         self.assertIn("coffer user", self.mc("--json", "admin", "user", "ls", "there", code=1))
+        self.assertIn("is ready", self.mc("ready", "there"))
+        self.assertIn("is ready", self.mc("ready", "--cluster-read", "there"))
 
     def test_a_large_file_goes_in_parts(self):
         self.mc("mb", "there/mc-parts")

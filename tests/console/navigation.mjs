@@ -86,11 +86,11 @@ walk("the manual is searched and read without leaving the server", async (open) 
   const groups = await main.getByRole("heading", { level: 2 }).allTextContents();
   assert.deepEqual(groups, ["Start", "S3", "Identity", "Packages", "Operations", "Reference"]);
 
-  await page.getByRole("searchbox", { name: "Search the documentation" }).fill("coming minio");
-  await main.getByRole("link", { name: "Operations › Coming from MinIO" }).waitFor();
+  await page.getByRole("searchbox", { name: "Search the documentation" }).fill("minio server settings");
+  await main.getByRole("link", { name: "Moving from MinIO › Server settings" }).waitFor();
   await look(page, "search");
-  await main.getByRole("link", { name: "Operations › Coming from MinIO" }).click();
-  await heading(page, "Coming from MinIO");
+  await main.getByRole("link", { name: "Moving from MinIO › Server settings" }).click();
+  await heading(page, "Server settings");
   await main.getByRole("link", { name: "TLS", exact: true }).click();
   const isAtTop = async () => Math.abs((await page.locator("#tls").boundingBox()).y) < 100;
   await becomes(isAtTop, true);

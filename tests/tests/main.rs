@@ -24,6 +24,7 @@ mod jobs;
 mod key_rotation;
 mod kill_nine;
 mod matrix;
+mod minio_conventions;
 mod model;
 mod names_and_proxies;
 mod offline;

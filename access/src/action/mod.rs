@@ -199,6 +199,7 @@ actions! {
     ListAttachedRolePolicies(Service): "iam:ListAttachedRolePolicies";
     // The trust policy of the role has to allow it too.
     AssumeRole(Service): "sts:AssumeRole";
+    GetFederationToken(Service): "sts:GetFederationToken";
     ListSigningKeys(Service): "coffer:ListSigningKeys";
     RotateSigningKey(Service): "coffer:RotateSigningKey";
     GetStoreKeyStatus(Service): "coffer:GetStoreKeyStatus";

@@ -55,6 +55,7 @@ impl<'a> Decision<'a> {
         let policies = Policies {
             identity,
             key: key.map(Borrow::borrow),
+            parent_key: principal.parent_limit().map(Borrow::borrow),
             bucket: rules.and_then(|rules| Some(&rules.policy.as_ref()?.compiled)),
         };
         Self {
@@ -110,8 +111,7 @@ impl<'a> Decision<'a> {
         let request = Request { action: known, target, context };
         let by_policies = policy::decide(&self.policies, &request);
         let Some(grants) = self.grants else { return Some(by_policies) };
-        let Policies { identity, key, .. } = self.policies;
-        let by_own = || policy::decide(&Policies { identity, key, bucket: None }, &request);
+        let by_own = || policy::decide(&Policies { bucket: None, ..self.policies }, &request);
         Some(grants.verdict(action, facts, by_policies, by_own))
     }
 
@@ -215,8 +215,8 @@ impl<'a> Decision<'a> {
     }
 
     fn statements(&self) -> impl Iterator<Item = &'a Statement> {
-        let Policies { identity, key, bucket } = self.policies;
-        let all = key.into_iter().chain(identity.iter().map(Borrow::borrow)).chain(bucket);
+        let Policies { identity, bucket, .. } = self.policies;
+        let all = self.policies.limits().chain(identity.iter().map(Borrow::borrow)).chain(bucket);
         all.flat_map(Policy::statements)
     }
 
@@ -243,13 +243,13 @@ impl<'a> Decision<'a> {
 
     /// Whether no policy of the caller rules an action out.
     pub(super) fn lets(&self, action: ActionName) -> bool {
-        self.policies.key.is_none_or(|key| key.may_allow(action)) && !self.rules_out(action)
+        self.policies.limits().all(|key| key.may_allow(action)) && !self.rules_out(action)
     }
 
     /// Whether a policy of the caller denies an action everywhere.
     pub(super) fn rules_out(&self, action: ActionName) -> bool {
-        let Policies { identity, key, .. } = self.policies;
-        let mut all = identity.iter().map(Borrow::borrow).chain(key);
+        let mut all =
+            self.policies.identity.iter().map(Borrow::borrow).chain(self.policies.limits());
         all.any(|policy: &Policy| policy.denies_everywhere(action))
     }
 
@@ -262,8 +262,8 @@ impl<'a> Decision<'a> {
     /// Whether a statement denies one of these actions to somebody, somewhere.
     pub(super) fn may_deny(&self, actions: &[&str]) -> bool {
         let actions: Vec<_> = actions.iter().filter_map(|name| ActionName::find(name)).collect();
-        let Policies { identity, key, bucket } = self.policies;
-        let all = identity.iter().map(Borrow::borrow).chain(key).chain(bucket);
+        let Policies { identity, bucket, .. } = self.policies;
+        let all = identity.iter().map(Borrow::borrow).chain(self.policies.limits()).chain(bucket);
         all.into_iter().any(|policy: &Policy| policy.may_deny(&actions))
     }
 }

@@ -53,6 +53,10 @@ impl<'a> KeyValues<'a> {
 }
 
 impl policy::Facts for KeyValues<'_> {
+    fn federated_user(&self) -> Option<&str> {
+        Some(self.principal.federated_user()?.as_str())
+    }
+
     fn caller_path(&self) -> Option<&str> {
         Some(&self.directory.caller_labels(self.principal)?.path)
     }

@@ -16,6 +16,7 @@ use crate::policy::{self, Verdict};
 pub(super) fn confine(principal: &Principal, action: &str) -> Result<(), Denied> {
     let Principal::Temporary(key) = principal else { return Ok(()) };
     let is_denied = match action.split_once(':') {
+        Some(("iam" | "sts", _)) if key.federated_user.is_some() => true,
         Some(("iam", name)) => !["Get", "List", "Simulate"].iter().any(|it| name.starts_with(it)),
         // A session would survive the revocation of a bearer token.
         Some(("sts", _)) => key.session_token.is_none(),

@@ -161,7 +161,9 @@ impl Names<'_> {
                 let exists = self.directory.accounts.contains_key(&AccountId::from_bytes(*id));
                 (!exists).then(|| format!("no account has the canonical id {principal}"))
             }
-            Principal::Account(number) => self.account(*number).err(),
+            Principal::Account(number) | Principal::FederatedUser(number, _) => {
+                self.account(*number).err()
+            }
             Principal::User(number, name) => self.account(*number).map_or_else(Some, |account| {
                 let user = self.user(name).filter(|user| user.account.id == account.id);
                 mismatch("user", name, user.map(|user| &user.name))

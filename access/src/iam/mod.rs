@@ -31,6 +31,7 @@ pub(crate) mod lost_key;
 mod mailed_codes;
 mod members;
 mod new_password;
+pub(crate) mod own_session;
 mod password;
 mod places;
 mod policy;

@@ -1,9 +1,9 @@
-//! Issues temporary keys: `AssumeRole` and `GetSessionToken`.
+//! Issues temporary keys: the sessions of roles, and what all sessions share.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_types::AuditTopic;
+use coffer_types::{AuditTopic, UserName};
 use futures::future::BoxFuture;
 
 use super::target::date;
@@ -26,6 +26,7 @@ pub(super) struct NewSession {
     pub(super) seconds: u64,
     pub(super) roles: Vec<RoleSession>,
     pub(super) policy: Option<String>,
+    pub(super) federated_user: Option<UserName>,
     /// Set if the session goes back to a web identity.
     pub(super) web_issuer: Option<String>,
     pub(super) entry: Entry,
@@ -78,33 +79,14 @@ impl Iam {
                 Principal::Temporary(key) => key.web_issuer.clone(),
                 _ => None,
             };
-            let session = NewSession { seconds, roles, policy: request.policy, web_issuer, entry };
-            self.0.issue_session(caller, sent, session).await
-        })
-    }
-
-    /// Issues a key with the caller's own permissions. As on AWS, that needs no permission.
-    pub fn session_token<'a>(
-        &'a self,
-        caller: &'a Principal,
-        sent: &'a Sent,
-        duration_seconds: Option<u64>,
-    ) -> BoxFuture<'a, Result<Arc<TemporaryKey>, PeopleError>> {
-        Box::pin(async move {
-            let action = "sts:GetSessionToken";
-            let access = &self.0.access;
-            let Principal::Holder(key) = caller else {
-                access.count_refusal(caller, sent, action, Resource::Service, Denied::Temporary);
-                return Err(ActionDenied { action, cause: Denied::Temporary }.into());
+            let session = NewSession {
+                seconds,
+                roles,
+                policy: request.policy,
+                federated_user: None,
+                web_issuer,
+                entry,
             };
-            let seconds = check_duration(duration_seconds.unwrap_or(12 * HOUR), 36 * HOUR)?;
-            let seconds = if key.user.is_some() { seconds } else { seconds.min(HOUR) };
-            let entry = Entry {
-                target: format!("key/{}", key.id),
-                ..access.entry_of(AuditTopic::Sessions, caller, sent, action, Resource::Service)
-            };
-            let session =
-                NewSession { seconds, roles: Vec::new(), policy: None, web_issuer: None, entry };
             self.0.issue_session(caller, sent, session).await
         })
     }
@@ -117,7 +99,7 @@ impl Inner {
         sent: &Sent,
         session: NewSession,
     ) -> Result<Arc<TemporaryKey>, PeopleError> {
-        let NewSession { seconds, roles, policy, web_issuer, mut entry } = session;
+        let NewSession { seconds, roles, policy, federated_user, web_issuer, mut entry } = session;
         let signing_key = match self.current_signing_key() {
             Some(key) => key,
             None => self.in_order(Self::ensure_signing_key).await?,
@@ -139,11 +121,15 @@ impl Inner {
         entry.after.extend(properties([
             ("accessKey", id.to_string()),
             ("sessionName", roles.last().map(|it| it.session_name.clone()).unwrap_or_default()),
+            ("federatedUser", federated_user.as_ref().map(UserName::to_string).unwrap_or_default()),
             ("expiresAt", date(expires).to_string()),
             ("policy", policy.clone().unwrap_or_default()),
         ]));
         let common = directory.claims(TokenKind::Session, id, now, expires);
-        let token = signing_key.sign(&Claims { source, web_issuer, roles, policy, ..common });
+        let (policy, own_policy) = if roles.is_empty() { (None, policy) } else { (policy, None) };
+        let claims =
+            Claims { source, web_issuer, roles, policy, own_policy, federated_user, ..common };
+        let token = signing_key.sign(&claims);
         if token.expose().len() > TOKEN_BYTES_MAX {
             return Err(invalid("the session policy does not fit into a token: shorten it"));
         }
@@ -181,7 +167,11 @@ pub(super) fn check_request(request: &AssumeRole) -> Result<(), PeopleError> {
     if request.external_id.as_ref().is_some_and(|id| !(2..=1_224).contains(&id.len())) {
         return Err(invalid("an external ID has 2 to 1224 characters"));
     }
-    if let Some(policy) = &request.policy {
+    check_policy(request.policy.as_deref())
+}
+
+pub(super) fn check_policy(policy: Option<&str>) -> Result<(), PeopleError> {
+    if let Some(policy) = policy {
         if policy.chars().count() > POLICY_CHARS_MAX {
             return Err(invalid("a session policy has at most 2048 characters"));
         }
@@ -197,6 +187,6 @@ pub(super) fn check_duration(seconds: u64, longest: u64) -> Result<u64, PeopleEr
     Err(invalid(&format!("this session can last between {SECONDS_MIN} and {longest} seconds")))
 }
 
-fn invalid(message: &str) -> PeopleError {
+pub(super) fn invalid(message: &str) -> PeopleError {
     PeopleError::Invalid(message.to_owned())
 }

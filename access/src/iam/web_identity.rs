@@ -92,6 +92,7 @@ impl Iam {
                     generation: role.generation,
                 }],
                 policy: request.policy,
+                federated_user: None,
                 web_issuer: Some(identity.issuer.clone()),
                 entry: entry(AuditTopic::Sessions),
             };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::engine::Asker;
-use coffer_types::{AccessKeyId, RequestId, Timestamp, UserId};
+use coffer_types::{AccessKeyId, RequestId, Timestamp, UserId, UserName};
 
 use crate::model::account::{AccessKey, Account};
 use crate::model::identity::{RoleSession, TemporaryKey, User, Who};
@@ -66,6 +66,11 @@ impl Principal {
         if let Self::Temporary(key) = self { key.roles.last() } else { None }
     }
 
+    /// The name that it was given by `GetFederationToken`.
+    pub fn federated_user(&self) -> Option<&UserName> {
+        if let Self::Temporary(key) = self { key.federated_user.as_ref() } else { None }
+    }
+
     /// The user as whom it acts; `None` for a role and for an account itself.
     pub fn user_id(&self) -> Option<&UserId> {
         self.source_user().filter(|_| self.role().is_none())
@@ -110,6 +115,11 @@ impl Principal {
             Self::Holder(key) => key.terms.policy.as_ref(),
             Self::Temporary(key) => key.policy.as_ref(),
         }
+    }
+
+    /// The policy of the access key behind a session that has its own [`Self::limit`].
+    pub(crate) fn parent_limit(&self) -> Option<&WrittenPolicy> {
+        if let Self::Temporary(key) = self { key.parent_policy.as_deref() } else { None }
     }
 
     /// When its key or token expires, if it does.

@@ -115,6 +115,8 @@ pub enum Identity<'a> {
     Policy(&'a PolicyName),
     /// A role.
     Role(&'a RoleName),
+    /// A federated user, which exists only as the name of a session.
+    FederatedUser(&'a UserName),
 }
 
 impl<'a> Identity<'a> {
@@ -127,12 +129,13 @@ impl<'a> Identity<'a> {
             Self::Group(name) => format!("group/{name}").into(),
             Self::Policy(name) => format!("policy/{name}").into(),
             Self::Role(name) => format!("role/{name}").into(),
+            Self::FederatedUser(name) => format!("federated-user/{name}").into(),
         }
     }
 
     pub(crate) fn entity(self) -> Option<Entity> {
         match self {
-            Self::All | Self::Account => None,
+            Self::All | Self::Account | Self::FederatedUser(_) => None,
             Self::User(name) => Some(Entity::User(name.clone())),
             Self::Group(name) => Some(Entity::Group(name.clone())),
             Self::Policy(name) => Some(Entity::Policy(name.clone())),

@@ -22,16 +22,23 @@ use super::{ActionName, Decision, Policy, Statement};
 pub struct Policies<'a, P> {
     /// Those of the user and of the user's groups.
     pub identity: &'a [P],
-    /// That of the access key, if it has one.
+    /// That of the access key or session, if it has one.
     pub key: Option<&'a Policy>,
+    /// That of the access key which a session acts as, if it has one.
+    pub parent_key: Option<&'a Policy>,
     /// That of the bucket, if it has one.
     pub bucket: Option<&'a Policy>,
 }
 
-impl<P: Borrow<Policy>> Policies<'_, P> {
+impl<'a, P: Borrow<Policy>> Policies<'a, P> {
+    /// The policies that only narrow: each must allow a request.
+    pub(crate) fn limits(&self) -> impl Iterator<Item = &'a Policy> + use<'a, P> {
+        self.key.into_iter().chain(self.parent_key)
+    }
+
     /// The length of all their texts.
     pub(crate) fn bytes(&self) -> usize {
-        let all = self.identity.iter().map(Borrow::borrow).chain(self.key).chain(self.bucket);
+        let all = self.identity.iter().map(Borrow::borrow).chain(self.limits()).chain(self.bucket);
         all.map(Policy::bytes).sum()
     }
 }
@@ -129,17 +136,21 @@ pub fn decide<'a, P: Borrow<Policy>>(
     policies: &Policies<'a, P>,
     request: &Request<'_>,
 ) -> Verdict<'a> {
-    let key = match policies.key {
-        None => Said::Allowed(None),
-        policy => Said::of(Side::Key, policy, request),
-    };
+    let mut key = Said::Allowed(None);
+    for policy in policies.limits() {
+        match Said::of(Side::Key, Some(policy), request) {
+            Said::Denied(reason) => return Verdict::Denied(reason),
+            Said::Nothing => key = Said::Nothing,
+            Said::Allowed(_) => {}
+        }
+    }
     let identity = Said::of_caller(policies.identity, request);
     let bucket = if opens_own_policy(request) {
         Said::Allowed(None)
     } else {
         Said::of(Side::Bucket, policies.bucket, request)
     };
-    for said in [key, identity, bucket] {
+    for said in [identity, bucket] {
         if let Said::Denied(reason) = said {
             return Verdict::Denied(reason);
         }

@@ -28,7 +28,7 @@ pub(crate) fn allows_packages<P: Borrow<Policy>>(
     let denies = |policy| has(policy, Effect::Deny, extent.opposite());
     let identity = || policies.identity.iter().map(Borrow::borrow);
     (matches!(context.caller, Caller::Root(_)) || identity().any(allows))
-        && policies.key.is_none_or(allows)
-        && !identity().chain(policies.key).any(denies)
+        && policies.limits().all(allows)
+        && !identity().chain(policies.limits()).any(denies)
         && !context.budget.is_exhausted()
 }

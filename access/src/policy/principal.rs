@@ -32,7 +32,9 @@ pub enum Principal {
         /// The name of the session.
         session: Box<str>,
     },
-    /// A service or a federated user of AWS. They never send requests to this store.
+    /// The sessions from `GetFederationToken` that have one name.
+    FederatedUser(AccountNumber, Box<str>),
+    /// A service of AWS. It never sends requests to this store.
     Foreign(Box<str>),
     /// The web identities of an issuer. They can only assume roles.
     Federated(Box<str>),
@@ -116,6 +118,9 @@ impl Principal {
                     && matches!(context.caller, Caller::Role { name, session, .. }
                         if *name == **role && *session == **named)
             }
+            Self::FederatedUser(number, name) => {
+                *number == caller.number && context.facts.federated_user() == Some(&**name)
+            }
             Self::Foreign(_) | Self::Federated(_) => false,
         }
     }
@@ -131,6 +136,9 @@ impl fmt::Display for Principal {
             Self::Role(number, name) => write!(f, "arn:aws:iam::{number}:role/{name}"),
             Self::RoleSession { number, role, session } => {
                 write!(f, "arn:aws:sts::{number}:assumed-role/{role}/{session}")
+            }
+            Self::FederatedUser(number, name) => {
+                write!(f, "arn:aws:sts::{number}:federated-user/{name}")
             }
             Self::Foreign(name) | Self::Federated(name) => f.write_str(name),
         }
@@ -168,7 +176,9 @@ fn arn(text: &str) -> Option<Principal> {
             let (role, session) = rest.split_once('/').unwrap_or((rest, ""));
             Some(Principal::RoleSession { number, role: role.into(), session: session.into() })
         }
-        ("sts", Some(("federated-user", _))) => Some(Principal::Foreign(text.into())),
+        ("sts", Some(("federated-user", user))) => {
+            Some(Principal::FederatedUser(number, user.into()))
+        }
         _ => None,
     }
 }

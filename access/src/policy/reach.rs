@@ -60,7 +60,7 @@ fn possible<P: Borrow<Policy>>(
     if identity.allowed.is_empty() && policies.bucket.is_none() && granted.is_empty() {
         return ActionSet::default();
     }
-    let key = policies.key.map_or(everything, reach);
+    let key = policies.limits().map(reach).fold(everything, Reach::narrowed);
     let mut bucket = policies.bucket.map(reach).unwrap_or_default();
     if !granted.is_empty() {
         bucket.allowed = bucket.allowed.or(all.and(ActionSet::of(|it| granted.contains(&it))));
@@ -102,6 +102,10 @@ impl Reach {
             }
         }
         reach
+    }
+
+    fn narrowed(self, other: Self) -> Self {
+        Self { allowed: self.allowed.and(other.allowed), denied: self.denied.or(other.denied) }
     }
 
     fn joined(self, other: Self) -> Self {

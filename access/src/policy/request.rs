@@ -151,6 +151,11 @@ pub trait Facts {
     /// `s3:RequestObjectTag/…`, to be compared without case, and empty for other keys.
     fn value(&self, key: Key, tag: &str) -> Value<'_>;
 
+    /// The name of the federated user for whom the caller has obtained this session.
+    fn federated_user(&self) -> Option<&str> {
+        None
+    }
+
     /// The path of the caller's user or role, if one is stored.
     fn caller_path(&self) -> Option<&str> {
         None
@@ -204,13 +209,27 @@ impl Context<'_> {
         if !self.budget.spend(if tag.is_empty() { PLAIN_STEPS } else { TAG_STEPS }) {
             return Value::Absent;
         }
-        let value = self.look_up(key, tag);
+        let value = self.of_federated_user(key).unwrap_or_else(|| self.look_up(key, tag));
         self.budget.spend(match &value {
             Value::Text(text) => text.len() / BYTES_PER_STEP,
             Value::List(items) => items.len(),
             _ => 0,
         });
         value
+    }
+
+    /// The values in which a federated user differs from the caller who obtained the session.
+    fn of_federated_user(&self, key: Key) -> Option<Value<'_>> {
+        let (name, number) = (self.facts.federated_user()?, self.caller.account()?.number);
+        Some(match key {
+            Key::Username => Value::Absent,
+            Key::PrincipalType => Value::optional(Some("FederatedUser")),
+            Key::UserId => Value::Text(format!("{number}:{name}").into()),
+            Key::PrincipalArn => {
+                Value::Text(format!("arn:aws:sts::{number}:federated-user/{name}").into())
+            }
+            _ => return None,
+        })
     }
 
     fn look_up(&self, key: Key, tag: &str) -> Value<'_> {

@@ -72,6 +72,8 @@ pub(super) struct Resource {
     packages: bool,
     /// Whether it can name users, groups and policies, and of which accounts.
     identities: Option<Vec<u8>>,
+    /// The same for federated users, whose ARNs belong to STS.
+    federated_users: Option<Vec<u8>>,
     pub(super) name: Pattern,
 }
 
@@ -81,7 +83,13 @@ impl Resource {
         if text == "*" {
             let everything = Pattern::wildcards("*");
             let name = Pattern::parse(text, syntax)?;
-            return Ok(Self { s3: true, packages: true, identities: Some(everything), name });
+            return Ok(Self {
+                s3: true,
+                packages: true,
+                identities: Some(everything.clone()),
+                federated_users: Some(everything),
+                name,
+            });
         }
         let parts: Vec<&str> = text.splitn(6, ':').collect();
         let ["arn", partition, service, region, account, name] = parts[..] else {
@@ -97,6 +105,7 @@ impl Resource {
             s3: here && is(service, "s3") && is(account, ""),
             packages: here && is(service, "coffer") && is(account, ""),
             identities: (here && is(service, "iam")).then(|| Pattern::wildcards(account)),
+            federated_users: (here && is(service, "sts")).then(|| Pattern::wildcards(account)),
             name: Pattern::parse(name, syntax)?,
         })
     }
@@ -137,7 +146,9 @@ impl Resource {
                 return self.packages && self.name.matches(text, &request.context);
             }
             Target::Identity(name) => {
-                let Some(accounts) = &self.identities else { return false };
+                let is_federated = name.starts_with("federated-user/");
+                let accounts = if is_federated { &self.federated_users } else { &self.identities };
+                let Some(accounts) = accounts else { return false };
                 let owner =
                     request.context.owner.map(|owner| owner.number.to_string()).unwrap_or_default();
                 return glob_within(accounts, Text::plain(&owner), request.context.budget)

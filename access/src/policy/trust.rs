@@ -48,7 +48,7 @@ impl TrustPolicy {
         own: &Policies<'a, P>,
         request: &Request<'_>,
     ) -> Verdict<'a> {
-        let all = Policies { identity: own.identity, key: own.key, bucket: Some(&self.compiled) };
+        let all = Policies { bucket: Some(&self.compiled), ..*own };
         let verdict = decide(&all, request);
         let trusts = || {
             self.statements().iter().any(|it| it.trusts(request))

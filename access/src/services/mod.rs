@@ -6,4 +6,5 @@ pub(crate) mod audit;
 pub mod audit_export;
 pub(crate) mod backups;
 pub mod job;
+pub(crate) mod provision;
 pub mod share;

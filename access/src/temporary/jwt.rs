@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use coffer_types::{AccessKeyId, Rand, Timestamp};
+use coffer_types::{AccessKeyId, Rand, Timestamp, UserName};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use serde::{Deserialize, Serialize};
 
@@ -73,6 +73,12 @@ pub(crate) struct Claims {
     pub(crate) roles: Vec<RoleSession>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) policy: Option<String>,
+    /// In place of `policy` if there is no role. Earlier releases would ignore that claim then, but
+    /// they reject this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) own_policy: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) federated_user: Option<UserName>,
 }
 
 impl SigningKey {
@@ -151,6 +157,8 @@ impl Directory {
             web_issuer: None,
             roles: Vec::new(),
             policy: None,
+            own_policy: None,
+            federated_user: None,
         }
     }
 

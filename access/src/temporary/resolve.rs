@@ -33,12 +33,12 @@ impl Directory {
         for session in &claims.roles {
             account = Some(self.account_of_session(session).ok_or(TokenError::Revoked)?);
         }
-        let policy = if claims.roles.is_empty() {
-            parent.limit().cloned()
-        } else {
-            let parsed = claims.policy.as_deref().map(WrittenPolicy::parse).transpose();
-            parsed.map_err(|_| TokenError::Invalid)?.map(Arc::new)
-        };
+        let text = claims.policy.or(claims.own_policy);
+        let parsed = text.as_deref().map(WrittenPolicy::parse).transpose();
+        let own = parsed.map_err(|_| TokenError::Invalid)?.map(Arc::new);
+        let inherited = parent.limit().filter(|_| claims.roles.is_empty()).cloned();
+        let (policy, parent_policy) =
+            if own.is_some() { (own, inherited) } else { (inherited, None) };
         Ok(TemporaryKey {
             id: claims.sub,
             secret: signing_key.derive_secret(claims.sub.as_str()),
@@ -52,6 +52,8 @@ impl Directory {
             source_user: parent.user_id().cloned(),
             roles: claims.roles,
             policy,
+            parent_policy,
+            federated_user: claims.federated_user,
         })
     }
 
@@ -80,6 +82,8 @@ impl Directory {
             source_user: parent.user_id().cloned(),
             roles: Vec::new(),
             policy: Some(Arc::clone(&token.policy)),
+            parent_policy: None,
+            federated_user: None,
         })
     }
 

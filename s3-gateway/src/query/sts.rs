@@ -1,6 +1,9 @@
 //! The actions of the Security Token Service.
 
-use coffer_access::{AssumeRole, Entity, Principal, Secret, TemporaryKey};
+use coffer_access::{
+    AssumeRole, Entity, OwnSession, OwnSessionKind, Principal, Secret, TemporaryKey,
+};
+use coffer_types::UserName;
 
 use super::call::Call;
 use super::error::QueryError;
@@ -9,7 +12,11 @@ use crate::asked::Api;
 
 pub(super) const WEB_IDENTITY: &str = "AssumeRoleWithWebIdentity";
 pub(super) const ACTIONS: &[&str] =
-    &["AssumeRole", "GetSessionToken", "GetCallerIdentity", WEB_IDENTITY];
+    &["AssumeRole", "GetFederationToken", "GetSessionToken", "GetCallerIdentity", WEB_IDENTITY];
+
+/// What MinIO's documentation passes to clients that insist on a role. MinIO ignores any ARN, but
+/// here a mistyped one must not yield the caller's own, possibly wider, permissions.
+const PLACEHOLDER_ARN: &str = "arn:xxx:xxx:xxx:xxxx";
 
 /// Ignoring one of these would give a session that is wider, or less well protected, than requested.
 pub(super) const UNSUPPORTED: &[&str] = &[
@@ -24,28 +31,50 @@ pub(super) const UNSUPPORTED: &[&str] = &[
 
 /// Runs one of [`ACTIONS`], except [`WEB_IDENTITY`].
 pub(super) async fn run(call: &Call<'_>, out: &mut Xml) -> Result<(), QueryError> {
-    let Call { api, principal, sent, params, .. } = call;
+    let Call { api, principal, sent, headers, params, .. } = call;
     params.reject(UNSUPPORTED)?;
-    let duration_seconds = params.number("DurationSeconds", 900..=129_600)?;
+    // Each action has a maximum of its own, which is checked when the key is issued.
+    let duration_seconds = params.number("DurationSeconds", 900..=31_536_000)?;
+    let policy = params.optional("Policy");
+    let own = |kind| OwnSession { kind, duration_seconds, policy };
     match call.action {
         "AssumeRole" => {
-            let request = AssumeRole {
-                role_arn: params.required("RoleArn")?.to_owned(),
-                session_name: params.required("RoleSessionName")?.to_owned(),
-                duration_seconds,
-                policy: params.optional("Policy").map(str::to_owned),
-                external_id: params.optional("ExternalId").map(str::to_owned),
+            let key = match params.optional("RoleArn") {
+                None | Some(PLACEHOLDER_ARN) => {
+                    let request = own(OwnSessionKind::AssumeRole);
+                    api.iam.own_session(principal, sent, headers, request).await?
+                }
+                Some(arn) => {
+                    let request = AssumeRole {
+                        role_arn: arn.to_owned(),
+                        session_name: params.required("RoleSessionName")?.to_owned(),
+                        duration_seconds,
+                        policy: policy.map(str::to_owned),
+                        external_id: params.optional("ExternalId").map(str::to_owned),
+                    };
+                    api.iam.assume_role(principal, sent, headers, request).await?
+                }
             };
-            let key = api.iam.assume_role(principal, sent, &call.headers, request).await?;
             write_credentials(&key, out);
             let session = Principal::Temporary(key);
             out.element("AssumedRoleUser", |out| {
                 write_identity(api, &session, "AssumedRoleId", out);
             });
         }
+        "GetFederationToken" => {
+            let name = UserName::parse(params.required("Name")?)?;
+            let request = own(OwnSessionKind::GetFederationToken(&name));
+            let key = api.iam.own_session(principal, sent, headers, request).await?;
+            write_credentials(&key, out);
+            let session = Principal::Temporary(key);
+            out.element("FederatedUser", |out| {
+                write_identity(api, &session, "FederatedUserId", out);
+            });
+        }
         "GetSessionToken" => {
             params.reject(&["Policy"])?;
-            let key = api.iam.session_token(principal, sent, duration_seconds).await?;
+            let request = OwnSession { policy: None, ..own(OwnSessionKind::GetSessionToken) };
+            let key = api.iam.own_session(principal, sent, headers, request).await?;
             write_credentials(&key, out);
         }
         _ => {
@@ -77,6 +106,9 @@ pub(super) fn write_identity(
         let session = &role.session_name;
         out.text("Arn", format!("arn:aws:sts::{number}:assumed-role/{}/{session}", role.name));
         out.text(id_element, format!("{}:{session}", role.id));
+    } else if let Some(name) = principal.federated_user() {
+        out.text("Arn", format!("arn:aws:sts::{number}:federated-user/{name}"));
+        out.text(id_element, format!("{number}:{name}"));
     } else if let Some(id) = principal.user_id() {
         let user = api.iam.own_name(principal).map(|name| Entity::User(name).of(account.id));
         out.text("Arn", user.map(|user| api.access.arn_of(&user)).unwrap_or_default());

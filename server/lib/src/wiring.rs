@@ -7,6 +7,7 @@
 
 mod cluster_accounts;
 pub(crate) mod member;
+mod provision;
 pub(crate) mod store_key;
 
 use std::future::ready;
@@ -28,7 +29,7 @@ use coffer_package_registries::{Outcome, Registries, RegistriesConfig, StoreHeal
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
-use coffer_types::AccountId;
+use coffer_types::{AccountId, BucketName};
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
 use hyper::{Request, Response};
@@ -36,6 +37,7 @@ use serde::Serialize;
 
 pub(crate) use self::cluster_accounts::ClusterAccounts;
 use self::member::Member;
+use self::provision::Provisioner;
 use crate::backup::Backups;
 use crate::config::{MailLogin, MailSettings, PackageSettings, Settings};
 use crate::failure::Failure;
@@ -118,6 +120,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let root_key = ensure_accounts(settings, &urgent, &access, &report).await?;
     let foundation = Foundation { engine, access, root_key, report, member: None };
     let store = assemble(settings, foundation, begun)?;
+    provision::warn(&Provisioner::of(&store).apply(&settings.provision).await);
     note_settings(&store.audit, store.root, &settings.shown).await;
     Ok(OpenStore { took: begun.elapsed(), ..store })
 }
@@ -160,7 +163,7 @@ fn assemble(
     let s3 =
         S3Gateway::new(config, store, Arc::clone(&access), iam.clone(), bucket_settings.clone());
     let router = member.as_ref().map(|member| Arc::clone(&member.router));
-    let gateway = Arc::new(Gateway { s3, registries, share_site, router });
+    let gateway = Arc::new(Gateway { s3, registries, share_site, router, engine: engine.clone() });
     let audit = Audit::new(engine.clone(), Arc::clone(&access), settings.audit);
     let audit = Arc::new(audit.with_file(settings.audit_file.is_some()));
     let backups =
@@ -397,11 +400,16 @@ pub(crate) struct Gateway {
     pub(crate) registries: Registries,
     share_site: ShareSite,
     router: Option<Arc<Router>>,
+    engine: Engine,
 }
 
 impl Backend for Gateway {
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool {
         self.registries.mount(request).is_some() && request.extensions().get::<Visitor>().is_none()
+    }
+
+    fn has_bucket(&self, name: &str) -> bool {
+        BucketName::parse(name).is_ok_and(|name| self.engine.bucket(&name).is_ok())
     }
 
     fn router(&self) -> Option<&Router> {

@@ -8,8 +8,13 @@ use super::temporary::{self, Session, TOKEN_HEADER};
 use super::{POLICY, Results, web_identity};
 
 const MANUAL: &str = include_str!("../../../docs/identity/iam-api.md");
-const STS_ACTIONS: [&str; 4] =
-    ["GetCallerIdentity", "GetSessionToken", "AssumeRole", "AssumeRoleWithWebIdentity"];
+const STS_ACTIONS: [&str; 5] = [
+    "GetCallerIdentity",
+    "GetSessionToken",
+    "GetFederationToken",
+    "AssumeRole",
+    "AssumeRoleWithWebIdentity",
+];
 
 pub(super) enum Credentials<'a> {
     None,
@@ -40,8 +45,10 @@ pub(super) fn send(
 
 pub(super) fn check(server: &Server, others: &Others, callers: &[Caller], results: &mut Results) {
     let role = temporary::create_role(server, "assumed");
-    let sts =
-        format!("RoleArn={role}&RoleSessionName=job&WebIdentityToken={}", web_identity::token());
+    let sts = format!(
+        "RoleArn={role}&RoleSessionName=job&Name=job&WebIdentityToken={}",
+        web_identity::token()
+    );
     let iam = iam_parameters(&role);
     for &caller in callers {
         let credentials = match (others.temporary.session(caller), others.key(server, caller)) {
@@ -101,12 +108,13 @@ fn may_call_sts(caller: Caller, action: &str) -> bool {
     // The role trusts the account, but not the web identity, and no signature makes up for that.
     let allowed: &[&str] = match caller {
         Caller::RootKey | Caller::ProviderKey => {
-            &["GetCallerIdentity", "GetSessionToken", "AssumeRole"]
+            &["GetCallerIdentity", "GetSessionToken", "GetFederationToken", "AssumeRole"]
         }
         Caller::RoleSession | Caller::WebSession | Caller::KeySession => {
             &["GetCallerIdentity", "AssumeRole"]
         }
-        Caller::OtherAccount | Caller::WithoutPolicy | Caller::Denied | Caller::LimitedKey => {
+        Caller::OtherAccount => &["GetCallerIdentity", "GetSessionToken", "GetFederationToken"],
+        Caller::WithoutPolicy | Caller::Denied | Caller::LimitedKey => {
             &["GetCallerIdentity", "GetSessionToken"]
         }
         Caller::LimitedSession => &["GetCallerIdentity"],

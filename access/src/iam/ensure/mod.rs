@@ -2,6 +2,8 @@
 //! names exist. Every step can be repeated, and if a crash interrupts one start, the next one
 //! completes it: accounts are written before their keys, and one command replaces a key.
 
+mod user_key;
+
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::PutDocument;
@@ -264,7 +266,7 @@ impl Access {
         sessions.chain(links).chain([documents::remove(ACCESS_KEY, key)]).collect()
     }
 
-    fn keys_of(&self, account: AccountId, origin: KeyOrigin) -> Vec<Arc<AccessKey>> {
+    pub(crate) fn keys_of(&self, account: AccountId, origin: KeyOrigin) -> Vec<Arc<AccessKey>> {
         let of_account = |key: &&Arc<AccessKey>| key.account.id == account && key.origin == origin;
         self.snapshot().keys.values().filter(of_account).cloned().collect()
     }

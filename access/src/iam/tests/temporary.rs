@@ -8,10 +8,16 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
 
 use super::world::{House, SECRET, sent};
-use crate::{TemporaryKey, TokenError};
+use crate::{ApiHeaders, OwnSession, OwnSessionKind, TemporaryKey, TokenError};
 
 async fn issue(house: &House) -> Arc<TemporaryKey> {
-    house.people.session_token(&house.root(), &sent(), Some(900)).await.expect("issued")
+    let kind = OwnSessionKind::GetSessionToken;
+    let request = OwnSession { kind, duration_seconds: Some(900), policy: None };
+    house
+        .people
+        .own_session(&house.root(), &sent(), &ApiHeaders::default(), request)
+        .await
+        .expect("issued")
 }
 
 fn check(house: &House, key: &TemporaryKey, token: &str, now: Timestamp) -> Result<(), TokenError> {

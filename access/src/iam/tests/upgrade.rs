@@ -27,6 +27,7 @@ const NOT_ROOT: &[&str] = &[
     "coffer:RunDiagnostics",
     "coffer:SetParity",
     "coffer:TraceRequests",
+    "sts:GetFederationToken",
 ];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId};
+use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 use serde::{Deserialize, Serialize};
 
 use super::{RoleName, Who};
@@ -36,6 +36,10 @@ pub struct TemporaryKey {
     pub(crate) roles: Vec<RoleSession>,
     /// Narrows its permissions, like the policy of an access key.
     pub(crate) policy: Option<Arc<WrittenPolicy>>,
+    /// The policy of the access key that it acts as, if `policy` is the session's own.
+    pub(crate) parent_policy: Option<Arc<WrittenPolicy>>,
+    /// The name that it was given by `GetFederationToken`.
+    pub(crate) federated_user: Option<UserName>,
 }
 
 /// The permanent credential from which a temporary one was obtained.

@@ -107,7 +107,7 @@ actions! {
     "coffer" on Other: ApproveUpstream;
     "coffer" on Other: ListSigningKeys RotateSigningKey;
     "coffer" on Other: GetStoreKeyStatus RotateRootKey RotateStoreKey;
-    "sts" on Other: AssumeRoleWithWebIdentity;
+    "sts" on Other: AssumeRoleWithWebIdentity GetFederationToken;
     "iam" on Other: GetAccountSummary GetOpenIDConnectProvider;
     // No request needs any but the first. Tools write the others into policies.
     "sts" on Other: AssumeRole GetCallerIdentity GetSessionToken SetSourceIdentity TagSession;

@@ -33,7 +33,7 @@ fn an_unfinished_deny_denies_in_every_kind_of_decision() {
         json!({"ForAnyValue:NumericEquals": {"s3:RequestObjectTagKeys": vec![1; 500]}}),
     ] {
         let identity = denying_if(&condition);
-        let policies = Policies { identity: &identity, key: None, bucket: None };
+        let policies = Policies { identity: &identity, key: None, parent_key: None, bucket: None };
         for (length, is_allowed) in [(1, true), (5_000, false)] {
             let facts = headers(length);
             let get = || request("anna GetObject photos/a", &facts);
@@ -82,7 +82,7 @@ fn long_lists_of_ordinary_patterns_fit() {
     let [blocking] = denying_if(&json!({"StringLike": {"aws:UserAgent": bots}}));
     let mut identity = vec![parsed(&deny, Kind::Identity); 20];
     identity.push(blocking);
-    let policies = Policies { identity: &identity, key: None, bucket: None };
+    let policies = Policies { identity: &identity, key: None, parent_key: None, bucket: None };
     let agent = "Boto3/1.40.0 md/Botocore#1.40.0 ua/2.1 os/linux#6.1 lang/python#3.11 ".repeat(4);
     let facts = World::new(&json!({"aws:UserAgent": agent}));
     let get = request("anna GetObject photos/2026/07/holidays/IMG_0001.jpg", &facts);

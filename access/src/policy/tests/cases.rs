@@ -53,8 +53,12 @@ fn every_case_is_decided_as_documented() {
                 list.iter().map(|one| policy(one, Kind::Identity)).collect();
             let key = group.get("key").map(|json| policy(json, Kind::Identity));
             let bucket = group.get("bucket").map(|json| policy(json, Kind::Bucket(BUCKET)));
-            let policies =
-                Policies { identity: &identity, key: key.as_ref(), bucket: bucket.as_ref() };
+            let policies = Policies {
+                identity: &identity,
+                key: key.as_ref(),
+                parent_key: None,
+                bucket: bucket.as_ref(),
+            };
             for case in group["cases"].as_array().expect("cases") {
                 let [asked, facts, expected] = &case.as_array().expect("a case")[..] else {
                     panic!("{file}: {case} has not three parts");

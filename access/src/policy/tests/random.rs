@@ -193,7 +193,8 @@ proptest! {
         let identity: Vec<Policy> = identity.iter().map(|one| parsed(one, Kind::Identity)).collect();
         let key = key.map(|one| parsed(&one, Kind::Identity));
         let bucket = bucket.map(|one| parsed(&one, Kind::Bucket("photos")));
-        let policies = Policies { identity: &identity, key: key.as_ref(), bucket: bucket.as_ref() };
+        let policies =
+            Policies { identity: &identity, key: key.as_ref(), parent_key: None, bucket: bucket.as_ref() };
         let facts = World::new(&facts);
         let asked = request(&asked, &facts);
         // What is not known early may be anything else later.

@@ -77,7 +77,12 @@ fn may(policies: &[&str], who: &str, area: Area<'_>) -> bool {
     let facts = World::new(&json!({}));
     let asked = format!("{who} ListBucket photos");
     let context = request(&asked, &facts).context;
-    may_any(&Policies { identity: &identity, key: None, bucket: None }, &context, area, &[])
+    may_any(
+        &Policies { identity: &identity, key: None, parent_key: None, bucket: None },
+        &context,
+        area,
+        &[],
+    )
 }
 
 #[test]
@@ -116,7 +121,12 @@ fn an_account_still_reaches_a_bucket_that_denies_everything() {
     ] {
         let asked = format!("{who} ListBucket photos");
         let key = key.map(|ready| Policy::parse(ready.text, Kind::Identity).expect("valid"));
-        let policies = Policies { identity: &identity, key: key.as_ref(), bucket: Some(&bucket) };
+        let policies = Policies {
+            identity: &identity,
+            key: key.as_ref(),
+            parent_key: None,
+            bucket: Some(&bucket),
+        };
         let may = may_any(&policies, &request(&asked, &facts).context, Area::Bucket("photos"), &[]);
         assert_eq!(may, reached, "{who}");
     }
@@ -158,7 +168,7 @@ fn ready_policies_allow_what_they_say() {
     let may = |ready: ready::Ready, asked: &str| {
         let policy = Policy::parse(ready.text, Kind::Identity).expect(ready.name);
         let facts = World::new(&json!({}));
-        let policies = Policies { identity: &[policy], key: None, bucket: None };
+        let policies = Policies { identity: &[policy], key: None, parent_key: None, bucket: None };
         decide(&policies, &request(asked, &facts)).is_allowed()
     };
     let columns = ready::ALL;
@@ -183,7 +193,7 @@ fn the_deciding_statement_is_named() {
     let text = "{\"Statement\": [\n{\"Effect\": \"Deny\", \"Action\": \"s3:PutObject\", \"Resource\": \"*\"},\n
         {\"Sid\": \"Read\", \"Effect\": \"Allow\", \"Action\": \"s3:GetObject\", \"Resource\": \"*\"}]}";
     let identity = [Policy::parse(text, Kind::Identity).expect("valid")];
-    let policies = Policies { identity: &identity, key: None, bucket: None };
+    let policies = Policies { identity: &identity, key: None, parent_key: None, bucket: None };
     let facts = World::new(&json!({}));
     let Verdict::Allowed(Some(reason)) =
         decide(&policies, &request("anna GetObject photos/a", &facts))

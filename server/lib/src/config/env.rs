@@ -8,9 +8,10 @@ use coffer_types::nearest;
 use zeroize::Zeroizing;
 
 use super::layers::{Layers, Origin};
+use super::minio;
 use super::table::{
-    OTHER_VARIABLES, REMOTE_VARIABLES, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SETTINGS,
-    STORE_KEY_VARIABLE, Setting,
+    OTHER_VARIABLES, PROVISION_KEYS_VARIABLE, REMOTE_VARIABLES, ROOT_ACCESS_VARIABLE,
+    ROOT_SECRET_VARIABLE, SETTINGS, STORE_KEY_VARIABLE, Setting,
 };
 
 const PREFIX: &str = "COFFER_";
@@ -24,6 +25,8 @@ pub(crate) struct SecretVariables {
     pub(crate) root_access: Option<String>,
     /// The root account's secret access key.
     pub(crate) root_secret: Option<Secret>,
+    /// The access keys of provisioned users.
+    pub(crate) provision_keys: Option<Secret>,
 }
 
 /// A value without the line ending that an environment file with CRLF, or a secret that was made
@@ -34,18 +37,21 @@ pub(super) fn without_line_end(value: OsString) -> OsString {
     OsString::from_vec(bytes)
 }
 
-/// Takes the variables that begin with `COFFER_`. Those that an orchestrator makes for services named
-/// `coffer` or `coffer-…` are ignored, and so are those of the commands that talk to a running server.
+/// Takes the variables that begin with `COFFER_`, and warns of MinIO's. Those that an orchestrator makes
+/// for services are ignored, and so are those of the commands that talk to a running server.
 pub(crate) fn read(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     layers: &mut Layers,
 ) -> SecretVariables {
     let mut secrets = SecretVariables::default();
     for (name, value) in variables {
-        let Some(name) = name.to_str().filter(|name| name.starts_with(PREFIX)) else {
+        let Some(name) = name.to_str().filter(|name| !is_service_link(name, &value)) else {
             continue;
         };
-        if is_service_link(name, &value) || REMOTE_VARIABLES.contains(&name) {
+        if let Some(warning) = minio::warning(name) {
+            layers.warning(Origin::Variable(name.to_owned()), warning);
+        }
+        if !name.starts_with(PREFIX) || REMOTE_VARIABLES.contains(&name) {
             continue;
         }
         let origin = Origin::Variable(name.to_owned());
@@ -78,6 +84,7 @@ fn take_secret(secrets: &mut SecretVariables, name: &str, value: String) {
         STORE_KEY_VARIABLE => secrets.store_key = given.map(Zeroizing::new),
         ROOT_ACCESS_VARIABLE => secrets.root_access = given,
         ROOT_SECRET_VARIABLE => secrets.root_secret = given.map(Secret::new),
+        PROVISION_KEYS_VARIABLE => secrets.provision_keys = given.map(Secret::new),
         _ => {}
     }
 }

@@ -61,6 +61,11 @@ pub enum ValueError {
     ScheduleRange,
     #[error("expected an http:// or https:// URL without a user name, password or query")]
     ServiceUrl,
+    #[error(
+        "each entry is USER, USER=POLICY, USER=read:BUCKET[/FOLDER] or USER=write:BUCKET[/FOLDER], \
+         with valid names and no wildcards"
+    )]
+    ProvisionedUser,
 }
 
 impl ValueError {

@@ -16,7 +16,9 @@ mod error;
 mod file;
 mod layers;
 mod mail;
+mod minio;
 mod oauth;
+mod provision;
 mod service_url;
 mod settings;
 mod shown;
@@ -76,9 +78,11 @@ pub struct Flags {
 
 impl Flags {
     /// For commands that do not need the root key, and may run as a user who cannot read its file.
+    /// The same goes for the file of provisioned keys.
     #[must_use]
     pub fn without_root_key(mut self) -> Self {
         self.values.push(("root_key_file", vec![String::new()]));
+        self.values.push((provision::KEYS_FILE, vec![String::new()]));
         self
     }
 }
@@ -129,8 +133,7 @@ fn load_with(
     let secrets = env::read(variables, &mut layers);
     for (key, texts) in &flags.values {
         let setting = Setting::by_key(key).expect("flags carry keys of the table");
-        let flag = setting.flag.expect("a key that a flag sets names its flag");
-        layers.set(setting, texts.clone(), Origin::Flag(flag));
+        layers.set(setting, texts.clone(), setting.flag.map_or(Origin::Default, Origin::Flag));
     }
     if let Some(drive) = ephemeral_drive {
         override_for_ephemeral(&mut layers, drive);

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use coffer_access::{BootstrapAccount, Credentials};
+use coffer_access::{BootstrapAccount, Credentials, Provision};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_storage_engine::audit::Retention;
 use coffer_types::Network;
@@ -163,6 +163,8 @@ pub struct Settings {
     pub(crate) shown: Vec<coffer_mgmt_api::Setting>,
     /// Accounts to create at startup.
     pub(crate) bootstrap_accounts: Vec<BootstrapAccount>,
+    /// Buckets, users and access keys to create once.
+    pub(crate) provision: Provision,
 }
 
 impl Settings {

@@ -219,6 +219,18 @@ pub const SETTINGS: &[Setting] = &[
             "It applies where neither the request nor the bucket selects an encryption. Existing \
              objects stay as they are. Encrypted objects cannot be read without the store key.",
         ),
+    many("provision.buckets", None).about("Buckets to create once").details(
+        "One that is deleted later does not come back. See \
+         [provisioning](../operations/provisioning.md).",
+    ),
+    many("provision.users", None).about("Users to create once, with their permissions").details(
+        "Each is `USER`, `USER=POLICY`, `USER=read:BUCKET[/FOLDER]` or \
+         `USER=write:BUCKET[/FOLDER]`. Repeat a user to combine them. Existing users are not changed.",
+    ),
+    one("provision.keys_file", None, "").about("File with access keys to create once").details(
+        "Each line is `USER=ACCESS-KEY-ID:SECRET`, for a user in `provision.users`. A key that is \
+         disabled or deleted later stays so.",
+    ),
     one("lifecycle.day", None, "").about("Length of a day in lifecycle rules, for tests").details(
         "For example `2 s`. Only a store that was created with this value accepts it. It never \
          shortens an object lock.",
@@ -488,9 +500,16 @@ pub(crate) const STORE_KEY_VARIABLE: &str = "COFFER_STORE_KEY";
 pub const ROOT_ACCESS_VARIABLE: &str = "COFFER_ROOT_ACCESS_KEY";
 /// The secret access key of the root account.
 pub const ROOT_SECRET_VARIABLE: &str = "COFFER_ROOT_SECRET_KEY";
+/// Access keys for the users in `provision.users`.
+pub(crate) const PROVISION_KEYS_VARIABLE: &str = "COFFER_PROVISION_KEYS";
 /// Variables that belong to no key of the file: secrets, and where the file is.
-pub(crate) const OTHER_VARIABLES: &[&str] =
-    &[CONFIG_VARIABLE, STORE_KEY_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE];
+pub(crate) const OTHER_VARIABLES: &[&str] = &[
+    CONFIG_VARIABLE,
+    STORE_KEY_VARIABLE,
+    ROOT_ACCESS_VARIABLE,
+    ROOT_SECRET_VARIABLE,
+    PROVISION_KEYS_VARIABLE,
+];
 /// Where the management port of a running server is.
 pub const ENDPOINT_VARIABLE: &str = "COFFER_ENDPOINT";
 /// The access key id that requests to a running server are signed with.

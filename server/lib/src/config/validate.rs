@@ -24,7 +24,8 @@ use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsF
 use super::sso::SsoSettings;
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
 use super::{
-    BackupSettings, ClusterSettings, MailSettings, OAuthSettings, parse_credentials, shown, value,
+    BackupSettings, ClusterSettings, MailSettings, OAuthSettings, parse_credentials, provision,
+    shown, value,
 };
 use crate::failure::unreadable;
 use crate::text_file::{read_bytes, read_text};
@@ -41,7 +42,8 @@ pub(super) fn settings(
     if let Some(cluster) = &cluster {
         warn_if_readable(&cluster.key_file, "it holds the cluster key", &mut warnings);
     }
-    if let Some(file) = file.filter(|_| !accounts.is_empty()) {
+    let keys_file = layers.path(provision::KEYS_FILE);
+    for file in file.filter(|_| !accounts.is_empty()).into_iter().chain(keys_file.as_deref()) {
         warn_if_readable(file, "it holds secret keys", &mut warnings);
     }
     let root_key_file = layers.path("root_key_file");
@@ -64,6 +66,7 @@ pub(super) fn settings(
         store_key: store_key(&mut layers, secrets, &mut warnings),
         store_key_file: layers.path("store_key_file"),
         bootstrap_accounts: bootstrap(&mut layers, accounts, root.as_ref(), file),
+        provision: provision::parse(&mut layers, secrets.provision_keys.as_ref()),
         root,
         root_key_file,
         s3_listen: layers.value("s3.listen", value::address),

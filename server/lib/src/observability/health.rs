@@ -512,6 +512,16 @@ pub(crate) fn ready(lifecycle: &Lifecycle) -> Response<ResponseBody> {
     }
 }
 
+/// Like [`ready`], but it also fails while writes are rejected.
+pub(crate) fn writable(lifecycle: &Lifecycle) -> Response<ResponseBody> {
+    if lifecycle.engine_status().0.is_some_and(|status| status.write_refusal.is_some()) {
+        let text = "writes are rejected; the health endpoint says why\n";
+        response::text(StatusCode::SERVICE_UNAVAILABLE, text)
+    } else {
+        ready(lifecycle)
+    }
+}
+
 /// The probe for `can-stop`: it succeeds if reads and writes would go on without this node.
 pub(crate) fn can_stop(lifecycle: &Lifecycle) -> Response<ResponseBody> {
     let reason = match lifecycle.node() {

@@ -56,6 +56,7 @@ fn section_of(key: &str) -> &'static str {
     match key.split('.').next().unwrap_or(key) {
         "s3" | "management" | "trusted_proxies" | "tls" => "Network",
         "encryption" | "lifecycle" => "Buckets",
+        "provision" => "Provisioning",
         "cluster" => "Cluster",
         "log" => "Logging",
         "acme" => "Certificates by ACME",
@@ -89,6 +90,9 @@ fn describe(name: &str) -> &'static str {
         "COFFER_ROOT_SECRET_KEY" => {
             "The root secret key, 8 to 128 characters. Well-known ones such as `minioadmin` are \
              rejected."
+        }
+        "COFFER_PROVISION_KEYS" => {
+            "Access keys to create once, like the lines of `provision.keys_file`, separated by commas."
         }
         "COFFER_ENDPOINT" => {
             "URL of the management port for commands that call a running server, like \

@@ -1,4 +1,4 @@
-//! The root key and the configured accounts in a cluster.
+//! The root key, the configured accounts and the `provision.*` settings in a cluster.
 //!
 //! A store without peers applies them at its start. In a cluster the leader does, and only while
 //! all nodes have the same ones. Otherwise each election could replace the root key.
@@ -8,14 +8,16 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use aws_lc_rs::digest::{Context, SHA256};
-use coffer_access::{Access, Audit, ChangeQueue, Credentials, is_retired_root_key};
+use coffer_access::{Access, Audit, ChangeQueue, Credentials, Provision, is_retired_root_key};
 use coffer_cluster::{Agreement, Node};
 use coffer_storage_engine::StartReport;
 use coffer_types::AccountId;
 use tokio::time::sleep;
+use zeroize::Zeroizing;
 
 use super::OpenStore;
 use super::member::Member;
+use super::provision::{self, Provisioner};
 use crate::config::Settings;
 use crate::failure::Failure;
 
@@ -44,7 +46,26 @@ pub(super) fn digest(settings: &Settings) -> [u8; 32] {
     for account in accounts {
         add(&format!("{} {}", account.id, account.name), &account.credentials);
     }
+    add_provision(&mut context, &settings.provision);
     context.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
+}
+
+/// Adds nothing if nothing is declared, so that nodes of earlier releases agree.
+fn add_provision(context: &mut Context, provision: &Provision) {
+    let mut lines: Vec<_> = provision.buckets.iter().map(|name| format!("bucket {name}")).collect();
+    for user in &provision.users {
+        let grants = user.bucket_access.as_ref().map_or("", |policy| policy.text());
+        lines.push(format!("user {} {grants}", user.name));
+        lines.extend(user.policies.iter().map(|policy| format!("policy {} {policy}", user.name)));
+    }
+    for key in &provision.keys {
+        lines.push(format!("key {} {} {}", key.user, key.id, key.secret.expose()));
+    }
+    lines.sort();
+    for line in lines.into_iter().map(Zeroizing::new) {
+        context.update(line.as_bytes());
+        context.update(&[0]);
+    }
 }
 
 /// The stored root key. In a new cluster, the first leader creates the accounts without waiting for
@@ -86,6 +107,7 @@ pub(crate) struct ClusterAccounts {
     member: Member,
     access: Arc<Access>,
     changes: ChangeQueue,
+    provisioner: Provisioner,
     audit: Arc<Audit>,
     root: AccountId,
 }
@@ -98,6 +120,7 @@ impl ClusterAccounts {
             settings: settings.clone(),
             access: Arc::clone(&store.access),
             changes: store.changes.clone(),
+            provisioner: Provisioner::of(store),
             audit: Arc::clone(&store.audit),
             root: store.root,
         })
@@ -126,6 +149,16 @@ impl ClusterAccounts {
     }
 
     async fn apply(&self) -> Result<(), Failure> {
+        self.apply_accounts().await?;
+        let failures = self.provisioner.apply(&self.settings.provision).await;
+        if let Some(failure) = failures.iter().find(|failure| failure.is_transient()) {
+            return Err(Failure::from_error(failure));
+        }
+        provision::warn(&failures);
+        Ok(())
+    }
+
+    async fn apply_accounts(&self) -> Result<(), Failure> {
         let _changes = self.changes.lock().await;
         self.access.refresh().map_err(|error| Failure::from_error(&error))?;
         // What this node's start has lost is no reason to repair the cluster.
@@ -162,7 +195,9 @@ impl ClusterAccounts {
             .root
             .iter()
             .filter(|key| !is_retired_root_key(engine, key).unwrap_or(false));
-        self.access.refresh().is_ok() && accounts.chain(root).all(works)
+        self.access.refresh().is_ok()
+            && accounts.chain(root).all(works)
+            && self.settings.provision.is_applied(engine)
     }
 
     /// A node that is away never agrees, so a key that the operator has replaced keeps working.
@@ -182,8 +217,9 @@ impl ClusterAccounts {
             }
         }
         tracing::warn!(
-            "the configured root key and accounts are not in effect, and the previous ones stay \
-             valid, because a node is offline: start it with the same settings, or remove it"
+            "the configured root key, accounts or provision settings are not in effect, and the \
+             previous ones stay valid, because a node is offline: start it with the same settings, \
+             or remove it"
         );
     }
 
@@ -195,7 +231,7 @@ impl ClusterAccounts {
                     has_warned = true;
                     tracing::warn!(
                         nodes = nodes.join(","),
-                        "other nodes have a different root key or other configured accounts; the \
+                        "other nodes have a different root key, accounts or provision settings; the \
                          stored ones stay valid until all nodes are restarted with the same"
                     );
                 }

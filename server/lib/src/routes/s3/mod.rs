@@ -22,7 +22,7 @@ use coffer_types::RequestId;
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use hyper::body::Incoming;
-use hyper::{HeaderMap, Method, Request, Response, header};
+use hyper::{HeaderMap, Method, Request, Response, StatusCode, header};
 
 use crate::config::BodyLimits;
 use crate::http::body::{CountedBody, InboundBody, Progress, RequestBody, ResponseBody, TooSlow};
@@ -51,6 +51,9 @@ pub(crate) enum Protocol {
 pub(crate) trait Backend: Send + Sync + 'static {
     /// Whether the path or the host name of a request is that of a registry.
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
+
+    /// Whether this node knows a bucket of this name.
+    fn has_bucket(&self, name: &str) -> bool;
 
     /// Decides where requests run; `None` without peers.
     fn router(&self) -> Option<&Router>;
@@ -236,17 +239,44 @@ impl<F: Backend> S3Handler<F> {
     }
 
     fn probe<B>(&self, request: &Request<B>) -> Option<Response<ResponseBody>> {
-        let name = request.uri().path().strip_prefix("/-/")?;
+        let path = request.uri().path();
+        let of_minio = path.strip_prefix("/minio/health/");
+        let name = of_minio.or_else(|| path.strip_prefix("/-/"))?;
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
         if !is_read || names_bucket(request, &self.config.domains) {
             return None;
         }
         match name {
+            _ if of_minio.is_some() => self.minio_probe(request, name),
             "live" => Some(health::live(&self.lifecycle)),
             "ready" => Some(health::ready(&self.lifecycle)),
             "health" => Some(health::health(&self.lifecycle)),
             "can-stop" => Some(health::can_stop(&self.lifecycle)),
             "metrics" => Some(self.metrics.response()),
+            _ => None,
+        }
+    }
+
+    /// MinIO's probes, unless their paths belong to a bucket or a repository.
+    fn minio_probe<B>(&self, request: &Request<B>, name: &str) -> Option<Response<ResponseBody>> {
+        let query = request.uri().query().unwrap_or_default();
+        let is_taken = match self.backend.load().as_deref() {
+            Some(backend) => backend.has_bucket("minio") || backend.has_registry_for(request),
+            // Buckets are not known yet, and a download must not get a probe's text as its object.
+            None => request.headers().contains_key(header::AUTHORIZATION) || !query.is_empty(),
+        };
+        match name {
+            _ if is_taken => None,
+            "live" => Some(health::live(&self.lifecycle)),
+            "cluster" | "cluster/read" if query.split('&').any(|it| it == "maintenance=true") => {
+                let mut response = health::can_stop(&self.lifecycle);
+                if !response.status().is_success() {
+                    *response.status_mut() = StatusCode::PRECONDITION_FAILED;
+                }
+                Some(response)
+            }
+            "cluster" => Some(health::writable(&self.lifecycle)),
+            "ready" | "cluster/read" => Some(health::ready(&self.lifecycle)),
             _ => None,
         }
     }

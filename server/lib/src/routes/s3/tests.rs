@@ -43,6 +43,10 @@ impl Backend for Dummy {
         false
     }
 
+    fn has_bucket(&self, _: &str) -> bool {
+        false
+    }
+
     fn router(&self) -> Option<&Router> {
         None
     }

@@ -1,0 +1,41 @@
+"""The variables and probes of a deployment that was written for MinIO."""
+
+import unittest
+
+from fixture import IamCase, run
+
+# isort: split
+from store import COFFER
+
+
+class Deployment(IamCase):
+    def test_variables_get_a_warning_without_their_value(self):
+        advice = {
+            "MINIO_ROOT_PASSWORD": "COFFER_ROOT_SECRET_KEY",
+            "MINIO_ROOT_PASSWORD_FILE": "COFFER_ROOT_KEY_FILE",
+            "MINIO_DEFAULT_BUCKETS": "COFFER_PROVISION_BUCKETS",
+            "MINIO_UPDATE": "moving-from-minio.md",
+        }
+        links = {"MINIO_SERVICE_HOST": "127.0.0.1", "MINIO_PORT": "tcp://127.0.0.1:1"}
+        variables = dict.fromkeys(advice, "hidden-value") | links
+        output = run([COFFER, "config", "check"], self.store.folder, variables)
+        for name, replacement in advice.items():
+            self.assertRegex(output, f"warning: {name}: ignored.*{replacement}")
+        for absent in ["hidden-value", *links]:
+            self.assertNotIn(absent, output)
+
+    def test_probes_respond_unless_a_bucket_has_their_name(self):
+        def status(name, method="GET"):
+            return self.store.ask(method, f"/minio/health/{name}", key=None).status
+
+        for name in ["live", "ready", "cluster", "cluster/read"]:
+            self.assertEqual([status(name), status(name, "HEAD")], [200, 200], name)
+        self.assertEqual(status("cluster?maintenance=true"), 412)
+        self.s3.create_bucket(Bucket="minio")
+        self.assertEqual(status("live"), 501)
+        self.s3.delete_bucket(Bucket="minio")
+        self.assertEqual(status("live"), 200)
+
+
+if __name__ == "__main__":
+    unittest.main()

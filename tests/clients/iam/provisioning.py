@@ -1,0 +1,141 @@
+"""Buckets, users and keys from the `provision.*` settings."""
+
+import unittest
+from pathlib import Path
+
+from fixture import ROOT, Cluster, Key, client, code_of, run
+
+# isort: split
+from store import COFFER, Store
+
+APP, SPARE, CI, NEW = (Key(f"{n}-key", f"s3cr3t:of={n}") for n in ["app", "spare", "ci", "new"])
+VARIABLES = {
+    "COFFER_PROVISION_BUCKETS": "photos,logs,scratch",
+    "COFFER_PROVISION_USERS": "app=write:photos/2026,app=read:logs,ci=readonly",
+    "COFFER_PROVISION_KEYS": f"app={APP.token},app={SPARE.token},ci={CI.token}",
+}
+
+
+def listing(store, key):
+    return code_of(client(store, "s3", key).list_objects_v2, Bucket="logs")
+
+
+class Provisioning(unittest.TestCase):
+    def check_created(self, store):
+        self.assertEqual([listing(store, key) for key in (APP, SPARE, CI)], [None] * 3)
+        put = client(store, "s3", APP).put_object
+        put(Bucket="photos", Key="2026/a")
+        self.assertEqual(code_of(put, Bucket="photos", Key="2026-private/a"), "AccessDenied")
+        self.assertEqual(code_of(put, Bucket="logs", Key="a"), "AccessDenied")
+
+    def revoke(self, store):
+        client(store).delete_access_key(UserName="app", AccessKeyId=APP.access)
+        client(store).update_access_key(UserName="app", AccessKeyId=SPARE.access, Status="Inactive")
+        store.manage("DELETE", "users/ci").expect(204)
+        store.s3().delete_bucket(Bucket="scratch")
+
+    def check_revoked(self, store):
+        for key in (APP, SPARE, CI):
+            self.assertEqual(listing(store, key), "InvalidAccessKeyId")
+        self.assertEqual(code_of(client(store).get_user, UserName="ci"), "NoSuchEntity")
+        self.assertEqual(code_of(store.s3().head_bucket, Bucket="scratch"), "404")
+        self.assertNotIn("s3cr3t", Path(store.folder, "log").read_text())
+
+
+class OneNode(Provisioning):
+    def setUp(self):
+        self.store = Store(environment=VARIABLES)
+        self.addCleanup(self.store.remove)
+        self.addCleanup(self.store.check_log)
+
+    def restart(self, environment):
+        self.store.kill()
+        self.store.environment = environment
+        self.store.start()
+
+    def test_nothing_is_deleted_and_nothing_comes_back(self):
+        for path in ["settings", "audit"]:
+            self.assertNotIn(b"s3cr3t", self.store.manage("GET", path).expect(200).body)
+        self.restart({})
+        self.check_created(self.store)
+        self.revoke(self.store)
+        self.restart(VARIABLES)
+        self.check_revoked(self.store)
+
+    def test_files_add_a_key_but_change_no_existing_user(self):
+        self.store.user("anna", "readonly")
+        self.store.s3().create_bucket(Bucket="earlier")
+        keys = Path(self.store.folder, "keys")
+        keys.touch(0o600)
+        keys.write_text(f"anna={NEW.token}\r\n\n")
+        self.store.configure("""
+            [provision]
+            buckets = ["earlier"]
+            users = ["anna=readwrite"]
+            keys_file = "keys"
+        """)
+        self.restart({})
+        self.assertIsNone(listing(self.store, NEW))
+        put = client(self.store, "s3", NEW).put_object
+        self.assertEqual(code_of(put, Bucket="earlier", Key="a"), "AccessDenied")
+        keys.unlink()
+        self.store.coffer("health")
+
+    def test_conflicts_are_logged_and_retried(self):
+        keys = f"app={APP.access}:other-s3cr3t,app={ROOT.access}:other-s3cr3t,late={NEW.token}"
+        variables = {"COFFER_PROVISION_USERS": "app,late=missing", "COFFER_PROVISION_KEYS": keys}
+        self.restart(variables)
+        log = self.store.new_log()
+        for item in ["user/late", *(f"key/{key.access}" for key in (APP, ROOT, NEW))]:
+            self.assertIn(f"cannot provision {item}: ", log)
+        self.assertNotIn("s3cr3t", log)
+        self.assertEqual([listing(self.store, key) for key in (APP, ROOT)], [None, None])
+        self.restart(
+            {
+                "COFFER_PROVISION_USERS": "late=readonly",
+                "COFFER_PROVISION_KEYS": f"late={NEW.token}",
+            }
+        )
+        self.assertIsNone(listing(self.store, NEW))
+
+    def test_invalid_entries_are_rejected_without_their_secret(self):
+        for name, value, message in [
+            ("BUCKETS", "No_Bucket", "provision.buckets"),
+            ("USERS", f"app={APP.token}", "each entry is USER"),
+            ("USERS", "app=read:photos/*", "no wildcards"),
+            ("KEYS", APP.token, "expected USER="),
+            ("KEYS", f"nobody={APP.token}", "not in provision.users"),
+            ("KEYS", f"app={APP.token},ci={APP.token}", "used twice"),
+            ("KEYS", "app=app-key:minioadmin", "well-known"),
+            ("KEYS", "app=app-key:s3cr3t", "8 to 128"),
+            ("KEYS_FILE", "absent", "absent"),
+        ]:
+            variables = VARIABLES | {f"COFFER_PROVISION_{name}": value}
+            output = run([COFFER, "config", "check"], self.store.folder, variables, code=3)
+            self.assertIn(message, output)
+            self.assertNotIn("s3cr3t", output)
+
+
+class ThreeNodes(Provisioning):
+    def test_a_later_leader_creates_only_what_is_new(self):
+        with Cluster(3, environment=VARIABLES, start=False) as cluster:
+            for node in cluster.nodes:
+                node.launch()
+            for node in cluster.nodes:
+                node.wait_ready()
+                self.check_created(node)
+            cluster.wait_healthy()
+            follower = cluster.followers()[0]
+            follower.ask("GET", "/minio/health/cluster?maintenance=true", key=None).expect(200)
+            self.revoke(follower)
+            for node in cluster.nodes:
+                node.kill()
+                node.environment["COFFER_PROVISION_KEYS"] += f",app={NEW.token}"
+            cluster.start()
+            for node in cluster.nodes:
+                self.assertIsNone(listing(node, NEW))
+                self.check_revoked(node)
+
+
+if __name__ == "__main__":
+    unittest.main()
