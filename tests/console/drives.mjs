@@ -12,7 +12,8 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").innerText();
   await becomes(() => figure("Status"), "No redundancy");
   const dialog = page.getByRole("dialog");
-  const drive = (slot) => page.getByRole("button", { name: `Drive ${slot}` });
+  // Anchored, because a name also has the path and the free space, as in "…/drive 31 GiB free".
+  const drive = (slot) => page.getByRole("button", { name: new RegExp(`^Drive ${slot} `) });
   const objects = (level) => page.getByRole("row", { name: level }).getByRole("cell").nth(1).innerText();
   const add = async (name) => {
     await dialog.getByLabel("Path").fill(`${folder}/${name}`);

@@ -149,9 +149,12 @@ impl Stage {
     /// Runs a script to its end; it has to report at least `tests` tests.
     pub(crate) fn play(&mut self, script: Script, tests: usize) {
         let mut talk = script.talk();
-        let mut ran = None;
+        let (mut ran, mut failure) = (None, Vec::new());
         while let Some(line) = talk.line() {
             println!("{line}");
+            if failure.len() < 25 && (line.starts_with("not ok") || !failure.is_empty()) {
+                failure.push(line.clone());
+            }
             ran = tests_in(&line).or(ran);
             if let Some(wish) = line.strip_prefix("please: ") {
                 self.grant(wish);
@@ -159,6 +162,8 @@ impl Stage {
             }
         }
         pictures::write_index();
+        // The summary repeats panic messages, and CI may keep nothing else.
+        assert!(failure.is_empty(), "{}", failure.join("\n"));
         talk.ends();
         assert!(ran.is_some_and(|ran| ran >= tests), "ran {ran:?} of {tests} tests");
         self.server.stop();
