@@ -471,6 +471,10 @@ fuzz: toolchain
 VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
 GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
+RCLONE    := $(TOOLS)/bin/rclone
+
+# They are also the sources of imports.
+test-more-clients: $(MINIO) $(GARAGE)
 
 # $(call name_peer,VARIABLE) passes on an installed peer, unless the environment names another.
 name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_$(1):-$($(1))}"; fi
@@ -479,10 +483,10 @@ name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_
 bench: toolchain bench-peers
 	cargo build --locked --release --package coffer --package coffer-benches
 	$(call name_peer,VERSITYGW); $(call name_peer,MINIO); $(call name_peer,GARAGE); \
-	$(TARGET)/release/coffer-bench $(BENCH_FLAGS)
+	$(call name_peer,RCLONE); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
 
 # If a peer cannot be installed, the goals that need it are skipped.
-bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE)
+bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE)
 
 $(MINIO) $(GARAGE):
 ifdef MICROMAMBA

@@ -80,6 +80,8 @@ enum Command {
     Kms(Box<CommandGroup<KmsCommand>>),
     /// Rotate the root access key
     RootKey(Box<CommandGroup<RootKeyCommand>>),
+    /// Manage other servers, for imports and backups
+    Target(Box<CommandGroup<remote::TargetCommand>>),
     /// Rotate the store key, which encrypts secrets
     StoreKey(Box<CommandGroup<StoreKeyCommand>>),
     /// Limit requests and bandwidth, and see quotas and who is throttled
@@ -374,6 +376,7 @@ fn dispatch(
         Command::Key(group) => group.run(),
         Command::Role(group) => group.run(),
         Command::Token(group) => group.run(),
+        Command::Target(group) => group.run(),
         Command::RootKey(group) => group.run(),
         Command::StoreKey(group) => group.run(),
         Command::Limit(group) => group.run(),

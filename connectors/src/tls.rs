@@ -60,6 +60,13 @@ impl Trust {
         Ok(Self(Verifier::Listed(listed)))
     }
 
+    /// The same for PEM text; `None` if it has no valid certificates.
+    pub fn pem(text: &str) -> Option<Self> {
+        let pem = text_file::normalize_pem(text);
+        let all = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<_, _>>();
+        Listed::new(all.ok()?).ok().map(Verifier::Listed).map(Self)
+    }
+
     /// The same with the certificates of this machine. Those that cannot be parsed are ignored.
     pub fn system() -> Result<Self, TrustError> {
         let mut all = rustls_native_certs::load_native_certs().certs;

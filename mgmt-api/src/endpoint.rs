@@ -7,7 +7,7 @@
 //! its value has only characters that are not encoded in paths.
 
 use coffer_types::{
-    AccessKeyId, BucketName, GroupName, PolicyName, RepositoryName, SessionId, UserName,
+    AccessKeyId, BucketName, GroupName, PolicyName, RepositoryName, SessionId, TargetName, UserName,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -192,6 +192,7 @@ placeholders! {
     PolicyName: "invalid-policy-name";
     RepositoryName: "invalid-repository-name";
     SessionId: "invalid-session-id";
+    TargetName: "invalid-target-name";
     UserName: "invalid-user-name";
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
+use coffer_access::targets::Targets;
 use coffer_access::{
     Access, Audit, Authorized, BucketSettings, Iam, RedirectProvider, Server, Store, action,
 };
@@ -13,6 +14,7 @@ use coffer_mgmt_api::{
     Settings, Speed, Trace, TraceRequests, VerifyBackups,
 };
 use coffer_package_registries::Registries;
+use coffer_transfer::Imports;
 use coffer_types::Clock;
 use futures::future::BoxFuture;
 
@@ -65,6 +67,10 @@ pub struct Api {
     pub store: Store,
     /// Background jobs on objects.
     pub jobs: Jobs,
+    /// Other servers.
+    pub targets: Targets,
+    /// Imports from them.
+    pub imports: Imports,
     /// Prepared downloads, and limits on concurrent work.
     pub browser: BrowserState,
     /// Accounts and access keys.
@@ -104,6 +110,9 @@ pub enum BackupRequestError {
     /// Another job runs, or the target or the store cannot be used.
     #[error("{0}")]
     Unavailable(String),
+    /// The caller may not use the target.
+    #[error(transparent)]
+    Denied(#[from] coffer_access::ActionDenied),
 }
 
 type BackupFuture<'a, T> = BoxFuture<'a, Result<T, BackupRequestError>>;

@@ -13,9 +13,9 @@ use leptos_router::{NestedRoute, PossibleRouteMatch, path};
 use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    audit, backups, bucket, buckets, connect, diagnostics, encryption, first, gallery, jobs, keys,
-    limits, live_requests, manual, metrics, not_found, overview, packages, people, policies,
-    sessions, settings, shares, shell, sign_in, storage, unreadable, welcome,
+    audit, backups, bucket, buckets, connect, diagnostics, encryption, first, gallery, imports,
+    jobs, keys, limits, live_requests, manual, metrics, not_found, overview, packages, people,
+    policies, sessions, settings, shares, shell, sign_in, storage, targets, unreadable, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -65,6 +65,8 @@ fn routes() -> Vec<Route> {
         ("/traffic", metrics::page),
         ("/audit", audit::page),
         ("/limits", limits::page),
+        ("/imports", imports::page),
+        ("/targets", targets::page),
         ("/requests", live_requests::page),
         ("/help", diagnostics::page),
         ("/cluster", storage::page),

@@ -29,6 +29,7 @@ mod cors;
 mod encryption;
 mod error;
 mod fast_path;
+pub mod foreign;
 mod form;
 #[doc(hidden)]
 pub mod fuzzing;

@@ -30,7 +30,7 @@ pub(crate) fn bucket_arn(bucket: &BucketName) -> String {
 pub(crate) fn version_header(version: VersionId) -> HeaderValue {
     match version {
         VersionId::Null => HeaderValue::from_static("null"),
-        VersionId::Seq(_) => header_value(version.to_string()),
+        _ => header_value(version.to_string()),
     }
 }
 

@@ -44,7 +44,7 @@ impl fmt::Display for DamagedVersion {
         }
         match self.version {
             VersionId::Null => Ok(()),
-            version @ VersionId::Seq(_) => write!(f, " (version {version})"),
+            version => write!(f, " (version {version})"),
         }
     }
 }

@@ -56,7 +56,9 @@ fn touched_by(command: Command) -> Touched {
         Command::Audited(_, command) | Command::Ordered(_, command) => touched_by(*command),
         Command::RestoreVersion(restore) => touched_by(restore.version.command()),
         Command::Extended(extended) => touched_by(extended.write.command()),
-        Command::SetAttribute(set) => Touched::Key(set.bucket, set.key.as_str().to_owned()),
+        Command::SetAttribute(set) | Command::ImportAttribute(set) => {
+            Touched::Key(set.bucket, set.key.as_str().to_owned())
+        }
         Command::OpenBucket { bucket }
         | Command::SetBucket { bucket, .. }
         | Command::Lifecycle(

@@ -30,6 +30,7 @@ pub mod feed;
 pub mod format;
 #[doc(hidden)]
 pub mod fuzzing;
+pub mod import;
 pub mod index;
 pub mod keys;
 pub mod lifecycle;

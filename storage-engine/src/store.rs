@@ -22,7 +22,7 @@ use crate::drive::drives::Drives;
 use crate::drive::port_set::DrivePorts;
 use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
-use crate::format::identity::{Identity, LEVEL_2};
+use crate::format::identity::{Identity, LEVEL_2, LEVEL_4};
 use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -148,7 +148,11 @@ impl Store {
     /// The incompatible feature bits of the drives, and those of the cluster's level, whose
     /// features another node may have used.
     pub(crate) fn features(&self) -> u64 {
-        let of_level = if self.cluster().is_some() && self.level() >= 2 { LEVEL_2 } else { 0 };
+        let of_level = match self.cluster().map_or(0, |_| self.level()) {
+            0 | 1 => 0,
+            2 | 3 => LEVEL_2,
+            _ => LEVEL_2 | LEVEL_4,
+        };
         self.identity().incompatible | self.drives().set().features() | of_level
     }
 

@@ -19,6 +19,8 @@ export const ROUTES = [
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit log"],
   ["limits", "/limits", "Limits"],
+  ["imports", "/imports", "Imports"],
+  ["targets", "/targets", "Targets"],
   ["requests", "/requests", "Live requests"],
   ["diagnostics", "/help", "Diagnostics"],
   ["cluster", "/cluster", "Nodes and drives"],

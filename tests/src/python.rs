@@ -45,6 +45,11 @@ pub fn oidc_script(name: &str) -> Script {
     script_with_binary(&format!("oidc/{name}"))
 }
 
+/// The same for a script of `tests/clients/imports/`.
+pub fn import_script(name: &str) -> Script {
+    script_with_binary(&format!("imports/{name}"))
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

@@ -19,6 +19,7 @@ mod first_start;
 mod folder;
 mod grants;
 mod iam_api;
+mod imports;
 mod interface;
 mod jobs;
 mod key_rotation;

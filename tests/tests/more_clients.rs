@@ -352,3 +352,23 @@ fn terraform_manages_iam() {
 fn cluster_revocation() {
     cluster_script("revocation.py").passes(7, 2 * LIMIT);
 }
+
+#[test]
+fn import_across_an_election() {
+    coffer_tests::import_script("buckets.py").arg("Election").passes(1, LIMIT);
+}
+
+#[test]
+fn import_from_minio_and_garage() {
+    let conda = installed("venv").with_file_name("conda");
+    let mut script = coffer_tests::import_script("other_stores.py");
+    for (variable, name) in [("MINIO", "minio"), ("GARAGE", "garage"), ("MC", "mc")] {
+        let program = conda.join(name).join("bin").join(name);
+        if !program.exists() {
+            return skip("MinIO and Garage are installed only with micromamba");
+        }
+        script = script.env(variable, &program);
+    }
+    let Some(restic) = client_if_any("restic", "restic") else { return };
+    script.env("RESTIC", &restic).passes(3, Duration::from_mins(30));
+}

@@ -37,4 +37,6 @@ pub use nearest::nearest;
 pub use network::Network;
 pub use package::PackageFormat;
 pub use rand::Rand;
-pub use user::{GroupName, InvalidText, PolicyName, RepositoryName, SessionId, UserId, UserName};
+pub use user::{
+    GroupName, InvalidText, PolicyName, RepositoryName, SessionId, TargetName, UserId, UserName,
+};

@@ -67,6 +67,17 @@ fn is_name(text: &str, longest: usize) -> bool {
 }
 
 checked_text!(
+    /// The name of a target: another server that this one connects to.
+    TargetName,
+    |text| {
+        let allowed = |c: u8| c.is_ascii_alphanumeric() || b"-_".contains(&c);
+        let begins = text.starts_with(|c: char| c.is_ascii_alphanumeric());
+        text.len() <= 63 && begins && text.bytes().all(allowed)
+    },
+    "a target name has up to 63 letters, digits, hyphens and underscores, and begins with a letter or digit"
+);
+
+checked_text!(
     /// The name of a repository of packages. It can stand in a path and in the name of an image.
     RepositoryName,
     |text| {

@@ -129,6 +129,14 @@ actions! {
     RestoreBucket(Service): "coffer:RestoreBucket";
     CancelBackupJob(Service): "coffer:CancelBackupJob";
     SetBackupRemote(Service): "coffer:SetBackupRemote";
+    ListTargets(Service): "coffer:ListTargets";
+    CreateTarget(Service): "coffer:CreateTarget";
+    UpdateTarget(Service): "coffer:UpdateTarget";
+    DeleteTarget(Service): "coffer:DeleteTarget";
+    // Makes the server send requests to a target, with the target's credentials.
+    UseTarget(Service): "coffer:UseTarget";
+    // Writes versions with the ids and dates of another store. Each write needs its usual permissions too.
+    ImportBuckets(Service): "coffer:ImportBuckets";
     // Lets a repository connect to private addresses, or send an environment variable of the server.
     ApproveUpstream(Service): "coffer:ApproveUpstream";
     ListAuditEntries(Service): "coffer:ListAuditEntries";

@@ -104,6 +104,10 @@ impl<'a> Decision<'a> {
                 identity = self.directory.arn_name(owner, of, facts.details.labels);
                 Target::Identity(&identity)
             }
+            Resource::Target(_) => {
+                identity = resource.target().into();
+                Target::Identity(&identity)
+            }
             Resource::Service | Resource::Server => Target::Identity("*"),
             Resource::Bucket(_) | Resource::ObjectsOf(_) => Target::Bucket(name),
         };

@@ -425,8 +425,8 @@ fn is_own_password(principal: &Principal, action: &str, resource: Resource<'_>) 
 fn of_owner(principal: &Principal, resource: Resource<'_>) -> Result<(), Denied> {
     let account = principal.account().ok_or(Denied::Anonymous)?;
     match resource {
-        Resource::Server if account.root => Ok(()),
-        Resource::Server => Err(Denied::NotRoot),
+        Resource::Server | Resource::Target(_) if account.root => Ok(()),
+        Resource::Server | Resource::Target(_) => Err(Denied::NotRoot),
         _ if resource.owner() == Some(account.id) => Ok(()),
         _ => Err(Denied::NotOwner),
     }

@@ -67,6 +67,18 @@ impl Access {
         Ok(Some(encode_access(&ObjectAccess { acl, writer: Some(writer) })))
     }
 
+    /// The value of `Attributes::access` for an imported version of the bucket's owner.
+    pub fn imported_acl(&self, bucket: &BucketInfo, acl: Acl) -> Result<Vec<u8>, AclError> {
+        let rules = self.rules_of(bucket.id);
+        if !rules.has_acls() {
+            return Err(AclError::Disabled);
+        }
+        if acl.is_public() && rules.block.is_some_and(|block| block.acls) {
+            return Err(AclError::Blocked);
+        }
+        Ok(encode_access(&ObjectAccess { acl, writer: Some(bucket.owner) }))
+    }
+
     /// Whether objects of this bucket can be public on their own.
     pub fn may_have_public_objects(&self, bucket: &BucketRef) -> bool {
         let directory = self.glance();

@@ -352,7 +352,7 @@ impl Directory {
     ) -> Option<&Arc<Account>> {
         let of_server = || principal.account().map(|account| account.id);
         let owner = match resource {
-            Resource::Service | Resource::Server => of_server(),
+            Resource::Service | Resource::Server | Resource::Target(_) => of_server(),
             _ => resource.owner(),
         };
         self.accounts.get(&owner?)

@@ -2,7 +2,8 @@
 //!
 //! The serialized types are stored in this field order (`record::job`).
 
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use coffer_types::{AccountId, BucketName, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
@@ -21,11 +22,43 @@ pub(crate) struct Origin {
     pub(crate) who: Who,
     pub(crate) created_by: String,
     pub(crate) created_at: Timestamp,
-    pub(crate) bucket: BucketName,
+    #[serde(with = "optional_bucket")]
+    pub(crate) bucket: Option<BucketName>,
     pub(crate) request: String,
     /// The user, also if `who` is one of the user's keys. It is stored at the end of the record.
     #[serde(skip)]
     pub(crate) user: Option<UserId>,
+    /// Set if the job resumes after an interruption. It is stored at the end of the record.
+    #[serde(skip)]
+    pub(crate) resumes: Option<Connection>,
+}
+
+/// How the creator of a job was connected, which conditions of policies depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Connection {
+    pub(crate) address: IpAddr,
+    pub(crate) tls: bool,
+}
+
+/// Stores a missing bucket as an empty name.
+mod optional_bucket {
+    use coffer_types::BucketName;
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    #[allow(clippy::ref_option)] // the signature is serde's
+    pub(super) fn serialize<S: Serializer>(
+        bucket: &Option<BucketName>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        to.serialize_str(bucket.as_ref().map_or("", BucketName::as_str))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<Option<BucketName>, D::Error> {
+        let name = Some(<&str>::deserialize(from)?).filter(|name| !name.is_empty());
+        name.map(BucketName::parse).transpose().map_err(de::Error::custom)
+    }
 }
 
 impl Origin {
@@ -70,6 +103,9 @@ pub struct Progress {
     pub bytes: u64,
     /// The error that stopped the job.
     pub error: Option<String>,
+    /// What a resumable job reports, in its own encoding. It is stored at the end of the record.
+    #[serde(skip)]
+    pub report: Arc<str>,
 }
 
 impl Progress {
@@ -158,9 +194,9 @@ impl Job {
         self.origin.created_at
     }
 
-    /// The bucket that it works on.
-    pub fn bucket(&self) -> &BucketName {
-        &self.origin.bucket
+    /// The bucket that it works on; `None` for a job on several.
+    pub fn bucket(&self) -> Option<&BucketName> {
+        self.origin.bucket.as_ref()
     }
 
     /// The request that started it, as its creator encoded it.
@@ -191,6 +227,11 @@ impl Job {
     /// Sets the number of selected objects.
     pub fn set_total(&self, total: u64) {
         self.state().progress.total = Some(total);
+    }
+
+    /// Replaces [`Progress::report`].
+    pub fn set_report(&self, report: &str) {
+        self.state().progress.report = report.into();
     }
 
     /// Counts one object.

@@ -21,4 +21,5 @@ pub(crate) mod resource;
 pub(crate) mod rules;
 pub(crate) mod secret;
 pub(crate) mod share_state;
+pub(crate) mod target;
 pub(crate) mod web_identity;

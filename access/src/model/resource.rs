@@ -14,7 +14,9 @@ use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{VersionId, WriteCondition, WriteOptions};
-use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UploadId, UserName};
+use coffer_types::{
+    AccountId, BucketName, GroupName, ObjectKey, PolicyName, TargetName, UploadId, UserName,
+};
 
 use crate::acl::{AclRequest, SetBucketAcl, SetObjectAcl};
 use crate::action::{Bucket, Object, Package, Service};
@@ -32,6 +34,8 @@ pub enum Resource<'a> {
     Service,
     /// The server: its state and its drives. Only the root account may see it.
     Server,
+    /// A target. Only the root account has any.
+    Target(&'a TargetName),
     /// A user, a group or a policy of an account, or all that it has.
     Identity(AccountId, Identity<'a>),
     /// The buckets of an account.
@@ -57,6 +61,7 @@ impl<'a> Resource<'a> {
             }
             Self::Service
             | Self::Server
+            | Self::Target(_)
             | Self::Identity(_, _)
             | Self::BucketsOf(_)
             | Self::Package(_, _)
@@ -80,6 +85,7 @@ impl<'a> Resource<'a> {
     pub(crate) fn target(self) -> String {
         match self {
             Self::Service | Self::Server => "server".to_owned(),
+            Self::Target(name) => format!("target/{name}"),
             Self::BucketsOf(_) | Self::Identity(_, Identity::All | Identity::Account) => {
                 "account".to_owned()
             }
@@ -287,6 +293,7 @@ macro_rules! subjects {
 
 subjects! {
     Server(Service) |_server| Resource::Server;
+    TargetName(Service) |name| Resource::Target(name);
     PeopleOf(Service) |people| Resource::Identity(people.0, Identity::All);
     SessionOf(Service) |session| Resource::Identity(session.account, Identity::All);
     ListUsers(Service) |list| Resource::Identity(list.account, Identity::All);

@@ -244,7 +244,7 @@ impl BucketPolicy {
     }
 
     /// Compiles the policy of a bucket.
-    pub(crate) fn parse(text: &str, bucket: &BucketRef) -> Result<Self, PolicyError> {
+    pub fn parse(text: &str, bucket: &BucketRef) -> Result<Self, PolicyError> {
         let text = without_bom(text);
         let compiled = Policy::parse(text, Kind::Bucket(bucket.name().as_str()))?;
         Ok(Self {

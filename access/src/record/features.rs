@@ -1,12 +1,13 @@
 //! The feature bits that the drives need before a document is written. A kind or version that is
-//! not listed gets the newest bit, so that no older program overlooks it.
+//! not listed gets `SIGN_ON`; list every newer one.
 
 use coffer_storage_engine::documents::PutDocument;
-use coffer_storage_engine::format::identity::{ROTATED_KEY, SIGN_ON, TENANCY};
+use coffer_storage_engine::format::identity::{IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
 
 use crate::record::job::JOB;
 use crate::record::retired_root_key::RETIRED_ROOT_KEY;
 use crate::record::share::{SHARE, SHARE_GUARD};
+use crate::record::target::{IMPORT_STATE, TARGET};
 use crate::record::{
     ACCESS_KEY, ACCOUNT, BACKUP, BACKUP_REMOTE, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS,
     ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY, ROLE, SESSION,
@@ -35,6 +36,7 @@ fn of_record(kind: &str, version: u8) -> u64 {
         (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
         | (POLICY_HISTORY, 2) => TENANCY,
         (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
+        (TARGET | IMPORT_STATE | JOB, _) => IMPORTS,
         _ => SIGN_ON,
     }
 }

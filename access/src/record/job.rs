@@ -1,5 +1,5 @@
 //! `job`, named by its ID in hexadecimal, version 1: id · origin · progress · failures. Version 2
-//! adds: user: optional id.
+//! adds: user: optional id. Version 3, for jobs that resume, adds: address · tls · report: text.
 //!
 //! - origin: account · who · created by: text · created at · bucket: text · request: JSON text.
 //! - progress: status: enum · finished at, optional · total, optional · done · skipped · failed ·
@@ -30,12 +30,24 @@ pub(crate) fn encode_job(
     progress: &Progress,
     failures: &[ObjectFailure],
 ) -> Zeroizing<Vec<u8>> {
-    super::encode(2, &(id, origin, progress, failures, &origin.user))
+    let common = (id, origin, progress, failures, &origin.user);
+    match origin.resumes {
+        None => super::encode(2, &common),
+        Some(connection) => super::encode(3, &(common, connection, &*progress.report)),
+    }
 }
 
 pub(crate) fn decode_job(bytes: &[u8]) -> Result<JobRecord, RecordError> {
-    match super::versioned(bytes, 2)? {
+    match super::versioned(bytes, 3)? {
         (1, record) => super::parse(record),
+        (3, record) => {
+            let (mut job, user, connection, report): (JobRecord, _, _, &str) =
+                super::parse(record)?;
+            job.origin.user = user;
+            job.origin.resumes = Some(connection);
+            job.progress.report = report.into();
+            Ok(job)
+        }
         (_, record) => {
             let (mut job, user): (JobRecord, _) = super::parse(record)?;
             job.origin.user = user;
@@ -57,7 +69,10 @@ mod tests {
         let progress = b"\x03\x01\x09\x01\x08\x04\x02\x01\x07\x00";
         let golden = [&b"\x01\x2a"[..], &[5; 32], origin, progress, b"\x01\x01k\x00\x01e"].concat();
         let JobRecord { id, origin, progress, failures } = decode_job(&golden).expect("version 1");
-        assert_eq!((id, &*origin.created_by, origin.bucket.as_str()), (42, "me", "abc"));
+        assert_eq!(
+            (id, &*origin.created_by, origin.bucket.as_ref().unwrap().as_str()),
+            (42, "me", "abc")
+        );
         assert_eq!((progress.status, progress.total), (Status::Canceled, Some(8)));
         assert_eq!(
             [progress.done, progress.skipped, progress.failed, progress.bytes],

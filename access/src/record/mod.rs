@@ -53,6 +53,7 @@ mod role;
 mod session;
 mod settings;
 pub(crate) mod share;
+pub(crate) mod target;
 mod token;
 mod user;
 
@@ -139,6 +140,7 @@ pub(crate) const SEALED: &[&str] = &[
     BACKUP_REMOTE,
     CONNECTIONS,
     retired_root_key::RETIRED_ROOT_KEY,
+    target::TARGET,
     share::SHARE,
     BEARER_TOKEN,
     SIGNING_KEY,

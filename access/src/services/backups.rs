@@ -12,9 +12,10 @@ use coffer_storage_engine::bucket::{
 };
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::object::list::ListObjects;
-use coffer_types::{AuditTopic, BucketId, BucketName, Timestamp};
+use coffer_types::{AuditTopic, BucketId, BucketName, TargetName, Timestamp};
 use futures::future::BoxFuture;
 
+use super::targets::{Target, TargetError, Targets};
 use crate::action::{self, Action};
 use crate::directory::each;
 use crate::model::account::KeyOrigin;
@@ -24,7 +25,8 @@ use crate::model::rules::BucketRules;
 use crate::policy::Principal;
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP};
 use crate::{
-    Access, AccessError, Authorized, BucketSettings, DocumentStore, Server, Store, documents,
+    Access, AccessError, ActionDenied, Authorized, BucketSettings, DocumentStore, Server, Store,
+    documents,
 };
 
 impl LastBackup {
@@ -64,6 +66,21 @@ impl BackupBook {
     /// Writes to the audit who begins or stops a job.
     pub async fn audit<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
         Store::new(self.engine.clone(), Arc::clone(&self.access)).audit_job(proof, job).await;
+    }
+
+    /// The target that a `target://` location names.
+    pub fn target(&self, name: &TargetName) -> Result<Target, TargetError> {
+        Ok(Targets::new(self.engine.clone(), Arc::clone(&self.access)).read(name)?.target)
+    }
+
+    /// Decides whether the sender of a request about backups may use a target.
+    pub fn may_use(
+        &self,
+        proof: &Authorized<impl Action, Server>,
+        name: &TargetName,
+    ) -> Result<(), ActionDenied> {
+        let from = (proof.sent(), proof.headers());
+        self.access.require(proof.principal(), from, action::UseTarget, name).map(drop)
     }
 
     /// Where `s3://` targets are, if that was set.

@@ -1,5 +1,5 @@
 //! Features that build on authorization and keep their own documents: the audit log, share links,
-//! jobs, backup state and the ACME document.
+//! jobs, targets, backup state and the ACME document.
 
 pub mod acme;
 pub(crate) mod audit;
@@ -8,3 +8,4 @@ pub(crate) mod backups;
 pub mod job;
 pub(crate) mod provision;
 pub mod share;
+pub mod targets;

@@ -12,6 +12,7 @@ mod buckets;
 mod cluster;
 mod copies;
 mod drives;
+mod import;
 mod keys;
 mod lifecycle;
 mod objects;

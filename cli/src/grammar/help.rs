@@ -22,6 +22,7 @@ pub(super) const TASKS: [Task; 6] = [
         commands: &[
             "trace",
             "doctor",
+            "target",
             "backup",
             "restore",
             "import",
@@ -40,7 +41,7 @@ pub(super) const TASKS: [Task; 6] = [
 ];
 
 /// Each is shown in the help of its command, and the first few in the overview too.
-pub(super) const EXAMPLES: [&str; 19] = [
+pub(super) const EXAMPLES: [&str; 21] = [
     "serve ./data",
     "bucket create photos --data-dir ./data",
     "object upload cat.jpg photos/2026/",
@@ -60,6 +61,8 @@ pub(super) const EXAMPLES: [&str; 19] = [
     "registry create crates --format cargo",
     "backup create /mnt/backup --passphrase-file passphrase.txt",
     "drive drain /mnt/disk3 --dry-run",
+    "target create old --url https://minio.example:9000 --access-key KEY --secret-file FILE",
+    "import s3 old photos --dry-run",
 ];
 const OVERVIEW_EXAMPLES: usize = 6;
 

@@ -48,13 +48,17 @@ pub(crate) struct TargetArgs {
     /// the last backup]
     #[arg(value_parser = Location::from_argument)]
     target: Option<Location>,
+    /// The bucket of a target from `coffer target create`; the same as `target://NAME`
+    #[arg(long = "target", value_name = "NAME", value_parser = coffer_types::TargetName::parse, conflicts_with = "target")]
+    target_name: Option<coffer_types::TargetName>,
     #[command(flatten)]
     job: JobArgs,
 }
 
 impl TargetArgs {
     fn named(&self) -> Option<String> {
-        self.target.as_ref().map(Location::to_string)
+        let stored = self.target_name.clone().map(Location::Target);
+        self.target.as_ref().or(stored.as_ref()).map(Location::to_string)
     }
 }
 

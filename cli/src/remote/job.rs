@@ -67,7 +67,10 @@ impl Run for JobCommand {
             }
             Self::Cancel(JobArg { id }) => {
                 let job = wait(session, session.call(&id, &CancelJob {})?)?;
-                session.report(&job, &format!("Job {id}: {}. {}.", status(&job), summary(&job)))
+                session.report(
+                    &job,
+                    &format!("Job {id}: {}. {}.", status_name(job.status), summary(&job)),
+                )
             }
         }
     }
@@ -83,7 +86,7 @@ fn list(session: &Session, first: ListJobs) -> Result<(), Failure> {
         [
             id,
             kind,
-            status(job).to_owned(),
+            status_name(job.status).to_owned(),
             progress(job),
             started,
             job.created_by.clone(),
@@ -100,7 +103,7 @@ fn show(session: &Session, id: &JobId) -> Result<(), Failure> {
     let mut fields = vec![
         ("ID", id.to_string()),
         ("Type", operation(&job).to_owned()),
-        ("Status", status(&job).to_owned()),
+        ("Status", status_name(job.status).to_owned()),
         ("Source", source(&job)),
     ];
     if let Some(destination) = &job.request.destination {
@@ -218,8 +221,8 @@ fn operation(job: &Job) -> &'static str {
     }
 }
 
-fn status(job: &Job) -> &'static str {
-    match job.status {
+pub(super) fn status_name(status: JobStatus) -> &'static str {
+    match status {
         JobStatus::Running => "Running",
         JobStatus::Succeeded => "Succeeded",
         JobStatus::Failed => "Failed",

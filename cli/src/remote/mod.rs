@@ -48,6 +48,7 @@ mod share;
 mod signin;
 mod status;
 mod tags;
+mod target;
 mod trace;
 mod transfer;
 mod unreadable;
@@ -82,6 +83,7 @@ pub(crate) use self::session::CommandGroup;
 pub(crate) use self::share::ShareCommand;
 pub(crate) use self::signin::{signin, signin_at};
 pub(crate) use self::status::{StatusArgs, status};
+pub(crate) use self::target::TargetCommand;
 pub(crate) use self::trace::TraceArgs;
 pub(crate) use self::whoami::whoami;
 

@@ -6,6 +6,7 @@
 
 mod address;
 mod error;
+mod outbound;
 mod resolver;
 mod response;
 mod target;
@@ -24,6 +25,7 @@ use tokio::sync::OnceCell;
 
 pub use self::address::{Blocked, Reach};
 pub use self::error::GuardedError;
+pub use self::outbound::{InvalidRoute, Outbound};
 use self::resolver::{GuardedResolver, Lookup};
 pub use self::response::GuardedResponse;
 pub use self::target::{InvalidUrl, Target};

@@ -8,7 +8,7 @@ use reqwest::header::HeaderMap;
 use tokio::time::{Instant, timeout};
 
 use super::error::GuardedError;
-use crate::http::Response;
+use crate::http::{HttpError, Response};
 
 /// A body may keep its reader waiting for this many read timeouts in total, plus the time that its
 /// bytes take at [`BYTES_PER_SECOND_MIN`].
@@ -25,7 +25,7 @@ pub struct GuardedResponse {
 }
 
 impl GuardedResponse {
-    pub(super) fn new(inner: Response, read_timeout: Duration) -> Self {
+    pub(crate) fn new(inner: Response, read_timeout: Duration) -> Self {
         Self { inner, read_timeout, received: 0, waited: Duration::ZERO }
     }
 
@@ -42,6 +42,18 @@ impl GuardedResponse {
     /// The length of the rest of the body, if the server has declared it.
     pub fn length(&self) -> Option<u64> {
         self.inner.0.content_length()
+    }
+
+    /// Reads a body of at most `max` bytes.
+    pub async fn bytes(&mut self, max: usize) -> Result<Vec<u8>, GuardedError> {
+        let mut body = Vec::new();
+        while let Some(chunk) = self.chunk().await? {
+            if chunk.len() > max - body.len() {
+                return Err(HttpError::TooLong(max).into());
+            }
+            body.extend_from_slice(&chunk);
+        }
+        Ok(body)
     }
 
     /// The next piece of the body; `None` at its end. A body that ends before its declared length or

@@ -2,7 +2,6 @@
 //! host that is checked is the host that is connected to.
 
 use std::fmt;
-use std::net::IpAddr;
 
 use reqwest::Url;
 
@@ -86,8 +85,7 @@ impl Target {
     /// Checks the host if it is an IP address, which never reaches the resolver. The parser has
     /// already rewritten forms such as `0x7f.1`.
     pub fn check_literal(&self, reach: Reach) -> Result<(), Blocked> {
-        let host = self.0.host_str().unwrap_or_default().trim_matches(['[', ']']);
-        host.parse::<IpAddr>().map_or(Ok(()), |address| reach.check(address))
+        reach.check_literal(&self.0)
     }
 
     pub(super) fn is_tls(&self) -> bool {

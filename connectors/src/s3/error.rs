@@ -7,6 +7,7 @@ use std::time::Duration;
 use hyper::header::{HeaderMap, LOCATION};
 use serde::Deserialize;
 
+use crate::guarded::GuardedError;
 use crate::http::HttpError;
 use crate::tls::TrustError;
 
@@ -23,6 +24,14 @@ pub enum S3Error {
         url: String,
         /// What happened.
         error: HttpError,
+    },
+    /// The same for a guarded connection.
+    #[error("{url}: {error}")]
+    Guarded {
+        /// The endpoint.
+        url: String,
+        /// What happened.
+        error: GuardedError,
     },
     /// The response took too long.
     #[error("{url} did not respond within {} s", after.as_secs())]
@@ -90,7 +99,13 @@ impl Rejection {
 }
 
 impl S3Error {
-    pub(super) fn invalid(why: &dyn Display) -> Self {
+    /// The error response, if there was one.
+    pub fn rejection(&self) -> Option<&Rejection> {
+        if let Self::Rejected(rejection) = self { Some(rejection) } else { None }
+    }
+
+    /// For a response that does not follow the protocol.
+    pub fn invalid(why: &dyn Display) -> Self {
         Self::InvalidResponse(printable(&why.to_string()))
     }
 
@@ -101,7 +116,11 @@ impl S3Error {
             | Self::Http { error: HttpError::Unreachable(_) | HttpError::Broken(_), .. } => {
                 ErrorKind::Other
             }
-            Self::Http { .. } | Self::InvalidResponse(_) | Self::Trust(_) => ErrorKind::InvalidData,
+            Self::Guarded { error, .. } if error.is_transient() => ErrorKind::Other,
+            Self::Guarded { .. }
+            | Self::Http { .. }
+            | Self::InvalidResponse(_)
+            | Self::Trust(_) => ErrorKind::InvalidData,
             // Never the kind of the key file's error: `NotFound` would mean that a backup is damaged.
             Self::NoKey(_) | Self::InvalidKey | Self::InvalidUrl(_) => ErrorKind::InvalidInput,
             Self::Rejected(rejection) => match (rejection.status, rejection.code.as_str()) {

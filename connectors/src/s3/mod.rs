@@ -11,6 +11,7 @@
 //! metadata service on its own. Its own retries are off: they would reuse an old signature and key.
 
 mod error;
+mod reader;
 mod retry;
 mod route;
 #[cfg(test)]
@@ -35,11 +36,12 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 pub use self::error::{Rejection, S3Error};
+pub use self::reader::{Read, S3Document, S3Reader, Sign, Signable};
 use self::retry::{Backoff, Contact};
 use self::route::Route;
 use self::transport::{Clients, Transport};
 use crate::endpoint::Endpoint;
-use crate::tls::Trust;
+use crate::guarded::Outbound;
 
 /// The timeout of one attempt, besides the time for its bytes.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -110,10 +112,16 @@ struct Transfer {
 impl S3Target {
     /// Sends nothing yet. It trusts the certificates of this machine.
     pub fn new(config: S3Config) -> Result<Self, S3Error> {
-        let trust = match Trust::system() {
-            Err(error) if config.endpoint.tls => return Err(error.into()),
-            trust => trust.unwrap_or_else(|_| Trust::nobody()),
-        };
+        let clients = Clients::system(&config.endpoint)?;
+        Self::with_clients(config, clients)
+    }
+
+    /// The same over these connections, in place of the machine's certificates and proxy variables.
+    pub fn over(config: S3Config, outbound: Outbound) -> Result<Self, S3Error> {
+        Self::with_clients(config, Clients::Guarded(outbound))
+    }
+
+    fn with_clients(config: S3Config, clients: Clients) -> Result<Self, S3Error> {
         let route = Route {
             endpoint: config.endpoint.clone(),
             region: config.region.clone(),
@@ -121,7 +129,7 @@ impl S3Target {
         };
         route.bucket_url(&config.bucket)?;
         let state = Mutex::new(State { route, contact: Contact::None });
-        Ok(Self { config, clients: Clients::new(trust)?, state, is_versioned: false.into() })
+        Ok(Self { config, clients, state, is_versioned: false.into() })
     }
 
     /// Makes a request until it succeeds or there is no hope. All of ours can be repeated safely.

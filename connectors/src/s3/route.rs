@@ -57,6 +57,12 @@ impl Route {
         (next != *self && (next.endpoint.tls || !self.endpoint.tls)).then_some(next)
     }
 
+    /// The same for a request without a bucket, which can only be told another region.
+    pub(super) fn in_named_region(&self, rejection: &Rejection) -> Option<Self> {
+        let region = rejection.region.clone().filter(|it| is_region(it) && *it != self.region)?;
+        Some(Self { region, ..self.clone() })
+    }
+
     fn named_url(&self, rejection: &Rejection) -> Option<Url> {
         let location = rejection.location.as_deref().and_then(|url| Url::parse(url).ok());
         let scheme = if self.endpoint.tls { "https" } else { "http" };

@@ -19,6 +19,7 @@ use serde::Deserialize;
 
 use super::{Rejection, S3Error};
 use crate::endpoint::Endpoint;
+use crate::guarded::Outbound;
 use crate::http::{self, HttpError, Response};
 use crate::tls::Trust;
 
@@ -27,28 +28,58 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const DOCUMENT_MAX: usize = 4 << 20;
 
 /// The connections of a target.
-pub(super) struct Clients {
-    direct: reqwest::Client,
-    /// Obeys `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`.
-    proxied: reqwest::Client,
+#[derive(Clone, Debug)]
+pub(super) enum Clients {
+    /// As the environment of the process says.
+    System {
+        direct: reqwest::Client,
+        /// Obeys `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`.
+        proxied: reqwest::Client,
+    },
+    Guarded(Outbound),
 }
 
 impl Clients {
-    pub(super) fn new(trust: Trust) -> Result<Self, S3Error> {
+    pub(super) fn system(endpoint: &Endpoint) -> Result<Self, S3Error> {
+        let trust = match Trust::system() {
+            Err(error) if endpoint.tls => return Err(error.into()),
+            trust => trust.unwrap_or_else(|_| Trust::nobody()),
+        };
         let builder = |trust| http::builder(trust).connect_timeout(CONNECT_TIMEOUT);
         let failed = |error| S3Error::Http { url: "S3".to_owned(), error: HttpError::from(error) };
-        Ok(Self {
+        Ok(Self::System {
             direct: builder(trust.clone()).no_proxy().build().map_err(failed)?,
             proxied: builder(trust).build().map_err(failed)?,
         })
+    }
+
+    async fn send(
+        &self,
+        to: &Endpoint,
+        request: reqwest::Request,
+    ) -> Result<reqwest::Response, S3Error> {
+        let client = match self {
+            Self::System { direct, .. } if to.is_loopback() => direct,
+            Self::System { proxied, .. } => proxied,
+            Self::Guarded(outbound) => {
+                return outbound
+                    .send(request)
+                    .await
+                    .map_err(|error| S3Error::Guarded { url: to.url(), error });
+            }
+        };
+        client
+            .execute(request)
+            .await
+            .map_err(|error| S3Error::Http { url: to.url(), error: error.into() })
     }
 }
 
 /// For one attempt. Its clones share the error.
 #[derive(Clone, Debug)]
 pub(super) struct Transport {
-    client: reqwest::Client,
-    url: String,
+    clients: Clients,
+    endpoint: Endpoint,
     body_max: usize,
     error: Arc<Mutex<Option<S3Error>>>,
 }
@@ -56,9 +87,13 @@ pub(super) struct Transport {
 impl Transport {
     /// For a response of up to `len` bytes, or a document.
     pub(super) fn new(clients: &Clients, endpoint: &Endpoint, len: u64) -> Self {
-        let client = if endpoint.is_loopback() { &clients.direct } else { &clients.proxied };
         let body_max = usize::try_from(len).unwrap_or(usize::MAX).max(DOCUMENT_MAX);
-        Self { client: client.clone(), url: endpoint.url(), body_max, error: Arc::default() }
+        Self {
+            clients: clients.clone(),
+            endpoint: endpoint.clone(),
+            body_max,
+            error: Arc::default(),
+        }
     }
 
     /// Why the request failed, unless the library itself found a fault.
@@ -67,13 +102,13 @@ impl Transport {
     }
 
     async fn exchange(&self, request: HttpRequest) -> Result<HttpResponse, S3Error> {
-        let failed = |error| S3Error::Http { url: self.url.clone(), error };
+        let failed = |error| S3Error::Http { url: self.endpoint.url(), error };
         let (head, body) = request.into_parts();
         let is_listing = head.uri.query().is_some_and(|query| query.contains("list-type=2"));
         let range = head.headers.get(RANGE).cloned();
-        let request = self.client.request(head.method.clone(), head.uri.to_string());
-        let sent = request.headers(head.headers).body(reqwest::Body::wrap(body)).send().await;
-        let response = sent.map_err(|error| failed(error.into()))?;
+        let request = hyper::Request::from_parts(head.clone(), reqwest::Body::wrap(body));
+        let request = reqwest::Request::try_from(request).map_err(|error| failed(error.into()))?;
+        let response = self.clients.send(&self.endpoint, request).await?;
         let (mut status, mut headers) = (response.status(), response.headers().clone());
         let body = Response(response).bytes(self.body_max).await.map_err(failed)?;
         if !status.is_success() {

@@ -49,8 +49,9 @@ mod objects;
 mod packages;
 mod server;
 mod shares;
+mod transfer;
 
-const AREAS: [&[Line]; 11] = [
+const AREAS: [&[Line]; 12] = [
     server::LINES,
     identity::LINES,
     buckets::LINES,
@@ -59,6 +60,7 @@ const AREAS: [&[Line]; 11] = [
     limits::LINES,
     objects::LINES,
     shares::LINES,
+    transfer::LINES,
     packages::LINES,
     community::LINES,
     declarative::LINES,
@@ -85,6 +87,7 @@ where
         + limits::Area
         + objects::Area
         + shares::Area
+        + transfer::Area
         + packages::Area
         + community::Area
         + declarative::Area,
@@ -97,6 +100,7 @@ where
     limits::Area::visit_area(visitor);
     objects::Area::visit_area(visitor);
     shares::Area::visit_area(visitor);
+    transfer::Area::visit_area(visitor);
     packages::Area::visit_area(visitor);
     community::Area::visit_area(visitor);
     declarative::Area::visit_area(visitor);
@@ -124,6 +128,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
         ("Limits", "Bucket quotas and rate limits", limits::OPERATIONS),
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
+        ("Transfer", "Targets, and imports from them", transfer::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),
         ("Community", "Owners, aliases, trusted keys, comments and stars", community::OPERATIONS),
         ("Declarative", "Repositories that a schema describes", declarative::OPERATIONS),

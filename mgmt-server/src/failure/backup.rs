@@ -9,6 +9,7 @@ impl From<BackupRequestError> for Failure {
     fn from(refusal: BackupRequestError) -> Self {
         match refusal {
             BackupRequestError::InvalidField(name, why) => Self::invalid_field(name, why),
+            BackupRequestError::Denied(denied) => denied.into(),
             BackupRequestError::Unavailable(why) => Self::new(
                 StatusCode::CONFLICT,
                 "backup-not-now",

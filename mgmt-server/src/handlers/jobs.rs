@@ -27,7 +27,8 @@ impl Handled for CreateJob {
             Plan::new(&api.jobs, bucket_client(api, &asked, &bucket)?, &bucket, request).await?;
         let new = NewJob {
             creator: plan.client.caller.clone(),
-            bucket: plan.client.bucket.clone(),
+            bucket: Some(plan.client.bucket.clone()),
+            resumes: false,
             request: serde_json::to_string(request).expect("plain fields always become JSON"),
             description: plan.description(request),
             frees_space: matches!(request.kind, JobKind::Delete | JobKind::DeleteVersions),
@@ -48,7 +49,7 @@ impl Handled for ListJobs {
             .filter(|job| {
                 before.as_ref().is_none_or(|id| JobId::from(job.id()).as_str() < id.as_str())
             })
-            .filter(|job| bucket.as_ref().is_none_or(|bucket| job.bucket() == bucket))
+            .filter(|job| bucket.as_ref().is_none_or(|bucket| job.bucket() == Some(bucket)))
             .filter(|job| status.is_none_or(|it| it == shown_status(job.progress().status)))
             .filter_map(|job| shown(job))
             .filter(|job| kind.is_none_or(|kind| job.request.kind == kind))
@@ -69,6 +70,7 @@ impl Handled for GetJob {
 impl Handled for CancelJob {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
         let job = find(api, &asked)?;
+        job.bucket().ok_or_else(not_found)?;
         api.jobs.cancel(&job, &delegate(api, &asked)?).await?;
         shown(&job).map(Reply::new).ok_or_else(not_found)
     }
@@ -84,18 +86,21 @@ impl Handled for ListJobFailures {
 }
 
 /// The job in the path. One that the caller may not see does not exist.
-fn find<E: Endpoint<At = JobId>>(api: &Api, asked: &Asked<E>) -> Result<Arc<job::Job>, Failure> {
+pub(super) fn find<E: Endpoint<At = JobId>>(
+    api: &Api,
+    asked: &Asked<E>,
+) -> Result<Arc<job::Job>, Failure> {
     let id = u64::from_str_radix(asked.at.as_str(), 16).map_err(|_| not_found())?;
     let visible = api.jobs.visible_to(&delegate(api, asked)?, asked.account()?)?;
     visible.into_iter().find(|job| job.id() == id).ok_or_else(not_found)
 }
 
-/// Converts a job to the API's type; `None` if a newer release stored a request unknown to this one.
+/// Converts a job to the API's type; `None` for an import, or a request of a newer release.
 fn shown(job: &job::Job) -> Option<Job> {
     let progress = job.progress();
     Some(Job {
         id: job.id().into(),
-        bucket: job.bucket().clone(),
+        bucket: job.bucket()?.clone(),
         request: serde_json::from_str(job.request()).ok()?,
         created_by: job.created_by().to_owned(),
         created_at: job.created_at(),
@@ -115,7 +120,7 @@ fn shown_failure(ObjectFailure { key, version, error }: ObjectFailure) -> JobFai
     JobFailure { key, version_id: version, error }
 }
 
-fn shown_status(status: Status) -> JobStatus {
+pub(super) fn shown_status(status: Status) -> JobStatus {
     match status {
         Status::Running => JobStatus::Running,
         Status::Succeeded => JobStatus::Succeeded,
@@ -125,7 +130,7 @@ fn shown_status(status: Status) -> JobStatus {
     }
 }
 
-fn not_found() -> Failure {
+pub(super) fn not_found() -> Failure {
     let detail = "the job does not exist, has expired, or belongs to another user";
     Failure::new(StatusCode::NOT_FOUND, "no-such-job", "Job not found", detail)
 }
@@ -137,6 +142,12 @@ impl From<StartError> for Failure {
                 let detail = error.to_string();
                 Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-jobs", "Too many jobs", detail)
             }
+            StartError::Busy(_) => Self::new(
+                StatusCode::CONFLICT,
+                "import-running",
+                "An import is running",
+                error.to_string(),
+            ),
             StartError::Stopping => Self::unavailable("the server is shutting down"),
             StartError::Creator(error) => error.into(),
             StartError::Store(error) => error.into(),

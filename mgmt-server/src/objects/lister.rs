@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use coffer_access::action;
 use coffer_storage_engine::object::list::{ListEntry, ListObjects, ListVersions, ObjectSummary};
 use coffer_storage_engine::object::{ETag, VersionId, VersionInfo};
-use coffer_types::{ObjectKey, Timestamp};
+use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 use serde::{Deserialize, Serialize};
 
 use super::client::{BucketClient, OperationError};
@@ -46,6 +46,8 @@ pub(crate) struct Found {
     pub(crate) key: ObjectKey,
     /// `None` in the view of current objects.
     pub(crate) version: Option<VersionId>,
+    /// Its position in the log, if the listing has it.
+    pub(crate) position: Option<VersionSeq>,
     pub(crate) is_latest: bool,
     pub(crate) is_delete_marker: bool,
     pub(crate) size: u64,
@@ -55,14 +57,32 @@ pub(crate) struct Found {
 
 impl From<ObjectSummary> for Found {
     fn from(ObjectSummary { key, size, modified, etag, .. }: ObjectSummary) -> Self {
-        Self { key, version: None, is_latest: true, is_delete_marker: false, size, modified, etag }
+        Self {
+            key,
+            version: None,
+            position: None,
+            is_latest: true,
+            is_delete_marker: false,
+            size,
+            modified,
+            etag,
+        }
     }
 }
 
 impl From<VersionInfo> for Found {
     fn from(info: VersionInfo) -> Self {
         let VersionInfo { key, is_latest, is_delete_marker, size, modified, etag, .. } = info;
-        Self { key, version: Some(info.version), is_latest, is_delete_marker, size, modified, etag }
+        Self {
+            key,
+            version: Some(info.version),
+            position: Some(info.position),
+            is_latest,
+            is_delete_marker,
+            size,
+            modified,
+            etag,
+        }
     }
 }
 

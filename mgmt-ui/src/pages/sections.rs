@@ -2,13 +2,15 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListRoles, ListSessions,
-    ListSettings, ListTokens, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest, TraceRequests,
+    ListImports, ListKmsKeys, ListLimits, ListMetrics, ListNodes, ListPolicies, ListRoles,
+    ListSessions, ListSettings, ListTargets, ListTokens, ListUnreadableObjects, ListUsers, Needs,
+    RunSpeedTest, TraceRequests,
 };
 
 use super::{
-    audit, backups, buckets, connect, diagnostics, encryption, jobs, keys, limits, live_requests,
-    metrics, packages, people, policies, settings, shares, storage, unreadable,
+    audit, backups, buckets, connect, diagnostics, encryption, imports, jobs, keys, limits,
+    live_requests, metrics, packages, people, policies, settings, shares, storage, targets,
+    unreadable,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -40,6 +42,7 @@ pub(crate) const MAIN: &[Section] = &[
     of::<GetMe>(buckets::PATH, icon::BUCKET, text::buckets, "b"),
     of::<GetMe>(shares::PATH, icon::LINK, text::shared_links, "l").nested(),
     of::<GetMe>(jobs::PATH, icon::JOBS, text::jobs, "j").nested(),
+    of::<ListImports>(imports::PATH, icon::DOWNLOAD, text::imports, "f").nested(),
     of::<ListKmsKeys>(encryption::PATH, icon::LOCK, text::kms_keys, "n").nested(),
     of::<GetPackage>(packages::PATH, icon::PACKAGE, text::packages, "g"),
     of::<GetMe>(connect::PATH, icon::CONNECT, text::connect, "c"),
@@ -61,6 +64,7 @@ pub(crate) const SERVER: &[Section] = &[
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
     of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits, "q").nested(),
+    of::<ListTargets>(targets::PATH, icon::CONNECT, text::targets, "w").nested(),
 ];
 pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];
 /// Parts of those pages that only the palette offers.

@@ -28,6 +28,7 @@ mod packages;
 mod rules;
 mod server;
 mod shares;
+mod transfer;
 
 pub(crate) use self::access::*;
 pub(crate) use self::browser::*;
@@ -43,6 +44,7 @@ pub(crate) use self::packages::*;
 pub(crate) use self::rules::*;
 pub(crate) use self::server::*;
 pub(crate) use self::shares::*;
+pub(crate) use self::transfer::*;
 
 /// A text as it is shown: itself, or longer and in brackets.
 #[inline(never)] // all texts share the code that makes a string

@@ -16,7 +16,7 @@ pub(crate) use self::whole::{algorithm, kind, of_listed, of_upload, of_whole};
 use crate::error::{BodyFailure, Code, Failure};
 
 /// All algorithms, each with the name of the header or trailer that carries its value.
-const NAMES: [(ChecksumAlgorithm, &str); 10] = [
+pub(crate) const NAMES: [(ChecksumAlgorithm, &str); 10] = [
     (ChecksumAlgorithm::Crc32, "x-amz-checksum-crc32"),
     (ChecksumAlgorithm::Crc32c, "x-amz-checksum-crc32c"),
     (ChecksumAlgorithm::Crc64Nvme, "x-amz-checksum-crc64nvme"),
@@ -187,7 +187,7 @@ fn parse_md5(value: &HeaderValue) -> Result<[u8; 16], Failure> {
 /// (measured: versity/versitygw#1692). One that parses but is wrong is `BadDigest` after the body
 /// was read (versity/versitygw#1173). A `Content-MD5` that does not parse has a code of its own,
 /// `InvalidDigest` ("Error responses" of the S3 API reference).
-fn parse_value(
+pub(crate) fn parse_value(
     algorithm: ChecksumAlgorithm,
     name: &str,
     value: &[u8],

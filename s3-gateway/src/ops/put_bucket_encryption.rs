@@ -36,7 +36,7 @@ pub(crate) async fn put_bucket_encryption(
 /// The most bytes of a key id, as in the KMS API.
 const KEY_ID_MAX: usize = 2_048;
 
-fn parse(rule: ServerSideEncryptionRule) -> Result<BucketEncryption, Failure> {
+pub(crate) fn parse(rule: ServerSideEncryptionRule) -> Result<BucketEncryption, Failure> {
     let blocks_customer_keys = rule.blocked_encryption_types.map(parse_blocked).transpose()?;
     let (algorithm, key_label) = match &rule.apply_server_side_encryption_by_default {
         Some(default) => (default.sse_algorithm.as_str(), default.kms_master_key_id.clone()),

@@ -30,7 +30,7 @@ pub(crate) async fn put_object_lock_configuration(
     Ok(S3Response::new(PutObjectLockConfigurationOutput::default()))
 }
 
-fn parse(configuration: ObjectLockConfiguration) -> Option<LockConfiguration> {
+pub(crate) fn parse(configuration: ObjectLockConfiguration) -> Option<LockConfiguration> {
     configuration.object_lock_enabled.filter(|enabled| enabled.as_str() == "Enabled")?;
     let Some(rule) = configuration.rule else {
         return Some(LockConfiguration::default());

@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
+use coffer_access::targets::Targets;
 use coffer_access::{
     Access, Audit, BucketDefaults, BucketSettings, ChangeQueue, Credentials, Forgotten, Iam,
     KeyChange, Repositories,
@@ -29,6 +30,7 @@ use coffer_package_registries::{Outcome, Registries, RegistriesConfig, StoreHeal
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
+use coffer_transfer::Imports;
 use coffer_types::{AccountId, BucketName};
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
@@ -67,6 +69,7 @@ pub(crate) struct OpenStore {
     pub(crate) backups: Backups,
     /// Background jobs on objects.
     pub(crate) jobs: Jobs,
+    pub(crate) imports: Imports,
     /// Accounts and access keys.
     pub(crate) access: Arc<Access>,
     /// The providers of the sign-in page.
@@ -174,6 +177,7 @@ fn assemble(
     let defaults = server_defaults(settings);
     let settings = settings.shown.clone();
     Ok(OpenStore {
+        imports: imports(&engine, &access, &bucket_settings, &jobs),
         engine,
         gateway,
         member,
@@ -192,6 +196,22 @@ fn assemble(
         root_key,
         report,
         took: begun.elapsed(),
+    })
+}
+
+fn imports(
+    engine: &Engine,
+    access: &Arc<Access>,
+    bucket_settings: &BucketSettings,
+    jobs: &Jobs,
+) -> Imports {
+    Imports::new(coffer_transfer::Services {
+        store: coffer_access::Store::new(engine.clone(), Arc::clone(access)),
+        access: Arc::clone(access),
+        bucket_settings: bucket_settings.clone(),
+        targets: Targets::new(engine.clone(), Arc::clone(access)),
+        jobs: jobs.clone(),
+        world: system_world(),
     })
 }
 
@@ -481,6 +501,8 @@ impl OpenStore {
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             jobs: self.jobs.clone(),
+            targets: Targets::new(self.engine.clone(), Arc::clone(&self.access)),
+            imports: self.imports.clone(),
             browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             iam: self.iam.clone(),
@@ -513,6 +535,7 @@ impl OpenStore {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
+        let imports = self.imports.clone();
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
         let declarative = registries.clone();
@@ -533,6 +556,7 @@ impl OpenStore {
             audit_file: None,
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),
+            imports: Box::new(move || imports.stats()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
             cluster: self.member.as_ref().map(|member| ClusterVitals {

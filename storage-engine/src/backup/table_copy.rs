@@ -16,12 +16,12 @@ use super::{BackupError, Progress, Snapshot, chunks};
 use crate::format::backup::{Blob, Chunk, Delta};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
-use crate::metadata::tables::{ATTRIBUTES, NULLS, OBJECTS, VERSIONS, table_name};
+use crate::metadata::tables::{ALIASES, ATTRIBUTES, NULLS, OBJECTS, VERSIONS, table_name};
 
 /// The tables in the order of object keys, where a few changes can touch every chunk. Never add
 /// `extents`, whose packs follow its chunk files, or `documents`: a replaced secret would stay in
 /// later backups.
-const TABLES_WITH_DELTAS: [TableId; 4] = [OBJECTS, VERSIONS, NULLS, ATTRIBUTES];
+const TABLES_WITH_DELTAS: [TableId; 5] = [OBJECTS, VERSIONS, NULLS, ALIASES, ATTRIBUTES];
 /// Times `Limits::chunk_rows`: a shorter chunk file is cheap to write again, so it gets no delta.
 const CHUNK_BYTES_MIN: u64 = 4;
 /// Times `Limits::chunk_rows`: the bytes of changes that end a delta file. Chunks share a file

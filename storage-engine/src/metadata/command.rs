@@ -38,7 +38,7 @@ pub(crate) use lifecycle::{
 };
 pub(crate) use ordered::Order;
 pub use outcome::Outcome;
-pub(crate) use restore_version::{RestoreVersion, Restored};
+pub(crate) use restore_version::{RestoreVersion, Restored, staging_key};
 pub(crate) use settings::{BucketSetting, SetAttribute};
 pub(crate) use write_batch::{DocumentWrite, Write};
 
@@ -398,6 +398,8 @@ pub enum Command {
     /// Data group: a node has shards of these extents of closed epochs. Those without a row are
     /// collected.
     Orphans(Vec<ExtentId>),
+    /// Data group: an attribute of an imported version follows its source.
+    ImportAttribute(Box<SetAttribute>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -553,7 +555,7 @@ impl Command {
             | Self::CloseFeed { .. } => true,
             // A lock must be lifted before space can be freed, and extended before it lapses.
             // Tags can grant access, or make a rule delete the version.
-            Self::SetAttribute(set) => match &set.change {
+            Self::SetAttribute(set) | Self::ImportAttribute(set) => match &set.change {
                 AttributeChange::Tags(tags) => tags.is_empty(),
                 change => change.is_of_lock(),
             },

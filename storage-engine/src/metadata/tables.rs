@@ -13,7 +13,7 @@
 //! | `objects` | bucket id ‖ key: the current version, unless it is a delete marker |
 //! | `versions` | bucket id ‖ key, 0x00 escaped as 0x00 0xff ‖ 0x00 0x00 ‖ !version_seq |
 //! | `nulls` | bucket id ‖ key: the null version, unless it is the one in `objects` |
-//! | `manifests` | version ‖ part ‖ index |
+//! | `manifests` | aliases: bucket id ‖ escaped key ‖ 0x00 0x00 ‖ text of a version id |
 //! | `attributes` | as `versions` |
 //! | `extents` | extent id |
 //! | `refs` | extent id ‖ bucket id ‖ version_seq ‖ part |
@@ -34,7 +34,7 @@
 use coffer_types::{AccountId, BucketId, ExtentId, ObjectKey, PartNumber, UploadId, VersionSeq};
 
 use crate::index::TableId;
-use crate::model::Trail;
+use crate::model::{Trail, VersionId, VersionName};
 
 /// Declares the tables in the order of their ids.
 macro_rules! tables {
@@ -63,7 +63,8 @@ tables! {
     OBJECTS = 5 "objects",
     VERSIONS = 6 "versions",
     NULLS = 7 "nulls",
-    MANIFESTS = 8 "manifests",
+    // The name is part of the format; it was reserved and never used.
+    ALIASES = 8 "manifests",
     ATTRIBUTES = 9 "attributes",
     EXTENTS = 10 "extents",
     REFS = 11 "refs",
@@ -115,6 +116,13 @@ pub(crate) fn version_key_stem(bucket: BucketId, key: &[u8]) -> Vec<u8> {
 pub(crate) fn version_key(bucket: BucketId, key: &[u8], seq: VersionSeq) -> Vec<u8> {
     let mut out = version_prefix(bucket, key);
     out.extend_from_slice(&(!seq.0).to_be_bytes());
+    out
+}
+
+/// Key of an alias.
+pub(crate) fn alias_key(bucket: BucketId, key: &[u8], name: VersionName) -> Vec<u8> {
+    let mut out = version_prefix(bucket, key);
+    out.extend_from_slice(VersionId::from(name).to_string().as_bytes());
     out
 }
 

@@ -12,6 +12,7 @@ mod bucket;
 mod clock;
 mod encryption;
 mod event;
+mod foreign_id;
 mod group;
 mod lifecycle;
 mod listing;
@@ -34,6 +35,7 @@ pub use encryption::{
 };
 pub use encryption::{InvalidKeyName, KeyName, KeyState};
 pub use event::{Change, Event, Origin};
+pub use foreign_id::ForeignId;
 pub use lifecycle::{
     Expiry, Filter, FilterForm, InvalidRules, LifecycleProgress, LifecycleRules, NoncurrentExpiry,
     RemovalCounts, RemovalKind, Rule, RuleField, RuleProblem, Transition, TransitionMinimum,

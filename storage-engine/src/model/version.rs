@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::attributes::Attributes;
 use super::encryption::EncryptionInfo;
+use super::foreign_id::ForeignId;
 use super::options::Expiration;
 use super::parts::PartLayout;
 
@@ -44,16 +45,20 @@ impl fmt::Debug for ETag {
 pub enum VersionId {
     /// The null version, which a write creates if versioning is not enabled.
     Null,
-    /// A version written while versioning was enabled.
+    /// A version written while versioning was enabled, by its position in the store that first
+    /// had it. [`VersionInfo::position`] is its position here.
     Seq(VersionSeq),
+    /// A version that was imported from another kind of store.
+    Foreign(ForeignId),
 }
 
 impl fmt::Display for VersionId {
-    /// `null`, or 32 characters that clients treat as opaque.
+    /// `null`, or text that clients treat as opaque.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Null => f.write_str("null"),
             Self::Seq(seq) => seq.fmt(f),
+            Self::Foreign(id) => id.fmt(f),
         }
     }
 }
@@ -69,7 +74,10 @@ impl std::str::FromStr for VersionId {
     fn from_str(text: &str) -> Result<Self, InvalidVersionId> {
         match text {
             "null" => Ok(Self::Null),
-            text => text.parse().map(Self::Seq).map_err(|_| InvalidVersionId(text.to_owned())),
+            text => text.parse().map(Self::Seq).or_else(|_| {
+                let foreign = ForeignId::parse(text).map(Self::Foreign);
+                foreign.ok_or_else(|| InvalidVersionId(text.to_owned()))
+            }),
         }
     }
 }
@@ -236,8 +244,10 @@ pub enum RangeCondition {
 pub enum VersionName {
     /// The version without an id.
     Null,
-    /// The one committed at this position.
+    /// See [`VersionId::Seq`].
     Seq(VersionSeq),
+    /// See [`VersionId::Foreign`].
+    Foreign(ForeignId),
 }
 
 impl From<VersionId> for VersionName {
@@ -245,6 +255,7 @@ impl From<VersionId> for VersionName {
         match id {
             VersionId::Null => Self::Null,
             VersionId::Seq(seq) => Self::Seq(seq),
+            VersionId::Foreign(id) => Self::Foreign(id),
         }
     }
 }
@@ -254,6 +265,7 @@ impl From<VersionName> for VersionId {
         match name {
             VersionName::Null => Self::Null,
             VersionName::Seq(seq) => Self::Seq(seq),
+            VersionName::Foreign(id) => Self::Foreign(id),
         }
     }
 }

@@ -63,7 +63,7 @@ pub(crate) async fn complete(
 pub(crate) struct Plan {
     pub(crate) completion: Completion,
     pub(crate) extras: WriteExtras,
-    done: CompleteDone,
+    pub(crate) done: CompleteDone,
 }
 
 /// Builds the command that completes an upload with all the parts that it has now.
@@ -118,7 +118,7 @@ fn list_digest(parts: &[ListedPart]) -> [u8; 16] {
 }
 
 /// Builds the command that completes the upload, from its current parts.
-fn plan(
+pub(crate) fn plan(
     store: &Store,
     target: &Target,
     complete: &CompleteUpload,

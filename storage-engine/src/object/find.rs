@@ -140,7 +140,7 @@ pub(crate) fn exists(store: &Store, damaged: &DamagedVersion) -> bool {
 }
 
 fn id_of(seq: VersionSeq, row: &VersionRow) -> VersionId {
-    if row.null { VersionId::Null } else { VersionId::Seq(seq) }
+    row.name(seq).into()
 }
 
 /// Decides a read's conditions in the order of RFC 9110, section 13.2.2.

@@ -23,9 +23,9 @@ use crate::ports::ReadError;
 
 pub use self::digest::checksum_of;
 pub use crate::model::{
-    ChecksumKind, ChecksumSet, ETag, InvalidLayout, InvalidVersionId, PartLayout, PartPlace,
-    RangeCondition, ReadCondition, ReadOptions, StoredHeader, TagCondition, VersionId, VersionInfo,
-    WriteCondition, WriteOptions,
+    ChecksumKind, ChecksumSet, ETag, ForeignId, InvalidLayout, InvalidVersionId, PartLayout,
+    PartPlace, RangeCondition, ReadCondition, ReadOptions, StoredHeader, TagCondition, VersionId,
+    VersionInfo, WriteCondition, WriteOptions,
 };
 
 /// Why an object call failed.

@@ -183,6 +183,11 @@ fn nodes() {
 }
 
 #[test]
+fn imports() {
+    plays("imports", 1);
+}
+
+#[test]
 fn backups() {
     plays("backups", BACKUP_TESTS);
 }

@@ -18,6 +18,7 @@ mod single_denials;
 mod sso;
 mod temporary;
 mod totp;
+mod transfer;
 mod web_identity;
 
 use coffer_tests::{Keys, Request, Response, Server, Visitor, coffer, manage};
@@ -68,6 +69,7 @@ fn make(server: &Server, path: &str, name: &str, body: &Value) -> String {
 /// if there is one, and the body.
 fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
     let request = objects::valid(server, line).or_else(|| settings::valid(server, line, number));
+    let request = request.or_else(|| transfer::valid(server, line, number));
     if let Some(request) = request.or_else(|| declarative::valid(server, line, number)) {
         return request;
     }
@@ -283,6 +285,12 @@ fn expected(line: &Line, caller: Caller) -> u16 {
 
 fn expected_for_other_account(line: &Line) -> u16 {
     match line.path.rsplit_once('{').map(|(_, name)| name) {
+        None if [transfer::TARGETS, transfer::IMPORTS]
+            .iter()
+            .any(|it| line.path.starts_with(it)) =>
+        {
+            403
+        }
         // The server's state, and a bucket or repository of the root account.
         None if matches!(&*line.name, "GetAuditStatus" | "ListUnreadableObjects") => 403,
         None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,

@@ -35,6 +35,7 @@ const TARGETS: &[(&str, Target)] = &[
     ("row", metadata::row),
     ("schema", declarative::schemas),
     ("segment_header", small_files::segment_header),
+    ("source_listing", |data| _ = coffer_transfer::parse_for_fuzzing(data)),
     ("store_key", small_files::store_key),
     ("table_key", metadata::key),
     ("template", declarative::templates),

@@ -28,6 +28,12 @@ const NOT_ROOT: &[&str] = &[
     "coffer:SetParity",
     "coffer:TraceRequests",
     "sts:GetFederationToken",
+    "coffer:CreateTarget",
+    "coffer:DeleteTarget",
+    "coffer:ImportBuckets",
+    "coffer:ListTargets",
+    "coffer:UpdateTarget",
+    "coffer:UseTarget",
 ];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.

@@ -104,6 +104,7 @@ actions! {
     "coffer" on Other: CreateEncryptionKey DeleteEncryptionKey ListEncryptionKeys
         RotateEncryptionKey UpdateEncryptionKey;
     "coffer" on Other: RunDiagnostics TraceRequests;
+    "coffer" on Other: CreateTarget DeleteTarget ImportBuckets ListTargets UpdateTarget UseTarget;
     "coffer" on Other: ApproveUpstream;
     "coffer" on Other: ListSigningKeys RotateSigningKey;
     "coffer" on Other: GetStoreKeyStatus RotateRootKey RotateStoreKey;

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::ObjectError;
-use coffer_types::{AccountId, Clock, Timestamp, UserId};
+use coffer_types::{AccountId, Clock, RequestId, Timestamp, UserId};
 
 use super::Origin;
 use crate::acl::AclError;
 use crate::action::Action;
 use crate::model::identity::Who;
 use crate::{
-    Access, ActionDenied, ApiHeaders, Authorized, Denied, Principal, Resource, Sent, Signature,
-    Subject,
+    Access, ActionDenied, ApiHeaders, Authorized, Client, Denied, Principal, Resource, Sent,
+    Signature, Subject,
 };
 
 /// Acts for the sender of a request, with the permissions that the sender has at each moment.
@@ -59,6 +59,30 @@ impl Delegate {
         let is_limited_key = principal.limit().is_some();
         let principal = principal.clone();
         Ok(Self { access, clock, principal, who, owner, is_limited_key, account, sent, headers })
+    }
+
+    /// The creator of a job that resumes; `None` if that can no longer authenticate.
+    pub(super) fn of_job(
+        access: &Arc<Access>,
+        clock: &Arc<dyn Clock>,
+        job: &Origin,
+    ) -> Option<Self> {
+        access.refresh().ok()?;
+        let (connection, time) = (job.resumes?, clock.wall());
+        let principal = access.glance().principal(&job.who, time)?;
+        let client = Client { address: connection.address, tls: connection.tls, ..Client::UNKNOWN };
+        let sent = Sent { id: RequestId::default(), client, time, session: None };
+        let new = Self::new(
+            Arc::clone(access),
+            Arc::clone(clock),
+            &principal,
+            sent,
+            ApiHeaders::default(),
+        );
+        // The id of a deleted key can be given to somebody else.
+        new.ok()
+            .filter(|it| it.account == job.account && it.user() == job.user.as_ref())
+            .map(Self::detached)
     }
 
     /// Stops the signature from aging, so that a limit on `s3:signatureAge` that the request met

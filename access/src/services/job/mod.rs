@@ -10,6 +10,6 @@ mod delegate;
 mod registry;
 
 pub use self::delegate::{Delegate, DelegateError};
-pub use self::registry::{JobStats, Jobs, NewJob, StartError};
+pub use self::registry::{JobStats, Jobs, NewJob, StartError, Work};
 pub(crate) use crate::model::job_state::Origin;
 pub use crate::model::job_state::{Job, ObjectFailure, Outcome, Progress, Status};

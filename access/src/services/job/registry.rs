@@ -21,6 +21,7 @@ use tokio::sync::oneshot;
 use super::{Delegate, DelegateError, Job, Origin, Progress, Status};
 use crate::action::{self, Action};
 use crate::model::entry::{Entry, Properties, properties};
+use crate::model::job_state::Connection;
 use crate::record::job::{JOB, decode_job, encode_job};
 use crate::{Access, DocumentStore, PeopleOf, Resource, documents};
 
@@ -43,14 +44,19 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Separates a job's start from every later write on a clock that counts milliseconds.
 const CLOCK_TICK: Duration = Duration::from_millis(2);
 
-type Work = Box<dyn FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send>;
+const CREATOR_GONE: &str = "it cannot resume, because the credentials that started it were temporary or are no longer valid";
+
+/// The work of a job. It returns whether it reached its end, or the error that stopped it.
+pub type Work = Box<dyn FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send>;
 
 /// A job to start.
 pub struct NewJob {
     /// Its creator.
     pub creator: Delegate,
-    /// The bucket that it works on.
-    pub bucket: BucketRef,
+    /// The bucket that it works on; `None` for a job on several.
+    pub bucket: Option<BucketRef>,
+    /// Whether [`Jobs::resume`] runs it again after an interruption. One such job runs at a time.
+    pub resumes: bool,
     /// The request, stored as it is.
     pub request: String,
     /// What the audit entry says about it.
@@ -74,6 +80,9 @@ pub enum StartError {
          try again later"
     )]
     TooMany,
+    /// Another job that resumes has not ended.
+    #[error("the import {0:016x} is still running: wait for it, or cancel it")]
+    Busy(u64),
     /// The server is shutting down.
     #[error("the server is shutting down")]
     Stopping,
@@ -136,7 +145,9 @@ impl Jobs {
         Box::pin(async move {
             let (principal, sent) = new.creator.now()?;
             let account = new.creator.account();
-            let (topic, resource) = (AuditTopic::Objects, Resource::Bucket(&new.bucket));
+            let topic = AuditTopic::Objects;
+            let resource = new.bucket.as_ref().map_or(Resource::Server, Resource::Bucket);
+            let connection = Connection { address: sent.client.address, tls: sent.client.tls };
             let mut entry =
                 self.0.access.entry_of(topic, &principal, &sent, "coffer:CreateJob", resource);
             let user = entry.actor.user.as_ref().map(ToString::to_string);
@@ -146,7 +157,8 @@ impl Jobs {
                 who: new.creator.who,
                 created_by: user.or(entry.actor.key.map(|key| key.to_string())).unwrap_or_default(),
                 created_at: sent.time,
-                bucket: new.bucket.name().clone(),
+                bucket: new.bucket.map(|bucket| bucket.name().clone()),
+                resumes: new.resumes.then_some(connection),
                 request: new.request,
             })?;
             entry.after = properties([("job", name(job.id))]);
@@ -166,6 +178,25 @@ impl Jobs {
             self.0.world.runtime.spawn("job", Box::pin(LeaderTerm::inherit(task)));
             Ok(started.await.map_err(|_| StartError::Stopping)??)
         })
+    }
+
+    /// Runs the resumable job that was interrupted, if there is one, for its creator and under its
+    /// id. Call it at the start of each term as leader.
+    pub fn resume(&self, work: impl FnOnce(Delegate) -> Work) -> Result<(), DocumentError> {
+        let mut table = self.0.current_table()?;
+        let Some(old) = table.to_resume().filter(|_| !table.is_stopping) else { return Ok(()) };
+        let progress = Progress { report: old.progress().report, ..Progress::default() };
+        let job = Arc::new(Job::new(old.id, old.origin.clone(), progress, Vec::new()));
+        table.jobs.insert(job.id, Arc::clone(&job));
+        drop(table);
+        let shared = Arc::clone(&self.0);
+        let work = match Delegate::of_job(&shared.access, &shared.world.clock, &job.origin) {
+            Some(creator) => work(creator)(Arc::clone(&job)),
+            None => future::err(CREATOR_GONE.to_owned()).boxed(),
+        };
+        let task = async move { shared.run(&job, work).await };
+        self.0.world.runtime.spawn("job", Box::pin(LeaderTerm::inherit(task)));
+        Ok(())
     }
 
     /// The jobs of an account that `viewer` started, or all of them with `coffer:ListJobs`. The
@@ -200,7 +231,7 @@ impl Jobs {
             }
             let (topic, action) = (AuditTopic::Objects, action::CancelJob.name());
             let entry = Entry {
-                target: format!("bucket/{}", job.bucket()),
+                target: job.bucket().map_or("server".to_owned(), |name| format!("bucket/{name}")),
                 after: properties([("job", name(job.id))]),
                 ..self.0.access.entry_of(topic, &principal, &sent, action, Resource::Service)
             };
@@ -359,7 +390,18 @@ impl Table {
         self.jobs.values().filter(|job| job.is_running())
     }
 
+    fn to_resume(&self) -> Option<&Arc<Job>> {
+        self.jobs.values().find(|job| {
+            job.origin.resumes.is_some() && job.progress().status == Status::Interrupted
+        })
+    }
+
     fn check_limits(&self, new: &Origin) -> Result<(), StartError> {
+        let mut unfinished =
+            self.running().filter(|job| job.origin.resumes.is_some()).chain(self.to_resume());
+        if let Some(other) = new.resumes.and(unfinished.next()) {
+            return Err(StartError::Busy(other.id));
+        }
         let of_account = || self.running().filter(|job| job.account() == new.account);
         let own = of_account().filter(|job| job.origin.has_same_owner(new));
         if own.count() >= RUNNING_PER_CREATOR_MAX {
@@ -443,7 +485,8 @@ mod tests {
             who: Who::Key(key),
             created_by: key.to_string(),
             created_at: Timestamp::default(),
-            bucket: BucketName::parse("files").expect("valid"),
+            bucket: BucketName::parse("files").ok(),
+            resumes: None,
             request: String::new(),
             user: None,
         };

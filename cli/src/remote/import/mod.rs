@@ -1,6 +1,7 @@
 //! `coffer import`: moving in from another server.
 
 mod minio_iam;
+mod s3;
 
 use clap::Subcommand;
 use coffer_server::failure::Failure;
@@ -10,6 +11,8 @@ use super::session::{Run, Session};
 
 #[derive(Subcommand)]
 pub(crate) enum ImportCommand {
+    #[command(flatten)]
+    Buckets(s3::S3Command),
     /// Import the users, groups, policies and service accounts of a MinIO server, with their keys
     MinioIam(MinioIamArgs),
 }
@@ -17,6 +20,7 @@ pub(crate) enum ImportCommand {
 impl Run for ImportCommand {
     fn run(self, session: &Session) -> Result<(), Failure> {
         match self {
+            Self::Buckets(command) => command.run(session),
             Self::MinioIam(args) => args.run(session),
         }
     }

@@ -8,7 +8,7 @@ use coffer_mgmt_api::OnConflict;
 use coffer_storage_engine::bucket::Versioning;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
-use coffer_types::{ObjectKey, Timestamp};
+use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 use futures::TryStreamExt;
 
 use super::dates::{Dates, Written};
@@ -47,13 +47,14 @@ impl Step<'_> {
         }
     }
 
-    /// Whether a version was written after the job started. Null versions have no position.
+    /// Whether a version was written after the job started. Listings of current objects have no
+    /// positions.
     fn is_new(
         &self,
-        version: Option<VersionId>,
+        position: Option<VersionSeq>,
         modified: Timestamp,
     ) -> Result<bool, OperationError> {
-        if let Some(VersionId::Seq(seq)) = version {
+        if let Some(seq) = position {
             return Ok(seq.0 > self.plan.position);
         }
         match self.dates.classify(modified, self.plan.client.caller.time()) {
@@ -75,11 +76,11 @@ impl Step<'_> {
 
     async fn delete(&self) -> Result<bool, OperationError> {
         let Found { version, is_delete_marker, size, modified, ref etag, .. } = *self.found;
-        if self.is_new(version, modified)? {
+        if self.is_new(self.found.position, modified)? {
             return Ok(false);
         }
         let condition = match version {
-            Some(VersionId::Seq(_)) => WriteCondition::default(),
+            Some(VersionId::Seq(_) | VersionId::Foreign(_)) => WriteCondition::default(),
             _ if is_delete_marker => if_absent(),
             _ => if_unchanged(etag, modified, size),
         };
@@ -173,7 +174,7 @@ impl Step<'_> {
     async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
         let (client, key) = (&self.plan.client, &self.found.key);
         let source = client.head(key, None).await?;
-        if self.is_new(Some(source.version), source.modified)? {
+        if self.is_new(Some(source.position), source.modified)? {
             return Ok(false);
         }
         let deletion = self.deletion(if_unchanged(&source.etag, source.modified, source.size));
@@ -203,7 +204,7 @@ impl Step<'_> {
             None => if_absent(),
             Some(_) if only_deleted => return Ok(false),
             Some(now)
-                if self.is_new(Some(now.version), now.modified)? || is_same(&now, &source) =>
+                if self.is_new(Some(now.position), now.modified)? || is_same(&now, &source) =>
             {
                 return Ok(false);
             }

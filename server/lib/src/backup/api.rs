@@ -34,10 +34,10 @@ impl Backups {
     /// Reads from a target on another thread, since a directory may hang.
     async fn read<T: Send + 'static>(
         &self,
-        target: Option<&str>,
+        target: Location,
         read: impl AsyncFnOnce(Repository) -> Result<T, BackupError> + Send + 'static,
     ) -> Result<T, BackupRequestError> {
-        let (target, service) = (self.target(target)?, Arc::clone(&self.0));
+        let service = Arc::clone(&self.0);
         let (sender, receiver) = oneshot::channel();
         jobs::spawn_thread(async move || {
             let Ok(_turn) = service.listings.try_acquire() else { return };
@@ -52,13 +52,23 @@ impl Backups {
         result.map_err(BackupRequestError::Unavailable)
     }
 
-    fn target(&self, named: Option<&str>) -> Result<Location, BackupRequestError> {
+    fn target(
+        &self,
+        allowed: &Authorized<impl Action, Server>,
+        named: Option<&str>,
+    ) -> Result<Location, BackupRequestError> {
         let invalid = |message| BackupRequestError::InvalidField("target", message);
-        let Some(named) = named else {
-            let missing = || invalid("specify a target, or set backup.target".to_owned());
-            return self.0.default_target().ok_or_else(missing);
+        let location = match named {
+            Some(named) => Location::parse(named).map_err(|error| invalid(error.to_string()))?,
+            None => self
+                .0
+                .default_target()
+                .ok_or_else(|| invalid("specify a target, or set backup.target".to_owned()))?,
         };
-        Location::parse(named).map_err(|error| invalid(error.to_string()))
+        if let Location::Target(name) = &location {
+            self.0.book.may_use(allowed, name)?;
+        }
+        Ok(location)
     }
 
     /// Begins a job, whose first step is its entry in the audit.
@@ -120,27 +130,32 @@ impl BackupService for Backups {
 
     fn list(
         &self,
-        _: Authorized<action::ListBackups, Server>,
+        allowed: Authorized<action::ListBackups, Server>,
         list: ListBackups,
     ) -> BoxFuture<'_, Result<api::Backups, BackupRequestError>> {
         Box::pin(async move {
             if list.target.is_none() && self.0.default_target().is_none() {
                 return Ok(api::Backups::default());
             }
-            self.read(list.target.as_deref(), async |backups| messages::list(&backups).await).await
+            self.read(self.target(&allowed, list.target.as_deref())?, async |backups| {
+                messages::list(&backups).await
+            })
+            .await
         })
     }
 
     fn list_buckets(
         &self,
-        _: Authorized<action::RestoreBucket, Server>,
+        allowed: Authorized<action::RestoreBucket, Server>,
         list: ListBackupBuckets,
     ) -> BoxFuture<'_, Result<BackupBuckets, BackupRequestError>> {
         let which = list.number.map_or(Which::Newest, Which::Number);
         let names =
             async move |backups: Repository| backups.find(which).await?.bucket_names().await;
         Box::pin(async move {
-            Ok(BackupBuckets { buckets: self.read(list.target.as_deref(), names).await? })
+            Ok(BackupBuckets {
+                buckets: self.read(self.target(&allowed, list.target.as_deref())?, names).await?,
+            })
         })
     }
 
@@ -149,7 +164,7 @@ impl BackupService for Backups {
         allowed: Authorized<action::CreateBackup, Server>,
         create: CreateBackup,
     ) -> Result<BackupJob, BackupRequestError> {
-        let target = self.target(create.target.as_deref())?;
+        let target = self.target(&allowed, create.target.as_deref())?;
         let passphrase = create.passphrase.map(|it| Zeroizing::new(it.expose().to_owned()));
         if passphrase.as_ref().is_some_and(|it| it.chars().count() < PASSPHRASE_MIN) {
             let why = format!("a passphrase must have at least {PASSPHRASE_MIN} characters");
@@ -170,7 +185,7 @@ impl BackupService for Backups {
         allowed: Authorized<action::VerifyBackups, Server>,
         verify: VerifyBackups,
     ) -> Result<BackupJob, BackupRequestError> {
-        let target = self.target(verify.target.as_deref())?;
+        let target = self.target(&allowed, verify.target.as_deref())?;
         self.begin(
             allowed,
             format!("Verification of {target}"),
@@ -197,7 +212,8 @@ impl BackupService for Backups {
             let why = "unreadable versions are repaired in their own bucket".to_owned();
             return Err(BackupRequestError::InvalidField("into", why));
         }
-        let (target, name) = (self.target(target.as_deref())?, into.unwrap_or(bucket.clone()));
+        let (target, name) =
+            (self.target(&allowed, target.as_deref())?, into.unwrap_or(bucket.clone()));
         if number.is_some() && at.is_some() {
             return Err(BackupRequestError::InvalidField(
                 "at",
@@ -294,7 +310,7 @@ impl BackupService for Backups {
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
             let remote = Remote { url, region, key, session_token, virtual_host };
             if target.is_some() {
-                probe(&self.0, &self.target(target.as_deref())?, &remote).await?;
+                probe(&self.0, &self.target(&allowed, target.as_deref())?, &remote).await?;
             }
             let stored = self.0.book.set_remote(&allowed, &remote).await;
             stored.map_err(|error| BackupRequestError::Unavailable(error.to_string()))

@@ -33,6 +33,7 @@ pub(crate) fn repository(
         Location::Directory(path) => {
             Arc::new(FolderTarget::new(system_world().file_system, path.clone()))
         }
+        Location::Target(_) => return Err(TargetError::NeedsServer),
         Location::S3(bucket, prefix) => {
             Arc::new(s3::target(access.ok_or(TargetError::NoEndpoint)?, bucket, prefix)?)
         }

@@ -7,8 +7,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use coffer_access::Remote;
+use coffer_access::targets::{self, S3Settings};
+use coffer_connectors::guarded::InvalidRoute;
 use coffer_connectors::http::{Distrust, HttpError};
-use coffer_connectors::s3::{KeySource, S3Config, S3Error, S3Target};
+use coffer_connectors::s3::{KeySource, S3Config, S3Error, S3Key, S3Target};
 use coffer_storage_engine::ports::Target;
 use coffer_types::BucketName;
 use futures::TryFutureExt;
@@ -16,7 +18,7 @@ use futures::future::BoxFuture;
 use hyper::body::Bytes;
 
 use super::key_file::TargetKey;
-use crate::config::{self, ValueError};
+use crate::config::{self, Location, ValueError};
 
 /// How long a listing or a probe is retried: a user is waiting for it.
 pub(crate) const BRIEF_RETRY: Duration = Duration::from_secs(10);
@@ -35,6 +37,16 @@ pub(crate) struct S3Access<'a> {
 pub(crate) enum TargetError {
     #[error("no endpoint is configured for s3:// targets: set --s3-url and --s3-key-file")]
     NoEndpoint,
+    #[error(
+        "only a running server knows its targets: use s3://BUCKET/PREFIX with --s3-url and --s3-key-file"
+    )]
+    NeedsServer,
+    #[error(
+        "the target has no bucket for backups: give it one with `coffer target set NAME --bucket BUCKET`"
+    )]
+    NoBucket,
+    #[error(transparent)]
+    Route(#[from] InvalidRoute),
     #[error(transparent)]
     InvalidUrl(#[from] ValueError),
     #[error("{}", advised(.0))]
@@ -63,6 +75,43 @@ pub(super) fn target(
         retry: access.retry,
     };
     S3Target::new(config).map(Advised).map_err(TargetError::Client)
+}
+
+/// The bucket and prefix of a stored target.
+pub(super) fn place_of(target: &targets::Target) -> Result<(BucketName, String), TargetError> {
+    match target
+        .s3()
+        .bucket
+        .as_ref()
+        .map(|place| Location::parse(&format!("s3://{place}")))
+        .transpose()?
+    {
+        Some(Location::S3(bucket, prefix)) => Ok((bucket, prefix)),
+        _ => Err(TargetError::NoBucket),
+    }
+}
+
+pub(super) fn stored_target(
+    target: &targets::Target,
+    retry: Duration,
+) -> Result<S3Target, TargetError> {
+    let (bucket, prefix) = place_of(target)?;
+    let S3Settings { region, access_key, secret, virtual_host, .. } = target.s3().clone();
+    let key = KeySource::Fixed(S3Key {
+        id: access_key,
+        secret: secret.0.expose().to_owned().into(),
+        token: None,
+    });
+    let config = S3Config {
+        endpoint: config::url(&target.url)?,
+        region,
+        virtual_host,
+        bucket,
+        prefix,
+        key,
+        retry,
+    };
+    S3Target::over(config, coffer_transfer::targets::outbound(target)?).map_err(TargetError::Client)
 }
 
 /// Whether the endpoint has responded, and only cannot serve at the moment.

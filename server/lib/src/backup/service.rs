@@ -194,6 +194,13 @@ impl Service {
         target: &Location,
         retry: Duration,
     ) -> Result<Repository, BackupError> {
+        if let Location::Target(name) = target {
+            let stored =
+                self.book.target(name).map_err(|error| BackupError::Store(error.to_string()))?;
+            let client = super::s3::stored_target(&stored, retry.min(self.settings.s3_retry));
+            let client = client.map_err(|error| BackupError::Store(error.to_string()))?;
+            return Ok(Repository::new(Arc::new(client)));
+        }
         let remote = self.book.remote().map_err(|error| BackupError::Store(error.to_string()))?;
         let access = remote.as_ref().map(|remote| self.s3_access(remote, retry));
         super::repository(target, access).map_err(|error| BackupError::Store(error.to_string()))
@@ -281,6 +288,11 @@ impl Service {
                     self.engine.drive_folders().into_iter().flat_map(std::fs::canonicalize);
                 existing.is_some_and(|path| drives.any(|drive| path.starts_with(drive)))
             }
+            Location::Target(name) => self.book.target(name).is_ok_and(|target| {
+                self.access.key(&target.s3().access_key).is_some()
+                    && super::s3::place_of(&target)
+                        .is_ok_and(|(bucket, _)| self.engine.bucket(&bucket).is_ok())
+            }),
             Location::S3(bucket, _) => {
                 let key = match &self.settings.s3_key_file {
                     Some(file) => TargetKey::read(file).ok().map(|read| read.key),

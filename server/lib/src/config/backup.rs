@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use coffer_types::{BucketName, Timestamp};
+use coffer_types::{BucketName, TargetName, Timestamp};
 
 use super::error::ValueError;
 use super::layers::Layers;
@@ -51,12 +51,18 @@ pub enum Location {
     Directory(PathBuf),
     /// A bucket, and a prefix that is empty or ends with a slash.
     S3(BucketName, String),
+    /// The bucket of a target.
+    Target(TargetName),
 }
 
 impl Location {
     pub(crate) fn parse(text: &str) -> Result<Self, ValueError> {
         if text.len() > 512 || text.contains(char::is_control) {
             return Err(ValueError::MalformedTarget);
+        }
+        if let Some(name) = text.strip_prefix("target://") {
+            let invalid = |_| ValueError::neither(text, "target://NAME", "s3://bucket/prefix");
+            return TargetName::parse(name).map(Self::Target).map_err(invalid);
         }
         let Some(rest) = text.strip_prefix("s3://") else {
             let path = Some(Path::new(text)).filter(|path| path.is_absolute());
@@ -87,6 +93,7 @@ impl fmt::Display for Location {
         match self {
             Self::Directory(path) => path.display().fmt(f),
             Self::S3(bucket, prefix) => write!(f, "s3://{bucket}/{prefix}"),
+            Self::Target(name) => write!(f, "target://{name}"),
         }
     }
 }

@@ -38,6 +38,7 @@ use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::keys::EncryptionCounters;
 use coffer_storage_engine::lifecycle::LifecycleCounters;
+use coffer_transfer::ImportStats;
 use coffer_types::Timestamp;
 use hyper::header::{CONNECTION, HeaderValue};
 use hyper::{Response, StatusCode};
@@ -75,6 +76,8 @@ pub(crate) struct Vitals {
     pub(crate) audit_file: Option<AuditFileStatus>,
     /// Totals of the jobs on objects.
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
+    /// Totals of the imports.
+    pub(crate) imports: Box<dyn Fn() -> ImportStats + Send + Sync>,
     /// The state of each identity provider.
     pub(crate) providers: Box<dyn Fn() -> Vec<ProviderStatus> + Send + Sync>,
     /// What bucket settings have done.
@@ -365,6 +368,11 @@ impl Lifecycle {
         self.vitals.load_full().map(|vitals| (vitals.backup)())
     }
 
+    /// Totals of the imports, once the engine is open.
+    pub(crate) fn imports(&self) -> Option<ImportStats> {
+        self.vitals.load_full().map(|vitals| (vitals.imports)())
+    }
+
     /// Totals of the jobs on objects, once the engine is open.
     pub(crate) fn jobs(&self) -> Option<JobStats> {
         self.vitals.load_full().map(|vitals| (vitals.jobs)())
@@ -568,6 +576,7 @@ pub(crate) mod tests {
             backup: Box::new(BackupHealth::default),
             audit_file: None,
             jobs: Box::new(JobStats::default),
+            imports: Box::new(ImportStats::default),
             bucket_activity: Box::new(BucketActivity::default),
             providers: Box::new(Vec::new),
             registries: Box::new(RegistryMetrics::default),

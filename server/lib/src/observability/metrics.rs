@@ -4,6 +4,7 @@ mod audit_file;
 mod buckets;
 mod cluster;
 mod declarative;
+mod imports;
 mod integrations;
 mod providers;
 mod registries;
@@ -203,7 +204,11 @@ impl Collector for EngineCollector {
             writer.cluster(&cluster::ClusterMetrics::of(&node))?;
         }
         if let Some(jobs) = self.0.jobs() {
-            writer.gauge("jobs_running", "Object jobs that are running", jobs.running)?;
+            writer.gauge(
+                "jobs_running",
+                "Object jobs and imports that are running",
+                jobs.running,
+            )?;
             writer.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;
             writer.counter("job_failures", "Objects that jobs failed to process", jobs.failed)?;
         }
@@ -215,6 +220,7 @@ impl Collector for EngineCollector {
             let help = "Requests that the limit of a key, user, account or address rejected";
             writer.counter("throttled_requests", help, activity.throttled_requests)?;
         }
+        writer.imports(self.0.imports())?;
         writer.providers(self.0.providers())?;
         if let Some(values) = self.0.registries() {
             writer.registries(&values)?;

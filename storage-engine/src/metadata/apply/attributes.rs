@@ -9,21 +9,23 @@ use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, Sealed, SetAttribute, WriteExtras};
 use crate::metadata::rows::{AttributesRow, BucketRow, ObjectRow, VersionRow};
 use crate::metadata::tables::{object_key, version_key};
-use crate::model::{AttributeChange, Attributes, LegalHold};
+use crate::model::{AttributeChange, Attributes, LegalHold, VersionName};
 
 /// What a write stores in addition to the fields of its command.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Extras<'c> {
     pub(super) attributes: Option<&'c Attributes>,
     pub(super) sealed: Option<&'c Sealed>,
-    /// The date of the version in a backup, if it is restored from one.
+    /// The date of the version in a backup or another store, if it comes from there.
     pub(super) saved_date: Option<Timestamp>,
+    /// Its id in another store, if it is imported.
+    pub(super) imported: Option<VersionName>,
 }
 
 impl<'c> From<&'c WriteExtras> for Extras<'c> {
     fn from(extras: &'c WriteExtras) -> Self {
         let (attributes, sealed) = (extras.attributes.as_deref(), extras.sealed.as_ref());
-        Self { attributes, sealed, saved_date: None }
+        Self { attributes, sealed, saved_date: None, imported: None }
     }
 }
 
@@ -65,6 +67,10 @@ impl Extras<'_> {
         at: LogPoint,
         bucket: &BucketRow,
     ) -> Option<AttributesRow> {
+        // An imported version also expires when it would have at its source.
+        if self.imported.is_some() {
+            return row;
+        }
         if self.saved_date.is_some() {
             let restored = bucket.lifecycle.map(|_| at.times.clock);
             return Some(AttributesRow { restored, ..row.unwrap_or_default() });

@@ -140,6 +140,7 @@ fn change(
         Command::Extended(write) => extended(tables, at, write),
         Command::SetBucket { bucket, setting } => bucket::set(tables, *bucket, setting),
         Command::SetAttribute(set) => attributes::set(tables, at, set),
+        Command::ImportAttribute(set) => restore::attribute(tables, at, set),
         Command::Lifecycle(command) => lifecycle::apply(tables, at, command),
         Command::Noop => Ok(Outcome::Done),
         Command::FoundCluster(first) => Ok(cluster::set_topology(tables, (**first).clone())),
@@ -175,6 +176,9 @@ fn extended(
             upload::complete_as(tables, at, completion, key, extras)
         }
         ObjectWrite::Restore(restore) => restore::version(tables, at, restore, extras),
+        ObjectWrite::Import(restore, name) => {
+            restore::version(tables, at, restore, Extras { imported: Some(*name), ..extras })
+        }
     }
 }
 

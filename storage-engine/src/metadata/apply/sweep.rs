@@ -17,13 +17,13 @@ use super::{LogPoint, Tables, drop, extent, feed, key_changed, upload};
 use crate::metadata::MetadataError;
 use crate::metadata::command::Outcome;
 use crate::metadata::rows::{
-    AttributesRow, BucketRow, NullRow, ObjectRow, Owner, PartRow, PartsSweep, PrefixSweep, Row,
-    StatsRow, SweepRow, UploadRow, VersionRow,
+    AliasRow, AttributesRow, BucketRow, NullRow, ObjectRow, Owner, PartRow, PartsSweep,
+    PrefixSweep, Row, StatsRow, SweepRow, UploadRow, VersionRow,
 };
 use crate::metadata::tables::{
-    PARTS, UPLOADS, VERSIONS, object_key, parse_part_key, parse_sweep_key, parse_upload_key,
-    parse_version_key, part_key, parts_prefix, sweep_key, upload_key, version_key,
-    version_key_stem,
+    PARTS, UPLOADS, VERSIONS, alias_key, object_key, parse_part_key, parse_sweep_key,
+    parse_upload_key, parse_version_key, part_key, parts_prefix, sweep_key, upload_key,
+    version_key, version_key_stem,
 };
 use crate::model::{BucketStats, PartLayout};
 use crate::planted::PlantedBug;
@@ -229,6 +229,12 @@ fn sweep_version(
 ) -> Result<bool, MetadataError> {
     release_bytes(tables, at, bucket, seq, row)?;
     tables.remove::<VersionRow>(&version_key(bucket, key.as_bytes(), seq));
+    // The same id may have been imported again since the drop.
+    if let Some(alias) = row.foreign_version.map(|name| alias_key(bucket, key.as_bytes(), name))
+        && tables.get::<AliasRow>(&alias)?.is_some_and(|named| named.version == seq)
+    {
+        tables.remove::<AliasRow>(&alias);
+    }
     let key = object_key(bucket, key.as_bytes());
     let was_shown = tables.get::<ObjectRow>(&key)?.is_some_and(|shown| shown.version == seq);
     if was_shown {

@@ -229,7 +229,12 @@ pub(super) fn complete_as(
         key_envelope: extras.envelope(),
         ..VersionRow::empty(extras.date(at))
     };
-    change.commit(tables, row, extras.row(at).or(open.row.attributes), extras)
+    change.named(extras.imported).commit(
+        tables,
+        row,
+        extras.row(at).or(open.row.attributes),
+        extras,
+    )
 }
 
 fn remember(

@@ -5,7 +5,8 @@
 //! one that `nulls` names; there is at most one. Counters change with the rows they count.
 //!
 //! A bucket with object lock always has versioning enabled and accepts no drops. So a locked
-//! version could only be removed by its id, and `delete_version` is the one place that checks.
+//! version could only be removed by its id, which `delete_version` checks, or by an imported null
+//! version, which `admit_import` checks.
 
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
@@ -15,10 +16,14 @@ use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
 use crate::metadata::rows::{
-    AttributesRow, BucketRow, NullRow, ObjectRow, Owner, StatsRow, Transform, VersionRow,
+    AliasRow, AttributesRow, BucketRow, NullRow, ObjectRow, Owner, StatsRow, Transform, VersionRow,
 };
-use crate::metadata::tables::{object_key, parse_version_key, version_key, version_prefix};
-use crate::model::{LockReason, PartLayout, VersionName, Versioning, WriteCondition};
+use crate::metadata::tables::{
+    alias_key, object_key, parse_version_key, version_key, version_prefix,
+};
+use crate::model::{
+    ForeignId, LockReason, PartLayout, VersionId, VersionName, Versioning, WriteCondition,
+};
 use crate::planted::PlantedBug;
 
 /// One key of an open bucket while a command changes it.
@@ -33,6 +38,8 @@ pub(super) struct Change<'c> {
     current: Option<ObjectRow>,
     /// Whether `objects` still has a row of this key that was dropped but is still counted.
     counts_dropped: bool,
+    /// The id of the new version, if it is imported.
+    imported: Option<VersionName>,
     pub(super) stats: StatsRow,
 }
 
@@ -60,8 +67,34 @@ impl<'c> Change<'c> {
             floor,
             current: current.filter(|current| current.version.0 > floor),
             counts_dropped,
+            imported: None,
             stats,
         }))
+    }
+
+    /// Gives the new version the id that it has in another store, if it is imported.
+    pub(super) fn named(self, imported: Option<VersionName>) -> Self {
+        Self { imported, ..self }
+    }
+
+    /// Why a version with this id cannot be imported. It may replace only an imported null version.
+    pub(super) fn admit_import(
+        &self,
+        tables: &Tables<'_, '_>,
+        name: VersionName,
+        is_marker: bool,
+    ) -> Result<Option<Outcome>, MetadataError> {
+        let is_null = name == VersionName::Null;
+        if (is_marker || !is_null) && self.settings.versioning == Versioning::Off {
+            return Ok(Some(Outcome::PreconditionFailed("versioning")));
+        }
+        Ok(match self.find(tables, name)? {
+            None => None,
+            Some((seq, row)) if is_null && row.imported.is_some() => {
+                self.lock_of(tables, seq, false)?.map(|reason| Outcome::Locked(Box::new(reason)))
+            }
+            Some(_) => Some(Outcome::PreconditionFailed("version id")),
+        })
     }
 
     /// Whether no drop covers what was written at this position.
@@ -106,15 +139,17 @@ impl<'c> Change<'c> {
         attributes: Option<AttributesRow>,
         extras: Extras<'_>,
     ) -> Result<Outcome, MetadataError> {
-        let null = self.writes_null();
-        row.null = null;
+        row.null = self.writes_null();
         row.transform = Transform::of(row.key_envelope.as_deref());
         self.make_room(tables)?;
         let seq = VersionSeq(self.at.index);
         let row_key = self.version_key(seq);
-        tables.put(&row_key, &row);
         let attributes = extras.with_defaults(attributes, self.at, &self.settings);
-        if let Some(attributes) = attributes.filter(|it| !it.is_empty()) {
+        let attributes = attributes.filter(|it| !it.is_empty());
+        row.foreign_version = self.add_alias(tables)?;
+        row.imported = self.imported.map(|_| attributes.as_ref().map_or(0, |_| self.at.index));
+        tables.put(&row_key, &row);
+        if let Some(attributes) = attributes {
             let attributes = AttributesRow { revision: self.at.index, ..attributes };
             attributes::write(tables, self.bucket, &mut self.settings, &row_key, &attributes);
         }
@@ -123,7 +158,7 @@ impl<'c> Change<'c> {
         self.show(tables, Some(row.summary(seq)));
         let versioned = self.settings.versioning != Versioning::Off;
         self.finish(tables)?;
-        let version = if null { VersionName::Null } else { VersionName::Seq(seq) };
+        let version = row.name(seq);
         let VersionRow { size, etag, modified, .. } = row;
         Ok(Outcome::Put { version, versioned, modified, size, etag })
     }
@@ -145,7 +180,55 @@ impl<'c> Change<'c> {
 
     /// Whether a new version becomes the null version, without an id of its own.
     fn writes_null(&self) -> bool {
-        self.settings.versioning != Versioning::Enabled
+        let by_default = self.settings.versioning != Versioning::Enabled;
+        self.imported.map_or(by_default, |name| name == VersionName::Null)
+    }
+
+    /// Records the id of the new version, unless it is null or derived from its position.
+    fn add_alias(&self, tables: &mut Tables<'_, '_>) -> Result<Option<VersionName>, MetadataError> {
+        if self.writes_null() {
+            return Ok(None);
+        }
+        let position = VersionSeq(self.at.index);
+        let mut name = self.imported.unwrap_or(VersionName::Seq(position));
+        // A version from another Coffer store may have the id that this position would give.
+        while self.imported.is_none() && self.alias(tables, name)?.is_some() {
+            name = VersionName::Foreign(ForeignId::digest_of(&VersionId::from(name).to_string()));
+        }
+        if name == VersionName::Seq(position) {
+            return Ok(None);
+        }
+        tables.put(&self.alias_key(name), &AliasRow { version: position });
+        Ok(Some(name))
+    }
+
+    fn alias(
+        &self,
+        tables: &Tables<'_, '_>,
+        name: VersionName,
+    ) -> Result<Option<VersionSeq>, MetadataError> {
+        let alias = tables.get::<AliasRow>(&self.alias_key(name))?;
+        Ok(alias.map(|alias| alias.version).filter(|seq| self.shows(seq.0)))
+    }
+
+    fn alias_key(&self, name: VersionName) -> Vec<u8> {
+        alias_key(self.bucket, self.key.as_bytes(), name)
+    }
+
+    /// The version with this id, and its position.
+    fn find(
+        &self,
+        tables: &Tables<'_, '_>,
+        name: VersionName,
+    ) -> Result<Option<(VersionSeq, VersionRow)>, MetadataError> {
+        let seq = match name {
+            VersionName::Null => self.null_version(tables)?,
+            VersionName::Seq(seq) => self.alias(tables, name)?.or(Some(seq)),
+            VersionName::Foreign(_) => self.alias(tables, name)?,
+        };
+        let Some(seq) = seq.filter(|seq| self.shows(seq.0)) else { return Ok(None) };
+        let row = tables.get::<VersionRow>(&self.version_key(seq))?;
+        Ok(row.filter(|row| row.name(seq) == name).map(|row| (seq, row)))
     }
 
     fn null_version(&self, tables: &Tables<'_, '_>) -> Result<Option<VersionSeq>, MetadataError> {
@@ -175,6 +258,9 @@ impl<'c> Change<'c> {
         tables.remove::<VersionRow>(&row_key);
         if attributes::read(tables, &self.settings, &row_key)?.is_some() {
             tables.remove::<AttributesRow>(&row_key);
+        }
+        if let Some(name) = row.foreign_version {
+            tables.remove::<AliasRow>(&self.alias_key(name));
         }
         if row.null && self.settings.versioning != Versioning::Off {
             tables.remove::<NullRow>(&self.object_key);
@@ -267,6 +353,7 @@ pub(super) fn put(
     let Some(change) = Change::begin(tables, at, put.bucket, &put.key)? else {
         return refused(tables, Outcome::NoBucket);
     };
+    let change = change.named(extras.imported);
     if let Err(outcome) = change.admit(&put.condition, extras) {
         return refused(tables, outcome);
     }
@@ -345,11 +432,16 @@ pub(super) fn delete_current(
     if null {
         tables.put(&change.object_key, &NullRow { version: seq });
     }
-    tables.put(&change.version_key(seq), &VersionRow::marker(null, date));
+    let row = VersionRow {
+        foreign_version: change.add_alias(tables)?,
+        imported: change.imported.map(|_| 0),
+        ..VersionRow::marker(null, date)
+    };
+    tables.put(&change.version_key(seq), &row);
     change.stats.counts.delete_markers += 1;
     change.show(tables, None);
     change.finish(tables)?;
-    let version = if null { VersionName::Null } else { VersionName::Seq(seq) };
+    let version = row.name(seq);
     Ok(Outcome::Deleted { version: Some(version), delete_marker: true, changed: true })
 }
 
@@ -359,16 +451,7 @@ fn delete_version(
     version: VersionName,
     deletion: Deletion<'_>,
 ) -> Result<Outcome, MetadataError> {
-    let seq = match version {
-        VersionName::Seq(seq) => Some(seq).filter(|seq| change.shows(seq.0)),
-        VersionName::Null => change.null_version(tables)?,
-    };
-    let found = match seq {
-        Some(seq) => tables.get::<VersionRow>(&change.version_key(seq))?.map(|row| (seq, row)),
-        None => None,
-    };
-    // A null version is found only by the name "null", not by its position.
-    let found = found.filter(|(_, row)| row.null == (version == VersionName::Null));
+    let found = change.find(tables, version)?;
     let shown = found.as_ref().filter(|(_, row)| !row.delete_marker);
     let summary = shown.map(|(seq, row)| row.summary(*seq));
     if let Err(outcome) = condition::check(deletion.condition, summary.as_ref()) {

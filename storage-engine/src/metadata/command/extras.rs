@@ -9,7 +9,7 @@ use super::{
     Command, Completion, CopyVersion, NewExtent, NewPart, NewUpload, PartBytes, PutVersion,
     RestoreVersion, Restored, Write,
 };
-use crate::model::Attributes;
+use crate::model::{Attributes, VersionName};
 
 /// What a write stores in addition to the fields of its command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +56,8 @@ pub enum ObjectWrite {
     CompleteAs(Completion, ObjectKey),
     /// As [`Command::RestoreVersion`].
     Restore(Box<RestoreVersion>),
+    /// The same for a version of another store, which keeps this id.
+    Import(Box<RestoreVersion>, VersionName),
 }
 
 impl WriteExtras {
@@ -77,7 +79,7 @@ impl ObjectWrite {
             Self::CompleteAs(completion, key) => {
                 Command::CompleteUpload(Completion { key, ..completion })
             }
-            Self::Restore(restore) => Command::RestoreVersion(restore),
+            Self::Restore(restore) | Self::Import(restore, _) => Command::RestoreVersion(restore),
         }
     }
 
@@ -86,7 +88,7 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
-            Self::Restore(restore) => match &restore.version {
+            Self::Restore(restore) | Self::Import(restore, _) => match &restore.version {
                 Restored::Whole(put) => &put.extents,
                 _ => &[],
             },
@@ -98,7 +100,7 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
-            Self::Restore(restore) => match &mut restore.version {
+            Self::Restore(restore) | Self::Import(restore, _) => match &mut restore.version {
                 Restored::Whole(put) => &mut put.extents,
                 _ => &mut [],
             },

@@ -152,6 +152,25 @@ fn golden_bytes_of_restored_versions() {
     }
 }
 
+#[test]
+fn golden_bytes_of_imports() {
+    let (bucket, key) =
+        (BucketId { epoch: WriterEpoch(3), counter: 4 }, ObjectKey::parse("k").expect("a key"));
+    let version = Restored::Marker(bucket, key.clone());
+    let restore = RestoreVersion { after: None, modified: Timestamp::from_millis(9), version };
+    let id: crate::model::VersionId = "0123456789-abcde".parse().expect("an id");
+    let write = ObjectWrite::Import(Box::new(restore), id.into());
+    let command =
+        Command::Extended(Box::new(ExtendedWrite { write, extras: WriteExtras::default() }));
+    assert_golden(
+        &command,
+        &[&[2, 27, 7, 0, 9, 2, 3, 4, 1, b'k', 2, 16], b"0123456789-abcde", &[0, 0]],
+    );
+    let (position, change) = (VersionSeq(7), AttributeChange::Access(None));
+    let set = SetAttribute { bucket, key, position, must_be_current: false, change };
+    assert_golden(&Command::ImportAttribute(Box::new(set)), &[&[2, 36, 3, 4, 1, b'k', 7, 0, 1, 0]]);
+}
+
 proptest! {
     #[test]
     fn decoding_survives_any_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..256)) {

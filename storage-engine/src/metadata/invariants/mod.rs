@@ -3,6 +3,7 @@
 //! Run by the offline check, by the tests after every few commands and by the simulator after
 //! every crash. Each finding is one sentence for a person.
 
+mod aliases;
 mod attributes;
 mod extents;
 mod lifecycle;
@@ -78,6 +79,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
         walk.settings.insert(bucket_of(&key)?, row);
     }
     versions::check(&mut walk)?;
+    aliases::check(&mut walk)?;
     attributes::check(&mut walk)?;
     lifecycle::check(&mut walk)?;
     parts::check(&mut walk)?;

@@ -6,8 +6,8 @@ use super::{VersionParts, Walk, bucket_of};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
-use crate::metadata::rows::{BucketState, NullRow, ObjectRow, Owner, Row, VersionRow};
-use crate::metadata::tables::{object_key, parse_version_key};
+use crate::metadata::rows::{AliasRow, BucketState, NullRow, ObjectRow, Owner, Row, VersionRow};
+use crate::metadata::tables::{alias_key, object_key, parse_version_key};
 use crate::model::ChecksumSet;
 
 /// The version before the one that is checked, in the order of the table.
@@ -122,6 +122,12 @@ fn check_shown(
             walk.findings.push(format!("{key:?}: the current object is not its newest version"));
         }
         shown.objects += u64::from(is_shown);
+    }
+    if let Some(name) = row.foreign_version {
+        let alias = query::get(walk.view, &alias_key(bucket, key.as_bytes(), name))?;
+        if alias != Some(AliasRow { version: seq }) {
+            walk.findings.push(format!("{key:?}: an imported version cannot be found by its id"));
+        }
     }
     if row.null {
         shown.nulls += u64::from(!is_shown);

@@ -10,7 +10,6 @@ use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::rows::{ExtentRow, ExtentRun, NameRow, RefRow, Row, UploadRow, VersionRow};
 use crate::metadata::tables::{parse_ref_key, parse_upload_key, parse_version_key};
-use crate::model::VersionId;
 
 /// The names of all buckets.
 pub(crate) type BucketNames = BTreeMap<BucketId, BucketName>;
@@ -34,7 +33,7 @@ pub(crate) fn named_version(
     let parsed = key.first_chunk::<12>().zip(parse_version_key(key));
     let (bucket, (key, seq)) = parsed.ok_or(MetadataError::Row { table: "versions" })?;
     let bucket = BucketId::from_bytes(*bucket);
-    let version = if row.null { VersionId::Null } else { VersionId::Seq(seq) };
+    let version = row.name(seq).into();
     Ok((bucket, DamagedVersion { bucket: names.get(&bucket).cloned(), key, version, seq }))
 }
 

@@ -15,11 +15,11 @@ use coffer_types::{BucketId, BucketName, ObjectKey, VersionSeq};
 
 use super::MetadataError;
 use super::rows::{
-    AttributesRow, BucketRow, DropMark, Left, LoadRow, NameRow, NullRow, ObjectRow, Row, StatsRow,
-    VersionRow,
+    AliasRow, AttributesRow, BucketRow, DropMark, Left, LoadRow, NameRow, NullRow, ObjectRow, Row,
+    StatsRow, VersionRow,
 };
 use super::tables::{
-    NAMES, object_key, parse_version_key, prefix_end, version_key, version_prefix,
+    NAMES, alias_key, object_key, parse_version_key, prefix_end, version_key, version_prefix,
 };
 use crate::index::{IndexView, Range, TableId};
 use crate::model::{ListBuckets, VersionName};
@@ -192,14 +192,21 @@ pub(crate) fn version(
     at: KeyView<'_>,
     version: VersionName,
 ) -> Result<Option<FoundVersion>, MetadataError> {
-    let seq = match version {
-        VersionName::Seq(seq) => Some(seq).filter(|seq| seq.0 > at.floor),
-        VersionName::Null => null_version(at)?,
+    let read = |seq: Option<VersionSeq>| -> Result<_, MetadataError> {
+        let Some(seq) = seq.filter(|seq| seq.0 > at.floor) else { return Ok(None) };
+        let row = get::<VersionRow>(at.view, &version_key(at.bucket, at.key.as_bytes(), seq))?;
+        Ok(row.filter(|row| row.name(seq) == version).map(|row| (seq, row)))
     };
-    let Some(seq) = seq else { return Ok(None) };
-    let row = get::<VersionRow>(at.view, &version_key(at.bucket, at.key.as_bytes(), seq))?;
-    let answers = |row: &VersionRow| row.null == (version == VersionName::Null);
-    Ok(row.filter(answers).map(|row| (seq, row)))
+    let own = match version {
+        VersionName::Null => return read(null_version(at)?),
+        VersionName::Seq(seq) => read(Some(seq))?,
+        VersionName::Foreign(_) => None,
+    };
+    if own.is_some() {
+        return Ok(own);
+    }
+    let alias = get::<AliasRow>(at.view, &alias_key(at.bucket, at.key.as_bytes(), version))?;
+    read(alias.map(|alias| alias.version))
 }
 
 /// The position of a key's null version.

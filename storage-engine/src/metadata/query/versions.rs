@@ -3,13 +3,15 @@
 use coffer_types::{BucketId, ObjectKey, VersionSeq};
 
 use super::{
-    Drops, KeyView, Look, attributes, common_prefix, is_common_prefix, next_row, null_version,
-    seek_behind, with_prefix,
+    Drops, KeyView, Look, attributes, common_prefix, is_common_prefix, next_row, seek_behind,
+    with_prefix,
 };
 use crate::index::{IndexView, Range};
 use crate::metadata::MetadataError;
 use crate::metadata::rows::{AttributesRow, BucketRow, Row, VersionRow};
-use crate::metadata::tables::{parse_version_key, version_key, version_key_stem, version_prefix};
+use crate::metadata::tables::{
+    ALIASES, parse_version_key, version_key, version_key_stem, version_prefix,
+};
 use crate::model::{EncryptionInfo, ListEntry, ListVersions, VersionId, VersionInfo, VersionPage};
 
 /// Lists one page.
@@ -94,8 +96,11 @@ fn skip_to_start(
             seek_behind(rows, &all);
             return Ok(None);
         }
-        Some(VersionId::Seq(seq)) => Some(*seq),
-        Some(VersionId::Null) => null_version(at)?,
+        // A position still says where to go on after its version was deleted.
+        Some(VersionId::Seq(seq)) if with_prefix(view, ALIASES, &all).next().is_none() => {
+            Some(*seq)
+        }
+        Some(id) => super::version(at, (*id).into())?.map(|(seq, _)| seq),
     };
     match seq {
         Some(seq) => {
@@ -105,7 +110,7 @@ fn skip_to_start(
             let newest_lies_before = super::newest(at)?.is_some_and(|(newest, _)| newest >= seq);
             Ok(newest_lies_before.then_some(key))
         }
-        // The null version after which the page should start no longer exists: list the key from
+        // The version after which the page should start no longer exists: list the key from
         // its first version again rather than miss one.
         None => {
             rows.seek(&all);
@@ -124,7 +129,7 @@ pub(crate) fn info(
 ) -> VersionInfo {
     VersionInfo {
         key,
-        version: if row.null { VersionId::Null } else { VersionId::Seq(seq) },
+        version: row.name(seq).into(),
         is_latest,
         is_delete_marker: row.delete_marker,
         modified: row.modified,

@@ -32,7 +32,7 @@ pub(crate) use feed::{EventRow, FeedRow, FeedsRow};
 pub(crate) use receipt::{QueuedReceiptRow, ReceiptQueueRow, ReceiptRow};
 pub(crate) use sweep::{PartsSweep, PrefixSweep, SweepRow};
 pub(crate) use upload::{CompletionDueRow, CompletionRow, PartRow, UploadRow};
-pub(crate) use version::{NullRow, ObjectRow, PartsRef, Transform, VersionRow};
+pub(crate) use version::{AliasRow, NullRow, ObjectRow, PartsRef, Transform, VersionRow};
 
 /// A row that is stored.
 pub(crate) trait Row: Serialize + DeserializeOwned {

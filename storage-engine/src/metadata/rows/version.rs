@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{ExtentRun, Row, followed_by, whole};
 use crate::index::TableId;
 use crate::metadata::tables;
-use crate::model::{ChecksumKind, ChecksumSet, PartLayout, StoredHeader, TagRow};
+use crate::model::{ChecksumKind, ChecksumSet, PartLayout, StoredHeader, TagRow, VersionName};
 
 /// `objects`: the current version, as a listing shows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,8 +59,8 @@ pub(crate) struct VersionRow {
     pub(crate) stored_size: u64,
     pub(crate) modified: Timestamp,
     pub(crate) etag: TagRow,
-    /// For replicas: the id it had elsewhere, unique within the key. Not set by anything yet.
-    pub(crate) foreign_version: Option<String>,
+    /// Its id, if that is neither null nor derived from its position. An [`AliasRow`] leads here.
+    pub(crate) foreign_version: Option<VersionName>,
     pub(crate) headers: Vec<StoredHeader>,
     pub(crate) user_metadata: Vec<StoredHeader>,
     pub(crate) checksums: Vec<ChecksumValue>,
@@ -71,8 +71,9 @@ pub(crate) struct VersionRow {
     pub(crate) extents: Vec<ExtentRun>,
     /// The data key, sealed; only with encryption.
     pub(crate) key_envelope: Option<Vec<u8>>,
-    /// To be set instead of removing the row while a snapshot needs it. Not set by anything yet.
-    pub(crate) removed_seq: Option<u64>,
+    /// Set if it was imported: the revision of its attributes as the import left them, or 0 if it
+    /// left none.
+    pub(crate) imported: Option<u64>,
 }
 
 /// Parts that a version is made of: rows of `parts`.
@@ -95,7 +96,7 @@ struct VersionRowV1 {
     stored_size: u64,
     modified: Timestamp,
     etag: TagRow,
-    foreign_version: Option<String>,
+    foreign_version: Option<VersionName>,
     headers: Vec<StoredHeader>,
     user_metadata: Vec<StoredHeader>,
     checksums: Vec<ChecksumValue>,
@@ -103,7 +104,7 @@ struct VersionRowV1 {
     parts: u8,
     extents: Vec<ExtentRun>,
     key_envelope: Option<Vec<u8>>,
-    removed_seq: Option<u64>,
+    imported: Option<u64>,
 }
 
 impl Row for VersionRow {
@@ -129,12 +130,21 @@ impl Row for VersionRow {
             parts: None,
             extents: old.extents,
             key_envelope: old.key_envelope,
-            removed_seq: old.removed_seq,
+            imported: old.imported,
         })
     }
 }
 
 impl VersionRow {
+    /// The id by which clients name it, given its position.
+    pub(crate) fn name(&self, position: VersionSeq) -> VersionName {
+        if self.null {
+            VersionName::Null
+        } else {
+            self.foreign_version.unwrap_or(VersionName::Seq(position))
+        }
+    }
+
     /// The row of `objects` that shows this version.
     pub(crate) fn summary(&self, version: VersionSeq) -> ObjectRow {
         ObjectRow {
@@ -172,7 +182,7 @@ impl VersionRow {
             parts: None,
             extents: Vec::new(),
             key_envelope: None,
-            removed_seq: None,
+            imported: None,
         }
     }
 
@@ -190,4 +200,14 @@ pub(crate) struct NullRow {
 
 impl Row for NullRow {
     const TABLE: TableId = tables::NULLS;
+}
+
+/// `manifests`: the position of a version that has a [`VersionRow::foreign_version`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AliasRow {
+    pub(crate) version: VersionSeq,
+}
+
+impl Row for AliasRow {
+    const TABLE: TableId = tables::ALIASES;
 }

@@ -33,6 +33,9 @@ struct Arguments {
     /// A MinIO binary, to compare erasure coding, multipart uploads, TLS and three nodes with.
     #[arg(long, env = "COFFER_BENCH_MINIO")]
     minio: Option<PathBuf>,
+    /// An rclone binary, to compare imports from MinIO with.
+    #[arg(long, env = "COFFER_BENCH_RCLONE")]
+    rclone: Option<PathBuf>,
     /// A Garage binary, to compare three nodes with.
     #[arg(long, env = "COFFER_BENCH_GARAGE")]
     garage: Option<PathBuf>,
@@ -104,6 +107,7 @@ fn measure(arguments: &Arguments) -> anyhow::Result<u8> {
         binary,
         before,
         versitygw,
+        rclone: arguments.rclone.clone(),
         minio: arguments.minio.as_ref().map(std::path::absolute).transpose()?,
         garage: arguments.garage.as_ref().map(std::path::absolute).transpose()?,
         growth_objects: arguments.growth_objects,

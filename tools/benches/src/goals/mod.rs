@@ -366,6 +366,14 @@ pub const GOALS: &[Goal] = &[
     goal("vs-3-put-10m-garage", "PUT 10 MiB, three nodes: times Garage's rate", AtLeast(1.2), "x"),
     goal("vs-3-tls-get-10m-minio", "GET 10 MiB, three nodes, TLS: times MinIO", AtLeast(1.3), "x"),
     goal("vs-3-tls-put-10m-minio", "PUT 10 MiB, three nodes, TLS: times MinIO", AtLeast(1.3), "x"),
+    goal("import-4k", "import from MinIO, 4 KiB: times the rate of rclone copy", AtLeast(1.5), "x"),
+    goal("import-10m", "the same with 10 MiB", AtLeast(1.5), "x"),
+    goal(
+        "import-memory",
+        "peak memory of 4 KiB imports, above that under rclone",
+        AtMost(50.0),
+        "MiB",
+    ),
     goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
     goal("growth-healthy", "the same until healthy", AtMost(1.5), "x"),
     goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),
@@ -383,6 +391,8 @@ pub struct Bench {
     pub versitygw: Option<PathBuf>,
     /// A MinIO to compare it with.
     pub minio: Option<PathBuf>,
+    /// An rclone to compare imports with.
+    pub rclone: Option<PathBuf>,
     /// A Garage to compare it with.
     pub garage: Option<PathBuf>,
     /// Objects in the larger store of the growth goals.
@@ -455,6 +465,7 @@ impl Bench {
             ("several drives", drives_section::NAMES, drives_section::measure),
             ("a cluster", cluster_section::NAMES, cluster_section::measure),
             ("other servers", &peer_goals, peers_section::measure),
+            ("imports", peers_section::import::NAMES, peers_section::import::measure),
             ("growth", growth_section::NAMES, growth_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
@@ -510,6 +521,7 @@ mod tests {
             drives_section::NAMES,
             cluster_section::NAMES,
             &peers_section::names(),
+            peers_section::import::NAMES,
             growth_section::NAMES,
             rebuild_section::NAMES,
         ]

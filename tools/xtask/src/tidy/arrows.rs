@@ -27,6 +27,7 @@ const LIBRARIES: &[&str] = &[
     "packages/zig",
     "packages/registries",
     "mgmt-api",
+    "transfer",
     "mgmt-server",
     "tools/simulator",
 ];
@@ -65,9 +66,11 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("tools/console-build", &[]),
     ("mgmt-api", &["packages/types", "sigv4", "types"]),
     ("mgmt-ui", &["mgmt-api", "packages/types", "types"]),
+    ("transfer", &["access", "connectors", "mgmt-api", "s3-gateway", "storage-engine", "types"]),
     (
         "mgmt-server",
         &[
+            "transfer",
             "mgmt-api",
             "packages/registries",
             "packages/types",
@@ -93,6 +96,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "packages/registries",
             "mgmt-api",
             "mgmt-server",
+            "transfer",
         ],
     ),
     ("server/console", &["server/lib", "tools/console-build"]),

@@ -5,7 +5,7 @@ use super::Finding;
 use super::source::Repository;
 
 /// The crates that answer requests from outside.
-const FRONTS: [&str; 3] = ["s3-gateway/", "packages/registries/", "mgmt-server/"];
+const FRONTS: [&str; 4] = ["s3-gateway/", "transfer/", "packages/registries/", "mgmt-server/"];
 
 pub(super) fn check(repository: &Repository) -> Vec<Finding> {
     let mut findings = Vec::new();

@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `credentials` and `endpoints` files, traffic samples, denied requests, download counts, loading the ACME certificate | each node |
 //! | the audit file | each node |
-//! | backup schedule, configured accounts, certificate orders | the leader |
+//! | backup schedule, imports, configured accounts, certificate orders | the leader |
 //! | store key rotation | each node updates its drives; the leader re-encrypts the secrets |
 //! | package expiry, provider rechecks, object jobs, audit trimming | the leader; they bind themselves to its term |
 
 use std::sync::Arc;
 
+use coffer_storage_engine::Engine;
+use coffer_transfer::Imports;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::task::JoinSet;
@@ -76,6 +78,7 @@ impl Running {
 
         let (engine, backups) = (store.engine.clone(), store.backups.clone());
         jobs.spawn(async move { engine.while_leading(|| backups.clone().follow_schedule()).await });
+        jobs.spawn(resume_imports(store.engine.clone(), store.imports.clone()));
         jobs.spawn(StoreKeyJob::new(store.engine.clone(), settings).run());
         if let Some(accounts) = ClusterAccounts::of(settings, &store) {
             jobs.spawn(accounts.run());
@@ -123,4 +126,14 @@ impl Running {
         // While the drives are still locked: later, they could be the files of the next server.
         self.remove_files.await;
     }
+}
+
+async fn resume_imports(engine: Engine, imports: Imports) {
+    let resume = || async {
+        if let Err(error) = imports.resume() {
+            tracing::warn!(%error, "cannot look for an import to resume");
+        }
+        std::future::pending::<()>().await;
+    };
+    engine.while_leading(resume).await;
 }

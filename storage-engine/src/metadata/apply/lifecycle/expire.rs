@@ -15,7 +15,7 @@ use crate::metadata::command::{ExpiryBatch, KeyVerdict, LifecycleOutcome, Remova
 use crate::metadata::lifecycle::{DAMAGED, PackedRules, Source, StateRow, attributes_of};
 use crate::metadata::rows::{BucketRow, ObjectRow, UploadRow, VersionRow};
 use crate::metadata::tables::{VERSIONS, object_key, upload_key, version_key, version_prefix};
-use crate::model::{LifecycleProgress, RemovalCounts, RemovalKind, VersionName, WriteCondition};
+use crate::model::{LifecycleProgress, RemovalCounts, RemovalKind, WriteCondition};
 use crate::planted::PlantedBug;
 
 /// A batch while it is applied.
@@ -197,12 +197,9 @@ impl Run<'_> {
             }
             RemovalKind::Transition(_) => None,
             RemovalKind::Marker if !self.is_alone(tables, key, seq)? => None,
-            RemovalKind::Marker | RemovalKind::Noncurrent => {
-                tables.get::<VersionRow>(&version_key(bucket, key.as_bytes(), seq))?.map(|row| {
-                    let name = if row.null { VersionName::Null } else { VersionName::Seq(seq) };
-                    delete(Some(name), row.size)
-                })
-            }
+            RemovalKind::Marker | RemovalKind::Noncurrent => tables
+                .get::<VersionRow>(&version_key(bucket, key.as_bytes(), seq))?
+                .map(|row| delete(Some(row.name(seq)), row.size)),
             RemovalKind::Upload => {
                 let upload = UploadId(removal.position);
                 let row = tables.get::<UploadRow>(&upload_key(bucket, key.as_bytes(), upload))?;

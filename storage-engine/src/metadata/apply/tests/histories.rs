@@ -128,6 +128,7 @@ fn versions(view: &IndexView, limit: usize) -> Vec<(String, Version, bool)> {
             let seq = match info.version {
                 VersionId::Seq(seq) => seq.0,
                 VersionId::Null => info.modified.as_secs(),
+                VersionId::Foreign(_) => panic!("nothing was imported"),
             };
             let bytes = bytes(view, &info);
             assert_eq!(bytes.len() as u64, info.size);

@@ -2,6 +2,7 @@
 
 mod attributes;
 mod histories;
+mod imports;
 mod locks;
 mod model;
 mod quotas;

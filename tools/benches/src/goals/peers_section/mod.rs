@@ -3,6 +3,7 @@
 
 mod deployment;
 mod garage;
+pub(super) mod import;
 mod minio;
 mod node;
 mod side;

@@ -37,6 +37,7 @@ const LAYERS: Layers = &[
         "cluster_drives",
         "documents",
         "feed",
+        "import",
         "keys",
         "lifecycle",
         "multipart",

@@ -1,0 +1,165 @@
+//! Stores targets. Each change names the revision that it saw, so no lock is needed in a cluster.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::documents::{DocumentError, PutDocument};
+use coffer_storage_engine::{Engine, import};
+use coffer_types::{AuditTopic, TargetName};
+use futures::future::BoxFuture;
+
+use crate::action::{self, Action};
+use crate::model::entry::{Entry, Properties};
+pub use crate::model::target::{Protocol, S3Settings, Target, TargetSecret};
+use crate::record::RecordError;
+use crate::record::target::{TARGET, decode_target, encode_target};
+use crate::{Access, ActionDenied, Authorized, DocumentStore, Server, documents};
+
+const TARGETS_MAX: usize = 200;
+
+/// Why a target was not read or changed.
+#[derive(Debug, thiserror::Error)]
+pub enum TargetError {
+    /// None has this name.
+    #[error("there is no target {0}: see `coffer target list`")]
+    NotFound(TargetName),
+    /// The name is taken.
+    #[error("the target {0} exists already: change it with `coffer target set`")]
+    Exists(TargetName),
+    /// There are too many.
+    #[error("a store has at most {TARGETS_MAX} targets")]
+    TooMany,
+    /// Some node could not read the record.
+    #[error("targets are available once all nodes of the cluster are upgraded")]
+    NeedsUpgrade,
+    /// The change needs a further permission.
+    #[error(transparent)]
+    Denied(#[from] ActionDenied),
+    /// The record is damaged or too new.
+    #[error("the target cannot be read: {0}")]
+    Record(#[from] RecordError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] DocumentError),
+}
+
+/// A target as it was read.
+#[derive(Clone, Debug)]
+pub struct StoredTarget {
+    /// Its name.
+    pub name: TargetName,
+    /// Its settings.
+    pub target: Target,
+    revision: u64,
+}
+
+type Changed<'a> = BoxFuture<'a, Result<(), TargetError>>;
+
+/// The targets of a store. Cheap to clone.
+#[derive(Clone)]
+pub struct Targets {
+    engine: Engine,
+    access: Arc<Access>,
+}
+
+impl Targets {
+    /// For this store.
+    pub fn new(engine: Engine, access: Arc<Access>) -> Self {
+        Self { engine, access }
+    }
+
+    /// All of them, by name.
+    pub fn list(
+        &self,
+        _: &Authorized<action::ListTargets, Server>,
+    ) -> Result<Vec<StoredTarget>, TargetError> {
+        let all = self.engine.documents(TARGET)?;
+        all.iter().flat_map(|it| TargetName::parse(&it.name)).map(|name| self.read(&name)).collect()
+    }
+
+    /// The target on which an action was allowed.
+    pub fn get(
+        &self,
+        allowed: &Authorized<impl Action, TargetName>,
+    ) -> Result<StoredTarget, TargetError> {
+        self.read(allowed.input())
+    }
+
+    /// Adds one.
+    pub fn create(
+        &self,
+        create: Authorized<action::CreateTarget, TargetName>,
+        target: Target,
+    ) -> Changed<'_> {
+        Box::pin(async move {
+            if self.engine.topology().is_some_and(|topology| topology.level < import::LEVEL) {
+                return Err(TargetError::NeedsUpgrade);
+            }
+            if self.read(create.input()).is_ok() {
+                return Err(TargetError::Exists(create.input().clone()));
+            }
+            if self.engine.documents(TARGET)?.len() >= TARGETS_MAX {
+                return Err(TargetError::TooMany);
+            }
+            self.replace(&create, None, Some(target)).await
+        })
+    }
+
+    /// Replaces one, unless it has changed since it was read.
+    pub fn update(
+        &self,
+        update: Authorized<action::UpdateTarget, TargetName>,
+        seen: StoredTarget,
+        target: Target,
+    ) -> Changed<'_> {
+        Box::pin(async move { self.replace(&update, Some(seen), Some(target)).await })
+    }
+
+    /// Removes one.
+    pub fn delete(&self, delete: Authorized<action::DeleteTarget, TargetName>) -> Changed<'_> {
+        Box::pin(async move { self.replace(&delete, Some(self.get(&delete)?), None).await })
+    }
+
+    pub(crate) fn read(&self, name: &TargetName) -> Result<StoredTarget, TargetError> {
+        let document = self.engine.document(TARGET, name.as_str())?;
+        let document = document.ok_or_else(|| TargetError::NotFound(name.clone()))?;
+        let target = decode_target(&document.bytes)?;
+        Ok(StoredTarget { name: name.clone(), target, revision: document.revision })
+    }
+
+    async fn replace(
+        &self,
+        proof: &Authorized<impl Action, TargetName>,
+        seen: Option<StoredTarget>,
+        new: Option<Target>,
+    ) -> Result<(), TargetError> {
+        let old = seen.as_ref().map(|it| &it.target);
+        // Whoever chooses where backups go receives the data of all accounts.
+        if old.into_iter().chain(&new).any(|target| target.s3().bucket.is_some()) {
+            let from = (proof.sent(), proof.headers());
+            self.access.require(proof.principal(), from, action::SetBackupRemote, Server)?;
+        }
+        let entry = Entry {
+            before: old.map(described).unwrap_or_default(),
+            after: new.as_ref().map(described).unwrap_or_default(),
+            ..self.access.entry(AuditTopic::Settings, proof)
+        };
+        let put = PutDocument {
+            expected_revision: Some(seen.map_or(0, |it| it.revision)),
+            bytes: new.as_ref().map(encode_target),
+            ..documents::remove(TARGET, proof.input())
+        };
+        Ok(self.engine.asked_by(proof.asker()).commit(vec![put], &entry).await?)
+    }
+}
+
+/// For the audit log, without secrets.
+fn described(target: &Target) -> Properties {
+    let all = [
+        ("url", Some(target.url.clone())),
+        ("access key", Some(target.s3().access_key.clone())),
+        ("bucket", target.s3().bucket.clone()),
+        ("proxy", target.proxy_address()),
+        ("own CA", target.ca.as_ref().map(|_| "true".to_owned())),
+    ];
+    all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+}

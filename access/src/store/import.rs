@@ -1,0 +1,90 @@
+//! Versions that come from another store. Each call needs `coffer:ImportBuckets`, besides the
+//! permission that the same call would need from a client.
+
+use coffer_storage_engine::attributes::ChangeAttributes;
+use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::import::{Origin, StoredVersion, VersionImport};
+use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::object::ObjectError;
+use coffer_storage_engine::object::put::PutObject;
+use coffer_types::{BucketName, ObjectKey};
+use futures::future::BoxFuture;
+
+use super::Store;
+use crate::action::{self, ObjectSetting};
+use crate::model::entry::properties;
+use crate::record::target::IMPORT_STATE;
+use crate::{Authorized, DocumentStore, Server, documents};
+
+type Import = Authorized<action::ImportBuckets, Server>;
+
+impl Store {
+    /// All versions of a key, newest first.
+    pub fn history(
+        &self,
+        _: &Import,
+        list: &Authorized<action::ListBucketVersions, BucketRef>,
+        key: &ObjectKey,
+    ) -> Result<Vec<StoredVersion>, ObjectError> {
+        self.engine.history(list.input(), key)
+    }
+
+    /// Prepares to add a version or a delete marker.
+    pub fn import_version(
+        &self,
+        _: &Import,
+        put: Authorized<action::PutObject, PutObject>,
+        origin: Origin,
+    ) -> VersionImport {
+        let engine =
+            self.object_writer(&put, |_| properties([("imported", origin.id.to_string())]));
+        engine.import_version(put.into_input(), origin)
+    }
+
+    /// Changes an attribute of an imported version, unless a client has changed any since.
+    pub fn import_attribute(
+        &self,
+        _: &Import,
+        change: Authorized<ObjectSetting, ChangeAttributes>,
+    ) -> BoxFuture<'static, Result<(), ObjectError>> {
+        let engine = self.object_writer(&change, |_| Vec::new());
+        Box::pin(async move { engine.import_attribute(change.into_input()).await })
+    }
+
+    /// Removes the parts that interrupted imports have left.
+    pub fn abort_imports<'a>(
+        &'a self,
+        _: &Import,
+        bucket: &'a BucketRef,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        self.engine.abort_imports(bucket)
+    }
+
+    /// How many more bytes of objects fit into the store.
+    pub fn usable_space(&self, _: &Import) -> Result<u64, MetadataError> {
+        Ok(self.engine.status()?.safety.usable)
+    }
+
+    /// What the last import of a bucket has stored for the next.
+    pub fn import_state(
+        &self,
+        _: &Import,
+        bucket: &BucketName,
+    ) -> Result<Option<Vec<u8>>, DocumentError> {
+        Ok(self.engine.document(IMPORT_STATE, bucket.as_str())?.map(|it| it.bytes.to_vec()))
+    }
+
+    /// Replaces that.
+    pub fn set_import_state(
+        &self,
+        _: &Import,
+        bucket: &BucketName,
+        state: Vec<u8>,
+    ) -> BoxFuture<'_, Result<(), DocumentError>> {
+        DocumentStore::put_document(
+            &self.engine,
+            documents::write(IMPORT_STATE, bucket, state.into()),
+        )
+    }
+}

@@ -1,0 +1,219 @@
+//! Any GET or HEAD request to an S3 store, with retries and redirects. `object_store` cannot list
+//! versions or read settings, and it changes keys that are not clean paths.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coffer_types::BucketName;
+use futures::future::BoxFuture;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue};
+use reqwest::{Method, Url};
+use tokio::time::Instant;
+
+use super::retry::{Backoff, Contact};
+use super::route::Route;
+use super::{REDIRECTS_MAX, Rejection, S3Error, State, TIMEOUT};
+use crate::endpoint::Endpoint;
+use crate::guarded::{GuardedError, GuardedResponse, Outbound};
+use crate::http::{self, HttpError, Response};
+
+const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
+/// A page of 1,000 long keys with their metadata fits.
+const DOCUMENT_MAX: usize = 16 << 20;
+const ERROR_MAX: usize = 256 << 10;
+/// How long a request is retried while the server returns temporary errors.
+const RETRY: Duration = Duration::from_mins(1);
+
+/// A request without a body, to be signed.
+pub struct Signable<'a> {
+    /// Its method.
+    pub method: &'a str,
+    /// Its path and query.
+    pub target: &'a str,
+    /// Its host.
+    pub host: &'a str,
+    /// Its further headers.
+    pub headers: &'a [(&'a str, &'a str)],
+    /// The region.
+    pub region: &'a str,
+}
+
+/// Returns the headers that sign a request; `None` if it cannot be signed.
+pub type Sign = Arc<dyn Fn(Signable<'_>) -> Option<[(&'static str, String); 3]> + Send + Sync>;
+
+/// What to read.
+#[derive(Clone, Copy, Default)]
+pub struct Read<'a> {
+    /// Whether only the headers are wanted.
+    pub is_head: bool,
+    /// The key, not encoded; empty for the bucket itself. Without a bucket, the path.
+    pub key: &'a str,
+    /// The parameters, not encoded.
+    pub query: &'a [(&'a str, &'a str)],
+    /// Further headers.
+    pub headers: &'a [(&'static str, &'a str)],
+}
+
+/// A response that was read to its end.
+pub struct S3Document {
+    /// Its headers.
+    pub headers: HeaderMap,
+    /// Its body.
+    pub body: Vec<u8>,
+}
+
+/// Reads from one bucket, or from the store as a whole.
+pub struct S3Reader {
+    outbound: Outbound,
+    sign: Sign,
+    bucket: Option<BucketName>,
+    state: Mutex<State>,
+}
+
+impl S3Reader {
+    /// For the store as a whole.
+    pub fn new(
+        outbound: Outbound,
+        sign: Sign,
+        endpoint: Endpoint,
+        region: String,
+        virtual_host: bool,
+    ) -> Self {
+        let state =
+            State { route: Route { endpoint, region, virtual_host }, contact: Contact::None };
+        Self { outbound, sign, bucket: None, state: Mutex::new(state) }
+    }
+
+    /// For one of its buckets, which may be in another region.
+    #[must_use]
+    pub fn bucket(&self, name: BucketName) -> Self {
+        let State { route, contact } = &*self.state();
+        let state = Mutex::new(State { route: route.clone(), contact: *contact });
+        Self {
+            outbound: self.outbound.clone(),
+            sign: Arc::clone(&self.sign),
+            bucket: Some(name),
+            state,
+        }
+    }
+
+    /// Makes it wait for a server that does not respond, because the address is known to be right.
+    pub fn assume_contact(&self) {
+        self.state().contact = Contact::Accepted;
+    }
+
+    /// A successful response, whose body has not been read.
+    pub fn open<'a>(&'a self, read: Read<'a>) -> BoxFuture<'a, Result<GuardedResponse, S3Error>> {
+        Box::pin(async move { Ok(self.retry(read, false).await?.0) })
+    }
+
+    /// A successful response with a small body.
+    pub fn document<'a>(&'a self, read: Read<'a>) -> BoxFuture<'a, Result<S3Document, S3Error>> {
+        Box::pin(async move {
+            let (response, body) = self.retry(read, true).await?;
+            Ok(S3Document { headers: response.headers().clone(), body })
+        })
+    }
+
+    async fn retry(
+        &self,
+        read: Read<'_>,
+        reads_body: bool,
+    ) -> Result<(GuardedResponse, Vec<u8>), S3Error> {
+        let (mut backoff, mut redirects, mut first_failure) = (Backoff::new(RETRY, false), 0, None);
+        loop {
+            let route = self.state().route.clone();
+            let error = match self.attempt(&route, read, reads_body).await {
+                Ok(response) => return Ok(response),
+                Err(error) => error,
+            };
+            let next = error.rejection().and_then(|rejection| match &self.bucket {
+                Some(bucket) => route.redirected(bucket, rejection),
+                None => route.in_named_region(rejection),
+            });
+            if let Some(next) = next.filter(|_| redirects < REDIRECTS_MAX) {
+                redirects += 1;
+                self.state().route = next;
+                continue;
+            }
+            let failing = first_failure.get_or_insert_with(Instant::now).elapsed();
+            let contact = self.state().contact;
+            let Some(pause) = backoff.pause(&error, contact, failing) else { return Err(error) };
+            tracing::debug!(%error, ?pause, "a request to a target will be retried");
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    async fn attempt(
+        &self,
+        route: &Route,
+        read: Read<'_>,
+        reads_body: bool,
+    ) -> Result<(GuardedResponse, Vec<u8>), S3Error> {
+        let failed = |error: GuardedError| S3Error::Guarded { url: route.endpoint.url(), error };
+        let sent =
+            tokio::time::timeout(TIMEOUT, self.outbound.send(self.request(route, read)?)).await;
+        let sent =
+            sent.map_err(|_| S3Error::Timeout { url: route.endpoint.url(), after: TIMEOUT })?;
+        let mut response = GuardedResponse::new(Response(sent.map_err(failed)?), TIMEOUT);
+        self.assume_contact();
+        if !response.status().is_success() {
+            let body = response.bytes(ERROR_MAX).await.unwrap_or_default();
+            let rejection = Rejection::parse(response.status().as_u16(), response.headers(), &body);
+            return Err(S3Error::Rejected(Box::new(rejection)));
+        }
+        let body = if reads_body {
+            response.bytes(DOCUMENT_MAX).await.map_err(failed)?
+        } else {
+            Vec::new()
+        };
+        Ok((response, body))
+    }
+
+    fn request(&self, route: &Route, read: Read<'_>) -> Result<reqwest::Request, S3Error> {
+        let base = match &self.bucket {
+            Some(bucket) => route.bucket_url(bucket)?,
+            None => route.endpoint.url(),
+        };
+        let mut url = Url::parse(&base).map_err(|_| S3Error::InvalidUrl(base))?;
+        let parent = url.path().trim_end_matches('/').to_owned();
+        let key = utf8_percent_encode(read.key, IN_PATH).to_string();
+        let path = format!("{parent}/{key}");
+        // URL parsers resolve `.` and `..`. They leave encoded slashes alone, and S3 decodes those
+        // before it checks the signature.
+        let sent = if http::is_rewritten(&key) { key.replace('/', "%2F") } else { key };
+        if http::is_rewritten(&sent) {
+            let error = HttpError::InvalidRequest("no URL can name this key".to_owned());
+            return Err(S3Error::Http { url: route.endpoint.url(), error });
+        }
+        url.set_path(&format!("{parent}/{sent}"));
+        let pair = |(name, value): &(&str, &str)| {
+            format!("{name}={}", utf8_percent_encode(value, IN_QUERY))
+        };
+        let query = read.query.iter().map(pair).collect::<Vec<_>>().join("&");
+        url.set_query(Some(&*query).filter(|query| !query.is_empty()));
+
+        let method = if read.is_head { Method::HEAD } else { Method::GET };
+        let signed = (self.sign)(Signable {
+            method: method.as_str(),
+            target: &format!("{path}?{query}"),
+            host: url.authority(),
+            headers: read.headers,
+            region: &route.region,
+        });
+        let signed = signed.ok_or(S3Error::InvalidKey)?;
+        let mut request = reqwest::Request::new(method, url);
+        request.headers_mut().insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+        let signed = signed.iter().map(|(name, value)| (*name, value.as_str()));
+        for (name, value) in read.headers.iter().copied().chain(signed) {
+            request.headers_mut().insert(name, value.parse().map_err(|_| S3Error::InvalidKey)?);
+        }
+        Ok(request)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,189 @@
+//! Imports of buckets from another S3 store.
+
+use coffer_types::{BucketName, TargetName, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::{JobId, JobStatus};
+
+/// Starts an import. It copies what is missing here, so it can be repeated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[allow(clippy::struct_excessive_bools)] // independent options
+pub struct StartImport {
+    /// The source. Requires `coffer:UseTarget` on it.
+    pub target: TargetName,
+    /// The buckets to import; all of them if empty.
+    #[serde(default)]
+    pub buckets: Vec<BucketName>,
+    /// Changes nothing, and reports what a real run would do.
+    #[serde(default)]
+    pub dry_run: bool,
+    /// Permanently deletes imported versions that the source no longer has.
+    #[serde(default)]
+    pub delete: bool,
+    /// Also compares the content and metadata of every version on both sides.
+    #[serde(default)]
+    pub verify: bool,
+    /// Enables lifecycle rules even if they remove versions at once.
+    #[serde(default)]
+    pub apply_lifecycle: bool,
+    /// For a source whose ETags look like MD5 digests and are not.
+    #[serde(default)]
+    pub ignore_etags: bool,
+    /// The most bytes to read from the source per second; at least 65,536.
+    #[serde(default)]
+    pub bytes_per_second: Option<u64>,
+}
+
+/// An import and its progress.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportJob {
+    /// Its ID.
+    pub id: JobId,
+    /// The request that started it.
+    pub request: StartImport,
+    /// The name of the user, or the ID of the access key, that started it.
+    pub created_by: String,
+    /// When it started.
+    pub created_at: Timestamp,
+    /// When it ended.
+    pub finished_at: Option<Timestamp>,
+    /// `failed` if anything is missing. Never `interrupted`, because it resumes.
+    pub status: JobStatus,
+    /// Why it failed.
+    pub error: Option<String>,
+    /// What it has done since it started or last resumed.
+    pub report: ImportReport,
+}
+
+/// What an import has done, or in a dry run would do.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportReport {
+    /// Everything that the source lists; null until it is counted.
+    pub expected: Option<ImportAmount>,
+    /// The sum of all buckets.
+    pub totals: ImportCounts,
+    /// How many bytes fitted into this store at the start.
+    pub usable_bytes: u64,
+    /// The first 250 buckets. Empty in a list of imports.
+    pub buckets: Vec<ImportedBucket>,
+    /// What is missing or was changed. Empty in a list of imports.
+    pub findings: Vec<ImportFinding>,
+    /// How many versions, settings and buckets did not carry over in full.
+    pub missing: u64,
+    /// Findings that did not fit. The server's log has all of them.
+    pub omitted_findings: u64,
+}
+
+/// Versions, including delete markers, and their size.
+#[derive(Clone, Debug, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportAmount {
+    /// How many.
+    pub versions: u64,
+    /// Their size.
+    pub bytes: u64,
+}
+
+/// What became of the source's versions. Each counts in one of the first four amounts.
+#[derive(Clone, Debug, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportCounts {
+    /// They were copied.
+    pub copied: ImportAmount,
+    /// They were here already.
+    pub unchanged: ImportAmount,
+    /// They were deleted at the source, or replaced here, in the meantime.
+    pub skipped: ImportAmount,
+    /// They are missing here.
+    pub failed: ImportAmount,
+    /// Versions whose tags, ACL or lock followed a change at the source.
+    pub updated: u64,
+    /// Imported versions that were deleted because the source no longer has them.
+    pub deleted: u64,
+    /// Versions that were compared and are equal.
+    pub verified: u64,
+}
+
+impl ImportReport {
+    /// How far the import is, once the source is counted: the mean of its versions and its bytes.
+    pub fn percent(&self) -> Option<u8> {
+        let (all, done) = (self.expected?, self.totals.processed());
+        let half =
+            |done: u64, all: u64| done.min(all).saturating_mul(50).checked_div(all).unwrap_or(50);
+        u8::try_from(half(done.versions, all.versions) + half(done.bytes, all.bytes)).ok()
+    }
+}
+
+impl ImportCounts {
+    /// Everything that was dealt with.
+    pub fn processed(&self) -> ImportAmount {
+        let all = [self.copied, self.unchanged, self.skipped, self.failed];
+        ImportAmount {
+            versions: all.iter().map(|it| it.versions).sum(),
+            bytes: all.iter().fold(0, |sum, it| it.bytes.saturating_add(sum)),
+        }
+    }
+}
+
+/// One bucket of an import.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportedBucket {
+    /// Its name, on both sides.
+    pub name: BucketName,
+    /// What became of its versions.
+    pub counts: ImportCounts,
+}
+
+/// One cause, and what it affects in one bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ImportFinding {
+    /// Whether something did not carry over, which fails the import. Otherwise it is a note.
+    pub missing: bool,
+    /// The bucket; empty if it concerns the whole import.
+    pub bucket: String,
+    /// What happened.
+    pub message: String,
+    /// How often.
+    pub count: u64,
+    /// The first keys, each followed by its version ID if it has one.
+    pub examples: Vec<String>,
+}
+
+/// Lists the caller's imports, or with `coffer:ListJobs` all of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ListImports {}
+
+/// Recent imports.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Imports {
+    /// The newest 50, newest first.
+    pub imports: Vec<ImportJob>,
+}
+
+/// Gets an import with its report.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct GetImport {}
+
+/// Cancels an import. What it has copied stays.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct CancelImport {}

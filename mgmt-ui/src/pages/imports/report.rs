@@ -1,0 +1,138 @@
+//! The progress and report of one import.
+
+use coffer_mgmt_api::{
+    CancelImport, GetImport, ImportFinding, ImportJob, ImportedBucket, JobId, JobStatus,
+    StartImport,
+};
+use leptos::prelude::*;
+
+use crate::api::Question;
+use crate::pages::dialogs::Dialogs;
+use crate::parts::{self, Mood};
+use crate::{format, live, text};
+
+pub(super) fn view(id: JobId, page: Dialogs) -> AnyView {
+    parts::loaded(live::follow(move || (id.clone(), GetImport {})), move |job| {
+        let ImportJob { request, report, .. } = &job;
+        let title = if request.dry_run {
+            text::imports_step_review()
+        } else {
+            text::imports_from(&request.target)
+        };
+        let percent = report.percent().filter(|_| job.status == JobStatus::Running);
+        let inside = vec![
+            percent.map(|it| parts::meter(text::job_progress(), u64::from(it) * 10, 0)).into_any(),
+            job.error
+                .as_ref()
+                .map(|it| parts::note(Mood::Bad, String::new(), parts::words(it), ().into_any()))
+                .into_any(),
+            findings(report.findings.clone()).into_any(),
+            (report.omitted_findings > 0)
+                .then(|| parts::nothing(text::imports_omitted(report.omitted_findings)))
+                .into_any(),
+            buckets(&job),
+        ];
+        vec![figures(&job), parts::card("", title, action(&job, page), inside.into_any())]
+            .into_any()
+    })
+}
+
+pub(super) fn status(status: JobStatus) -> AnyView {
+    match status {
+        JobStatus::Running | JobStatus::Interrupted => {
+            parts::badge(Mood::Plain, text::job_running())
+        }
+        JobStatus::Succeeded => parts::badge(Mood::Good, text::job_succeeded()),
+        JobStatus::Failed => parts::badge(Mood::Bad, text::failed()),
+        JobStatus::Canceled => parts::badge(Mood::Warning, text::job_canceled()),
+    }
+}
+
+fn action(job: &ImportJob, page: Dialogs) -> AnyView {
+    if job.status == JobStatus::Running {
+        return page.send_action(text::stop(), Question::of(&job.id, &CancelImport {}));
+    }
+    let label = if job.request.dry_run { text::imports_start() } else { text::imports_again() };
+    let start = Question::of(&(), &StartImport { dry_run: false, ..job.request.clone() });
+    if job.request.delete {
+        return page.confirm_button(label.clone(), label, text::imports_delete(), start);
+    }
+    page.send_action(label, start)
+}
+
+fn copied_label(job: &ImportJob) -> String {
+    if job.request.dry_run { text::imports_to_copy() } else { text::imports_copied() }
+}
+
+fn figures(job: &ImportJob) -> AnyView {
+    let ImportJob { request, report, .. } = job;
+    let totals = report.totals;
+    let count = |label, number| parts::figure(label, format::count(number), String::new());
+    let mut all = vec![
+        parts::figure(text::status(), status(job.status), request.target.to_string()),
+        parts::figure(
+            copied_label(job),
+            format::count(totals.copied.versions),
+            format::bytes(totals.copied.bytes),
+        ),
+        count(text::imports_missing(), report.missing),
+    ];
+    if request.dry_run && job.status != JobStatus::Running {
+        let verdict = if totals.copied.bytes <= report.usable_bytes {
+            text::imports_fits()
+        } else {
+            text::imports_does_not_fit()
+        };
+        all.push(parts::figure(text::imports_free(), format::bytes(report.usable_bytes), verdict));
+    }
+    if request.delete {
+        all.push(count(
+            if request.dry_run { text::imports_to_delete() } else { text::deleted() },
+            totals.deleted,
+        ));
+    }
+    all.extend(request.verify.then(|| count(text::imports_verified(), totals.verified)));
+    parts::figures(all)
+}
+
+fn findings(mut all: Vec<ImportFinding>) -> Option<AnyView> {
+    all.sort_by_key(|it| !it.missing);
+    let row = |ImportFinding { missing, bucket, message, count, examples }| {
+        let kind = if missing {
+            parts::badge(Mood::Bad, text::imports_missing())
+        } else {
+            parts::badge(Mood::Plain, text::imports_note())
+        };
+        let keys: Vec<_> =
+            examples.iter().map(|key| parts::data("path", format::name(key).into_any())).collect();
+        let keys = (!keys.is_empty())
+            .then(|| parts::folded(text::imports_affected(count), keys.into_any()));
+        parts::row(vec![
+            parts::cell("", kind),
+            parts::datum("wrap", bucket),
+            parts::cell("wrap", (parts::words(&message), keys).into_any()),
+        ])
+    };
+    let columns = vec![("", text::status()), ("", text::bucket()), ("", text::imports_finding())];
+    (!all.is_empty()).then(|| parts::table(columns, all.into_iter().map(row).collect()))
+}
+
+fn buckets(job: &ImportJob) -> AnyView {
+    let row = |ImportedBucket { name, counts }: &ImportedBucket| {
+        parts::row(vec![
+            parts::datum("wrap", name.to_string()),
+            parts::datum("r", format::count(counts.copied.versions)),
+            parts::datum("r wide", format::bytes(counts.copied.bytes)),
+            parts::datum("r wide", format::count(counts.unchanged.versions)),
+            parts::datum("r", format::count(counts.failed.versions)),
+        ])
+    };
+    let columns = vec![
+        ("", text::bucket()),
+        ("r", copied_label(job)),
+        ("r wide", text::size()),
+        ("r wide", text::imports_unchanged()),
+        ("r", text::failed()),
+    ];
+    parts::table(columns, job.report.buckets.iter().map(row).collect())
+}

@@ -1,0 +1,229 @@
+//! Importing one version: in one piece, in parts, or as a delete marker.
+
+use std::pin::Pin;
+
+use coffer_types::{ChecksumValue, PartNumber, Timestamp, VersionSeq};
+use futures::future::BoxFuture;
+
+use crate::format::identity::IMPORTS;
+use crate::keys;
+use crate::metadata::command::{
+    Command, Completion, ExtendedWrite, ObjectWrite, Outcome, PutVersion, RestoreVersion, Restored,
+    Sealed, WriteExtras, staging_key,
+};
+use crate::metadata::query;
+use crate::model::{
+    ChecksumKind, ETag, TagRow, UploadChecksum, VersionId, WriteCondition, WriteOptions,
+};
+use crate::multipart::{self, BeginUpload, CompleteUpload, ListedPart, PutPart, UploadRef};
+use crate::object::body::Body;
+use crate::object::intake::{self, Reception, Recorded, Taken};
+use crate::object::put::{Destination, PutObject};
+use crate::object::{self, ObjectError, find};
+use crate::ports::SmallShard;
+use crate::store::Store;
+
+/// What a version keeps of its source, and where it goes in the history of its key.
+#[derive(Clone, Debug)]
+pub struct Origin {
+    /// Its id. A null version replaces the null version that was imported before.
+    pub id: VersionId,
+    /// Its date.
+    pub modified: Timestamp,
+    /// Its entity tag.
+    pub etag: ETag,
+    /// The position of the newest version that the key must have; `None` if it must have none.
+    pub after: Option<VersionSeq>,
+}
+
+/// What the parts of a version must add up to.
+#[derive(Clone, Debug, Default)]
+pub struct ExpectedWhole {
+    /// The checksum of the version.
+    pub checksum: Option<ChecksumValue>,
+    /// Whether [`Origin::etag`] is derived from the MD5s of the parts.
+    pub checks_etag: bool,
+}
+
+/// The result of a commit: the position of the new version.
+type Committed<'a> = BoxFuture<'a, Result<VersionSeq, ObjectError>>;
+
+/// One version on its way in. Nothing is visible before one of its methods returns a position.
+pub struct VersionImport {
+    store: Store,
+    put: PutObject,
+    origin: Origin,
+    upload: Option<UploadRef>,
+    parts: Vec<ListedPart>,
+}
+
+impl VersionImport {
+    pub(crate) fn new(store: Store, put: PutObject, origin: Origin) -> Self {
+        Self { store, put, origin, upload: None, parts: Vec::new() }
+    }
+
+    /// Adds it as a delete marker.
+    pub fn marker(&self) -> Committed<'_> {
+        Box::pin(async move {
+            let to = self.prepare().await?;
+            self.commit(to, Restored::Marker(to.bucket, self.put.key.clone()), None, Vec::new())
+                .await
+        })
+    }
+
+    /// Adds it in one piece.
+    pub fn whole<'a>(&'a self, body: Pin<&'a mut (dyn Body + '_)>) -> Committed<'a> {
+        Box::pin(async move {
+            let (to, Self { store, put, origin, .. }) = (self.prepare().await?, self);
+            let requested = put.options.encryption.as_ref();
+            let encryption =
+                keys::effective(store, &find::target(store, &put.bucket)?.row, requested);
+            let key = keys::for_write(store, &put.bucket, encryption).await?;
+            let algorithms = body.algorithms();
+            let how = Reception { group: to.group, announced: put.length, algorithms, key };
+            let taken = intake::take_with(store, how, body).await?;
+
+            let Recorded { etag, sealed, .. } = taken.recorded();
+            let Taken { size, mut verified, extents, small, written, key } = taken;
+            if let Some(key) = key {
+                key.toggle_checksums(
+                    &mut verified.checksums,
+                    ChecksumKind::FullObject,
+                    &origin.etag,
+                );
+            }
+            let version = Restored::Whole(PutVersion {
+                bucket: to.bucket,
+                key: put.key.clone(),
+                size,
+                etag: self.kept_etag(etag),
+                headers: put.headers.clone(),
+                user_metadata: put.user_metadata.clone(),
+                checksums: verified.checksums,
+                extents,
+                condition: WriteCondition::default(),
+                class: put.class,
+            });
+            let _epoch = written.hand_over();
+            self.commit(to, version, sealed, small).await
+        })
+    }
+
+    /// Starts to receive it in parts. End with [`Self::complete`], or else with [`Self::abort`].
+    pub fn begin(
+        &mut self,
+        checksum: Option<UploadChecksum>,
+    ) -> BoxFuture<'_, Result<(), ObjectError>> {
+        Box::pin(async move {
+            let PutObject { bucket, headers, user_metadata, class, options, .. } = self.put.clone();
+            let (key, options) = (staging_key(), WriteOptions { attributes: None, ..options });
+            let begin =
+                BeginUpload { bucket, key, headers, user_metadata, class, checksum, options };
+            let upload = multipart::begin::begin(&self.store, begin).await?;
+            let bucket = self.put.bucket.clone();
+            self.upload =
+                Some(UploadRef { bucket, key: staging_key(), upload, customer_key: None });
+            Ok(())
+        })
+    }
+
+    /// Receives the next part. A part that failed can be sent again.
+    pub fn part<'a>(
+        &'a mut self,
+        number: PartNumber,
+        length: u64,
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(async move {
+            let upload = self.upload.clone().ok_or(ObjectError::NoSuchUpload)?;
+            let part = PutPart { upload, number, length: Some(length) };
+            let done = multipart::part::put(&self.store, part, body).await?;
+            self.parts.push(ListedPart { number, etag: done.etag, checksums: done.checksums });
+            Ok(())
+        })
+    }
+
+    /// Adds it from its parts.
+    pub fn complete(&self, expected: ExpectedWhole) -> Committed<'_> {
+        Box::pin(async move {
+            let to = self.prepare().await?;
+            let (completion, sealed) = self.completion(expected)?;
+            self.commit(to, Restored::Parts(completion), sealed, Vec::new()).await
+        })
+    }
+
+    /// Removes the parts that it has received.
+    pub fn abort(&self) -> BoxFuture<'_, Result<(), ObjectError>> {
+        Box::pin(async move {
+            let Some(upload) = self.upload.clone() else { return Ok(()) };
+            multipart::abort::abort(&self.store, upload).await
+        })
+    }
+
+    fn completion(
+        &self,
+        expected: ExpectedWhole,
+    ) -> Result<(Completion, Option<Sealed>), ObjectError> {
+        let Self { store, put, origin, .. } = self;
+        let upload = self.upload.clone().ok_or(ObjectError::NoSuchUpload)?;
+        let target = find::target(store, &put.bucket)?;
+        let row = query::upload(target.key(&upload.key), upload.upload)?;
+        let row = row.ok_or(ObjectError::NoSuchUpload)?;
+        let complete = CompleteUpload {
+            upload,
+            parts: self.parts.clone(),
+            size: put.length,
+            checksum: expected.checksum,
+            checksum_kind: None,
+            small_parts: true,
+            condition: WriteCondition::default(),
+        };
+        let plan = multipart::complete::plan(store, &target, &complete, &row, [0; 16])?;
+        let hides_digests = plan.done.encryption.is_some_and(|it| it.hides_digests());
+        if expected.checks_etag && !hides_digests && plan.done.etag != origin.etag {
+            return Err(ObjectError::Md5Mismatch);
+        }
+        // Stored checksums are masked with the entity tag, and this one replaces the plan's.
+        let mut checksums = plan.done.checksums;
+        if let Some(key) = keys::for_read(store, row.key_envelope.as_deref(), None)? {
+            key.toggle_checksums(&mut checksums, plan.done.checksum_kind, &origin.etag);
+        }
+        let (key, etag) = (put.key.clone(), TagRow::Text(origin.etag.to_string()));
+        Ok((Completion { key, etag, checksums, ..plan.completion }, plan.extras.sealed))
+    }
+
+    /// Copies take [`TagRow::Md5`] for the digest of the bytes, which the source's tag may not be.
+    fn kept_etag(&self, computed: TagRow) -> TagRow {
+        let kept = &self.origin.etag;
+        if computed.to_etag() == *kept { computed } else { TagRow::Text(kept.to_string()) }
+    }
+
+    async fn prepare(&self) -> Result<Destination, ObjectError> {
+        self.store.refuse_if_full()?;
+        if self.store.level() < super::LEVEL {
+            return Err(ObjectError::PreconditionFailed("cluster level"));
+        }
+        self.store.require_feature(IMPORTS).await?;
+        Ok(Destination::of(&find::target(&self.store, &self.put.bucket)?))
+    }
+
+    async fn commit(
+        &self,
+        to: Destination,
+        version: Restored,
+        sealed: Option<Sealed>,
+        small: Vec<SmallShard>,
+    ) -> Result<VersionSeq, ObjectError> {
+        let Origin { id, modified, after, .. } = self.origin;
+        let restore = Box::new(RestoreVersion { after, modified, version });
+        let extras = WriteExtras { attributes: self.put.options.attributes.clone(), sealed };
+        let write = ExtendedWrite { write: ObjectWrite::Import(restore, id.into()), extras };
+        let command = self.store.with_entry(Command::Extended(Box::new(write)));
+        let applied = self.store.propose_for_position(to.group, command, small).await?;
+        match applied.outcome {
+            Outcome::Put { .. } | Outcome::Deleted { .. } => Ok(VersionSeq(applied.index)),
+            Outcome::NoUpload | Outcome::UploadChanged => Err(ObjectError::Conflict),
+            rejected => Err(object::refusal(rejected, &self.put.bucket)),
+        }
+    }
+}

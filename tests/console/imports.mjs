@@ -1,0 +1,72 @@
+// Targets, and the three steps of an import. The source is a mock with one good and one denied object.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+
+import { ANNA, becomes, call, go, heading, look, openAs, secretField, walk } from "./browser.mjs";
+
+function respond({ pathname, searchParams }) {
+  const listed = (key) => `<Contents><Key>${key}</Key><Size>5</Size><ETag>e</ETag>
+    <LastModified>2020-01-01T00:00:00Z</LastModified></Contents>`;
+  if (pathname === "/") {
+    return [200, "<ListAllMyBucketsResult><Buckets><Bucket><Name>moved</Name></Bucket></Buckets></ListAllMyBucketsResult>"];
+  }
+  if (searchParams.has("list-type")) {
+    return [200, `<ListBucketResult><IsTruncated>false</IsTruncated>${listed("&lt;b>bold")}${listed("good")}</ListBucketResult>`];
+  }
+  if (searchParams.size > 0) return [501, ""];
+  return pathname === "/moved/good" ? [200, "hello"] : [403, "<Error><Code>AccessDenied</Code></Error>"];
+}
+
+walk("a target is created, imported from, changed and deleted", async (open) => {
+  const source = createServer((request, response) => {
+    const [status, body] = respond(new URL(request.url, "http://source"));
+    response.writeHead(status, { connection: "close" }).end(body);
+  });
+  await once(source.listen(0, "127.0.0.1").unref(), "listening");
+  const page = await openAs(open, ANNA, "/imports");
+  const dialog = page.getByRole("dialog");
+  const press = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
+  const submit = async (name) => {
+    await press(name, dialog);
+    await dialog.waitFor({ state: "detached" });
+  };
+  const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").innerText();
+
+  await press("Import buckets");
+  await press("Create target", dialog);
+  const values = { Name: "old", URL: `http://127.0.0.1:${source.address().port}`, "Access key": "KEY" };
+  for (const [name, value] of Object.entries(values)) {
+    await dialog.getByRole("textbox", { name, exact: true }).fill(value);
+  }
+  await secretField(page, "Secret key").fill("secret");
+  await submit("Save");
+
+  await press("Import buckets");
+  await dialog.getByRole("combobox").waitFor();
+  await press("Next");
+  await dialog.getByRole("checkbox", { name: "moved" }).check();
+  await submit("Start dry run");
+  await page.getByText("The data fits").waitFor();
+  assert.ok(!JSON.stringify(await call(page, "GET", "/api/v1/buckets")).includes('"moved"'));
+  await press("Start import");
+  await heading(page, "Import from old");
+  await page.getByRole("button", { name: "Run again" }).waitFor();
+  await becomes(async () => [await figure("Copied"), await figure("Missing")], ["1", "1"]);
+  await page.getByText("Affected: 1").click();
+  await page.getByText("<b>bold").waitFor();
+  await look(page, "report");
+
+  await go(page, "/targets");
+  await press("Edit target old");
+  await dialog.getByRole("textbox", { name: "Access key" }).fill("OTHER");
+  await submit("Save");
+  await page.getByRole("cell", { name: "OTHER" }).waitFor();
+  await press("Test target old");
+  await dialog.getByText("The connection works. Buckets: 1.").waitFor();
+  await submit("Close");
+  await press("Delete target old");
+  await submit("Delete");
+  await page.getByText("No targets yet.").waitFor();
+});

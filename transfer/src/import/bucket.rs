@@ -1,0 +1,123 @@
+//! Imports one bucket: the settings that its versions need, the versions, and then the settings that
+//! could reject or remove them.
+
+use std::sync::Arc;
+
+use coffer_access::NewBucket;
+use coffer_access::action::{self, BucketSetting};
+use coffer_storage_engine::attributes::LockConfiguration;
+use coffer_storage_engine::bucket::{
+    BucketError, BucketInfo, BucketRef, BucketStats, CreateBucket,
+};
+use coffer_storage_engine::replica::LeaderTerm;
+use coffer_types::BucketName;
+use futures::{FutureExt, TryStreamExt, stream};
+use tokio::sync::OnceCell;
+
+use super::context::{Bucket, Run, Traits};
+use super::error::{ImportError, Result};
+use super::settings::{self, State};
+use super::{key, prune};
+use crate::source::xml::Element;
+use crate::source::{SourceBucket, header};
+
+/// Enough to hide the source's latency, and to share flushes here.
+const KEYS_AT_ONCE: usize = 32;
+
+pub(super) async fn import(run: &Arc<Run>, name: &BucketName) -> Result<()> {
+    let source = run.source.bucket(name.clone());
+    source.check_listing("").await?;
+    let traits = inspect(&source).await?;
+    let local = find_or_create(run, name).await?;
+    let is_empty = match &local {
+        Some(local) => {
+            let list = run.caller.authorize(action::ListBucket, BucketRef::from(local))?;
+            run.services.store.bucket_stats(&list)? == BucketStats::default()
+        }
+        None => true,
+    };
+    let (run, name, probed) = (Arc::clone(run), name.clone(), OnceCell::new());
+    let mut bucket = Bucket { run, name, source, traits, local, may_open: false, probed };
+    let mut state = State::load(&bucket, is_empty)?;
+    bucket.may_open =
+        state.is_first && matches!(bucket.source.setting("publicAccessBlock").await, Ok(None));
+    let bucket = Arc::new(bucket);
+
+    settings::early(&bucket, &mut state).boxed().await?;
+    let lacks_lock = bucket.local.as_ref().is_some_and(|local| local.lock.is_none());
+    if bucket.traits.has_lock && lacks_lock && !bucket.is_dry_run() {
+        let put = bucket.may(BucketSetting::PutBucketObjectLockConfiguration)?;
+        bucket.store().set_object_lock(put, LockConfiguration::default()).await?;
+    }
+    remove_staged_parts(&bucket.run, bucket.name.clone()).await;
+    import_keys(&bucket, bucket.traits.is_minio && !is_empty).await?;
+    if !is_empty && (bucket.run.request.delete || bucket.run.request.verify) {
+        prune::run(&bucket).boxed().await?;
+    }
+    settings::late(&bucket, &mut state).boxed().await
+}
+
+/// Frees the parts of versions whose import was cut short. If this fails, the next run does it.
+pub(super) async fn remove_staged_parts(run: &Run, name: BucketName) {
+    if !run.request.dry_run {
+        run.services.store.abort_imports(&run.allowed, &name.into()).await.ok();
+    }
+}
+
+/// Fails if the source does not say, because versions, locks or grants would be dropped silently.
+async fn inspect(source: &SourceBucket) -> Result<Traits> {
+    let lock = source.setting("object-lock").await?;
+    let mut traits = Traits {
+        is_versioned: source.is_versioned().await?,
+        has_lock: lock.is_some_and(|lock| lock.text("ObjectLockEnabled") == "Enabled"),
+        ..Traits::default()
+    };
+    // If the bucket's ACL is denied, the step for that setting reports it.
+    let acl = match source.raw_setting("acl").await {
+        Err(error) if error.rejection().is_some_and(|it| it.status == 403) => None,
+        other => other?,
+    };
+    let Some(acl) = acl else { return Ok(traits) };
+    let root = Element::parse(&acl.body)?;
+    let owner = root.text("Owner/ID");
+    // MinIO has no ACLs, and returns one without an owner. A proxy may have replaced its header.
+    traits.is_minio = header(&acl.headers, "server").contains("MinIO")
+        || (root.name == "AccessControlPolicy" && owner.is_empty());
+    let ownership = source.setting("ownershipControls").await.ok().flatten();
+    let is_enforced =
+        ownership.is_some_and(|it| it.text("Rule/ObjectOwnership") == "BucketOwnerEnforced");
+    traits.acl_owner =
+        (!traits.is_minio && !is_enforced && !owner.is_empty()).then(|| owner.to_owned());
+    Ok(traits)
+}
+
+async fn find_or_create(run: &Run, name: &BucketName) -> Result<Option<BucketInfo>> {
+    let (store, owner) = (&run.services.store, run.caller.account());
+    match store.bucket(name) {
+        Ok(found) if found.owner == owner => return Ok(Some(found)),
+        Ok(_) => return Err(ImportError::NotOwner),
+        Err(BucketError::NotFound(_)) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let new = CreateBucket { name: name.clone(), owner, location: None, object_lock: false };
+    let create = run.caller.authorize(action::CreateBucket, NewBucket::from(new))?;
+    if run.request.dry_run {
+        return Ok(None);
+    }
+    Ok(Some(run.services.bucket_settings.create_bucket(store, create, &()).await?))
+}
+
+async fn import_keys(bucket: &Arc<Bucket>, with_tags: bool) -> Result<()> {
+    let listing = bucket.source.list(bucket.traits.is_versioned, with_tags);
+    let keys = stream::try_unfold(listing, |mut listing| async move {
+        Ok(listing.next().await?.map(|history| (history, listing)))
+    });
+    // Each key has a task, so that all cores hash and encrypt. Dropping the handle ends the task.
+    let spawn = |history| {
+        let own = Arc::clone(bucket);
+        let (task, handle) = async move { key::import(&own, &history).await }.remote_handle();
+        bucket.run.services.world.runtime.spawn("import", Box::pin(LeaderTerm::inherit(task)));
+        handle
+    };
+    keys.try_for_each_concurrent(KEYS_AT_ONCE, spawn).await
+}

@@ -1,0 +1,179 @@
+//! What the steps of an import share: the run as a whole, and the bucket in progress.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use coffer_access::action::{self, BucketSetting};
+use coffer_access::job::{Delegate, Jobs};
+use coffer_access::targets::Targets;
+use coffer_access::{Access, Authorized, BucketSettings, PeopleOf, Server, Store};
+use coffer_mgmt_api::{ImportCounts, StartImport};
+use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef};
+use coffer_storage_engine::import::StoredVersion;
+use coffer_storage_engine::keys::{KeyError, KeyName};
+use coffer_storage_engine::ports::World;
+use coffer_types::{BucketName, ObjectKey};
+use tokio::sync::{Mutex, OnceCell, Semaphore};
+
+use super::error::{ImportError, Result};
+use super::report::{Report, Severity};
+use crate::source::body::Bandwidth;
+use crate::source::{Address, Source, SourceBucket};
+
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+/// This many versions in a row that exhaust their retries mean that the source is down.
+const OUTAGE_AFTER: u32 = 64;
+
+/// What imports work with.
+pub struct Services {
+    /// Buckets and their contents.
+    pub store: Store,
+    /// Accounts and the rules of buckets.
+    pub access: Arc<Access>,
+    /// Creates buckets and changes their settings.
+    pub bucket_settings: BucketSettings,
+    /// The sources.
+    pub targets: Targets,
+    /// Runs and stores the jobs.
+    pub jobs: Jobs,
+    /// Time and tasks.
+    pub world: World,
+}
+
+/// One import, from its start or resumption to its end.
+pub(super) struct Run {
+    pub(super) services: Arc<Services>,
+    pub(super) caller: Delegate,
+    /// It is decided again several times a second, and the run ends if it is denied.
+    pub(super) allowed: Authorized<action::ImportBuckets, Server>,
+    pub(super) request: StartImport,
+    pub(super) source: Source,
+    pub(super) source_url: String,
+    pub(super) report: Report,
+    pub(super) bandwidth: Arc<Bandwidth>,
+    /// Limits the downloads of large versions, which hold buffers.
+    pub(super) large: Semaphore,
+    /// The encryption keys that are known to exist.
+    pub(super) keys: Mutex<BTreeSet<KeyName>>,
+    pub(super) failures_in_a_row: AtomicU32,
+}
+
+impl Run {
+    /// Waits before a failed step is tried again, or returns its error if that is pointless.
+    pub(super) async fn back_off(&self, attempts: &mut u32, error: ImportError) -> Result<()> {
+        *attempts += 1;
+        if *attempts >= error.attempts() {
+            return Err(error);
+        }
+        self.services.world.runtime.sleep(FIRST_PAUSE * (1 << (*attempts - 1))).await;
+        Ok(())
+    }
+
+    /// Passes on an error that ends the bucket, and returns any other for the report.
+    pub(super) fn tolerate(&self, error: ImportError) -> Result<ImportError> {
+        if error.is_outage()
+            && self.failures_in_a_row.fetch_add(1, Ordering::Relaxed) >= OUTAGE_AFTER
+        {
+            return Err(ImportError::Outage(Box::new(error)));
+        }
+        if error.ends_bucket() { Err(error) } else { Ok(error) }
+    }
+}
+
+/// What a bucket is like at the source.
+#[derive(Default)]
+pub(super) struct Traits {
+    pub(super) is_versioned: bool,
+    pub(super) has_lock: bool,
+    pub(super) is_minio: bool,
+    /// The id of its owner, if its objects can have ACLs.
+    pub(super) acl_owner: Option<String>,
+}
+
+/// The import of one bucket.
+pub(super) struct Bucket {
+    pub(super) run: Arc<Run>,
+    pub(super) name: BucketName,
+    pub(super) source: SourceBucket,
+    pub(super) traits: Traits,
+    /// `None` only in a dry run, if it does not exist yet.
+    pub(super) local: Option<BucketInfo>,
+    /// Whether the protections of a new bucket may be lifted for what is public at the source.
+    pub(super) may_open: bool,
+    /// Set once the target's key is known to see tags and locks.
+    pub(super) probed: OnceCell<()>,
+}
+
+impl Bucket {
+    pub(super) fn store(&self) -> &Store {
+        &self.run.services.store
+    }
+
+    pub(super) fn is_dry_run(&self) -> bool {
+        self.run.request.dry_run
+    }
+
+    pub(super) fn local(&self) -> Result<BucketRef> {
+        let missing = || BucketError::NotFound(self.name.clone());
+        Ok(self.local.as_ref().ok_or_else(missing)?.into())
+    }
+
+    pub(super) fn may(
+        &self,
+        action: BucketSetting,
+    ) -> Result<Authorized<BucketSetting, BucketRef>> {
+        Ok(self.run.caller.authorize(action, self.local()?)?)
+    }
+
+    /// The versions that a key has here, newest first.
+    pub(super) fn history(&self, key: &ObjectKey) -> Result<Vec<StoredVersion>> {
+        let Ok(bucket) = self.local() else { return Ok(Vec::new()) };
+        let list = self.run.caller.authorize(action::ListBucketVersions, bucket)?;
+        Ok(self.store().history(&self.run.allowed, &list, key)?)
+    }
+
+    pub(super) fn count(&self, change: impl Fn(&mut ImportCounts)) {
+        self.run.report.count(&self.name, &change);
+    }
+
+    pub(super) fn note(&self, of: Option<Address<'_>>, message: &str) {
+        self.run.report.find(Severity::Note, self.name.as_str(), of, message);
+    }
+
+    pub(super) fn miss(&self, of: Option<Address<'_>>, message: &str) {
+        self.run.report.find(Severity::Missing, self.name.as_str(), of, message);
+    }
+
+    /// The key that stands for a KMS key of the source; `None` for the default key. It is created
+    /// under the same name, so that clients can go on naming it.
+    pub(super) async fn encryption_key(&self, name: Option<String>) -> Result<Option<String>> {
+        let Some(text) = name.filter(|name| name != KeyName::DEFAULT) else { return Ok(None) };
+        let Some(name) = KeyName::parse(&text).ok().filter(|_| text != KeyName::MANAGED) else {
+            self.note(
+                None,
+                &format!(
+                    "the default key replaces the KMS key {text:?}, whose name is not valid here"
+                ),
+            );
+            return Ok(None);
+        };
+        let (Run { caller, keys, .. }, store) = (&*self.run, self.store());
+        let mut known = keys.lock().await;
+        if !known.contains(&name) && !self.is_dry_run() {
+            let create =
+                caller.authorize(action::CreateEncryptionKey, PeopleOf(caller.account()))?;
+            match store.create_encryption_key(create, name.clone()).await {
+                Ok(_) => self.note(
+                    None,
+                    &format!("the encryption key {name} was created, with new key material"),
+                ),
+                Err(KeyError::Exists(_)) => {}
+                Err(error) => return Err(error.into()),
+            }
+            known.insert(name);
+        }
+        Ok(Some(text))
+    }
+}

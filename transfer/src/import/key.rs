@@ -1,0 +1,138 @@
+//! Imports the versions of one key, oldest first.
+
+use std::sync::atomic::Ordering;
+
+use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_types::{ObjectKey, VersionSeq};
+use futures::FutureExt;
+
+use super::context::Bucket;
+use super::describe::Version;
+use super::error::{ImportError, Result};
+use super::plan::{self, Step};
+use super::report::add;
+use super::{compare, copy, prune};
+use crate::source::Address;
+use crate::source::listing::History;
+
+const CONFLICT: &str = "the key was also written here, and that is kept; delete what was written here to import the source's";
+const OUT_OF_ORDER: &str = "newer versions are here already: it was deleted here, or could not be read when they were imported";
+const BLOCKED: &str = "an older version of its key failed, and versions are imported in order";
+const CUSTOMER_KEY: &str =
+    "it is encrypted with a customer's key (SSE-C): copy it with a client that has the key";
+
+pub(super) async fn import(bucket: &Bucket, history: &History) -> Result<()> {
+    let Some(key) = str::from_utf8(&history.key).ok().and_then(|key| ObjectKey::parse(key).ok())
+    else {
+        let key = &String::from_utf8_lossy(&history.key);
+        for listed in &history.versions {
+            let of = Address { key, version: listed.version.as_deref() };
+            bucket.miss(Some(of), "a key must have 1 to 1,024 bytes of UTF-8");
+            bucket.count(|counts| add(&mut counts.failed, listed.size));
+        }
+        return Ok(());
+    };
+    let versions = || history.versions.iter().map(|listed| Version { bucket, key: &key, listed });
+    let mut stored = bucket.history(&key)?;
+    let mut newest = stored.first().map(|it| it.info.position);
+    let mut is_blocked = false;
+    for (version, step) in versions().zip(plan::steps(&history.versions, &stored)) {
+        match step {
+            Step::Present(_) => bucket.count(|it| add(&mut it.unchanged, version.listed.size)),
+            Step::Superseded => {
+                skip(version, "it was replaced or deleted here since, and that is kept");
+            }
+            Step::Conflict => fail(version, CONFLICT),
+            Step::OutOfOrder => fail(version, OUT_OF_ORDER),
+            Step::Copy if is_blocked => fail(version, BLOCKED),
+            Step::Copy => is_blocked = !add_version(version, &mut newest).boxed().await?,
+        }
+    }
+
+    let request = &bucket.run.request;
+    if request.verify {
+        stored = bucket.history(&key)?;
+    } else if !request.delete
+        && let Some(current) =
+            stored.first().filter(|it| it.is_imported && Some(it.info.position) == newest)
+        && history.versions.iter().all(|listed| listed.id() != current.info.version)
+    {
+        // It hides the version that is current at the source.
+        bucket.note(Some(Address { key: key.as_str(), version: None }), prune::ONLY_HERE);
+    }
+    for (version, step) in versions().zip(plan::steps(&history.versions, &stored)) {
+        if let Step::Present(info) = step
+            && compare::is_needed(version, info)
+        {
+            compare::run(version, info).boxed().await?;
+        }
+    }
+    Ok(())
+}
+
+/// Copies a version and counts it. Returns whether newer versions may follow: after a failure that
+/// can pass, they wait for the next run, which could not put this one below them.
+async fn add_version(version: Version<'_>, newest: &mut Option<VersionSeq>) -> Result<bool> {
+    let Version { bucket, listed, .. } = version;
+    match copy_with_retries(version, *newest).await {
+        Ok(position) => {
+            *newest = position;
+            bucket.run.failures_in_a_row.store(0, Ordering::Relaxed);
+            bucket.count(|counts| add(&mut counts.copied, listed.size));
+            match listed.version.as_ref().filter(|id| **id != listed.id().to_string()) {
+                Some(id) if id.parse::<VersionId>().is_ok() => version
+                    .note("it is listed under a shorter version id; the source's id works too"),
+                Some(_) => {
+                    version.note("it has a new version id, because the source's is not valid here");
+                }
+                None => {}
+            }
+        }
+        Err(error) if error.is_gone() => {
+            skip(version, "it was listed, but the source no longer has it");
+        }
+        Err(error) if error.needs_customer_key() => fail(version, CUSTOMER_KEY),
+        Err(error) => {
+            match bucket.run.tolerate(error)? {
+                ImportError::Object(ObjectError::PreconditionFailed("versioning")) => {
+                    fail(version, "the bucket has no versioning here");
+                }
+                ImportError::Object(ObjectError::PreconditionFailed(_)) => fail(version, CONFLICT),
+                error => fail(version, &error.to_string()),
+            }
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+async fn copy_with_retries(
+    version: Version<'_>,
+    after: Option<VersionSeq>,
+) -> Result<Option<VersionSeq>> {
+    let mut attempts = 0;
+    loop {
+        let error = match copy::run(version, after).await {
+            Ok(position) => return Ok(position),
+            Err(error) => error,
+        };
+        // A commit whose result was unknown, or one of the previous leader, may have taken effect.
+        if let Some(newest) = version.bucket.history(version.key)?.first()
+            && newest.is_imported
+            && plan::is_same(version.listed, &newest.info)
+        {
+            return Ok(Some(newest.info.position));
+        }
+        version.bucket.run.back_off(&mut attempts, error).await?;
+    }
+}
+
+fn skip(version: Version<'_>, why: &str) {
+    version.note(why);
+    version.bucket.count(|counts| add(&mut counts.skipped, version.listed.size));
+}
+
+fn fail(version: Version<'_>, why: &str) {
+    version.miss(why);
+    version.bucket.count(|counts| add(&mut counts.failed, version.listed.size));
+}

@@ -1,0 +1,249 @@
+//! Imports buckets from a target, as a job.
+//!
+//! An import keeps no cursor. It compares the source's listing with this store and copies what is
+//! missing, so a second run and a run that resumes after a crash are the same thing.
+//!
+//! ```text
+//! bucket ─► settings (early) ─► key ─► plan, copy, compare ─► prune ─► settings (late)
+//! ```
+
+mod acl;
+mod bucket;
+mod compare;
+mod context;
+mod copy;
+mod describe;
+mod error;
+mod key;
+mod plan;
+mod prune;
+mod report;
+mod settings;
+
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use coffer_access::job::{Delegate, Job, NewJob, Work};
+use coffer_access::targets::Target;
+use coffer_access::{Server, action};
+use coffer_mgmt_api::{ImportAmount, ImportCounts, StartImport};
+use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::object::ObjectError;
+use coffer_types::BucketName;
+use futures::future::{self, BoxFuture, Either, FutureExt};
+use tokio::sync::Semaphore;
+
+use self::context::Run;
+pub use self::context::Services;
+pub use self::error::ImportError;
+use self::error::Result;
+use self::report::{Report, Severity, lock};
+use crate::source::Source;
+use crate::source::body::Bandwidth;
+
+/// How often the report is published, and the creator's permissions are checked.
+const TICK: Duration = Duration::from_millis(250);
+/// Counting takes a second listing, which a short import can do without.
+const COUNT_AFTER: Duration = Duration::from_secs(5);
+const LARGE_AT_ONCE: usize = 8;
+/// Below this rate, the source would close the connections that wait for their turn.
+const RATE_MIN: u64 = 64 << 10;
+
+/// What imports have done since the server started, without dry runs.
+pub type ImportStats = ImportCounts;
+
+/// Starts and resumes imports. Cheap to clone.
+#[derive(Clone)]
+pub struct Imports {
+    services: Arc<Services>,
+    totals: Arc<Mutex<ImportStats>>,
+}
+
+impl Imports {
+    /// For this store.
+    pub fn new(services: Services) -> Self {
+        Self { services: Arc::new(services), totals: Arc::default() }
+    }
+
+    /// Totals for metrics.
+    pub fn stats(&self) -> ImportStats {
+        *lock(&self.totals)
+    }
+
+    /// Stores an import as a job, and starts it.
+    pub fn start(
+        &self,
+        creator: Delegate,
+        request: StartImport,
+    ) -> BoxFuture<'_, Result<Arc<Job>>> {
+        Box::pin(async move {
+            usable_target(&self.services, &creator, &request)?;
+            if request.bytes_per_second.is_some_and(|rate| rate < RATE_MIN) {
+                return Err(ImportError::TooSlow);
+            }
+            let description = [
+                ("kind", "import".to_owned()),
+                ("target", request.target.to_string()),
+                ("dry run", request.dry_run.to_string()),
+                ("delete", request.delete.to_string()),
+            ];
+            let creator = creator.detached();
+            let new = NewJob {
+                creator: creator.clone(),
+                bucket: None,
+                resumes: true,
+                request: serde_json::to_string(&request).expect("plain fields always become JSON"),
+                description: description.map(|(name, value)| (name.to_owned(), value)).into(),
+                frees_space: request.dry_run,
+            };
+            Ok(self.services.jobs.start(new, self.work(creator, false)).await?)
+        })
+    }
+
+    /// Resumes the import that a restart or an election has interrupted, if there is one.
+    pub fn resume(&self) -> Result<(), DocumentError> {
+        self.services.jobs.resume(|creator| self.work(creator, true))
+    }
+
+    fn work(&self, caller: Delegate, is_resumed: bool) -> Work {
+        let imports = self.clone();
+        Box::new(move |job| {
+            Box::pin(async move {
+                let request = serde_json::from_str(job.request()).map_err(|it| it.to_string())?;
+                let run = Arc::new(imports.prepare(caller, request).map_err(|it| it.to_string())?);
+                if is_resumed {
+                    run.source.0.assume_contact();
+                    run.report.find(Severity::Note, "", None, "the import resumed after an interruption; what it had copied counts as unchanged");
+                }
+                let ended = supervise(&run, &job).await;
+                publish(&run, &job);
+                match (ended.map_err(|it| it.to_string())?, run.report.with(|it| it.missing)) {
+                    (true, missing @ 1..) => Err(format!(
+                        "not everything carries over ({missing} missing): see the report"
+                    )),
+                    (is_complete, _) => Ok(is_complete),
+                }
+            })
+        })
+    }
+
+    fn prepare(&self, caller: Delegate, request: StartImport) -> Result<Run> {
+        let (target, world) =
+            (usable_target(&self.services, &caller, &request)?, &self.services.world);
+        Ok(Run {
+            services: Arc::clone(&self.services),
+            allowed: caller.authorize(action::ImportBuckets, Server)?,
+            caller,
+            source: Source::new(&target, world)?,
+            source_url: target.url,
+            report: Report::new((!request.dry_run).then(|| Arc::clone(&self.totals))),
+            bandwidth: Bandwidth::new(request.bytes_per_second, world.clone()),
+            request,
+            large: Semaphore::new(LARGE_AT_ONCE),
+            keys: tokio::sync::Mutex::default(),
+            failures_in_a_row: 0.into(),
+        })
+    }
+}
+
+fn usable_target(services: &Services, caller: &Delegate, request: &StartImport) -> Result<Target> {
+    caller.authorize(action::ImportBuckets, Server)?;
+    Ok(services.targets.get(&caller.authorize(action::UseTarget, request.target.clone())?)?.target)
+}
+
+fn publish(run: &Run, job: &Job) {
+    let json = run.report.with(|report| serde_json::to_string(report));
+    job.set_report(&json.expect("plain fields always become JSON"));
+}
+
+/// Runs the import until it ends or has to stop, and returns whether it reached its end.
+async fn supervise(run: &Arc<Run>, job: &Job) -> Result<bool> {
+    let current = Mutex::new(None);
+    let watch = async {
+        while !job.should_stop() {
+            usable_target(&run.services, &run.caller, &run.request)?;
+            publish(run, job);
+            run.services.world.runtime.sleep(TICK).await;
+        }
+        Ok(false)
+    };
+    let ended = match future::select(pin!(import_all(run, &current)), pin!(watch)).await {
+        Either::Left((ended, _)) => ended.map(|()| true),
+        Either::Right((stopped, _)) => stopped,
+    };
+    let unfinished = lock(&current).take();
+    if let Some(name) = unfinished {
+        bucket::remove_staged_parts(run, name).await;
+    }
+    ended
+}
+
+async fn import_all(run: &Arc<Run>, current: &Mutex<Option<BucketName>>) -> Result<()> {
+    let usable = run.services.store.usable_space(&run.allowed).map_err(ObjectError::from)?;
+    run.report.with(|report| report.usable_bytes = usable);
+    let names = selected(run).await?;
+    let import = pin!(async {
+        for name in &names {
+            *lock(current) = Some(name.clone());
+            run.report.begin_bucket(name);
+            match bucket::import(run, name).boxed().await {
+                Err(error) if error.ends_import() => return Err(error),
+                Err(error) => {
+                    let message = format!("the bucket is incomplete: {error}");
+                    run.report.find(Severity::Missing, name.as_str(), None, &message);
+                    bucket::remove_staged_parts(run, name.clone()).await;
+                }
+                Ok(()) => {}
+            }
+        }
+        Ok(())
+    });
+    // The count only feeds the progress bar, so its failure does not matter.
+    let count = pin!(count(run, &names).then(|_| future::pending()));
+    future::select(import, count).await.factor_first().0?;
+    let copied = run.report.with(|report| {
+        report.expected = Some(report.totals.processed());
+        report.totals.copied.bytes
+    });
+    if run.request.dry_run && copied > usable {
+        run.report.find(
+            Severity::Missing,
+            "",
+            None,
+            "the data does not fit into this store: add drives, or import fewer buckets",
+        );
+    }
+    Ok(())
+}
+
+async fn selected(run: &Run) -> Result<Vec<BucketName>> {
+    let mut names = run.request.buckets.clone();
+    if names.is_empty() {
+        for name in run.source.buckets().await? {
+            match BucketName::parse(&name) {
+                Ok(name) => names.push(name),
+                Err(error) => run.report.find(Severity::Missing, &name, None, &error.to_string()),
+            }
+        }
+    }
+    names.sort();
+    names.dedup();
+    Ok(names)
+}
+
+async fn count(run: &Run, names: &[BucketName]) -> Result<()> {
+    run.services.world.runtime.sleep(COUNT_AFTER).await;
+    let mut total = ImportAmount::default();
+    for name in names {
+        let bucket = run.source.bucket(name.clone());
+        let mut listing = bucket.list(bucket.is_versioned().await?, false);
+        while let Some(history) = listing.next().await? {
+            for version in history.versions {
+                report::add(&mut total, version.size);
+            }
+        }
+    }
+    run.report.with(|report| report.expected = Some(total));
+    Ok(())
+}
