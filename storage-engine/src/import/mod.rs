@@ -7,7 +7,7 @@ mod version;
 
 use coffer_types::ObjectKey;
 
-pub use self::version::{ExpectedWhole, Origin, VersionImport};
+pub use self::version::{Origin, VersionImport};
 use crate::attributes::ChangeAttributes;
 use crate::bucket::BucketRef;
 use crate::metadata::command::{Command, Outcome, SetAttribute, staging_key};

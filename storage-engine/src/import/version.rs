@@ -36,15 +36,6 @@ pub struct Origin {
     pub after: Option<VersionSeq>,
 }
 
-/// What the parts of a version must add up to.
-#[derive(Clone, Debug, Default)]
-pub struct ExpectedWhole {
-    /// The checksum of the version.
-    pub checksum: Option<ChecksumValue>,
-    /// Whether [`Origin::etag`] is derived from the MD5s of the parts.
-    pub checks_etag: bool,
-}
-
 /// The result of a commit: the position of the new version.
 type Committed<'a> = BoxFuture<'a, Result<VersionSeq, ObjectError>>;
 
@@ -55,11 +46,12 @@ pub struct VersionImport {
     origin: Origin,
     upload: Option<UploadRef>,
     parts: Vec<ListedPart>,
+    hides_digests: bool,
 }
 
 impl VersionImport {
     pub(crate) fn new(store: Store, put: PutObject, origin: Origin) -> Self {
-        Self { store, put, origin, upload: None, parts: Vec::new() }
+        Self { store, put, origin, upload: None, parts: Vec::new(), hides_digests: false }
     }
 
     /// Adds it as a delete marker.
@@ -138,16 +130,22 @@ impl VersionImport {
             let upload = self.upload.clone().ok_or(ObjectError::NoSuchUpload)?;
             let part = PutPart { upload, number, length: Some(length) };
             let done = multipart::part::put(&self.store, part, body).await?;
+            self.hides_digests = done.encryption.is_some_and(|it| it.hides_digests());
             self.parts.push(ListedPart { number, etag: done.etag, checksums: done.checksums });
             Ok(())
         })
     }
 
-    /// Adds it from its parts.
-    pub fn complete(&self, expected: ExpectedWhole) -> Committed<'_> {
+    /// The entity tags of its parts, if those are their MD5 digests.
+    pub fn part_digests(&self) -> Option<Vec<ETag>> {
+        (!self.hides_digests).then(|| self.parts.iter().map(|part| part.etag.clone()).collect())
+    }
+
+    /// Adds it from its parts, if they have this checksum.
+    pub fn complete(&self, checksum: Option<ChecksumValue>) -> Committed<'_> {
         Box::pin(async move {
             let to = self.prepare().await?;
-            let (completion, sealed) = self.completion(expected)?;
+            let (completion, sealed) = self.completion(checksum)?;
             self.commit(to, Restored::Parts(completion), sealed, Vec::new()).await
         })
     }
@@ -162,7 +160,7 @@ impl VersionImport {
 
     fn completion(
         &self,
-        expected: ExpectedWhole,
+        checksum: Option<ChecksumValue>,
     ) -> Result<(Completion, Option<Sealed>), ObjectError> {
         let Self { store, put, origin, .. } = self;
         let upload = self.upload.clone().ok_or(ObjectError::NoSuchUpload)?;
@@ -173,16 +171,12 @@ impl VersionImport {
             upload,
             parts: self.parts.clone(),
             size: put.length,
-            checksum: expected.checksum,
+            checksum,
             checksum_kind: None,
             small_parts: true,
             condition: WriteCondition::default(),
         };
         let plan = multipart::complete::plan(store, &target, &complete, &row, [0; 16])?;
-        let hides_digests = plan.done.encryption.is_some_and(|it| it.hides_digests());
-        if expected.checks_etag && !hides_digests && plan.done.etag != origin.etag {
-            return Err(ObjectError::Md5Mismatch);
-        }
         // Stored checksums are masked with the entity tag, and this one replaces the plan's.
         let mut checksums = plan.done.checksums;
         if let Some(key) = keys::for_read(store, row.key_envelope.as_deref(), None)? {

@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import time
 import unittest
 
 from migration import (
@@ -45,7 +46,11 @@ class TwoStores(Case):
         self.old.create_bucket(Bucket=self.bucket)
 
     def put(self, key, body=b"content", to=None, **options):
-        return (to or self.old).put_object(Bucket=self.bucket, Key=key, Body=body, **options).get("VersionId")
+        return (
+            (to or self.old)
+            .put_object(Bucket=self.bucket, Key=key, Body=body, **options)
+            .get("VersionId")
+        )
 
     def read(self, key, **options):
         return self.new.get_object(Bucket=self.bucket, Key=key, **options)["Body"].read()
@@ -80,6 +85,7 @@ class Imports(TwoStores):
         for key in ["same", "changed", "deleted", "ours", "both", "x/../y"]:
             self.put(key)
         self.copy()
+        time.sleep(1)  # The source lists whole seconds.
         for key in ["ours", "both", "only-here"]:
             self.put(key, b"local", self.new)
         for key in ["changed", "both"]:
@@ -119,7 +125,9 @@ class Imports(TwoStores):
         cors = [{"AllowedMethods": ["GET"], "AllowedOrigins": ["*"]}]
         self.old.put_bucket_cors(**at, CORSConfiguration={"CORSRules": cors})
         for page in ["a.html", "b.html"]:
-            self.old.put_bucket_website(**at, WebsiteConfiguration={"IndexDocument": {"Suffix": page}})
+            self.old.put_bucket_website(
+                **at, WebsiteConfiguration={"IndexDocument": {"Suffix": page}}
+            )
             self.copy()
             self.assertEqual(self.new.get_bucket_website(**at)["IndexDocument"], {"Suffix": page})
         self.assertEqual(self.new.get_bucket_cors(**at)["CORSRules"], cors)
@@ -133,8 +141,12 @@ class Imports(TwoStores):
         self.put("old")
         self.put("recent")
         rule = {"ID": "month", "Status": "Enabled", "Filter": {}, "Expiration": {"Days": 30}}
-        self.old.put_bucket_lifecycle_configuration(Bucket=self.bucket, LifecycleConfiguration={"Rules": [rule]})
-        self.relay.spoil("max-keys=1000", replaced(rb"<LastModified>\d{4}", b"<LastModified>2020"), 9)
+        self.old.put_bucket_lifecycle_configuration(
+            Bucket=self.bucket, LifecycleConfiguration={"Rules": [rule]}
+        )
+        self.relay.spoil(
+            "max-keys=1000", replaced(rb"<LastModified>\d{4}", b"<LastModified>2020"), 9
+        )
         self.assertIn('remove 1 of its versions, beginning with "old"', findings(self.copy(code=1)))
         self.assertEqual(self.keys(), ["old", "recent"])
         self.copy("--apply-lifecycle")
@@ -203,9 +215,13 @@ class Imports(TwoStores):
     def test_it_can_be_canceled_and_resumes_after_a_crash(self):
         def start(rate):
             self.copy("--no-wait", "--bandwidth", rate)
-            wait("a part is on its way", lambda: "Uploads" in self.new.list_multipart_uploads(Bucket=self.bucket))
+            wait(
+                "a part is on its way",
+                lambda: "Uploads" in self.new.list_multipart_uploads(Bucket=self.bucket),
+            )
 
         put_parts(self.old, self.bucket, "parts")
+        self.new.create_bucket(Bucket=self.bucket)
         start("64KiB")
         self.assertIn("still running", self.store.coffer("import", "s3", "old", code=1))
         self.assertIn("Canceled", self.store.coffer("import", "cancel"))
@@ -221,14 +237,14 @@ class Imports(TwoStores):
     def test_using_a_target_needs_a_permission_on_it(self):
         add_target(self.store, "other", self.source.url)
         arn = self.store.manage("GET", "targets/old").json()["arn"]
-        everywhere = ["s3:*", "coffer:ImportBuckets", "coffer:UpdateTarget", "coffer:ListBackups"]
+        everywhere = ["s3:*", "coffer:ImportBuckets", "coffer:UpdateTarget", "coffer:CreateBackup"]
         statements = [
             {"Effect": "Allow", "Action": everywhere, "Resource": "*"},
             {"Effect": "Allow", "Action": "coffer:UseTarget", "Resource": arn},
             {"Effect": "Deny", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::*/denied"},
         ]
         key = self.store.key(policy=json.dumps({"Statement": statements}))
-        for command in ["import s3 other", "target test other", "backup list --target other"]:
+        for command in ["import s3 other", "target test other", "backup create --target other"]:
             self.assertIn("coffer:UseTarget", self.store.coffer(*command.split(), key=key, code=1))
         redirect = self.store.coffer("target", "set", "old", "--bucket", "mine", key=key, code=1)
         self.assertIn("coffer:SetBackupRemote", redirect)
@@ -239,7 +255,15 @@ class Imports(TwoStores):
 
     def test_a_target_takes_backups_and_hides_its_secrets(self):
         proxy = self.relay.url.replace("//", "//user:proxy-password@")
-        add_target(self.store, "vault", self.source.url, "--bucket", f"{self.bucket}/nightly", "--proxy", proxy)
+        add_target(
+            self.store,
+            "vault",
+            self.source.url,
+            "--bucket",
+            f"{self.bucket}/nightly",
+            "--proxy",
+            proxy,
+        )
         self.store.coffer("target", "test", "vault")
         self.store.coffer("backup", "create", "--target", "vault")
         self.store.coffer("backup", "verify")
@@ -247,7 +271,10 @@ class Imports(TwoStores):
         self.store.coffer("target", "set", "vault", "--access-key", "WRONGACCESSKEY")
         self.assertIn("InvalidAccessKeyId", self.store.coffer("target", "test", "vault", code=1))
         for command in ["target list --json", "target show vault", "audit list --json"]:
-            self.assertNotRegex(self.store.coffer(*command.split()), f"proxy-password|{ROOT.secret}")
+            self.assertNotRegex(
+                self.store.coffer(*command.split()), f"proxy-password|{ROOT.secret}"
+            )
+        self.store.announced.append("no target vault")
         self.store.coffer("target", "delete", "vault")
         self.assertIn("no target vault", self.store.coffer("backup", "create", code=1))
 
@@ -258,7 +285,10 @@ class Election(TwoStores):
         put_many(self.old, self.bucket, [f"key-{number % 40}" for number in range(120)], 8 << 10)
         with Cluster() as cluster:
             leader, follower = cluster.leader(), cluster.followers()[0]
-            wait("the level has risen", lambda: "all nodes are upgraded" in str([it.log() for it in cluster.nodes]))
+            wait(
+                "the level has risen",
+                lambda: "all nodes are upgraded" in str([it.log() for it in cluster.nodes]),
+            )
             add_target(follower, "old", self.source.url)
             imported(follower, "s3", "old", "--no-wait", "--bandwidth", "96KiB")
             interrupt_halfway(leader, 60)

@@ -33,7 +33,10 @@ from migration import (
 )
 
 OBJECTS = int(os.environ.get("OBJECTS", "20000"))
-READER, SERVICE = Key("reader", "the-secret-of-a-user"), Key("RESTICSERVICEKEY", "the-secret-of-a-service")
+READER, SERVICE = (
+    Key("reader", "the-secret-of-a-user"),
+    Key("RESTICSERVICEKEY", "the-secret-of-a-service"),
+)
 
 
 class OtherStore(Case):
@@ -69,7 +72,11 @@ class Minio(OtherStore):
             "MINIO_BROWSER": "off",
             "MINIO_UPDATE": "off",
         }
-        cls.launch([os.environ["MINIO"], "server", "--quiet", "--address", cls.address, "data"], environment, ROOT)
+        cls.launch(
+            [os.environ["MINIO"], "server", "--quiet", "--address", cls.address, "data"],
+            environment,
+            ROOT,
+        )
         fill(cls.old, "payroll")
         cls.old.create_bucket(Bucket="many")
         set_versioning(cls.old, "many")
@@ -81,7 +88,9 @@ class Minio(OtherStore):
         cls.mc(f"admin policy attach old readonly --user {READER.access}")
         cls.mc("admin user add old backup the-secret-of-its-owner")
         cls.mc("admin policy attach old readwrite --user backup")
-        cls.mc(f"admin user svcacct add old backup --access-key {SERVICE.access} --secret-key {SERVICE.secret}")
+        cls.mc(
+            f"admin user svcacct add old backup --access-key {SERVICE.access} --secret-key {SERVICE.secret}"
+        )
         cls.mc("admin cluster iam export old")
         cls.restic(cls.url, "init")
         cls.restic(cls.url, "backup", __file__)
@@ -89,7 +98,9 @@ class Minio(OtherStore):
     @classmethod
     def mc(cls, arguments):
         alias = {"MC_HOST_old": f"http://{ROOT.token}@{cls.address}", "HOME": cls.folder}
-        run([os.environ["MC"], *arguments.split()], cls.folder, alias | {"PATH": os.environ["PATH"]})
+        run(
+            [os.environ["MC"], *arguments.split()], cls.folder, alias | {"PATH": os.environ["PATH"]}
+        )
 
     @classmethod
     def restic(cls, url, *arguments):
@@ -111,7 +122,9 @@ class Minio(OtherStore):
         self.assertEqual(store.manage("GET", "buckets/plain/quota").json()["bytes"], 1 << 30)
         store.ask("GET", "/history/a", key=None).expect(200)
         reader = s3_client(store.url, READER)
-        self.assertEqual(reader.get_object(Bucket="plain", Key="kms")["Body"].read(), b"confidential")
+        self.assertEqual(
+            reader.get_object(Bucket="plain", Key="kms")["Body"].read(), b"confidential"
+        )
         self.assertEqual(outcome(reader.list_objects_v2, Bucket="plain"), "AccessDenied")
         self.restic(store.url, "backup", __file__)
         self.restic(store.url, "check", "--read-data")
@@ -122,7 +135,9 @@ class Minio(OtherStore):
         interrupt_halfway(self.store, OBJECTS)
         self.store.start()
         self.finish(self.store)
-        self.old.put_object_tagging(Bucket="history", Key="a", Tagging={"TagSet": [{"Key": "k", "Value": "v w"}]})
+        self.old.put_object_tagging(
+            Bucket="history", Key="a", Tagging={"TagSet": [{"Key": "k", "Value": "v w"}]}
+        )
         key, marker, *_ = versions(self.old, "history")[-1]
         self.old.delete_object(Bucket="history", Key=key, VersionId=marker)
         changes = counts(imported(self.store, "s3", "old", "history", "--delete"))
@@ -167,7 +182,9 @@ class Garage(OtherStore):
         put_many(self.old, "plain", [f"many/{number}" for number in range(1100)], 10)
         add_target(self.store, "old", self.url, "--region", "elsewhere", key=key)
         report, new = imported(self.store, "s3", "old", "--verify"), self.store.s3()
-        self.assertEqual((counts(report), report["findings"]), ({"copied": 1108, "verified": 1108}, []))
+        self.assertEqual(
+            (counts(report), report["findings"]), ({"copied": 1108, "verified": 1108}, [])
+        )
         for name in ["described", "parts"]:
             self.assertEqual(*(described(s3, Bucket="plain", Key=name) for s3 in (new, self.old)))
         self.old.delete_object(Bucket="plain", Key="parts")

@@ -45,9 +45,13 @@ class Handler(BaseHTTPRequestHandler):
         self.server.seen.append(self.requestline)
         upstream = http.client.HTTPConnection("127.0.0.1", self.server.upstream, timeout=60)
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        upstream.request(self.command, re.sub("^http://[^/]*", "", self.path), body, dict(self.headers))
+        upstream.request(
+            self.command, re.sub("^http://[^/]*", "", self.path), body, dict(self.headers)
+        )
         received = upstream.getresponse()
-        response = Response(received.status, {k.lower(): v for k, v in received.getheaders()}, received.read())
+        response = Response(
+            received.status, {k.lower(): v for k, v in received.getheaders()}, received.read()
+        )
         upstream.close()
         for pattern, changes in list(self.server.faults.items()):
             if changes and re.search(pattern, self.requestline):

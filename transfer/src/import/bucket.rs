@@ -37,7 +37,16 @@ pub(super) async fn import(run: &Arc<Run>, name: &BucketName) -> Result<()> {
         None => true,
     };
     let (run, name, probed) = (Arc::clone(run), name.clone(), OnceCell::new());
-    let mut bucket = Bucket { run, name, source, traits, local, may_open: false, probed };
+    let mut bucket = Bucket {
+        run,
+        name,
+        source,
+        traits,
+        local,
+        may_open: false,
+        has_unmarked_composites: false.into(),
+        probed,
+    };
     let mut state = State::load(&bucket, is_empty)?;
     bucket.may_open =
         state.is_first && matches!(bucket.source.setting("publicAccessBlock").await, Ok(None));
@@ -80,9 +89,9 @@ async fn inspect(source: &SourceBucket) -> Result<Traits> {
     let Some(acl) = acl else { return Ok(traits) };
     let root = Element::parse(&acl.body)?;
     let owner = root.text("Owner/ID");
-    // MinIO has no ACLs, and returns one without an owner. A proxy may have replaced its header.
+    // MinIO has no ACLs, and returns one with an empty owner. A proxy may have replaced its header.
     traits.is_minio = header(&acl.headers, "server").contains("MinIO")
-        || (root.name == "AccessControlPolicy" && owner.is_empty());
+        || (root.child("Owner").is_some() && owner.is_empty());
     let ownership = source.setting("ownershipControls").await.ok().flatten();
     let is_enforced =
         ownership.is_some_and(|it| it.text("Rule/ObjectOwnership") == "BucketOwnerEnforced");

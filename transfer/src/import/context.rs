@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use coffer_access::action::{self, BucketSetting};
@@ -104,6 +104,8 @@ pub(super) struct Bucket {
     pub(super) may_open: bool,
     /// Set once the target's key is known to see tags and locks.
     pub(super) probed: OnceCell<()>,
+    /// Whether the last CRC that did not name its kind was computed over parts.
+    pub(super) has_unmarked_composites: AtomicBool,
 }
 
 impl Bucket {

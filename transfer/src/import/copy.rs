@@ -1,18 +1,22 @@
 //! One attempt to copy one version. It becomes visible in one commit, after its bytes are verified.
 
 use std::pin::pin;
+use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use coffer_access::action;
 use coffer_connectors::guarded::GuardedResponse;
 use coffer_connectors::s3::S3Error;
 use coffer_s3_gateway::foreign::ObjectHeaders;
-use coffer_storage_engine::import::{ExpectedWhole, Origin, VersionImport};
+use coffer_storage_engine::import::{Origin, VersionImport};
 use coffer_storage_engine::keys::EncryptionRequest;
 use coffer_storage_engine::multipart::UploadChecksum;
 use coffer_storage_engine::object::body::ExpectedDigests;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ChecksumKind, ETag, VersionId, WriteCondition, WriteOptions};
+use coffer_storage_engine::object::{
+    ChecksumKind, ETag, VersionId, WriteCondition, WriteOptions, checksum_of,
+};
 use coffer_types::{ChecksumAlgorithm, ChecksumValue, PartNumber, VersionSeq};
 use futures::FutureExt;
 use hyper::HeaderMap;
@@ -144,8 +148,7 @@ impl Transfer<'_> {
 
     async fn whole(&self, response: GuardedResponse) -> Result<VersionSeq> {
         let Version { bucket, listed, .. } = self.version;
-        let md5 = u128::from_str_radix(&listed.etag, 16).ok().map(u128::to_be_bytes);
-        let md5 = md5.filter(|_| listed.etag.len() == 32 && self.has_md5());
+        let md5 = md5_of(&listed.etag).filter(|_| self.has_md5());
         let is_of_parts =
             part_count(listed).is_some() && self.object.checksum_kind == ChecksumKind::Composite;
         let checksums = Vec::from_iter(self.object.checksum.clone().filter(|_| !is_of_parts));
@@ -161,14 +164,14 @@ impl Transfer<'_> {
     async fn in_pieces(&self) -> Result<VersionSeq> {
         let Version { bucket, listed, .. } = self.version;
         if let Some(count) = part_count(listed) {
-            match self.assemble(Some(count)).await {
+            match self.in_parts(count).await {
                 Err(ImportError::WrongRange) => {}
                 Err(error) if matches!(error.source_status(), 400 | 416 | 501) => {}
                 other => return other,
             }
         }
         let position = if listed.size > PIECE_MAX {
-            self.assemble(None).await?
+            self.assemble(None, self.object.checksum_kind).await?
         } else {
             self.whole(self.read(Portion::All).await?).await?
         };
@@ -178,9 +181,30 @@ impl Transfer<'_> {
         Ok(position)
     }
 
+    /// Garage does not mark a CRC as composite. So both kinds are tried, the last one that fitted first.
+    async fn in_parts(&self, count: u16) -> Result<VersionSeq> {
+        use ChecksumKind::{Composite, FullObject};
+        if self.object.checksum.is_none() || self.object.checksum_kind == Composite {
+            return self.assemble(Some(count), self.object.checksum_kind).await;
+        }
+        let hint = &self.version.bucket.has_unmarked_composites;
+        let [first, second] = if hint.load(Ordering::Relaxed) {
+            [Composite, FullObject]
+        } else {
+            [FullObject, Composite]
+        };
+        match self.assemble(Some(count), first).await {
+            Err(ImportError::WrongChecksum) => {}
+            other => return other,
+        }
+        let position = self.assemble(Some(count), second).await?;
+        hint.store(second == Composite, Ordering::Relaxed);
+        Ok(position)
+    }
+
     /// Copies this many parts, or else ranges.
-    async fn assemble(&self, parts: Option<u16>) -> Result<VersionSeq> {
-        let (kind, size) = (self.object.checksum_kind, self.version.listed.size);
+    async fn assemble(&self, parts: Option<u16>, kind: ChecksumKind) -> Result<VersionSeq> {
+        let size = self.version.listed.size;
         let checksum = self
             .object
             .checksum
@@ -209,7 +233,11 @@ impl Transfer<'_> {
             if parts.is_some_and(|parts| parts != count) {
                 return Err(ImportError::WrongRange);
             }
-            Ok(import.complete(ExpectedWhole { checksum, checks_etag }).await?)
+            let digests = import.part_digests().filter(|_| checks_etag);
+            if digests.is_some_and(|parts| !is_etag_of(&self.version.listed.etag, &parts)) {
+                return Err(ImportError::WrongEtag);
+            }
+            Ok(import.complete(checksum).await?)
         };
         let done = fill.await;
         if done.is_err() {
@@ -248,6 +276,20 @@ impl Transfer<'_> {
             _ => Err(ImportError::Changed),
         }
     }
+}
+
+fn md5_of(hex: &str) -> Option<[u8; 16]> {
+    u128::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 32).map(u128::to_be_bytes)
+}
+
+/// S3 derives an ETag from the MD5 digests of the parts, and Garage from their text.
+fn is_etag_of(etag: &str, parts: &[ETag]) -> bool {
+    let Some(expected) = etag.split('-').next().and_then(md5_of) else { return true };
+    let digests: Bytes = parts.iter().filter_map(|part| md5_of(part.as_str())).flatten().collect();
+    let text: Bytes = parts.iter().flat_map(|part| part.as_str().bytes()).collect();
+    [digests, text]
+        .into_iter()
+        .any(|all| checksum_of(ChecksumAlgorithm::Md5, &[all]).as_bytes() == expected)
 }
 
 struct Piece {

@@ -34,6 +34,8 @@ pub enum ImportError {
         "its bytes do not match its ETag; if the source's ETags are not MD5 digests, use --ignore-etags"
     )]
     WrongEtag,
+    #[error("its bytes do not match its checksum")]
+    WrongChecksum,
     #[error("the download failed: {0}")]
     Download(String),
     #[error("a bucket of that name belongs to another account here")]
@@ -78,9 +80,7 @@ impl From<ObjectError> for ImportError {
             ObjectError::Md5Mismatch => Self::WrongEtag,
             ObjectError::Body(cause) => Self::Download(cause.to_string()),
             ObjectError::WrongLength { .. } => Self::Download("its length is wrong".to_owned()),
-            ObjectError::ChecksumMismatch { .. } => {
-                Self::Download("its checksum is wrong".to_owned())
-            }
+            ObjectError::ChecksumMismatch { .. } => Self::WrongChecksum,
             other => Self::Object(other),
         }
     }
@@ -120,7 +120,7 @@ impl ImportError {
     pub(super) fn attempts(&self) -> u32 {
         match self {
             Self::Changed | Self::Download(_) => 5,
-            Self::WrongEtag | Self::Object(ObjectError::Conflict) => 3,
+            Self::WrongEtag | Self::WrongChecksum | Self::Object(ObjectError::Conflict) => 3,
             // About a minute, for a node or a drive to be replaced by the others.
             Self::Object(error) if error.kind() == ErrorKind::Unavailable => 9,
             _ => 1,

@@ -55,5 +55,8 @@ pub(super) fn is_same(listed: &Listed, stored: &VersionInfo) -> bool {
 fn supersedes(own: &VersionInfo, listed: &Listed) -> bool {
     let replaces = listed.version.is_none()
         || (listed.id(), own.version) == (VersionId::Null, VersionId::Null);
-    (replaces && own.modified >= listed.modified) || (own.is_delete_marker && listed.is_marker)
+    // Most stores list whole seconds, and then the version may be from the end of its second.
+    let millis = listed.modified.as_millis();
+    let latest = if millis.is_multiple_of(1_000) { millis + 999 } else { millis };
+    (replaces && own.modified.as_millis() > latest) || (own.is_delete_marker && listed.is_marker)
 }

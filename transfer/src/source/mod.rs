@@ -74,7 +74,12 @@ impl Source {
     pub(crate) async fn minio_quota(&self, bucket: &BucketName) -> Result<Option<u64>, S3Error> {
         let query = &[("bucket", bucket.as_str())];
         let read = Read { key: "minio/admin/v3/get-bucket-quota", query, ..Read::default() };
-        let Some(document) = optional(self.0.document(read).await)? else { return Ok(None) };
+        let document = match self.0.document(read).await {
+            // It only looks like MinIO, and takes the path for an object.
+            Err(S3Error::Rejected(it)) if it.status == 404 => None,
+            other => optional(other)?,
+        };
+        let Some(document) = document else { return Ok(None) };
         let quota: serde_json::Value =
             serde_json::from_slice(&document.body).map_err(|error| S3Error::invalid(&error))?;
         Ok(["size", "quota"].iter().filter_map(|name| quota[name].as_u64()).find(|size| *size > 0))

@@ -28,7 +28,7 @@ pub(crate) fn page() -> AnyView {
         }
         let columns = vec![
             ("", text::target()),
-            ("", text::status()),
+            ("", text::state()),
             ("r wide", text::size()),
             ("wide", text::job_started()),
             ("unseen", text::imports_report()),

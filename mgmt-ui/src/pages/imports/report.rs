@@ -69,7 +69,7 @@ fn figures(job: &ImportJob) -> AnyView {
     let totals = report.totals;
     let count = |label, number| parts::figure(label, format::count(number), String::new());
     let mut all = vec![
-        parts::figure(text::status(), status(job.status), request.target.to_string()),
+        parts::figure(text::state(), status(job.status), request.target.to_string()),
         parts::figure(
             copied_label(job),
             format::count(totals.copied.versions),
@@ -113,7 +113,7 @@ fn findings(mut all: Vec<ImportFinding>) -> Option<AnyView> {
             parts::cell("wrap", (parts::words(&message), keys).into_any()),
         ])
     };
-    let columns = vec![("", text::status()), ("", text::bucket()), ("", text::imports_finding())];
+    let columns = vec![("", text::state()), ("", text::bucket()), ("", text::imports_finding())];
     (!all.is_empty()).then(|| parts::table(columns, all.into_iter().map(row).collect()))
 }
 
