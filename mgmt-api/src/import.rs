@@ -28,7 +28,7 @@ pub struct StartImport {
     /// Enables lifecycle rules even if they remove versions at once.
     #[serde(default)]
     pub apply_lifecycle: bool,
-    /// For a source whose ETags look like MD5 digests and are not.
+    /// Does not check bytes against the source's ETags, and drops its checksums.
     #[serde(default)]
     pub ignore_etags: bool,
     /// The most bytes to read from the source per second; at least 65,536.

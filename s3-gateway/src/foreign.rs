@@ -8,20 +8,18 @@ use coffer_storage_engine::attributes::{Attributes, LockConfiguration};
 use coffer_storage_engine::keys::{BucketEncryption, EncryptionRequest};
 use coffer_storage_engine::lifecycle::LifecycleRules;
 use coffer_storage_engine::object::{ChecksumKind, StoredHeader};
-use coffer_types::{ChecksumAlgorithm, ChecksumValue, Timestamp};
+use coffer_types::{ChecksumValue, Timestamp};
 use hyper::header::{HeaderMap, LAST_MODIFIED};
 use s3s::dto;
 use s3s::xml::{Deserialize, Deserializer};
 
+use crate::config::HEADERS_MAX;
 use crate::encryption::{AES256, key_id};
-use crate::error::{Code, Failure};
+use crate::error::Failure;
 use crate::operation::OPERATIONS;
 use crate::ops::{put_bucket_encryption, put_object_lock_configuration};
 use crate::workarounds::schema::Schema;
 use crate::{checksum, convert, object_lock, storage_class};
-
-/// Some stores allow more user metadata than S3 does. Clients cannot read much more than this.
-const METADATA_MAX: usize = 16 << 10;
 
 /// Why this store would reject it.
 #[derive(Debug, thiserror::Error)]
@@ -93,7 +91,7 @@ pub struct ObjectHeaders {
     pub encryption: Option<EncryptionRequest>,
     /// Its checksum.
     pub checksum: Option<ChecksumValue>,
-    /// What that is computed over, if the version has parts.
+    /// Whether that is marked as composite, which not every store does.
     pub checksum_kind: ChecksumKind,
     /// Its date, to the second.
     pub modified: Option<Timestamp>,
@@ -117,9 +115,20 @@ impl ObjectHeaders {
             ..Attributes::default()
         };
         let (checksum, checksum_kind) = checksum_of(headers).unzip();
+        let (stored, user_metadata) = (convert::stored_headers(headers)?, user_metadata(headers));
+        // Some stores allow more user metadata than S3 does, so only the limit of a whole request applies.
+        if stored
+            .iter()
+            .chain(&user_metadata)
+            .map(|it| it.name.len() + it.value.len())
+            .sum::<usize>()
+            > HEADERS_MAX
+        {
+            return Err(Unsupported("its headers and metadata exceed 16 KiB".to_owned()));
+        }
         Ok(Self {
-            headers: convert::stored_headers(headers)?,
-            user_metadata: user_metadata(headers)?,
+            headers: stored,
+            user_metadata,
             class: storage_class::of(headers),
             attributes,
             encryption,
@@ -131,18 +140,16 @@ impl ObjectHeaders {
 }
 
 fn checksum_of(headers: &HeaderMap) -> Option<(ChecksumValue, ChecksumKind)> {
-    use ChecksumAlgorithm::{Crc32, Crc32c, Crc64Nvme};
     checksum::NAMES.into_iter().find_map(|(algorithm, name)| {
         let mut fields = headers.get(name)?.as_bytes().split(|byte| *byte == b'-');
         let value = checksum::parse_value(algorithm, name, fields.next()?).ok()?;
         let is_composite = fields.next().is_some()
-            || headers.get("x-amz-checksum-type").is_some_and(|kind| kind == "COMPOSITE")
-            || !matches!(algorithm, Crc32 | Crc32c | Crc64Nvme);
+            || headers.get("x-amz-checksum-type").is_some_and(|kind| kind == "COMPOSITE");
         Some((value, if is_composite { ChecksumKind::Composite } else { ChecksumKind::FullObject }))
     })
 }
 
-fn user_metadata(headers: &HeaderMap) -> Result<Vec<StoredHeader>, Failure> {
+fn user_metadata(headers: &HeaderMap) -> Vec<StoredHeader> {
     let decoded = |bytes: &[u8]| match str::from_utf8(bytes) {
         Ok(text) => s3s_rfc2047::decode(text).map_or_else(|_| text.to_owned(), String::from),
         Err(_) => bytes.iter().copied().map(char::from).collect(),
@@ -154,9 +161,6 @@ fn user_metadata(headers: &HeaderMap) -> Result<Vec<StoredHeader>, Failure> {
             headers.get_all(header).iter().map(|it| decoded(it.as_bytes())).collect();
         all.push(StoredHeader { name: name.to_owned(), value: values.join(",") });
     }
-    if all.iter().map(|it| it.name.len() + it.value.len()).sum::<usize>() > METADATA_MAX {
-        return Err(Failure::new(Code::MetadataTooLarge, "its user metadata exceeds 16 KiB"));
-    }
     all.sort_unstable_by(|a, b| a.name.cmp(&b.name));
-    Ok(all)
+    all
 }

@@ -43,7 +43,7 @@ fn users_and_keys_move_in_from_minio() {
 
 #[test]
 fn a_key_is_created_with_a_given_id_and_secret() {
-    iam_script("given_keys.py").passes(3, LIMIT);
+    iam_script("given_keys.py").passes(4, LIMIT);
 }
 
 #[test]

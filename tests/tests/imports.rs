@@ -8,5 +8,5 @@ const LIMIT: Duration = Duration::from_mins(5);
 
 #[test]
 fn from_another_store() {
-    import_script("buckets.py").arg("Imports").passes(13, LIMIT);
+    import_script("buckets.py").arg("Imports").passes(19, LIMIT);
 }

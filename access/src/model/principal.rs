@@ -5,7 +5,7 @@ use std::sync::Arc;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::{AccessKeyId, RequestId, Timestamp, UserId, UserName};
 
-use crate::model::account::{AccessKey, Account};
+use crate::model::account::{AccessKey, Account, KeyOrigin};
 use crate::model::identity::{RoleSession, TemporaryKey, User, Who};
 use crate::model::secret::Secret;
 use crate::policy::WrittenPolicy;
@@ -120,6 +120,13 @@ impl Principal {
     /// The policy of the access key behind a session that has its own [`Self::limit`].
     pub(crate) fn parent_limit(&self) -> Option<&WrittenPolicy> {
         if let Self::Temporary(key) = self { key.parent_policy.as_deref() } else { None }
+    }
+
+    /// Whether its key was created after this second. A deleted key can be created again with its
+    /// ID and secret, and must not revive what it had issued. A date in the future proves nothing.
+    pub(crate) fn has_key_newer_than(&self, second: u64, now: Timestamp) -> bool {
+        matches!(self, Self::Holder(key)
+            if key.origin == KeyOrigin::Made && key.created.as_secs() > second && key.created <= now)
     }
 
     /// When its key or token expires, if it does.

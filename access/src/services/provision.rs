@@ -17,9 +17,9 @@ use futures::future::BoxFuture;
 use crate::policy::WrittenPolicy;
 use crate::record::{self, SETTINGS};
 use crate::{
-    ActionDenied, ApiHeaders, Attached, BucketSettings, ChangeQueue, Client, DocumentStore, Iam,
-    KeyOrigin, NewBucket, NewUser, PeopleError, Principal, RulesError, Secret, Sent, Store, User,
-    action, documents,
+    ActionDenied, ApiHeaders, Attached, BucketSettings, ChangeQueue, Client, DocumentStore, Grant,
+    Iam, KeyOrigin, NewBucket, NewUser, PeopleError, Principal, RulesError, Secret, Sent, Store,
+    User, action, documents,
 };
 
 /// What the configuration declares for the root account.
@@ -69,6 +69,8 @@ enum ProvisionError {
     Taken,
     #[error("its user was deleted, or could not be created")]
     NoUser,
+    #[error("its user has permissions that are not declared: declare those too, or only the name")]
+    UndeclaredRights,
     #[error(
         "it exists with another secret, which stays valid: declare a new key ID, and delete this key"
     )]
@@ -151,7 +153,7 @@ impl Provision {
                 time: changes.world.clock.wall(),
                 session: None,
             };
-            let run = Run { changes, iam, buckets, store, account, root, sent };
+            let run = Run { users: &self.users, changes, iam, buckets, store, account, root, sent };
             let mut failures = Vec::new();
             for item in self.items() {
                 if let Err(source) = run.ensure(item).await {
@@ -172,6 +174,7 @@ impl Provision {
 
 /// One pass over the declarations.
 struct Run<'a> {
+    users: &'a [ProvisionedUser],
     changes: &'a ChangeQueue,
     iam: &'a Iam,
     buckets: &'a BucketSettings,
@@ -243,8 +246,26 @@ impl Run<'_> {
     async fn create_key(&self, wanted: &ProvisionedKey) -> Result<(), ProvisionError> {
         let _changes = self.changes.lock().await;
         let user = self.find_user(&wanted.user)?.ok_or(ProvisionError::NoUser)?;
+        if self.exceeds_declaration(&user) {
+            return Err(ProvisionError::UndeclaredRights);
+        }
         let marker = Item::Key(wanted).marker();
         Ok(self.iam.ensure_user_key(&user, wanted.id, &wanted.secret, marker).await?)
+    }
+
+    /// A key that is meant to be limited must not go to an administrator of the same name.
+    fn exceeds_declaration(&self, user: &User) -> bool {
+        let directory = self.changes.access.snapshot();
+        let grants = directory.grants.get(&user.id).map_or(&[][..], |all| all);
+        self.users.iter().any(|ProvisionedUser { name, policies, bucket_access }| {
+            let is_declared = |grant: &Grant| {
+                (!grant.is_inline && policies.contains(&grant.policy))
+                    || bucket_access.as_ref().is_some_and(|it| it.text() == grant.written.text())
+            };
+            name.as_str().eq_ignore_ascii_case(user.name.as_str())
+                && (!policies.is_empty() || bucket_access.is_some())
+                && !grants.iter().all(is_declared)
+        })
     }
 
     /// A namesake who registered, or came from an identity provider, is not the declared user.

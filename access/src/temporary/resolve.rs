@@ -25,7 +25,7 @@ impl Directory {
         let signing_key = self.signing_key_of(TokenKind::Session, claims.sub.as_str());
         let signing_key = signing_key.ok_or(TokenError::Invalid)?;
         let parent = match (&claims.source, &claims.web_issuer) {
-            (Some(source), None) => self.parent(signing_key, source, now)?,
+            (Some(source), None) => self.parent(signing_key, source, claims.iat, now)?,
             (None, Some(issuer)) => self.web_parent(signing_key, issuer, now)?,
             _ => return Err(TokenError::Invalid),
         };
@@ -64,7 +64,7 @@ impl Directory {
             return Err(TokenError::Expired);
         }
         let signing_key = self.signing_key_of(TokenKind::Bearer, id).ok_or(TokenError::Revoked)?;
-        let parent = self.parent(signing_key, &token.source, now)?;
+        let parent = self.parent(signing_key, &token.source, token.created.as_secs(), now)?;
         // The access key has since got a policy, which the token must not escape.
         if parent.limit().is_some() {
             return Err(TokenError::Revoked);
@@ -120,6 +120,7 @@ impl Directory {
         &self,
         signing_key: &SigningKey,
         source: &Source,
+        issued: u64,
         now: Timestamp,
     ) -> Result<Principal, TokenError> {
         // SDKs fetch new credentials after this error.
@@ -128,6 +129,7 @@ impl Directory {
         }
         self.principal(&source.who, now)
             .filter(|parent| signing_key.source(parent).as_ref() == Some(source))
+            .filter(|parent| !parent.has_key_newer_than(issued, now))
             .ok_or(TokenError::Revoked)
     }
 

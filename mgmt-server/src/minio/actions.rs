@@ -98,7 +98,7 @@ const ATTACHING: &[&str] = &["admin:AttachUserOrGroupPolicy", "admin:UpdatePolic
 pub(super) struct Actions<'a> {
     /// Names and patterns that apply to the statement's resources.
     pub(super) s3: BTreeSet<&'a str>,
-    pub(super) has_bucket_actions: bool,
+    pub(super) applies_to_buckets: bool,
     /// Names that apply to `*`.
     pub(super) admin: BTreeSet<&'a str>,
 }
@@ -145,7 +145,7 @@ pub(super) fn translate<'a>(
     }
     Ok(Actions {
         s3,
-        has_bucket_actions: all
+        applies_to_buckets: all
             .iter()
             .any(|it| it.contains("Bucket") || it.ends_with("Configuration")),
         admin: apply(admin_rules, denies, &|name| covers(statement, name)),

@@ -65,7 +65,7 @@ fn translate_statement(
             ("NotResource", &statement.not_resource.0, !statement.denies()),
         ] {
             let usage =
-                Usage { restricts, has_bucket_actions: actions.has_bucket_actions, holders };
+                Usage { restricts, applies_to_buckets: actions.applies_to_buckets, holders };
             if !list.is_empty() {
                 part[element] = json!(resources::translate(list, usage, notes)?);
             }

@@ -16,7 +16,7 @@ const WILDCARDS: [char; 2] = ['*', '?'];
 pub(super) struct Usage {
     /// Whether a match takes access away: `Resource` in a `Deny`, `NotResource` in an `Allow`.
     pub(super) restricts: bool,
-    pub(super) has_bucket_actions: bool,
+    pub(super) applies_to_buckets: bool,
     pub(super) holders: Holders,
 }
 
@@ -43,7 +43,7 @@ pub(super) fn translate(
         }
         notes.add(Kind::LeftOut, format!("the resource {resource}: {error}"));
     }
-    if usage.has_bucket_actions {
+    if usage.applies_to_buckets {
         add_buckets(&mut translated, usage, notes);
     }
     Ok(translated)
@@ -57,7 +57,7 @@ fn without_new_buckets(
 ) -> Result<String, Untranslatable> {
     let gains_buckets =
         resource.contains(WILDCARDS) && !resource.contains('/') && !resource.ends_with('*');
-    if usage.restricts || !usage.has_bucket_actions || !gains_buckets {
+    if usage.restricts || !usage.applies_to_buckets || !gains_buckets {
         return Ok(resource);
     }
     if !resource.contains('*') {

@@ -38,7 +38,7 @@ texts! {
     imports_verify = "Compare the content of every version";
     imports_delete = "Permanently delete imported versions that the source no longer has";
     imports_lifecycle = "Enable lifecycle rules even if they remove versions at once";
-    imports_ignore_etags = "Do not check content against ETags";
+    imports_ignore_etags = "Do not check content against ETags and checksums";
     imports_dry_run = "Dry run";
     imports_start_dry_run = "Start dry run";
     imports_start = "Start import";

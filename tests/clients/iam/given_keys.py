@@ -1,9 +1,10 @@
 """Access keys with a given ID and secret."""
 
+import time
 import unittest
 from pathlib import Path
 
-from fixture import ROOT, TENANT, IamCase, Key, client
+from fixture import ROOT, TENANT, IamCase, Key, Request, client
 
 SECRET = "a-secret-from-elsewhere"
 
@@ -24,6 +25,17 @@ class GivenKeys(Case):
         output = self.store.coffer(*command, "--secret-file", "secret", warnings=True)
         self.assertEqual(output, "Created access key app.\n")
         client(self.store, "s3", Key("app", SECRET)).list_buckets()
+
+    def test_sessions_of_a_deleted_key_stay_revoked(self):
+        self.create(201, "again")
+        issued = client(self.store, "sts", Key("again", SECRET)).get_session_token()["Credentials"]
+        session = Key(issued["AccessKeyId"], issued["SecretAccessKey"])
+        request = Request("GET", "/", headers={"x-amz-security-token": issued["SessionToken"]})
+        self.store.signed(request, session).expect(200)
+        self.store.manage("DELETE", "access-keys/again").expect(204)
+        time.sleep(1)  # Sessions are dated to the second.
+        self.create(201, "again")
+        self.store.signed(request, session).expect(400, 403)
 
     def test_rejections(self):
         for caller in (TENANT, self.store.user("plain", "readwrite")):

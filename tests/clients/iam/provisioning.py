@@ -71,7 +71,7 @@ class OneNode(Provisioning):
         self.store.configure("""
             [provision]
             buckets = ["earlier"]
-            users = ["anna=readwrite"]
+            users = ["anna=readonly", "anna=readwrite"]
             keys_file = "keys"
         """)
         self.restart({})
@@ -80,6 +80,17 @@ class OneNode(Provisioning):
         self.assertEqual(code_of(put, Bucket="earlier", Key="a"), "AccessDenied")
         keys.unlink()
         self.store.coffer("health")
+
+    def test_a_namesake_with_more_rights_gets_no_key(self):
+        self.store.user("boss", "administrator")
+        self.restart(
+            {
+                "COFFER_PROVISION_USERS": "boss=read:logs",
+                "COFFER_PROVISION_KEYS": f"boss={NEW.token}",
+            }
+        )
+        self.assertIn("that are not declared", self.store.new_log())
+        self.assertEqual(listing(self.store, NEW), "InvalidAccessKeyId")
 
     def test_conflicts_are_logged_and_retried(self):
         keys = f"app={APP.access}:other-s3cr3t,app={ROOT.access}:other-s3cr3t,late={NEW.token}"

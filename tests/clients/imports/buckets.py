@@ -234,6 +234,79 @@ class Imports(TwoStores):
         self.assertIn("resumed", findings(imported(self.store, "wait"), missing=False))
         self.assert_same()
 
+    def test_a_stronger_mode_follows_and_hidden_locks_are_reported(self):
+        self.bucket += "-locked"
+        self.old.create_bucket(Bucket=self.bucket, ObjectLockEnabledForBucket=True)
+        put_many(self.old, self.bucket, map(str, range(40)), 1)
+        until = in_days(1)
+        self.put("z", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until)
+        self.relay.spoil("/z.*legal-hold", error(403, "AccessDenied"))
+        self.assertRegex(findings(self.copy(code=1)), "'z .*legal-hold")
+        self.copy()
+        at, retention = (
+            {"Bucket": self.bucket, "Key": "z"},
+            {"Mode": "COMPLIANCE", "RetainUntilDate": until},
+        )
+        self.old.put_object_retention(**at, Retention=retention, BypassGovernanceRetention=True)
+        self.copy()
+        self.assertEqual(self.new.get_object_retention(**at)["Retention"], retention)
+
+    def test_an_existing_bucket_is_not_opened(self):
+        self.old.delete_public_access_block(Bucket=self.bucket)
+        public = {
+            "Effect": "Allow",
+            "Principal": "*",
+            "Action": "s3:GetObject",
+            "Resource": f"arn:aws:s3:::{self.bucket}/*",
+        }
+        self.old.put_bucket_policy(Bucket=self.bucket, Policy=json.dumps({"Statement": public}))
+        self.put("a")
+        self.new.create_bucket(Bucket=self.bucket)
+        for flags in [["--dry-run"], []]:
+            self.assertIn("its policy is not imported", findings(self.copy(*flags, code=1)))
+        self.store.ask("GET", f"/{self.bucket}/a", key=None).expect(403)
+
+    def test_nothing_is_deleted_once_there_were_two_sources(self):
+        self.put("a")
+        self.copy()
+        self.old.delete_object(Bucket=self.bucket, Key="a")
+        add_target(self.store, "second", self.relay.url)
+        imported(self.store, "s3", "second", self.bucket)
+        imported(self.store, "s3", "second", self.bucket, "--delete", code=1)
+        self.assertEqual(self.keys(), ["a"])
+
+    def test_listings_of_versions_that_skip_or_misplace_some(self):
+        set_versioning(self.old, self.bucket)
+        self.put("a", b"old")
+        self.put("skipped")
+        set_versioning(self.old, self.bucket, "Suspended")
+        self.put("a")
+        three = b"(<Version>.*?</Version>)" * 3
+        self.relay.spoil("versions=", replaced(three, rb"\2\1"))
+        self.copy()
+        self.assert_same()
+
+    def test_odd_headers(self):
+        def with_header(name, value):
+            return lambda response: response._replace(headers=response.headers | {name: value})
+
+        self.put("copy")
+        self.put("huge")
+        self.relay.spoil("/copy ", with_header("x-amz-checksum-crc32", "aTDIAg==-2"), 9)
+        self.relay.spoil("/huge ", with_header("content-type", "a" * 50_000), 9)
+        self.assertRegex(findings(self.copy(code=1)), "huge.*16 KiB")
+        self.assertEqual(self.keys(), ["copy"])
+
+    def test_deleting_frees_a_quota_for_the_next_run(self):
+        self.put("a")
+        self.copy()
+        self.store.manage("PUT", f"buckets/{self.bucket}/quota", {"bytes": 10}).expect(200)
+        self.old.delete_object(Bucket=self.bucket, Key="a")
+        self.put("b")
+        self.copy("--delete", code=1)
+        self.copy()
+        self.assert_same()
+
     def test_using_a_target_needs_a_permission_on_it(self):
         add_target(self.store, "other", self.source.url)
         arn = self.store.manage("GET", "targets/old").json()["arn"]
@@ -250,7 +323,9 @@ class Imports(TwoStores):
         self.assertIn("coffer:SetBackupRemote", redirect)
         self.put("allowed")
         self.put("denied")
-        self.assertIn("s3:PutObject", findings(self.copy(key=key, code=1)))
+        self.new.create_bucket(Bucket=self.bucket)
+        for flags in [["--dry-run"], []]:
+            self.assertIn("s3:PutObject", findings(self.copy(*flags, key=key, code=1)))
         self.assertEqual(self.keys(), ["allowed"])
 
     def test_a_target_takes_backups_and_hides_its_secrets(self):

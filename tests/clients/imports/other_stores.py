@@ -185,8 +185,10 @@ class Garage(OtherStore):
         self.assertEqual(
             (counts(report), report["findings"]), ({"copied": 1108, "verified": 1108}, [])
         )
-        for name in ["described", "parts"]:
-            self.assertEqual(*(described(s3, Bucket="plain", Key=name) for s3 in (new, self.old)))
+        at = {"Bucket": "plain", "Key": "described"}
+        self.assertEqual(described(new, **at), described(self.old, **at))
+        # boto3 cannot read this one from Garage, which does not mark its checksum as composite.
+        self.assertEqual(described(new, Bucket="plain", Key="parts")["FirstPart"], (5 << 20) + 7)
         self.old.delete_object(Bucket="plain", Key="parts")
         customer = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
         self.old.put_object(Bucket="plain", Key="sealed", Body=b"1", **customer)

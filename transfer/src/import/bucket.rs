@@ -1,7 +1,7 @@
 //! Imports one bucket: the settings that its versions need, the versions, and then the settings that
 //! could reject or remove them.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use coffer_access::NewBucket;
 use coffer_access::action::{self, BucketSetting};
@@ -17,7 +17,7 @@ use tokio::sync::OnceCell;
 use super::context::{Bucket, Run, Traits};
 use super::error::{ImportError, Result};
 use super::settings::{self, State};
-use super::{key, prune};
+use super::{cross_check, key, prune};
 use crate::source::xml::Element;
 use crate::source::{SourceBucket, header};
 
@@ -28,6 +28,7 @@ pub(super) async fn import(run: &Arc<Run>, name: &BucketName) -> Result<()> {
     let source = run.source.bucket(name.clone());
     source.check_listing("").await?;
     let traits = inspect(&source).await?;
+    let is_new = run.services.store.bucket(name).is_err();
     let local = find_or_create(run, name).await?;
     let is_empty = match &local {
         Some(local) => {
@@ -45,11 +46,13 @@ pub(super) async fn import(run: &Arc<Run>, name: &BucketName) -> Result<()> {
         local,
         may_open: false,
         has_unmarked_composites: false.into(),
+        is_full: false.into(),
+        reported: Mutex::default(),
         probed,
     };
-    let mut state = State::load(&bucket, is_empty)?;
-    bucket.may_open =
-        state.is_first && matches!(bucket.source.setting("publicAccessBlock").await, Ok(None));
+    let mut state = State::load(&bucket, is_new)?;
+    bucket.may_open = state.created_by == Some(bucket.run.job)
+        && matches!(bucket.source.setting("publicAccessBlock").await, Ok(None));
     let bucket = Arc::new(bucket);
 
     settings::early(&bucket, &mut state).boxed().await?;
@@ -60,6 +63,10 @@ pub(super) async fn import(run: &Arc<Run>, name: &BucketName) -> Result<()> {
     }
     remove_staged_parts(&bucket.run, bucket.name.clone()).await;
     import_keys(&bucket, bucket.traits.is_minio && !is_empty).await?;
+    let is_doubtful = !bucket.traits.is_minio || bucket.run.request.verify;
+    if bucket.traits.is_versioned && is_doubtful && !bucket.is_dry_run() {
+        cross_check::run(&bucket).boxed().await?;
+    }
     if !is_empty && (bucket.run.request.delete || bucket.run.request.verify) {
         prune::run(&bucket).boxed().await?;
     }

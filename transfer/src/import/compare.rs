@@ -5,7 +5,9 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use coffer_access::action::{self, ObjectSetting};
-use coffer_storage_engine::attributes::{AttributeChange, Attributes, ChangeAttributes, LegalHold};
+use coffer_storage_engine::attributes::{
+    AttributeChange, Attributes, ChangeAttributes, LegalHold, RetentionMode,
+};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions, VersionInfo};
 use futures::stream::BoxStream;
@@ -95,10 +97,14 @@ async fn follow(version: Version<'_>, stored: &VersionInfo, theirs: Attributes) 
     let ours = stored.attributes.as_deref().cloned().unwrap_or_default();
     let is_held = |it: &Attributes| it.legal_hold.as_ref().is_some_and(|hold| hold.is_on);
     let until = |it: &Attributes| it.retention.map(|retention| retention.until);
-    let is_stronger = until(&theirs) > until(&ours) || (is_held(&theirs) && !is_held(&ours));
+    let mode = |it: &Attributes| it.retention.map(|retention| retention.mode);
+    let hardens = [mode(&ours), mode(&theirs)]
+        == [Some(RetentionMode::Governance), Some(RetentionMode::Compliance)];
+    let is_stronger =
+        hardens || until(&theirs) > until(&ours) || (is_held(&theirs) && !is_held(&ours));
     let hold = theirs.legal_hold.clone().unwrap_or(LegalHold::requested(false));
     let retention =
-        AttributeChange::Retention { retention: theirs.retention, bypass_governance: false };
+        AttributeChange::Retention { retention: theirs.retention, bypass_governance: hardens };
     let changes = [
         (
             is_held(&theirs) != is_held(&ours),

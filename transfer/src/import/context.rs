@@ -49,6 +49,8 @@ pub(super) struct Run {
     /// It is decided again several times a second, and the run ends if it is denied.
     pub(super) allowed: Authorized<action::ImportBuckets, Server>,
     pub(super) request: StartImport,
+    /// It stays the same when the job resumes.
+    pub(super) job: u64,
     pub(super) source: Source,
     pub(super) source_url: String,
     pub(super) report: Report,
@@ -102,10 +104,14 @@ pub(super) struct Bucket {
     pub(super) local: Option<BucketInfo>,
     /// Whether the protections of a new bucket may be lifted for what is public at the source.
     pub(super) may_open: bool,
-    /// Set once the target's key is known to see tags and locks.
+    /// Set once the target's key is known to see tags.
     pub(super) probed: OnceCell<()>,
     /// Whether the last CRC that did not name its kind was computed over parts.
     pub(super) has_unmarked_composites: AtomicBool,
+    /// Set once its quota has rejected a version, to spare further downloads.
+    pub(super) is_full: AtomicBool,
+    /// The digests of the first keys for which a version was skipped or has failed.
+    pub(super) reported: std::sync::Mutex<BTreeSet<[u8; 32]>>,
 }
 
 impl Bucket {

@@ -43,7 +43,8 @@ pub(super) async fn run(
     let reads_body = is_one_piece(listed) && !bucket.is_dry_run();
     let portion = if reads_body { Portion::All } else { Portion::Headers };
     let response = bucket.source.read(version.address(), portion).await?;
-    let Description { object, losses } = version.describe(response.headers()).await?;
+    let Description { mut object, losses } = version.describe(response.headers()).await?;
+    object.checksum.take_if(|_| bucket.run.request.ignore_etags);
     let class = header(response.headers(), "x-amz-storage-class");
     let has_other_class = object.class == 0 && !matches!(class, "" | "STANDARD");
     let is_archived = matches!(class, "GLACIER" | "DEEP_ARCHIVE")
@@ -52,6 +53,10 @@ pub(super) async fn run(
     let listed = &as_read(listed, response.headers(), &object)?;
     let copy = Transfer { version: Version { listed, ..version }, object, after };
     let position = if bucket.is_dry_run() {
+        if bucket.local.is_some() {
+            // This only authorizes the write.
+            copy.begin()?;
+        }
         if is_archived {
             version.miss("it is archived: restore it at the source first");
         }
@@ -91,13 +96,11 @@ fn as_read(listed: &Listed, headers: &HeaderMap, object: &ObjectHeaders) -> Resu
     if listed.id() != VersionId::Null {
         return Ok(Listed { etag, ..listed.clone() });
     }
+    let modified = object.modified.ok_or(ImportError::Changed)?;
+    let modified =
+        if modified.as_secs() == listed.modified.as_secs() { listed.modified } else { modified };
     let size = header(headers, "content-length").parse().map_err(|_| ImportError::Changed)?;
-    Ok(Listed {
-        etag,
-        size,
-        modified: object.modified.ok_or(ImportError::Changed)?,
-        ..listed.clone()
-    })
+    Ok(Listed { modified, etag, size, ..listed.clone() })
 }
 
 async fn marker(version: Version<'_>, after: Option<VersionSeq>) -> Result<VersionSeq> {
@@ -149,8 +152,9 @@ impl Transfer<'_> {
     async fn whole(&self, response: GuardedResponse) -> Result<VersionSeq> {
         let Version { bucket, listed, .. } = self.version;
         let md5 = md5_of(&listed.etag).filter(|_| self.has_md5());
+        // A copy in MinIO keeps the composite checksum of its source, but not the parts.
         let is_of_parts =
-            part_count(listed).is_some() && self.object.checksum_kind == ChecksumKind::Composite;
+            part_count(listed).is_some() || self.object.checksum_kind == ChecksumKind::Composite;
         let checksums = Vec::from_iter(self.object.checksum.clone().filter(|_| !is_of_parts));
         let body = Download {
             pieces: bucket.run.bandwidth.pieces(response),
@@ -171,7 +175,7 @@ impl Transfer<'_> {
             }
         }
         let position = if listed.size > PIECE_MAX {
-            self.assemble(None, self.object.checksum_kind).await?
+            self.assemble(None, ChecksumKind::FullObject).await?
         } else {
             self.whole(self.read(Portion::All).await?).await?
         };
@@ -183,9 +187,15 @@ impl Transfer<'_> {
 
     /// Garage does not mark a CRC as composite. So both kinds are tried, the last one that fitted first.
     async fn in_parts(&self, count: u16) -> Result<VersionSeq> {
+        use ChecksumAlgorithm::{Crc32, Crc32c, Crc64Nvme};
         use ChecksumKind::{Composite, FullObject};
-        if self.object.checksum.is_none() || self.object.checksum_kind == Composite {
-            return self.assemble(Some(count), self.object.checksum_kind).await;
+        let is_crc = self
+            .object
+            .checksum
+            .as_ref()
+            .is_some_and(|it| matches!(it.algorithm(), Crc32 | Crc32c | Crc64Nvme));
+        if !is_crc || self.object.checksum_kind == Composite {
+            return self.assemble(Some(count), Composite).await;
         }
         let hint = &self.version.bucket.has_unmarked_composites;
         let [first, second] = if hint.load(Ordering::Relaxed) {
@@ -209,7 +219,7 @@ impl Transfer<'_> {
             .object
             .checksum
             .clone()
-            .filter(|_| parts.is_some() || kind == ChecksumKind::FullObject);
+            .filter(|it| parts.is_some() || it.algorithm() == ChecksumAlgorithm::Crc64Nvme);
         let algorithm = checksum.as_ref().map(ChecksumValue::algorithm);
         // MinIO derives the ETag of encrypted parts from their ciphertext, and can make up `…-1`.
         let checks_etag = parts > Some(1) && self.has_md5() && self.object.encryption.is_none();

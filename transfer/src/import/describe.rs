@@ -55,7 +55,7 @@ impl<'a> Version<'a> {
     /// Completes the headers of a GET or HEAD with the version's tags and ACL.
     pub(super) async fn describe(self, headers: &HeaderMap) -> Result<Description> {
         let bucket = self.bucket;
-        bucket.probed.get_or_try_init(|| self.probe()).await?;
+        self.check_nothing_is_hidden(headers).await?;
         let (mut object, mut losses) = (ObjectHeaders::parse(headers)?, Vec::new());
         if let Some(EncryptionRequest::Named(name)) = &mut object.encryption {
             *name = bucket.encryption_key(name.take()).await?;
@@ -84,16 +84,24 @@ impl<'a> Version<'a> {
 
     /// A store leaves out the headers for tags and locks if the caller may not see them. Asking for
     /// them by name turns that into an error.
-    async fn probe(self) -> Result<()> {
-        let Bucket { source, traits, .. } = self.bucket;
-        let locks = ["retention", "legal-hold"].into_iter().filter(|_| traits.has_lock);
-        for name in locks.chain(["tagging"]).collect::<Vec<_>>() {
-            if let Err(error) = source.attribute(self.address(), name).await
-                && (traits.has_lock || error.rejection().is_some_and(|it| it.status == 403))
-            {
-                return Err(error.into());
+    async fn check_nothing_is_hidden(self, headers: &HeaderMap) -> Result<()> {
+        let Bucket { source, traits, probed, .. } = self.bucket;
+        for (name, shown) in [
+            ("retention", "x-amz-object-lock-mode"),
+            ("legal-hold", "x-amz-object-lock-legal-hold"),
+        ] {
+            if traits.has_lock && !headers.contains_key(shown) {
+                source.attribute(self.address(), name).await?;
             }
         }
+        // Once per bucket, because it would double the requests of most imports.
+        let tags = || async {
+            match source.attribute(self.address(), "tagging").await {
+                Err(error) if error.rejection().is_some_and(|it| it.status == 403) => Err(error),
+                _ => Ok(()),
+            }
+        };
+        probed.get_or_try_init(tags).await?;
         Ok(())
     }
 }

@@ -44,6 +44,8 @@ pub enum ImportError {
         "its earlier import came from {0}: run once without --delete if that is the same store"
     )]
     OtherSource(String),
+    #[error("it has imports from several sources, so --delete cannot tell which versions to keep")]
+    SeveralSources,
     #[error(
         "the rules would remove {0} at once: review them, and run again with --apply-lifecycle"
     )]
@@ -106,14 +108,7 @@ impl ImportError {
     pub(super) fn ends_bucket(&self) -> bool {
         self.ends_import()
             || self.source_code() == "NoSuchBucket"
-            || matches!(
-                self,
-                Self::Object(
-                    ObjectError::NoSuchBucket(_)
-                        | ObjectError::QuotaExceeded
-                        | ObjectError::Metadata(_)
-                )
-            )
+            || matches!(self, Self::Object(ObjectError::NoSuchBucket(_) | ObjectError::Metadata(_)))
     }
 
     /// How often the step is worth trying. Requests to the source have been retried already.

@@ -10,7 +10,7 @@ use super::context::Bucket;
 use super::describe::Version;
 use super::error::{ImportError, Result};
 use super::plan::{self, Step};
-use super::report::add;
+use super::report::{add, lock};
 use super::{compare, copy, prune};
 use crate::source::Address;
 use crate::source::listing::History;
@@ -18,6 +18,10 @@ use crate::source::listing::History;
 const CONFLICT: &str = "the key was also written here, and that is kept; delete what was written here to import the source's";
 const OUT_OF_ORDER: &str = "newer versions are here already: it was deleted here, or could not be read when they were imported";
 const BLOCKED: &str = "an older version of its key failed, and versions are imported in order";
+const OVER_QUOTA: &str =
+    "the bucket's quota is reached: raise it, or run again if --delete has freed space";
+/// With more problems than this, the listing is not checked against another.
+const REPORTED_MAX: usize = 100_000;
 const CUSTOMER_KEY: &str =
     "it is encrypted with a customer's key (SSE-C): copy it with a client that has the key";
 
@@ -44,6 +48,7 @@ pub(super) async fn import(bucket: &Bucket, history: &History) -> Result<()> {
             }
             Step::Conflict => fail(version, CONFLICT),
             Step::OutOfOrder => fail(version, OUT_OF_ORDER),
+            Step::Copy if bucket.is_full.load(Ordering::Relaxed) => fail(version, OVER_QUOTA),
             Step::Copy if is_blocked => fail(version, BLOCKED),
             Step::Copy => is_blocked = !add_version(version, &mut newest).boxed().await?,
         }
@@ -61,10 +66,15 @@ pub(super) async fn import(bucket: &Bucket, history: &History) -> Result<()> {
         bucket.note(Some(Address { key: key.as_str(), version: None }), prune::ONLY_HERE);
     }
     for (version, step) in versions().zip(plan::steps(&history.versions, &stored)) {
-        if let Step::Present(info) = step
-            && compare::is_needed(version, info)
-        {
-            compare::run(version, info).boxed().await?;
+        match step {
+            Step::Present(info) if compare::is_needed(version, info) => {
+                compare::run(version, info).boxed().await?;
+            }
+            Step::Present(_) => {}
+            _ if request.verify && !request.dry_run && !is_reported(bucket, &key) => {
+                version.miss("it changed during the import, and was not compared: run again");
+            }
+            _ => {}
         }
     }
     Ok(())
@@ -98,6 +108,10 @@ async fn add_version(version: Version<'_>, newest: &mut Option<VersionSeq>) -> R
                     fail(version, "the bucket has no versioning here");
                 }
                 ImportError::Object(ObjectError::PreconditionFailed(_)) => fail(version, CONFLICT),
+                ImportError::Object(ObjectError::QuotaExceeded) => {
+                    bucket.is_full.store(true, Ordering::Relaxed);
+                    fail(version, OVER_QUOTA);
+                }
                 error => fail(version, &error.to_string()),
             }
             return Ok(false);
@@ -129,10 +143,25 @@ async fn copy_with_retries(
 
 fn skip(version: Version<'_>, why: &str) {
     version.note(why);
+    remember(version);
     version.bucket.count(|counts| add(&mut counts.skipped, version.listed.size));
 }
 
 fn fail(version: Version<'_>, why: &str) {
     version.miss(why);
+    remember(version);
     version.bucket.count(|counts| add(&mut counts.failed, version.listed.size));
+}
+
+fn remember(version: Version<'_>) {
+    let mut reported = lock(&version.bucket.reported);
+    if reported.len() < REPORTED_MAX {
+        reported.insert(blake3::hash(version.key.as_bytes()).into());
+    }
+}
+
+/// Whether a version of this key may be in the report as skipped or failed.
+pub(super) fn is_reported(bucket: &Bucket, key: &ObjectKey) -> bool {
+    let reported = lock(&bucket.reported);
+    reported.len() == REPORTED_MAX || reported.contains(blake3::hash(key.as_bytes()).as_bytes())
 }

@@ -4,7 +4,7 @@
 //! missing, so a second run and a run that resumes after a crash are the same thing.
 //!
 //! ```text
-//! bucket ─► settings (early) ─► key ─► plan, copy, compare ─► prune ─► settings (late)
+//! bucket ─► settings (early) ─► key ─► plan, copy, compare ─► cross_check ─► prune ─► settings (late)
 //! ```
 
 mod acl;
@@ -12,6 +12,7 @@ mod bucket;
 mod compare;
 mod context;
 mod copy;
+mod cross_check;
 mod describe;
 mod error;
 mod key;
@@ -111,7 +112,9 @@ impl Imports {
         Box::new(move |job| {
             Box::pin(async move {
                 let request = serde_json::from_str(job.request()).map_err(|it| it.to_string())?;
-                let run = Arc::new(imports.prepare(caller, request).map_err(|it| it.to_string())?);
+                let run = Arc::new(
+                    imports.prepare(caller, request, job.id()).map_err(|it| it.to_string())?,
+                );
                 if is_resumed {
                     run.source.0.assume_contact();
                     run.report.find(Severity::Note, "", None, "the import resumed after an interruption; what it had copied counts as unchanged");
@@ -128,7 +131,7 @@ impl Imports {
         })
     }
 
-    fn prepare(&self, caller: Delegate, request: StartImport) -> Result<Run> {
+    fn prepare(&self, caller: Delegate, request: StartImport, job: u64) -> Result<Run> {
         let (target, world) =
             (usable_target(&self.services, &caller, &request)?, &self.services.world);
         Ok(Run {
@@ -140,6 +143,7 @@ impl Imports {
             report: Report::new((!request.dry_run).then(|| Arc::clone(&self.totals))),
             bandwidth: Bandwidth::new(request.bytes_per_second, world.clone()),
             request,
+            job,
             large: Semaphore::new(LARGE_AT_ONCE),
             keys: tokio::sync::Mutex::default(),
             failures_in_a_row: 0.into(),

@@ -49,7 +49,8 @@ pub(super) fn is_same(listed: &Listed, stored: &VersionInfo) -> bool {
             || (stored.modified == listed.modified
                 && stored.size == listed.size
                 && stored.is_delete_marker == listed.is_marker
-                && stored.etag.as_str() == listed.etag))
+                // SeaweedFS lists another ETag for a null version than it returns with it.
+&& (listed.version.is_some() || stored.etag.as_str() == listed.etag)))
 }
 
 fn supersedes(own: &VersionInfo, listed: &Listed) -> bool {

@@ -40,6 +40,11 @@ pub(super) fn add(amount: &mut ImportAmount, bytes: u64) {
     amount.bytes = amount.bytes.saturating_add(bytes);
 }
 
+/// Text from the source can have any length. Every valid key fits.
+fn shortened(text: &str) -> &str {
+    &text[..text.floor_char_boundary(1_024)]
+}
+
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -79,7 +84,8 @@ impl Report {
         message: &str,
     ) {
         let missing = severity == Severity::Missing;
-        let (key, version) = (of.map(|it| it.key), of.and_then(|it| it.version));
+        let (key, version) = (of.map(|it| shortened(it.key)), of.and_then(|it| it.version));
+        let message = shortened(message);
         tracing::info!(missing, bucket, key, version, finding = message, "an import has a finding");
         let State { report, text_len } = &mut *lock(&self.state);
         report.missing += u64::from(missing);

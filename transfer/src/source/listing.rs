@@ -14,6 +14,9 @@ use super::xml::Element;
 
 const VERSIONS_PER_KEY_MAX: usize = 1_000_000;
 const ETAG_MAX: usize = 128;
+/// A page can be empty while a store skips deleted keys, but not without end.
+const EMPTY_PAGES_MAX: usize = 10_000;
+const VERSION_ID_MAX: usize = 1_024;
 /// How long a cycle of pages may be, and still be noticed.
 const MARKERS_REMEMBERED: usize = 16;
 
@@ -58,6 +61,7 @@ struct Page {
 
 pub(crate) struct Listing<'a> {
     reader: &'a S3Reader,
+    prefix: &'a str,
     is_versioned: bool,
     with_tags: bool,
     entries: VecDeque<(Vec<u8>, Listed)>,
@@ -69,7 +73,20 @@ pub(crate) struct Listing<'a> {
 impl<'a> Listing<'a> {
     pub(super) fn new(reader: &'a S3Reader, is_versioned: bool, with_tags: bool) -> Self {
         let (entries, recent) = Default::default();
-        Self { reader, is_versioned, with_tags, entries, next: Some(Marker::new()), recent }
+        Self {
+            reader,
+            prefix: "",
+            is_versioned,
+            with_tags,
+            entries,
+            next: Some(Marker::new()),
+            recent,
+        }
+    }
+
+    /// Only the keys with this prefix.
+    pub(crate) fn below(self, prefix: &'a str) -> Self {
+        Self { prefix, ..self }
     }
 
     /// The next key; `None` at the end.
@@ -88,18 +105,22 @@ impl<'a> Listing<'a> {
         // A store lists a key from its start again if the version that ended a page was deleted.
         let mut seen = BTreeSet::new();
         versions.retain(|listed| seen.insert(listed.version.clone()));
+        settle_order(&mut versions);
         Ok(Some(History { key, versions }))
     }
 
     async fn fill(&mut self) -> Result<(), S3Error> {
+        let mut pages = 0;
         while self.entries.is_empty()
             && let Some(marker) = self.next.take()
         {
-            if self.recent.contains(&marker) {
-                return Err(S3Error::invalid(&"a listing repeats its pages"));
+            pages += 1;
+            if pages > EMPTY_PAGES_MAX || self.recent.contains(&marker) {
+                return Err(S3Error::invalid(&"a listing makes no progress"));
             }
             let kind = if self.is_versioned { ("versions", "") } else { ("list-type", "2") };
             let mut query = vec![kind, ("encoding-type", "url"), ("max-keys", "1000")];
+            query.extend((!self.prefix.is_empty()).then_some(("prefix", self.prefix)));
             query.extend(self.with_tags.then_some(("metadata", "true")));
             query.extend(marker.iter().map(|(name, value)| (*name, value.as_str())));
             let document = self.reader.document(Read { query: &query, ..Read::default() }).await?;
@@ -109,6 +130,20 @@ impl<'a> Listing<'a> {
             self.recent.truncate(MARKERS_REMEMBERED);
         }
         Ok(())
+    }
+}
+
+/// Corrects a history that has the oldest first. SeaweedFS lists the null version as the oldest
+/// whatever its date, and can mark it as the latest beside the one that is.
+fn settle_order(versions: &mut [Listed]) {
+    if let [first, rest @ ..] = versions
+        && first.id() == VersionId::Null
+    {
+        let older = rest.iter().take_while(|it| it.modified < first.modified).count();
+        versions[..=older].rotate_left(1);
+    }
+    if let Some(latest) = versions.iter().rposition(|it| it.is_latest) {
+        versions[latest..].rotate_left(1);
     }
 }
 
@@ -129,7 +164,7 @@ fn parse(bytes: &[u8], is_versioned: bool, with_tags: bool) -> Result<Page, S3Er
             ("Version" | "DeleteMarker", true) | ("Contents", false) => {
                 let listed = entry(element, is_versioned, with_tags);
                 let listed = listed.ok_or_else(|| {
-                    S3Error::invalid(&"a listed version has no valid date, size or ETag")
+                    S3Error::invalid(&"a listed version has no valid id, date, size or ETag")
                 })?;
                 entries.push((decoded(element.text("Key")), listed));
             }
@@ -143,7 +178,7 @@ fn parse(bytes: &[u8], is_versioned: bool, with_tags: bool) -> Result<Page, S3Er
     entries.sort_by(|a, b| a.0.cmp(&b.0));
     for versions in entries.chunk_by_mut(|a, b| a.0 == b.0) {
         if runs == 2 && versions.iter().any(|it| it.1.is_marker) {
-            versions.sort_by_key(|(_, it)| Reverse((it.is_latest, it.modified)));
+            versions.sort_by_key(|(_, it)| Reverse((it.modified, it.id() != VersionId::Null)));
         }
     }
     let mut marker = if is_versioned {
@@ -166,6 +201,9 @@ fn parse(bytes: &[u8], is_versioned: bool, with_tags: bool) -> Result<Page, S3Er
 fn entry(element: &Element, is_versioned: bool, with_tags: bool) -> Option<Listed> {
     let is_marker = element.name == "DeleteMarker";
     let id = Some(element.text("VersionId")).filter(|id| !id.is_empty()).unwrap_or("null");
+    if id.len() > VERSION_ID_MAX {
+        return None;
+    }
     Some(Listed {
         version: is_versioned.then(|| id.to_owned()),
         is_marker,

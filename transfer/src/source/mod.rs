@@ -22,6 +22,7 @@ use self::xml::Element;
 
 /// A source that never ends its list of buckets is cut off here.
 const BUCKET_PAGES_MAX: usize = 100;
+const BUCKETS_MAX: usize = 10_000;
 
 /// The connections to a target.
 pub fn outbound(target: &Target) -> Result<Outbound, InvalidRoute> {
@@ -57,7 +58,12 @@ impl Source {
                 break;
             }
             let buckets = page.all("Buckets").flat_map(|all| &all.children);
-            names.extend(buckets.map(|bucket| bucket.text("Name").to_owned()));
+            names.extend(buckets.map(|bucket| format!("{:.255}", bucket.text("Name"))));
+            if names.len() > BUCKETS_MAX {
+                return Err(S3Error::invalid(
+                    &"it has more than 10,000 buckets: name those to import",
+                ));
+            }
             page.text("ContinuationToken").clone_into(&mut token);
             if token.is_empty() {
                 return Ok(names);
@@ -77,7 +83,7 @@ impl Source {
         let document = match self.0.document(read).await {
             // It only looks like MinIO, and takes the path for an object.
             Err(S3Error::Rejected(it)) if it.status == 404 => None,
-            other => optional(other)?,
+            other => optional(other, "admin:GetBucketQuota")?,
         };
         let Some(document) = document else { return Ok(None) };
         let quota: serde_json::Value =
@@ -132,7 +138,7 @@ impl SourceBucket {
 
     pub(crate) async fn raw_setting(&self, name: &str) -> Result<Option<S3Document>, S3Error> {
         let document = self.0.document(Read { query: &[(name, "")], ..Read::default() }).await;
-        Ok(optional(document)?.filter(|it| !it.body.is_empty()))
+        Ok(optional(document, name)?.filter(|it| !it.body.is_empty()))
     }
 
     /// A subresource of a version; `None` if it is not set or not implemented.
@@ -145,7 +151,7 @@ impl SourceBucket {
             of.version.map(|id| ("versionId", id)).into_iter().chain([(name, "")]).collect();
         let document =
             self.0.document(Read { key: of.key, query: &query, ..Read::default() }).await;
-        optional(document)?.map(|it| Element::parse(&it.body)).transpose()
+        optional(document, name)?.map(|it| Element::parse(&it.body)).transpose()
     }
 
     pub(crate) async fn read(
@@ -186,9 +192,13 @@ impl SourceBucket {
     }
 }
 
-/// Turns the many ways to say "not set" and "not implemented" into `None`.
-fn optional(result: Result<S3Document, S3Error>) -> Result<Option<S3Document>, S3Error> {
-    let Err(S3Error::Rejected(rejection)) = &result else { return result.map(Some) };
+/// Turns the many ways to say "not set" and "not implemented" into `None`. Other errors name `what` was requested.
+fn optional(
+    mut result: Result<S3Document, S3Error>,
+    what: &str,
+) -> Result<Option<S3Document>, S3Error> {
+    let Err(S3Error::Rejected(rejection)) = &mut result else { return result.map(Some) };
+    rejection.message = format!("{} (request: {what})", rejection.message);
     match (rejection.status, rejection.code.as_str()) {
         (_, "NoSuchBucket" | "NoSuchKey" | "NoSuchVersion") => result.map(Some),
         (404 | 405 | 501, _)

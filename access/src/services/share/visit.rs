@@ -70,6 +70,7 @@ impl Inner {
             return Err(VisitError::Expired);
         }
         let creator = share.creator.principal(&self.access.glance(), now);
+        let creator = creator.filter(|it| !it.has_key_newer_than(share.created_at.as_secs(), now));
         let creator = creator.ok_or(VisitError::Unavailable)?;
         match self.store.bucket(&share.bucket) {
             Ok(info) if info.id == share.bucket_id => {

@@ -65,7 +65,7 @@ pub(crate) struct S3Args {
     /// Enable lifecycle rules even if they remove versions at once
     #[arg(long)]
     apply_lifecycle: bool,
-    /// Do not check bytes against ETags, for a source whose ETags only look like MD5 digests
+    /// Do not check bytes against the source's ETags and checksums, if it has wrong ones
     #[arg(long)]
     ignore_etags: bool,
     /// Return as soon as the import has started
@@ -176,7 +176,7 @@ fn follow(session: &Session, mut job: ImportJob) -> Result<ImportJob, Failure> {
                 (job, last_response) = (now, Instant::now());
             }
             Err(error) if error.is_transient() && last_response.elapsed() < OUTAGE_MAX => {
-                line.show("Waiting for the server")
+                line.show("Waiting for the server");
             }
             Err(error) => {
                 return Err(Failure::failed(format!(

@@ -58,7 +58,7 @@ fn read_simple<S: SimpleSetting + Clone>(bucket: &Bucket) -> Result<Option<S>> {
 /// Sets or removes a setting. A dry run only checks it.
 pub(super) async fn write(bucket: &Bucket, setting: Setting, value: Option<Value>) -> Result<()> {
     match &value {
-        Some(Value::Policy(text)) => prepare_policy(bucket, text).await?,
+        Some(Value::Policy(text)) => check_policy(bucket, text)?,
         Some(Value::Acl(acl)) => acl::make_way(bucket, acl).await?,
         Some(Value::Lifecycle(rules)) => preview(bucket, rules).await?,
         Some(Value::Retention(_)) => bucket.note(
@@ -156,16 +156,25 @@ async fn set_lifecycle(bucket: &Bucket, rules: Option<LifecycleRules>) -> Result
         .await?)
 }
 
-async fn prepare_policy(bucket: &Bucket, text: &str) -> Result<()> {
+pub(super) fn parse_policy(bucket: &Bucket, text: &str) -> Result<BucketPolicy> {
     let policy =
         BucketPolicy::parse(text, &bucket.name.clone().into()).map_err(RulesError::from)?;
     if let Some(mistake) = policy.compiled().mistake() {
         return Err(RulesError::from(mistake.clone()).into());
     }
+    Ok(policy)
+}
+
+fn check_policy(bucket: &Bucket, text: &str) -> Result<()> {
+    if parse_policy(bucket, text)?.is_public
+        && matches!(read(bucket, Setting::Block)?, Some(Value::Block(block)) if block.policy)
+    {
+        return Err(RulesError::Public.into());
+    }
     if bucket.traits.is_minio && text.contains("\"Deny\"") {
         bucket.note(None, "its policy has a Deny, which binds signed requests here and only anonymous ones in MinIO");
     }
-    if policy.is_public { acl::allow_public(bucket).await } else { Ok(()) }
+    Ok(())
 }
 
 /// Fails if the rules would remove anything at once, unless that was allowed.

@@ -12,6 +12,7 @@ use futures::FutureExt;
 use serde::{Deserialize, Serialize};
 
 use self::value::{Setting, Value};
+use super::acl;
 use super::context::Bucket;
 use super::error::{ImportError, Result};
 
@@ -35,32 +36,64 @@ const LATE: [Setting; 9] = [
 pub(super) struct State {
     /// A bucket that is deleted and created again starts afresh.
     bucket: Option<BucketId>,
+    /// The name and URL of the last target. One that differs in both is another store.
+    target: String,
     source: String,
-    /// Whether the bucket was empty, and no import of it has reached its end yet.
-    pub(super) is_first: bool,
+    has_several_sources: bool,
+    /// The job that created the bucket, if one did.
+    pub(super) created_by: Option<u64>,
     /// The digest of each value that both sides last agreed on.
     agreed: BTreeMap<Setting, String>,
 }
 
 impl State {
-    pub(super) fn load(bucket: &Bucket, is_empty: bool) -> Result<Self> {
+    pub(super) fn load(bucket: &Bucket, is_new: bool) -> Result<Self> {
         let (run, id) = (&bucket.run, bucket.local.as_ref().map(|local| local.id));
         let stored = bucket.store().import_state(&run.allowed, &bucket.name)?;
         let stored = stored.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
-        let source = run.source_url.clone();
-        if let Some(stored) = stored.filter(|stored| stored.bucket == id) {
+        let (target, source) = (run.request.target.to_string(), run.source_url.clone());
+        if let Some(mut stored) = stored.filter(|stored| stored.bucket == id) {
+            stored.has_several_sources |= stored.source != source && stored.target != target;
+            if run.request.delete && stored.has_several_sources {
+                return Err(ImportError::SeveralSources);
+            }
             if run.request.delete && stored.source != source {
                 return Err(ImportError::OtherSource(stored.source));
             }
-            return Ok(Self { source, ..stored });
+            return Ok(Self { target, source, ..stored });
         }
-        let mut state = Self { bucket: id, source, is_first: is_empty, ..Self::default() };
+        let mut state = Self {
+            bucket: id,
+            target,
+            source,
+            created_by: is_new.then_some(run.job),
+            ..Self::default()
+        };
         // Nobody chose the defaults of a new bucket.
-        for setting in [Setting::Ownership, Setting::Block].into_iter().filter(|_| is_empty) {
+        for setting in [Setting::Ownership, Setting::Block].into_iter().filter(|_| is_new) {
             state.agreed.extend(local::read(bucket, setting)?.map(|it| (setting, it.digest())));
         }
-        if local::read(bucket, Setting::Lifecycle)?.is_some() {
-            bucket.note(None, "it has lifecycle rules here, which count from the source's dates");
+        let surprises = [
+            (
+                Setting::Lifecycle,
+                true,
+                "it has lifecycle rules here, which count from the source's dates",
+            ),
+            (
+                Setting::Retention,
+                true,
+                "it has a default retention here, which imported versions do not get",
+            ),
+            (
+                Setting::Versioning,
+                !bucket.traits.is_versioned,
+                "it has versioning only here, so later runs replace what the source overwrites",
+            ),
+        ];
+        for (setting, applies, message) in surprises {
+            if applies && local::read(bucket, setting)?.is_some() {
+                bucket.note(None, message);
+            }
         }
         Ok(state)
     }
@@ -76,6 +109,17 @@ impl State {
 
 pub(super) async fn early(bucket: &Bucket, state: &mut State) -> Result<()> {
     carry_all(bucket, state, &EARLY).await?;
+    // Errors of these two steps are reported when their settings have their turn.
+    if state.agreed.contains_key(&Setting::Quota) {
+        carry(bucket, state, Setting::Quota).boxed().await.ok();
+    }
+    // Only this job may lift the block, and it may not get as far as the policy.
+    if bucket.may_open
+        && let Ok(Some(Value::Policy(text))) = remote::read(bucket, Setting::Policy).await
+        && local::parse_policy(bucket, &text).is_ok_and(|policy| policy.is_public)
+    {
+        acl::allow_public(bucket).await.ok();
+    }
     state.save(bucket).await
 }
 
@@ -86,7 +130,6 @@ pub(super) async fn late(bucket: &Bucket, state: &mut State) -> Result<()> {
             bucket.note(None, &format!("its {name} configuration is not imported"));
         }
     }
-    state.is_first = false;
     state.save(bucket).await
 }
 

@@ -108,6 +108,7 @@ fn lifecycle(bucket: &Bucket, mut root: Element) -> Result<Option<Value>> {
     root.children.retain(|child| child.name == "Rule");
     root.children.retain_mut(|rule| {
         rule.children.retain(has_text);
+        add_empty_tag_values(rule);
         if rule.child("Filter").or(rule.child("Prefix")).is_none() {
             rule.children.push(Element::named("Filter"));
         }
@@ -125,4 +126,12 @@ fn lifecycle(bucket: &Bucket, mut root: Element) -> Result<Option<Value>> {
         return Ok(None);
     }
     Ok(Some(Value::Lifecycle(foreign::lifecycle(&root.to_string())?)))
+}
+
+/// MinIO leaves out the value of a tag if it is empty.
+fn add_empty_tag_values(element: &mut Element) {
+    if element.name == "Tag" && element.child("Value").is_none() {
+        element.children.push(Element::named("Value"));
+    }
+    element.children.iter_mut().for_each(add_empty_tag_values);
 }
