@@ -32,7 +32,7 @@ walk("a target is created, imported from, changed and deleted", async (open) => 
     await press(name, dialog);
     await dialog.waitFor({ state: "detached" });
   };
-  const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").innerText();
+  const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").textContent();
 
   await press("Import buckets");
   await press("Create target", dialog);
