@@ -1,6 +1,6 @@
 //! Access keys whose ID and secret the caller chooses, so that applications can keep theirs.
 //!
-//! IDs are unique across accounts and share the sign-in form with user names. Whoever chooses one
+//! IDs are unique across accounts and share the sign-in form with user names. A user who picks one
 //! can probe for the keys of others, take over the audit history of a deleted key, or block an ID
 //! that the configuration will need. So only the root account's key administrators may.
 

@@ -133,7 +133,7 @@ impl Targets {
         new: Option<Target>,
     ) -> Result<(), TargetError> {
         let old = seen.as_ref().map(|it| &it.target);
-        // Whoever chooses where backups go receives the data of all accounts.
+        // A user who chooses where backups go receives the data of all accounts.
         if old.into_iter().chain(&new).any(|target| target.s3().bucket.is_some()) {
             let from = (proof.sent(), proof.headers());
             self.access.require(proof.principal(), from, action::SetBackupRemote, Server)?;

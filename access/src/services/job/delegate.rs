@@ -79,7 +79,7 @@ impl Delegate {
             sent,
             ApiHeaders::default(),
         );
-        // The id of a deleted key can be given to somebody else.
+        // The id of a deleted key can be given to another user.
         new.ok()
             .filter(|it| it.account == job.account && it.user() == job.user.as_ref())
             .map(Self::detached)

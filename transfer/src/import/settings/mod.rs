@@ -138,7 +138,7 @@ async fn carry_all(bucket: &Bucket, state: &mut State, settings: &[Setting]) -> 
         if let Err(error) = carry(bucket, state, setting).boxed().await {
             let message =
                 format!("its {} is not imported: {}", setting.name(), bucket.run.tolerate(error)?);
-            // A value of its own shows that somebody has dealt with it.
+            // A local value shows that an administrator has handled it.
             let own = local::read(bucket, setting).ok().flatten().map(|it| it.digest());
             let is_replaced = own.is_some() && own.as_ref() != state.agreed.get(&setting);
             if is_replaced { bucket.note(None, &message) } else { bucket.miss(None, &message) }
