@@ -108,7 +108,16 @@ async function window(options) {
   const lines = [];
   // Whoever is not signed in learns it from this answer, and Chromium logs it.
   heard.set(page, { expected: [/status of 401 .*\/api\/v1\/me$/], lines });
-  page.on("console", (said) => lines.push(`${said.type()}: ${said.text()} ${said.location().url}`));
+  // Pages poll what they show, so a poll can arrive just after its subject was deleted or renamed.
+  const loaded = new Set();
+  page.on("response", (response) => {
+    if (response.ok() && response.request().method() === "GET") loaded.add(response.url());
+  });
+  page.on("console", (message) => {
+    const { url } = message.location();
+    const isLatePoll = url.includes("/api/v1/") && loaded.has(url) && /status of 40[45] /.test(message.text());
+    if (!isLatePoll) lines.push(`${message.type()}: ${message.text()} ${url}`);
+  });
   page.on("pageerror", (error) => lines.push(`error: ${error.stack ?? error}`));
   return page;
 }
