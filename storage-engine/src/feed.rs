@@ -21,6 +21,9 @@ use crate::store::Store;
 
 pub use crate::model::{Change, Event, Origin};
 
+/// The cluster level from which all nodes know subscriptions, access logs and inventories.
+pub const LEVEL: u32 = 5;
+
 /// Why a call to the feed failed.
 #[derive(Debug, thiserror::Error)]
 pub enum FeedError {

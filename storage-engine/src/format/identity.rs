@@ -68,11 +68,15 @@ pub const SIGN_ON: u64 = 1 << 10;
 pub const TRANSITIONS: u64 = 1 << 11;
 /// Versions may have the ids of another store, and documents may describe targets and imports.
 pub const IMPORTS: u64 = 1 << 12;
+/// Buckets may have subscriptions, access logs and inventories, and targets may receive events.
+pub const DELIVERIES: u64 = 1 << 13;
 
 /// The bits of the features that a cluster uses only from level 2 on.
 pub const LEVEL_2: u64 = TRANSITIONS;
 /// The same for level 4.
 pub const LEVEL_4: u64 = IMPORTS;
+/// The same for level 5.
+pub const LEVEL_5: u64 = DELIVERIES;
 
 /// The incompatible feature bits that a start sets before it writes to the log.
 pub const SET_AT_START: u64 =
@@ -81,7 +85,7 @@ pub const SET_AT_START: u64 =
 /// Incompatible feature bits that this program knows. Whatever an older program could not read
 /// needs a bit here. Those beyond [`SET_AT_START`] are set before their feature is first used.
 pub const KNOWN_INCOMPATIBLE: u64 =
-    SET_AT_START | TENANCY | ROTATED_KEY | SIGN_ON | LEVEL_2 | LEVEL_4;
+    SET_AT_START | TENANCY | ROTATED_KEY | SIGN_ON | LEVEL_2 | LEVEL_4 | LEVEL_5;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
