@@ -6,6 +6,7 @@
 mod cluster;
 mod consensus_log;
 mod drive_reports;
+mod feeds;
 mod import;
 #[doc(hidden)]
 pub mod inspection;

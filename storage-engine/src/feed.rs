@@ -10,6 +10,11 @@
 //! The number of kept events is bounded. A reader that falls further behind gets an error
 //! ([`FeedError::Lost`]): it has to read the whole current state, and then continue with new
 //! events.
+//!
+//! A [`BucketFeed`] has the events of one bucket, with the rules that read them.
+
+mod bucket;
+mod reader;
 
 use coffer_types::GroupId;
 
@@ -19,7 +24,14 @@ use crate::metadata::query;
 use crate::model::all_groups;
 use crate::store::Store;
 
-pub use crate::model::{Change, Event, Origin};
+pub use self::bucket::{Backlog, BucketFeed, BucketFeedError, LISTEN_LEASE};
+pub use self::reader::{FailedKey, FeedReader, KeyState, Scope, TrackedVersion};
+pub use crate::metadata::command::RemoteChange;
+pub use crate::model::{
+    BucketEvent, Cause, Change, ChangeTimes, Control, Destination, Event, EventKind, EventSubject,
+    FeedRules, FeedState, NotificationRule, Origin, Placement, Reader, ReplicaRecord,
+    ReplicationRule, ReplicationStatus, Scan, SharedAttributes, VersionChange, VersionIdentity,
+};
 
 /// The cluster level from which all nodes know subscriptions, access logs and inventories.
 pub const LEVEL: u32 = 5;

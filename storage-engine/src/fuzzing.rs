@@ -60,6 +60,7 @@ fn touched_by(command: Command) -> Touched {
             Touched::Key(set.bucket, set.key.as_str().to_owned())
         }
         Command::OpenBucket { bucket }
+        | Command::BucketFeed(bucket, _)
         | Command::SetBucket { bucket, .. }
         | Command::Lifecycle(
             LifecycleCommand::Set { bucket, .. }

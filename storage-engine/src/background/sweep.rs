@@ -24,8 +24,8 @@ use std::time::Duration;
 use coffer_types::GroupId;
 
 use crate::metadata::MetadataError;
-use crate::metadata::command::{Command, Outcome};
-use crate::metadata::query;
+use crate::metadata::command::{Command, FeedCommand, Outcome};
+use crate::metadata::{bucket_feed, query};
 use crate::model::all_groups;
 use crate::store::{Store, is_leader_change};
 
@@ -62,6 +62,15 @@ async fn sweep(store: &Store, group: GroupId) -> Result<(), MetadataError> {
         store.propose(group, Command::ForgetCompletions { limit: FORGET_AT_ONCE }).await?;
     }
     let limit = store.limits().sweep_rows;
+    let feeds = bucket_feed::buckets(&store.view(group))?;
+    for bucket in feeds {
+        while bucket_feed::garbage(&store.view(group), bucket, now)?.is_some() {
+            let trim = Command::BucketFeed(bucket, Box::new(FeedCommand::Trim { limit }));
+            if !store.propose(group, trim).await?.took_effect() {
+                break;
+            }
+        }
+    }
     let mut steps = 0;
     while !store.is_closing() && query::has_sweeps(&store.view(group))? {
         let outcome = store.propose(group, Command::Sweep { limit }).await?;

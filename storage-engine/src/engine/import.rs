@@ -22,7 +22,7 @@ impl Engine {
 
     /// Prepares to add a version of another store.
     pub fn import_version(&self, put: PutObject, origin: Origin) -> VersionImport {
-        VersionImport::new(self.store.clone(), put, origin)
+        VersionImport::new(self.store.clone(), put, origin, None)
     }
 
     /// Changes an attribute of an imported version, unless a client has changed any since.

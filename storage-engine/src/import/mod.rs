@@ -3,6 +3,7 @@
 //! The order of a key's versions is the order of their commits, so they are imported oldest first.
 //! Each command names the newest version that its proposer saw, and so never hides a client's write.
 
+pub(crate) mod replica;
 mod version;
 
 use coffer_types::ObjectKey;

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use coffer_types::{ChecksumValue, PartNumber, Timestamp, VersionSeq};
 use futures::future::BoxFuture;
 
+use super::replica;
 use crate::format::identity::IMPORTS;
 use crate::keys;
 use crate::metadata::command::{
@@ -13,7 +14,8 @@ use crate::metadata::command::{
 };
 use crate::metadata::query;
 use crate::model::{
-    ChecksumKind, ETag, TagRow, UploadChecksum, VersionId, WriteCondition, WriteOptions,
+    ChecksumKind, ETag, Placement, TagRow, UploadChecksum, VersionId, VersionIdentity,
+    WriteCondition, WriteOptions,
 };
 use crate::multipart::{self, BeginUpload, CompleteUpload, ListedPart, PutPart, UploadRef};
 use crate::object::body::Body;
@@ -47,11 +49,26 @@ pub struct VersionImport {
     upload: Option<UploadRef>,
     parts: Vec<ListedPart>,
     hides_digests: bool,
+    /// Set for a replica.
+    placement: Option<Placement>,
 }
 
 impl VersionImport {
-    pub(crate) fn new(store: Store, put: PutObject, origin: Origin) -> Self {
-        Self { store, put, origin, upload: None, parts: Vec::new(), hides_digests: false }
+    pub(crate) fn new(
+        store: Store,
+        put: PutObject,
+        origin: Origin,
+        placement: Option<Placement>,
+    ) -> Self {
+        Self {
+            store,
+            put,
+            origin,
+            upload: None,
+            parts: Vec::new(),
+            hides_digests: false,
+            placement,
+        }
     }
 
     /// Adds it as a delete marker.
@@ -197,6 +214,9 @@ impl VersionImport {
         if self.store.level() < super::LEVEL {
             return Err(ObjectError::PreconditionFailed("cluster level"));
         }
+        if self.placement.is_some() {
+            replica::prepare(&self.store).await?;
+        }
         self.store.require_feature(IMPORTS).await?;
         Ok(Destination::of(&find::target(&self.store, &self.put.bucket)?))
     }
@@ -211,12 +231,28 @@ impl VersionImport {
         let Origin { id, modified, after, .. } = self.origin;
         let restore = Box::new(RestoreVersion { after, modified, version });
         let extras = WriteExtras { attributes: self.put.options.attributes.clone(), sealed };
-        let write = ExtendedWrite { write: ObjectWrite::Import(restore, id.into()), extras };
+        let write = match self.placement.clone() {
+            None => ObjectWrite::Import(restore, id.into()),
+            Some(placement) => {
+                let version = VersionIdentity { id, modified, etag: self.origin.etag.clone() };
+                let new = replica::plan(
+                    &self.store,
+                    &self.put.bucket,
+                    &self.put.key,
+                    version,
+                    placement,
+                )?;
+                ObjectWrite::Replica(restore, Box::new(new))
+            }
+        };
+        let write = ExtendedWrite { write, extras };
         let command = self.store.with_entry(Command::Extended(Box::new(write)));
         let applied = self.store.propose_for_position(to.group, command, small).await?;
         match applied.outcome {
             Outcome::Put { .. } | Outcome::Deleted { .. } => Ok(VersionSeq(applied.index)),
-            Outcome::NoUpload | Outcome::UploadChanged => Err(ObjectError::Conflict),
+            Outcome::NoUpload | Outcome::UploadChanged | Outcome::Repeated => {
+                Err(ObjectError::Conflict)
+            }
             rejected => Err(object::refusal(rejected, &self.put.bucket)),
         }
     }

@@ -15,6 +15,7 @@ use coffer_types::{
 };
 use serde::{Deserialize, Serialize};
 
+mod bucket_feed;
 mod drop_up_to;
 mod extras;
 mod lifecycle;
@@ -30,6 +31,8 @@ use crate::model::{
     UploadChecksum, VersionName, Versioning, WriteCondition,
 };
 
+pub use bucket_feed::RemoteChange;
+pub(crate) use bucket_feed::{FeedCommand, NewFeed, NewReplica, ReaderChange};
 pub(crate) use drop_up_to::{DropOnce, DropUpTo};
 pub(crate) use extras::{ExtendedWrite, ObjectWrite, Sealed, WriteExtras};
 pub(crate) use lifecycle::{
@@ -400,6 +403,8 @@ pub enum Command {
     Orphans(Vec<ExtentId>),
     /// Data group: an attribute of an imported version follows its source.
     ImportAttribute(Box<SetAttribute>),
+    /// Data group: the feed of a bucket is changed.
+    BucketFeed(BucketId, Box<FeedCommand>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -525,6 +530,10 @@ impl Command {
         match self {
             Self::WriteBatch(writes) => Write::positions(writes).saturating_sub(1),
             Self::Lifecycle(command) => command.placeholders(),
+            Self::Extended(extended) => match &extended.write {
+                ObjectWrite::Replica(_, replica) => replica.slots.into(),
+                _ => 0,
+            },
             Self::Audited(_, command) | Self::Ordered(_, command) => command.placeholders(),
             _ => 0,
         }
@@ -560,6 +569,7 @@ impl Command {
                 change => change.is_of_lock(),
             },
             Self::Lifecycle(command) => command.frees_space(),
+            Self::BucketFeed(_, command) => command.frees_space(),
             Self::Audited(_, command) | Self::Ordered(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
             // An empty batch only carries an entry of the audit.

@@ -1,6 +1,7 @@
 //! Metadata: commands, the state machine that applies them, tables, queries.
 
 pub(crate) mod apply;
+pub(crate) mod bucket_feed;
 pub(crate) mod clock;
 pub(crate) mod cluster;
 pub(crate) mod command;

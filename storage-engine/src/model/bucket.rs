@@ -60,6 +60,11 @@ struct Found {
 }
 
 impl BucketRef {
+    /// Refers to a bucket that may no longer exist.
+    pub(crate) fn known(name: BucketName, id: BucketId, group: GroupId, owner: AccountId) -> Self {
+        Self { name, found: Some(Found { id, group, owner }) }
+    }
+
     /// Its name when this reference was made.
     pub fn name(&self) -> &BucketName {
         &self.name

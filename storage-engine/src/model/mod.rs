@@ -19,6 +19,8 @@ mod listing;
 mod lock;
 mod options;
 mod parts;
+mod replication;
+mod subscription;
 mod tags;
 pub(crate) mod topology;
 mod upload;
@@ -48,11 +50,18 @@ pub use lock::{
 };
 pub use options::{Expiration, ReadOptions, WriteOptions};
 pub use parts::{InvalidLayout, PartLayout, PartPlace};
+pub use replication::{
+    BucketEvent, Cause, ChangeTimes, EventKind, EventSubject, Placement, ReplicaRecord,
+    SharedAttributes, VersionChange, VersionIdentity,
+};
+pub use subscription::{
+    Control, Destination, FeedRules, FeedState, NotificationRule, Reader, ReplicationRule, Scan,
+};
 pub use tags::{InvalidTags, Tag, Tags};
 pub use upload::{ListUploads, PartSummary, UploadChecksum, UploadPage, UploadSummary};
 pub use version::{
-    ChecksumKind, ChecksumSet, ETag, InvalidVersionId, RangeCondition, ReadCondition, StoredHeader,
-    TagCondition, VersionId, VersionInfo, WriteCondition,
+    ChecksumKind, ChecksumSet, ETag, InvalidVersionId, RangeCondition, ReadCondition,
+    ReplicationStatus, StoredHeader, TagCondition, VersionId, VersionInfo, WriteCondition,
 };
 
 pub(crate) use encryption::{Envelope, Master, MasterId};

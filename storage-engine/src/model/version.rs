@@ -41,7 +41,7 @@ impl fmt::Debug for ETag {
 }
 
 /// Names one version of a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VersionId {
     /// The null version, which a write creates if versioning is not enabled.
     Null,
@@ -128,6 +128,21 @@ pub struct VersionInfo {
     pub encryption: Option<EncryptionInfo>,
     /// When a lifecycle rule will remove it, if one will.
     pub expiration: Option<Expiration>,
+    /// Its part in replication. Listings only mark replicas.
+    pub replication: Option<ReplicationStatus>,
+}
+
+/// A version's part in replication. Of several destinations, the greatest counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ReplicationStatus {
+    /// Another store has sent it.
+    Replica,
+    /// It has arrived, with its current attributes.
+    Completed,
+    /// It waits to be sent.
+    Pending,
+    /// It waits, and the last attempt for its key failed.
+    Failed,
 }
 
 /// What the checksum of an object is computed over.

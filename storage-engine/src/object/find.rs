@@ -222,6 +222,7 @@ mod tests {
             attributes: None,
             encryption: None,
             expiration: None,
+            replication: None,
         }
     }
 

@@ -17,6 +17,7 @@ use crate::encryption::DataKey;
 use crate::extents::Opened;
 use crate::keys::{self, Span};
 use crate::lifecycle;
+use crate::metadata::bucket_feed;
 use crate::model::{Expiration, ReadOptions};
 use crate::ports::ReadError;
 use crate::store::Store;
@@ -131,6 +132,7 @@ pub(crate) fn describe(
     let mut info = target.info(key, found)?;
     let VersionInfo { checksums, checksum_kind, etag, encryption, .. } = &mut info;
     keys::reveal(data_key, encryption.as_ref(), checksums, *checksum_kind, etag);
+    info.replication = bucket_feed::status(&target.view, target.bucket, &info)?;
     if let Target { view, bucket, row, clock: Some(clock), .. } = target {
         info.expiration = lifecycle::expiration_of(view, *bucket, row, &info, clock)?;
     }

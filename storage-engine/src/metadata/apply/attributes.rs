@@ -2,14 +2,18 @@
 //!
 //! The table is read only for buckets whose row says that they have ever had attributes.
 
+use std::time::Duration;
+
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
+use super::events::Changed;
 use super::{LogPoint, Tables, key_changed};
 use crate::metadata::MetadataError;
+use crate::metadata::bucket_feed::{replicates, times_key};
 use crate::metadata::command::{Outcome, Sealed, SetAttribute, WriteExtras};
 use crate::metadata::rows::{AttributesRow, BucketRow, ObjectRow, VersionRow};
 use crate::metadata::tables::{object_key, version_key};
-use crate::model::{AttributeChange, Attributes, LegalHold, VersionName};
+use crate::model::{AttributeChange, Attributes, ChangeTimes, EventKind, LegalHold, VersionName};
 
 /// What a write stores in addition to the fields of its command.
 #[derive(Clone, Copy, Default)]
@@ -20,12 +24,14 @@ pub(super) struct Extras<'c> {
     pub(super) saved_date: Option<Timestamp>,
     /// Its id in another store, if it is imported.
     pub(super) imported: Option<VersionName>,
+    pub(super) is_replica: bool,
+    pub(super) is_copy: bool,
 }
 
 impl<'c> From<&'c WriteExtras> for Extras<'c> {
     fn from(extras: &'c WriteExtras) -> Self {
         let (attributes, sealed) = (extras.attributes.as_deref(), extras.sealed.as_ref());
-        Self { attributes, sealed, saved_date: None, imported: None }
+        Self { attributes, sealed, ..Self::default() }
     }
 }
 
@@ -68,10 +74,10 @@ impl Extras<'_> {
         bucket: &BucketRow,
     ) -> Option<AttributesRow> {
         // An imported version also expires when it would have at its source.
-        if self.imported.is_some() {
+        if self.imported.is_some() && !self.is_replica {
             return row;
         }
-        if self.saved_date.is_some() {
+        if self.saved_date.is_some() && !self.is_replica {
             let restored = bucket.lifecycle.map(|_| at.times.clock);
             return Some(AttributesRow { restored, ..row.unwrap_or_default() });
         }
@@ -120,11 +126,10 @@ pub(super) fn set(
         return Ok(Outcome::LockNotEnabled);
     }
     let row_key = version_key(bucket, key.as_bytes(), position);
-    let exists = position.0 > settings.floor(key)
-        && tables.get::<VersionRow>(&row_key)?.is_some_and(|row| !row.delete_marker);
-    if !exists || (must_be_current && current(tables, bucket, key)? != Some(position)) {
-        return Ok(Outcome::VersionGone);
-    }
+    let version = tables.get::<VersionRow>(&row_key)?;
+    let version = version.filter(|row| !row.delete_marker && position.0 > settings.floor(key));
+    let is_replaced = must_be_current && current(tables, bucket, key)? != Some(position);
+    let Some(version) = version.filter(|_| !is_replaced) else { return Ok(Outcome::VersionGone) };
     let mut row = read(tables, &settings, &row_key)?.unwrap_or_default();
     match change {
         AttributeChange::Tags(tags) => row.attributes.tags = tags.clone(),
@@ -144,8 +149,35 @@ pub(super) fn set(
     } else {
         write(tables, bucket, &mut settings, &row_key, &row);
     }
+    announce(tables, at, Changed { bucket, key, seq: position, row: &version }, change)?;
     key_changed(tables, at, bucket, &settings, key)?;
     Ok(Outcome::AttributesSet(Box::new(row.attributes)))
+}
+
+/// Records the event, and the time by which other stores order the change.
+fn announce(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    version: Changed<'_>,
+    change: &AttributeChange,
+) -> Result<(), MetadataError> {
+    if replicates(&*tables.tx, version.bucket)? {
+        let key = times_key(version.bucket, version.key, version.row.name(version.seq).into());
+        let mut times = tables.get::<ChangeTimes>(&key)?.unwrap_or_default();
+        if let Some(time) = times.of(change) {
+            // It must be later than the change that it replaces, whichever clock dated that.
+            *time = at.times.clock.max(time.plus(Duration::from_millis(1)));
+            tables.put(&key, &times);
+        }
+    }
+    let kind = match change {
+        AttributeChange::Tags(tags) if tags.is_empty() => EventKind::Untagged,
+        AttributeChange::Tags(_) => EventKind::Tagged,
+        AttributeChange::Access(_) => EventKind::AccessChanged,
+        AttributeChange::Retention { .. } => EventKind::RetentionChanged,
+        AttributeChange::LegalHold(_) => EventKind::HoldChanged,
+    };
+    version.record(tables, at, kind)
 }
 
 fn current(

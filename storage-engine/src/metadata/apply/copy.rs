@@ -107,5 +107,5 @@ pub(super) fn version(
         key_envelope: from.key_envelope,
         ..VersionRow::empty(at.times.clock)
     };
-    change.commit(tables, row, extras.row(at), extras)
+    change.commit(tables, row, extras.row(at), Extras { is_copy: true, ..extras })
 }

@@ -7,6 +7,7 @@ use coffer_types::{BucketId, ObjectKey};
 use super::{LogPoint, Tables};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
+use crate::metadata::bucket_feed::MARK;
 use crate::metadata::command::{Command, DropOnce, Outcome};
 use crate::metadata::rows::{EventRow, FeedRow, FeedsRow, Row};
 use crate::metadata::tables::{EVENTS, FEEDS};
@@ -142,8 +143,8 @@ pub(super) fn advance(
     let after = reader.after.max(to).min(at.index);
     tables.put(name.as_bytes(), &FeedRow { after });
     let mut slowest = after;
-    for (_, value) in tables.page(FEEDS, Bound::Excluded(ALL), None, usize::MAX)? {
-        slowest = slowest.min(FeedRow::decode(&value)?.after);
+    for row in tables.tx.range(FEEDS, Bound::Excluded(ALL), Bound::Excluded(&[MARK])) {
+        slowest = slowest.min(FeedRow::decode(&row?.1)?.after);
     }
     trim(tables, feeds, slowest, limit)?;
     Ok(Outcome::FeedAt { after })
@@ -192,7 +193,7 @@ fn trim(
 fn oldest(tables: &Tables<'_, '_>, to: u64, limit: usize) -> Result<Vec<u64>, MetadataError> {
     const TABLE: TableId = EVENTS;
     let mut positions = Vec::new();
-    for (key, _) in tables.page(TABLE, Bound::Unbounded, None, limit)? {
+    for (key, _) in tables.page(TABLE, Bound::Unbounded, Some(&[0]), limit)? {
         let position = key.as_slice().try_into().map(u64::from_be_bytes);
         let position = position.map_err(|_| MetadataError::Row { table: "events" })?;
         if position > to {

@@ -9,15 +9,18 @@ mod attributes;
 mod audit;
 mod batch;
 mod bucket;
+mod bucket_feed;
 mod cluster;
 mod copy;
 mod document;
 mod drop;
+mod events;
 mod extent;
 pub(crate) mod feed;
 mod lifecycle;
 mod quota;
 mod receipt;
+mod replica;
 mod restore;
 mod sweep;
 mod upload;
@@ -39,7 +42,7 @@ use super::command::{
 use super::rows::{BucketRow, BucketState, Row};
 use crate::format::command_header::LogTimes;
 use crate::index::{TableId, Transaction};
-use crate::model::{LockConfiguration, Versioning};
+use crate::model::{AuditEntry, Cause, LockConfiguration, Versioning};
 use crate::planted::{Planted, PlantedBug};
 
 /// The place of a command in the log.
@@ -60,7 +63,7 @@ pub(crate) fn apply(
     command: &Command,
     planted: Planted,
 ) -> Result<Outcome, MetadataError> {
-    let mut tables = Tables { tx, planted, deferred_quota: None };
+    let mut tables = Tables { tx, planted, deferred_quota: None, cause: Cause::Request };
     let outcome = change(&mut tables, at, command)?;
     feed::tell(&mut tables, at, command, &outcome)?;
     Ok(outcome)
@@ -75,7 +78,8 @@ pub(crate) fn open_lost_bucket(
     bucket: BucketId,
     has_lock: bool,
 ) -> Result<(), MetadataError> {
-    let mut tables = Tables { tx, planted: Planted::default(), deferred_quota: None };
+    let mut tables =
+        Tables { tx, planted: Planted::default(), deferred_quota: None, cause: Cause::Request };
     if bucket::open(&mut tables, at, bucket)? == Outcome::Done {
         bucket::set_versioning(&mut tables, bucket, Versioning::Enabled)?;
     }
@@ -142,6 +146,7 @@ fn change(
         Command::SetAttribute(set) => attributes::set(tables, at, set),
         Command::ImportAttribute(set) => restore::attribute(tables, at, set),
         Command::Lifecycle(command) => lifecycle::apply(tables, at, command),
+        Command::BucketFeed(bucket, command) => bucket_feed::apply(tables, at, *bucket, command),
         Command::Noop => Ok(Outcome::Done),
         Command::FoundCluster(first) => Ok(cluster::set_topology(tables, (**first).clone())),
         Command::ChangeTopology(change) => cluster::change_topology(tables, change),
@@ -150,14 +155,24 @@ fn change(
             cluster::record_entry(tables, at, *order, command)?;
             change(tables, at, command)
         }
-        Command::Audited(entry, command) => {
-            let outcome = change(tables, at, command)?;
-            if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {
-                audit::append(tables, at, entry)?;
-            }
-            Ok(outcome)
-        }
+        Command::Audited(entry, command) => audited(tables, at, entry, command),
     }
+}
+
+fn audited(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    entry: &AuditEntry,
+    command: &Command,
+) -> Result<Outcome, MetadataError> {
+    let outcome = change(tables, at, command)?;
+    if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {
+        audit::append(tables, at, entry)?;
+    }
+    if let (Outcome::Batch { .. }, Some(bucket)) = (&outcome, command.writes_to()) {
+        events::committed(tables, at, bucket, entry)?;
+    }
+    Ok(outcome)
 }
 
 fn extended(
@@ -176,6 +191,7 @@ fn extended(
             upload::complete_as(tables, at, completion, key, extras)
         }
         ObjectWrite::Restore(restore) => restore::version(tables, at, restore, extras),
+        ObjectWrite::Replica(restore, new) => replica::add(tables, at, restore, new, extras),
         ObjectWrite::Import(restore, name) => {
             restore::version(tables, at, restore, Extras { imported: Some(*name), ..extras })
         }
@@ -203,6 +219,8 @@ pub(super) struct Tables<'tx, 'index> {
     planted: Planted,
     /// The bucket whose quota the running batch decides at its end.
     deferred_quota: Option<BucketId>,
+    /// What events name as the cause of the running command.
+    cause: Cause,
 }
 
 impl Tables<'_, '_> {

@@ -18,13 +18,23 @@ pub(super) fn version(
     restore: &RestoreVersion,
     extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
-    let (bucket, key) = restore.version.place();
     if let Some(outcome) = rejection(tables, at, restore, extras)? {
         if let Restored::Whole(put) = &restore.version {
             extent::refuse(tables, at, &put.extents);
         }
         return Ok(outcome);
     }
+    add(tables, at, restore, extras)
+}
+
+/// Adds it as the newest version.
+pub(super) fn add(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    restore: &RestoreVersion,
+    extras: Extras<'_>,
+) -> Result<Outcome, MetadataError> {
+    let (bucket, key) = restore.version.place();
     let extras = Extras { saved_date: Some(restore.modified), ..extras };
     match &restore.version {
         Restored::Whole(put) => version::put(tables, at, put, extras),
@@ -60,7 +70,8 @@ fn rejection(
     if let Some(name) = extras.imported
         && let Some(change) = Change::begin(tables, at, bucket, key)?
     {
-        return change.admit_import(tables, name, matches!(restore.version, Restored::Marker(..)));
+        let is_marker = matches!(restore.version, Restored::Marker(..));
+        return change.admit_import(tables, name, is_marker, |_, row| row.imported.is_some());
     }
     Ok(None)
 }

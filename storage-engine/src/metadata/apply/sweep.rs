@@ -12,6 +12,7 @@ use std::ops::Bound;
 
 use coffer_types::{BucketId, ObjectKey, PartNumber, UploadId, VersionSeq};
 
+use super::events::Changed;
 use super::version::release_bytes;
 use super::{LogPoint, Tables, drop, extent, feed, key_changed, upload};
 use crate::metadata::MetadataError;
@@ -25,7 +26,7 @@ use crate::metadata::tables::{
     parse_upload_key, parse_version_key, part_key, parts_prefix, sweep_key, upload_key,
     version_key, version_key_stem,
 };
-use crate::model::{BucketStats, PartLayout};
+use crate::model::{BucketStats, EventKind, PartLayout};
 use crate::planted::PlantedBug;
 
 /// About how many rows change when one version is removed.
@@ -235,8 +236,14 @@ fn sweep_version(
     {
         tables.remove::<AliasRow>(&alias);
     }
+    let changed = Changed { bucket, key, seq, row };
     let key = object_key(bucket, key.as_bytes());
-    let was_shown = tables.get::<ObjectRow>(&key)?.is_some_and(|shown| shown.version == seq);
+    let shown = tables.get::<ObjectRow>(&key)?;
+    // If the key was written again since the drop, this event would seem to remove the new object.
+    if !(row.null && shown.as_ref().is_some_and(|shown| shown.null && shown.version != seq)) {
+        changed.record(tables, at, EventKind::Removed)?;
+    }
+    let was_shown = shown.is_some_and(|shown| shown.version == seq);
     if was_shown {
         tables.remove::<ObjectRow>(&key);
     }

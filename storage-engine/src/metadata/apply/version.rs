@@ -11,6 +11,7 @@
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
 use super::attributes::{self, Extras};
+use super::events::Changed;
 use super::{LogPoint, Tables, drop, extent, key_changed, quota, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
@@ -22,7 +23,8 @@ use crate::metadata::tables::{
     alias_key, object_key, parse_version_key, version_key, version_prefix,
 };
 use crate::model::{
-    ForeignId, LockReason, PartLayout, VersionId, VersionName, Versioning, WriteCondition,
+    Cause, EventKind, ForeignId, LockReason, Origin, PartLayout, VersionId, VersionName,
+    Versioning, WriteCondition,
 };
 use crate::planted::PlantedBug;
 
@@ -77,12 +79,13 @@ impl<'c> Change<'c> {
         Self { imported, ..self }
     }
 
-    /// Why a version with this id cannot be imported. It may replace only an imported null version.
+    /// Why a version with this id cannot be imported. It can replace only a null version.
     pub(super) fn admit_import(
         &self,
         tables: &Tables<'_, '_>,
         name: VersionName,
         is_marker: bool,
+        may_replace: impl Fn(VersionSeq, &VersionRow) -> bool,
     ) -> Result<Option<Outcome>, MetadataError> {
         let is_null = name == VersionName::Null;
         if (is_marker || !is_null) && self.settings.versioning == Versioning::Off {
@@ -90,7 +93,7 @@ impl<'c> Change<'c> {
         }
         Ok(match self.find(tables, name)? {
             None => None,
-            Some((seq, row)) if is_null && row.imported.is_some() => {
+            Some((seq, row)) if is_null && may_replace(seq, &row) => {
                 self.lock_of(tables, seq, false)?.map(|reason| Outcome::Locked(Box::new(reason)))
             }
             Some(_) => Some(Outcome::PreconditionFailed("version id")),
@@ -147,7 +150,7 @@ impl<'c> Change<'c> {
         let attributes = extras.with_defaults(attributes, self.at, &self.settings);
         let attributes = attributes.filter(|it| !it.is_empty());
         row.foreign_version = self.add_alias(tables)?;
-        row.imported = self.imported.map(|_| attributes.as_ref().map_or(0, |_| self.at.index));
+        row.imported = self.import_mark(tables, attributes.as_ref().map_or(0, |_| self.at.index));
         tables.put(&row_key, &row);
         if let Some(attributes) = attributes {
             let attributes = AttributesRow { revision: self.at.index, ..attributes };
@@ -156,11 +159,63 @@ impl<'c> Change<'c> {
         self.stats.counts.versions += 1;
         self.stats.counts.bytes += row.size;
         self.show(tables, Some(row.summary(seq)));
+        let origin = match (extras.is_copy, &row.parts) {
+            (true, _) => Origin::Copy,
+            (false, Some(_)) => Origin::Upload,
+            (false, None) => Origin::Put,
+        };
+        self.announce(tables, seq, &row, EventKind::Created(origin))?;
         let versioned = self.settings.versioning != Versioning::Off;
         self.finish(tables)?;
         let version = row.name(seq);
         let VersionRow { size, etag, modified, .. } = row;
         Ok(Outcome::Put { version, versioned, modified, size, etag })
+    }
+
+    /// Makes a noncurrent version the newest, with its id, date and attributes.
+    pub(super) fn raise(
+        mut self,
+        tables: &mut Tables<'_, '_>,
+        from: VersionSeq,
+    ) -> Result<(), MetadataError> {
+        let row = tables.get::<VersionRow>(&self.version_key(from))?;
+        let Some(mut row) = row.filter(|_| self.shows(from.0)) else { return Ok(()) };
+        let attributes = attributes::read(tables, &self.settings, &self.version_key(from))?;
+        let (seq, counts) = (VersionSeq(self.at.index), self.stats.counts);
+        extent::hold(tables, &row.extents, Owner { bucket: self.bucket, version: seq, part: 0 })?;
+        // Parts are held under a position of their own, and stay where they are.
+        self.remove(tables, from, &VersionRow { parts: None, ..row.clone() })?;
+        (self.stats.counts, self.imported) = (counts, Some(row.name(from)));
+        self.make_room(tables)?;
+        row.foreign_version = self.add_alias(tables)?;
+        tables.put(&self.version_key(seq), &row);
+        if let Some(attributes) = attributes {
+            tables.put(&self.version_key(seq), &AttributesRow { revision: seq.0, ..attributes });
+        }
+        if row.null && row.delete_marker {
+            tables.put(&self.object_key, &NullRow { version: seq });
+        }
+        self.show(tables, (!row.delete_marker).then(|| row.summary(seq)));
+        self.finish(tables)
+    }
+
+    /// The value of [`VersionRow::imported`] for a new version.
+    fn import_mark(&self, tables: &Tables<'_, '_>, revision: u64) -> Option<u64> {
+        if tables.cause == Cause::Replication {
+            VersionRow::REPLICA
+        } else {
+            self.imported.map(|_| revision)
+        }
+    }
+
+    fn announce(
+        &self,
+        tables: &mut Tables<'_, '_>,
+        seq: VersionSeq,
+        row: &VersionRow,
+        kind: EventKind,
+    ) -> Result<(), MetadataError> {
+        Changed { bucket: self.bucket, key: self.key, seq, row }.record(tables, self.at, kind)
     }
 
     /// Prepares for a new version or delete marker. A new null version replaces the old one. Any
@@ -216,7 +271,7 @@ impl<'c> Change<'c> {
     }
 
     /// The version with this id, and its position.
-    fn find(
+    pub(super) fn find(
         &self,
         tables: &Tables<'_, '_>,
         name: VersionName,
@@ -419,8 +474,10 @@ pub(super) fn delete_current(
 ) -> Result<Outcome, MetadataError> {
     if change.settings.versioning == Versioning::Off {
         let changed = change.current.is_some();
-        if changed {
-            change.remove_null(tables)?;
+        if let Some(seq) = change.null_version(tables)? {
+            let row = change.read(tables, seq)?;
+            change.remove(tables, seq, &row)?;
+            change.announce(tables, seq, &row, EventKind::Removed)?;
             change.show(tables, None);
             change.finish(tables)?;
         }
@@ -434,11 +491,12 @@ pub(super) fn delete_current(
     }
     let row = VersionRow {
         foreign_version: change.add_alias(tables)?,
-        imported: change.imported.map(|_| 0),
+        imported: change.import_mark(tables, 0),
         ..VersionRow::marker(null, date)
     };
     tables.put(&change.version_key(seq), &row);
     change.stats.counts.delete_markers += 1;
+    change.announce(tables, seq, &row, EventKind::MarkerCreated)?;
     change.show(tables, None);
     change.finish(tables)?;
     let version = row.name(seq);
@@ -466,6 +524,7 @@ fn delete_version(
     }
     let hid_or_was_current = change.current.as_ref().is_none_or(|current| current.version == seq);
     change.remove(tables, seq, &row)?;
+    change.announce(tables, seq, &row, EventKind::Removed)?;
     if hid_or_was_current {
         show_newest(tables, &mut change)?;
     }

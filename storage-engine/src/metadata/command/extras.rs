@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use coffer_types::ObjectKey;
 
 use super::{
-    Command, Completion, CopyVersion, NewExtent, NewPart, NewUpload, PartBytes, PutVersion,
-    RestoreVersion, Restored, Write,
+    Command, Completion, CopyVersion, NewExtent, NewPart, NewReplica, NewUpload, PartBytes,
+    PutVersion, RestoreVersion, Restored, Write,
 };
 use crate::model::{Attributes, VersionName};
 
@@ -58,6 +58,8 @@ pub enum ObjectWrite {
     Restore(Box<RestoreVersion>),
     /// The same for a version of another store, which keeps this id.
     Import(Box<RestoreVersion>, VersionName),
+    /// The same for a replica, whose place in the history `apply` decides.
+    Replica(Box<RestoreVersion>, Box<NewReplica>),
 }
 
 impl WriteExtras {
@@ -79,7 +81,9 @@ impl ObjectWrite {
             Self::CompleteAs(completion, key) => {
                 Command::CompleteUpload(Completion { key, ..completion })
             }
-            Self::Restore(restore) | Self::Import(restore, _) => Command::RestoreVersion(restore),
+            Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
+                Command::RestoreVersion(restore)
+            }
         }
     }
 
@@ -88,10 +92,12 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
-            Self::Restore(restore) | Self::Import(restore, _) => match &restore.version {
-                Restored::Whole(put) => &put.extents,
-                _ => &[],
-            },
+            Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
+                match &restore.version {
+                    Restored::Whole(put) => &put.extents,
+                    _ => &[],
+                }
+            }
             _ => &[],
         }
     }
@@ -100,10 +106,12 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
-            Self::Restore(restore) | Self::Import(restore, _) => match &mut restore.version {
-                Restored::Whole(put) => &mut put.extents,
-                _ => &mut [],
-            },
+            Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
+                match &mut restore.version {
+                    Restored::Whole(put) => &mut put.extents,
+                    _ => &mut [],
+                }
+            }
             _ => &mut [],
         }
     }

@@ -6,6 +6,7 @@ use super::{get, next_row};
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::apply::feed::ALL;
+use crate::metadata::bucket_feed::MARK;
 use crate::metadata::rows::{EventRow, FeedRow, FeedsRow};
 use crate::metadata::tables::EVENTS;
 use crate::model::Event;
@@ -28,7 +29,7 @@ pub(crate) fn events(
     limit: usize,
 ) -> Result<Vec<Event>, MetadataError> {
     let from = after.to_be_bytes();
-    let mut rows = view.range(EVENTS, Bound::Excluded(&from), Bound::Unbounded);
+    let mut rows = view.range(EVENTS, Bound::Excluded(&from), Bound::Excluded(&[MARK]));
     let mut events = Vec::new();
     while events.len() < limit
         && let Some((key, row)) = next_row::<EventRow>(&mut rows)?

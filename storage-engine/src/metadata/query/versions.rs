@@ -12,7 +12,9 @@ use crate::metadata::rows::{AttributesRow, BucketRow, Row, VersionRow};
 use crate::metadata::tables::{
     ALIASES, parse_version_key, version_key, version_key_stem, version_prefix,
 };
-use crate::model::{EncryptionInfo, ListEntry, ListVersions, VersionId, VersionInfo, VersionPage};
+use crate::model::{
+    EncryptionInfo, ListEntry, ListVersions, ReplicationStatus, VersionId, VersionInfo, VersionPage,
+};
 
 /// Lists one page.
 pub(crate) fn list_versions(
@@ -130,6 +132,7 @@ pub(crate) fn info(
     VersionInfo {
         key,
         version: row.name(seq).into(),
+        replication: row.is_replica().then_some(ReplicationStatus::Replica),
         is_latest,
         is_delete_marker: row.delete_marker,
         modified: row.modified,

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use super::{ExtentRun, Row, followed_by, whole};
 use crate::index::TableId;
 use crate::metadata::tables;
-use crate::model::{ChecksumKind, ChecksumSet, PartLayout, StoredHeader, TagRow, VersionName};
+use crate::model::{
+    ChecksumKind, ChecksumSet, PartLayout, StoredHeader, TagRow, VersionIdentity, VersionName,
+};
 
 /// `objects`: the current version, as a listing shows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +74,7 @@ pub(crate) struct VersionRow {
     /// The data key, sealed; only with encryption.
     pub(crate) key_envelope: Option<Vec<u8>>,
     /// Set if it was imported: the revision of its attributes as the import left them, or 0 if it
-    /// left none.
+    /// left none. [`Self::REPLICA`] if replication wrote it.
     pub(crate) imported: Option<u64>,
 }
 
@@ -136,6 +138,25 @@ impl Row for VersionRow {
 }
 
 impl VersionRow {
+    pub(crate) const REPLICA: Option<u64> = Some(u64::MAX);
+
+    pub(crate) fn is_replica(&self) -> bool {
+        self.imported == Self::REPLICA
+    }
+
+    /// Whether a row that was found under one of this version's ids is that version.
+    pub(crate) fn is(&self, version: &VersionIdentity) -> bool {
+        self.modified == version.modified && self.etag.to_etag() == version.etag
+    }
+
+    pub(crate) fn identity(&self, position: VersionSeq) -> VersionIdentity {
+        VersionIdentity {
+            id: self.name(position).into(),
+            modified: self.modified,
+            etag: self.etag.to_etag(),
+        }
+    }
+
     /// The id by which clients name it, given its position.
     pub(crate) fn name(&self, position: VersionSeq) -> VersionName {
         if self.null {

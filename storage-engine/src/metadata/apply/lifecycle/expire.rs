@@ -8,14 +8,16 @@ use coffer_types::{ObjectKey, Timestamp, UploadId, VersionSeq};
 
 use super::hint::Hint;
 use super::{STALE, observed_state};
-use crate::metadata::MetadataError;
 use crate::metadata::apply::{LogPoint, Tables, batch};
 use crate::metadata::command::{Command, Outcome};
 use crate::metadata::command::{ExpiryBatch, KeyVerdict, LifecycleOutcome, Removal};
 use crate::metadata::lifecycle::{DAMAGED, PackedRules, Source, StateRow, attributes_of};
 use crate::metadata::rows::{BucketRow, ObjectRow, UploadRow, VersionRow};
 use crate::metadata::tables::{VERSIONS, object_key, upload_key, version_key, version_prefix};
-use crate::model::{LifecycleProgress, RemovalCounts, RemovalKind, WriteCondition};
+use crate::metadata::{MetadataError, bucket_feed, query};
+use crate::model::{
+    Cause, LifecycleProgress, RemovalCounts, RemovalKind, ReplicationStatus, WriteCondition,
+};
 use crate::planted::PlantedBug;
 
 /// A batch while it is applied.
@@ -50,6 +52,7 @@ pub(super) fn apply(
     let at = LogPoint { index: last.index - batch.removals() as u64, ..last };
     let tomorrow = day.next(batch.date);
     let mut run = Run { batch, settings, at, tomorrow, done: RemovalCounts::default() };
+    tables.cause = Cause::Lifecycle;
     for verdict in &batch.keys {
         run.key(tables, last, verdict)?;
     }
@@ -128,7 +131,9 @@ impl Run<'_> {
         key: &ObjectKey,
         removal: Removal,
     ) -> Result<bool, MetadataError> {
-        if !self.is_unchanged(tables, key, removal)? {
+        if !self.is_unchanged(tables, key, removal)?
+            || self.awaits_replication(tables, key, removal)?
+        {
             return Ok(false);
         }
         if let RemovalKind::Transition(class) = removal.kind {
@@ -142,6 +147,25 @@ impl Run<'_> {
             self.done.count(removal.kind, bytes);
         }
         Ok(is_removed)
+    }
+
+    fn awaits_replication(
+        &self,
+        tables: &Tables<'_, '_>,
+        key: &ObjectKey,
+        removal: Removal,
+    ) -> Result<bool, MetadataError> {
+        let (rows, bucket, seq) = (&*tables.tx, self.batch.bucket, VersionSeq(removal.position));
+        if bucket_feed::replicates(rows, bucket)?
+            && let Some(row) = tables.get(&version_key(bucket, key.as_bytes(), seq))?
+        {
+            let attributes = attributes_of(rows, bucket, &self.settings, key, seq)?;
+            let info = query::info(key.clone(), seq, row, attributes, false);
+            return Ok(
+                bucket_feed::status(rows, bucket, &info)? >= Some(ReplicationStatus::Pending)
+            );
+        }
+        Ok(false)
     }
 
     /// Whether the version has neither been dropped nor got other attributes.

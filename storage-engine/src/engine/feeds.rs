@@ -1,0 +1,61 @@
+//! The calls for the feeds of buckets, and for the replicas that other stores send.
+
+use coffer_types::ObjectKey;
+use futures::future::BoxFuture;
+
+use super::Engine;
+use crate::bucket::{BucketError, BucketRef};
+use crate::feed::{BucketFeed, Placement, RemoteChange, VersionIdentity};
+use crate::import::{Origin, VersionImport, replica};
+use crate::metadata::MetadataError;
+use crate::object::put::PutObject;
+use crate::object::{ObjectError, VersionInfo};
+
+impl Engine {
+    /// The feed of a bucket.
+    pub fn bucket_feed(&self, bucket: &BucketRef) -> Result<BucketFeed, BucketError> {
+        BucketFeed::of(&self.store, bucket)
+    }
+
+    /// All feeds that have begun, also those of deleted buckets.
+    pub fn bucket_feeds(&self) -> Result<Vec<BucketFeed>, MetadataError> {
+        BucketFeed::all(&self.store)
+    }
+
+    /// The version that another store knows by this identity.
+    pub fn find_replica(
+        &self,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        version: &VersionIdentity,
+    ) -> Result<Option<VersionInfo>, ObjectError> {
+        replica::find(&self.store, bucket, key, version)
+    }
+
+    /// Prepares to add a replica. Its commit fails with [`ObjectError::Conflict`] if it exists.
+    pub fn add_replica(
+        &self,
+        put: PutObject,
+        version: VersionIdentity,
+        placement: Placement,
+    ) -> VersionImport {
+        let VersionIdentity { id, modified, etag } = version;
+        VersionImport::new(
+            self.store.clone(),
+            put,
+            Origin { id, modified, etag, after: None },
+            Some(placement),
+        )
+    }
+
+    /// Applies what another store has done to a version, unless that is gone or has a later change.
+    pub fn follow_replica<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        key: ObjectKey,
+        version: VersionIdentity,
+        change: RemoteChange,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(replica::follow(&self.store, bucket, key, version, change))
+    }
+}

@@ -1,0 +1,212 @@
+//! Changes that arrive from another store. Each can be repeated, and two stores that apply each
+//! other's changes end in the same state.
+
+use std::ops::Bound;
+
+use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
+
+use super::attributes::{self, Extras};
+use super::version::{self, Change, Deletion};
+use super::{LogPoint, Tables, extent, restore};
+use crate::metadata::MetadataError;
+use crate::metadata::bucket_feed::{replicates, times_key};
+use crate::metadata::command::{
+    NewReplica, Outcome, RemoteChange, RestoreVersion, Restored, SetAttribute,
+};
+use crate::metadata::query::FoundVersion;
+use crate::metadata::rows::{AttributesRow, Row, VersionRow};
+use crate::metadata::tables::{VERSIONS, parse_version_key, version_key, version_prefix};
+use crate::model::{
+    AttributeChange, Attributes, Cause, ChangeTimes, RetentionMode, VersionId, VersionIdentity,
+    VersionName, WriteCondition,
+};
+
+/// Adds a replica. A history is ordered by position, so the versions that must stay above it move
+/// to new positions, under their old ids.
+pub(super) fn add(
+    tables: &mut Tables<'_, '_>,
+    last: LogPoint,
+    restore: &RestoreVersion,
+    replica: &NewReplica,
+    extras: Extras<'_>,
+) -> Result<Outcome, MetadataError> {
+    tables.cause = Cause::Replication;
+    let (bucket, key) = restore.version.place();
+    let mut at = LogPoint { index: last.index.saturating_sub(replica.slots.into()), ..last };
+    let name = match Change::begin(tables, at, bucket, key)? {
+        Some(change) => admit(
+            tables,
+            &change,
+            &replica.version,
+            matches!(restore.version, Restored::Marker(..)),
+        )?,
+        None => Err(Outcome::NoBucket),
+    };
+    let name = match name {
+        Ok(name) => name,
+        Err(outcome) => {
+            if let Restored::Whole(put) = &restore.version {
+                extent::refuse(tables, at, &put.extents);
+            }
+            return Ok(outcome);
+        }
+    };
+    let newer = newer_versions(tables, bucket, key, replica)?;
+    let outcome = restore::add(
+        tables,
+        at,
+        restore,
+        Extras { imported: Some(name), is_replica: true, ..extras },
+    )?;
+    for seq in newer.into_iter().rev().filter(|_| outcome.took_effect()) {
+        at.index += 1;
+        if let Some(change) = Change::begin(tables, at, bucket, key)? {
+            change.raise(tables, seq)?;
+        }
+    }
+    Ok(outcome)
+}
+
+/// The id that the replica gets, or why it is not added.
+fn admit(
+    tables: &Tables<'_, '_>,
+    change: &Change<'_>,
+    version: &VersionIdentity,
+    is_marker: bool,
+) -> Result<Result<VersionName, Outcome>, MetadataError> {
+    if find(tables, change, version)?.is_some() {
+        return Ok(Err(Outcome::Repeated));
+    }
+    let [own, renamed] = version.ids().map(VersionName::from);
+    let name = if change.find(tables, own)?.is_some() { renamed } else { own };
+    let may_replace =
+        |seq, row: &VersionRow| row.is_replica() || row.identity(seq).rank() < version.rank();
+    Ok(change.admit_import(tables, name, is_marker, may_replace)?.map_or(Ok(name), Err))
+}
+
+fn find(
+    tables: &Tables<'_, '_>,
+    change: &Change<'_>,
+    version: &VersionIdentity,
+) -> Result<Option<FoundVersion>, MetadataError> {
+    for id in version.ids() {
+        if let Some((seq, row)) = change.find(tables, id.into())?
+            && row.is(version)
+        {
+            return Ok(Some((seq, row)));
+        }
+    }
+    Ok(None)
+}
+
+/// The versions that belong above the replica, newest first. Dates decide only where the source's
+/// own order does not, because clocks differ.
+fn newer_versions(
+    tables: &Tables<'_, '_>,
+    bucket: BucketId,
+    key: &ObjectKey,
+    replica: &NewReplica,
+) -> Result<Vec<VersionSeq>, MetadataError> {
+    let NewReplica { version, placement, slots } = replica;
+    let (prefix, mut newer) = (version_prefix(bucket, key.as_bytes()), Vec::new());
+    for (row_key, row) in
+        tables.page(VERSIONS, Bound::Included(&prefix), Some(&prefix), (*slots).into())?
+    {
+        let (_, seq) =
+            parse_version_key(&row_key).ok_or(MetadataError::Row { table: "versions" })?;
+        let row = VersionRow::decode(&row)?;
+        let other = row.identity(seq);
+        if other.rank() < version.rank()
+            || placement.previous.as_ref().is_some_and(|previous| previous.rank() == other.rank())
+            || (placement.is_latest && row.is_replica())
+        {
+            break;
+        }
+        newer.push(seq);
+    }
+    Ok(newer)
+}
+
+/// Applies a change of an existing version.
+pub(super) fn follow(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    bucket: BucketId,
+    key: &ObjectKey,
+    version: &VersionIdentity,
+    remote: &RemoteChange,
+) -> Result<Outcome, MetadataError> {
+    let Some(object) = Change::begin(tables, at, bucket, key)? else {
+        return Ok(Outcome::NoBucket);
+    };
+    let mut found = find(tables, &object, version)?;
+    // The source may have replaced its null version, and deleted it before that was sent.
+    if found.is_none() && version.id == VersionId::Null && *remote == RemoteChange::Removed {
+        found = object.find(tables, VersionName::Null)?.filter(|(_, row)| row.is_replica());
+    }
+    let Some((position, row)) = found else { return Ok(Outcome::VersionGone) };
+    let RemoteChange::Attribute(change, time) = remote else {
+        let deletion = Deletion {
+            version: Some(row.name(position)),
+            condition: &WriteCondition::default(),
+            bypass_governance: false,
+        };
+        return version::delete(tables, at, bucket, key, deletion);
+    };
+    let own = tables
+        .get::<AttributesRow>(&version_key(bucket, key.as_bytes(), position))?
+        .unwrap_or_default()
+        .attributes;
+    let times_key = times_key(bucket, key, row.name(position).into());
+    let mut times = tables.get::<ChangeTimes>(&times_key)?.unwrap_or_default();
+    let Some(own_time) = times.of(change) else { return Ok(Outcome::Done) };
+    if prevails(change, *time, &own, *own_time) {
+        let set = SetAttribute {
+            bucket,
+            key: key.clone(),
+            position,
+            must_be_current: false,
+            change: change.clone(),
+        };
+        let outcome = attributes::set(tables, at, &set)?;
+        if !outcome.took_effect() {
+            return Ok(outcome);
+        }
+        *own_time = (*own_time).max(*time);
+        if replicates(&*tables.tx, bucket)? {
+            tables.put(&times_key, &times);
+        }
+    }
+    Ok(Outcome::Done)
+}
+
+/// The later change wins, and at the same time the greater value.
+fn prevails(
+    change: &AttributeChange,
+    time: Timestamp,
+    own: &Attributes,
+    own_time: Timestamp,
+) -> bool {
+    let order = match change {
+        AttributeChange::Tags(tags) => tags[..].cmp(&own.tags[..]),
+        AttributeChange::LegalHold(hold) => {
+            Some(hold.is_on).cmp(&own.legal_hold.as_ref().map(|it| it.is_on))
+        }
+        AttributeChange::Retention { retention, .. } => {
+            let both = [*retention, own.retention];
+            let [new, old] =
+                both.map(|it| it.map(|it| (it.until, it.mode == RetentionMode::Compliance)));
+            // Neither store can shorten these, so only the longer one can hold in both.
+            if new.zip(old).is_some_and(|(new, old)| new.1 && old.1) {
+                return new > old;
+            }
+            new.cmp(&old)
+        }
+        AttributeChange::Access(_) => return false,
+    };
+    if own_time == Timestamp::default() {
+        order.is_ne()
+    } else {
+        time.cmp(&own_time).then(order).is_gt()
+    }
+}

@@ -1,0 +1,225 @@
+//! The rows of buckets' feeds, and what both commands and readers derive from them.
+//!
+//! | table | key after 0xff | row |
+//! |---|---|---|
+//! | `feeds` | `h` ‖ bucket | [`HeadRow`] |
+//! | `feeds` | `s` ‖ bucket | [`FeedState`] |
+//! | `events` | `e` ‖ bucket ‖ number | [`BucketEvent`] |
+//! | `events` | `t` ‖ key of the version's alias | [`ChangeTimes`] |
+//! | `events` | `r` ‖ reader ‖ `v` ‖ key of the version's alias | [`ReplicaRecord`] |
+//! | `events` | `r` ‖ reader ‖ `f` ‖ object key | [`FailureRow`] |
+
+use std::time::Duration;
+
+use coffer_types::{BucketId, ObjectKey, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::MetadataError;
+use super::lifecycle::Source;
+use super::rows::{BucketRow, Row, SweepRow};
+use super::tables::{EVENTS, FEEDS, SWEEPS, alias_key};
+use crate::index::TableId;
+use crate::model::{
+    BucketEvent, ChangeTimes, FeedState, ReplicaRecord, ReplicationStatus, SharedAttributes,
+    VersionId, VersionIdentity, VersionInfo,
+};
+
+/// Sorts after the names and positions of the group's own feed.
+pub(crate) const MARK: u8 = 0xff;
+pub(crate) const STATES: &[u8] = &[MARK, b's'];
+pub(crate) const DAMAGED: MetadataError = MetadataError::Row { table: "events" };
+/// How long delivered events can be replayed.
+const REPLAY_PERIOD: Duration = Duration::from_hours(24);
+/// How far a listener may fall behind.
+const LISTENER_PERIOD: Duration = Duration::from_mins(5);
+
+/// The part of a feed that every write reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct HeadRow {
+    /// The number of the oldest event.
+    pub(crate) first: u64,
+    /// That of the next new one.
+    pub(crate) next: u64,
+    /// The most events that are kept.
+    pub(crate) keep: u64,
+    pub(crate) notifies: bool,
+    pub(crate) replicates: bool,
+    /// The log time until which listeners need events.
+    pub(crate) listened_until: Timestamp,
+}
+
+/// Why a key could not be replicated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FailureRow(pub(crate) String);
+
+macro_rules! rows {
+    ($($row:ty: $table:ident),+) => { $(impl Row for $row { const TABLE: TableId = $table; })+ };
+}
+rows!(HeadRow: FEEDS, FeedState: FEEDS, BucketEvent: EVENTS, ChangeTimes: EVENTS, ReplicaRecord: EVENTS, FailureRow: EVENTS);
+
+impl HeadRow {
+    /// Whether anything but replication needs events.
+    pub(crate) fn is_watched(&self, now: Timestamp) -> bool {
+        self.notifies || now < self.listened_until
+    }
+}
+
+fn bucket_key(kind: u8, bucket: BucketId) -> [u8; 2 + BucketId::LEN] {
+    let mut key = [MARK; 2 + BucketId::LEN];
+    key[1] = kind;
+    key[2..].copy_from_slice(&bucket.to_bytes());
+    key
+}
+
+pub(crate) fn head_key(bucket: BucketId) -> [u8; 2 + BucketId::LEN] {
+    bucket_key(b'h', bucket)
+}
+
+pub(crate) fn state_key(bucket: BucketId) -> [u8; 2 + BucketId::LEN] {
+    bucket_key(b's', bucket)
+}
+
+pub(crate) fn event_key(bucket: BucketId, number: u64) -> Vec<u8> {
+    [&bucket_key(b'e', bucket)[..], &number.to_be_bytes()].concat()
+}
+
+pub(crate) fn times_key(bucket: BucketId, key: &ObjectKey, id: VersionId) -> Vec<u8> {
+    [&[MARK, b't'], &*alias_key(bucket, key.as_bytes(), id.into())].concat()
+}
+
+fn reader_prefix(reader: u64) -> Vec<u8> {
+    [&[MARK, b'r'][..], &reader.to_be_bytes()].concat()
+}
+
+/// `rest` is the key of an alias, or its beginning.
+pub(crate) fn record_prefix(reader: u64, rest: &[u8]) -> Vec<u8> {
+    [&*reader_prefix(reader), b"v", rest].concat()
+}
+
+pub(crate) fn record_key(reader: u64, bucket: BucketId, key: &ObjectKey, id: VersionId) -> Vec<u8> {
+    record_prefix(reader, &alias_key(bucket, key.as_bytes(), id.into()))
+}
+
+pub(crate) fn failure_key(reader: u64, key: &[u8]) -> Vec<u8> {
+    [&*reader_prefix(reader), b"f", key].concat()
+}
+
+pub(crate) fn shared_attributes(
+    rows: &impl Source,
+    bucket: BucketId,
+    info: &VersionInfo,
+) -> Result<SharedAttributes, MetadataError> {
+    let changed = rows.row(&times_key(bucket, &info.key, info.version))?;
+    Ok(SharedAttributes::of(info.attributes.as_deref(), changed.unwrap_or_default()))
+}
+
+pub(crate) fn replicates(rows: &impl Source, bucket: BucketId) -> Result<bool, MetadataError> {
+    Ok(rows.row::<HeadRow>(&head_key(bucket))?.is_some_and(|head| head.replicates))
+}
+
+/// `None` if the version is no replica, and no rule selects it.
+pub(crate) fn status(
+    rows: &impl Source,
+    bucket: BucketId,
+    info: &VersionInfo,
+) -> Result<Option<ReplicationStatus>, MetadataError> {
+    if info.replication.is_some() || !replicates(rows, bucket)? {
+        return Ok(info.replication);
+    }
+    let state = rows.row::<FeedState>(&state_key(bucket))?.ok_or(DAMAGED)?;
+    let (attributes, mut worst) = (shared_attributes(rows, bucket, info)?, None);
+    for reader in &state.readers {
+        let rule = state.rules.select(&reader.destination, &info.key, Some(&attributes.tags));
+        if rule.is_none_or(|rule| info.is_delete_marker && !rule.markers) {
+            continue;
+        }
+        let record =
+            rows.row::<ReplicaRecord>(&record_key(reader.id, bucket, &info.key, info.version))?;
+        let is_current = |it: ReplicaRecord| {
+            it.remote.is_some()
+                && it.version == VersionIdentity::of(info)
+                && it.attributes.as_ref() == Some(&attributes)
+        };
+        worst = worst.max(Some(if record.is_some_and(is_current) {
+            ReplicationStatus::Completed
+        } else if rows.value(EVENTS, &failure_key(reader.id, info.key.as_bytes()))?.is_some() {
+            ReplicationStatus::Failed
+        } else {
+            ReplicationStatus::Pending
+        }));
+    }
+    Ok(worst)
+}
+
+/// The buckets that have a feed.
+pub(crate) fn buckets(rows: &impl Source) -> Result<Vec<BucketId>, MetadataError> {
+    let id = |key: &[u8]| key.last_chunk().copied().map(BucketId::from_bytes).ok_or(DAMAGED);
+    rows.below(FEEDS, STATES, None).map(|row| id(&row?.0)).collect()
+}
+
+/// The next thing that a feed no longer needs.
+pub(crate) enum Garbage {
+    /// Events before a number, as far as they were logged before a time.
+    Events { before: u64, logged_before: Timestamp },
+    /// The rows with this prefix.
+    Rows(Vec<u8>),
+    /// The last retired reader, whose rows are gone.
+    Reader,
+    /// The rules of a deleted bucket, whose events have all been read.
+    Rules,
+    /// The feed itself.
+    Feed,
+}
+
+pub(crate) fn garbage(
+    rows: &impl Source,
+    bucket: BucketId,
+    now: Timestamp,
+) -> Result<Option<Garbage>, MetadataError> {
+    let Some(head) = rows.row::<HeadRow>(&head_key(bucket))? else { return Ok(None) };
+    let state = rows.row::<FeedState>(&state_key(bucket))?.ok_or(DAMAGED)?;
+    let existing = |prefix: Vec<u8>| {
+        let exists = rows.below(EVENTS, &prefix, None).next().is_some();
+        exists.then_some(Garbage::Rows(prefix))
+    };
+    if let Some(reader) = state.retired.last() {
+        return Ok(existing(reader_prefix(*reader)).or(Some(Garbage::Reader)));
+    }
+    if !head.replicates
+        && let Some(times) = existing(bucket_key(b't', bucket).to_vec())
+    {
+        return Ok(Some(times));
+    }
+    let period = match (head.notifies, head.is_watched(now)) {
+        (true, _) => REPLAY_PERIOD,
+        (false, true) => LISTENER_PERIOD,
+        (false, false) => Duration::ZERO,
+    };
+    // Whole seconds, so that a steady stream of writes is trimmed in batches.
+    let logged_before =
+        Timestamp::from_millis(now.as_secs().saturating_sub(period.as_secs()) * 1_000);
+    let before = state.readers.iter().map(|reader| reader.next).min().unwrap_or(head.next);
+    let oldest = rows.row::<BucketEvent>(&event_key(bucket, head.first))?;
+    if oldest.as_ref().is_some_and(|event| event.number < before && event.logged < logged_before) {
+        return Ok(Some(Garbage::Events { before, logged_before }));
+    }
+    if state.readers.is_empty() {
+        return Ok((oldest.is_none() && !head.is_watched(now)).then_some(Garbage::Feed));
+    }
+    let is_done =
+        before == head.next && state.readers.iter().all(|it| it.scan.is_none() && it.failed == 0);
+    Ok((is_done && is_gone(rows, bucket)?).then_some(Garbage::Rules))
+}
+
+/// Whether a bucket is deleted, and no sweep can add events to its feed.
+fn is_gone(rows: &impl Source, bucket: BucketId) -> Result<bool, MetadataError> {
+    if rows.row::<BucketRow>(&bucket.to_bytes())?.is_some() {
+        return Ok(false);
+    }
+    for row in rows.below(SWEEPS, &[], None) {
+        if matches!(SweepRow::decode(&row?.1)?, SweepRow::Prefix(sweep) if sweep.bucket == bucket) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}

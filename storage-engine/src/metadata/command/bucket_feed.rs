@@ -1,0 +1,80 @@
+//! The commands for a bucket's feed, and for the replicas that it receives.
+
+use coffer_types::{AccountId, BucketName, ObjectKey, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::model::{
+    AttributeChange, Control, FeedRules, Placement, ReplicaRecord, Scan, VersionId, VersionIdentity,
+};
+
+/// What a feed needs if the command is its first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewFeed {
+    pub(crate) name: BucketName,
+    pub(crate) owner: AccountId,
+    pub(crate) keep: u64,
+}
+
+/// A command for one bucket's feed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FeedCommand {
+    /// Replaces the rules, if they still have this revision.
+    Configure { feed: NewFeed, revision: u64, rules: FeedRules },
+    /// Records events for this many seconds, also without rules.
+    Listen { feed: NewFeed, seconds: u32 },
+    /// Changes a reader.
+    Reader { id: u64, change: ReaderChange },
+    /// Removes at most this many rows that are no longer needed.
+    Trim { limit: u32 },
+    /// Applies what another store has done to a version.
+    Follow { key: ObjectKey, version: VersionIdentity, change: RemoteChange },
+}
+
+/// A change of a reader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ReaderChange {
+    /// It has finished the events before `next`, and has missed `lost` in total.
+    Advance { generation: u64, next: u64, lost: u64 },
+    /// Its scan has got further, or has ended.
+    Scanned { generation: u64, scan: Option<Scan> },
+    /// An operator's request.
+    Control(Control),
+    /// Stores or removes the record of a version.
+    Record { key: ObjectKey, id: VersionId, record: Option<ReplicaRecord> },
+    /// Marks a key for a retry, or removes the mark.
+    Failure { key: ObjectKey, error: Option<String> },
+}
+
+/// What another store has done to a version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RemoteChange {
+    /// It has removed it.
+    Removed,
+    /// It has changed an attribute at this time.
+    Attribute(AttributeChange, Timestamp),
+}
+
+/// How a replica enters the history of its key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewReplica {
+    pub(crate) version: VersionIdentity,
+    pub(crate) placement: Placement,
+    /// The positions that the command takes after that of the replica, for versions that must stay
+    /// above it.
+    pub(crate) slots: u8,
+}
+
+impl FeedCommand {
+    pub(super) fn frees_space(&self) -> bool {
+        match self {
+            Self::Configure { .. } | Self::Listen { .. } => false,
+            Self::Reader { change, .. } => !matches!(
+                change,
+                ReaderChange::Record { record: Some(_), .. }
+                    | ReaderChange::Failure { error: Some(_), .. }
+            ),
+            Self::Trim { .. } => true,
+            Self::Follow { change, .. } => *change == RemoteChange::Removed,
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Versions as two stores talk about them, and the events of a bucket's feed.
+
+use coffer_types::{ObjectKey, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::attributes::{AttributeChange, Attributes};
+use super::audit::AuditEntry;
+use super::event::Origin;
+use super::lock::Retention;
+use super::tags::Tags;
+use super::version::{ETag, VersionId, VersionInfo};
+
+/// Begins the id of a replica whose own id was taken.
+const RENAMED: &str = "r.";
+
+/// Identifies a version across stores. Its id is not enough: each store derives ids from its own
+/// positions, and all null versions share one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VersionIdentity {
+    /// Its id.
+    pub id: VersionId,
+    /// Its date.
+    pub modified: Timestamp,
+    /// Its entity tag; empty for a delete marker.
+    pub etag: ETag,
+}
+
+impl VersionIdentity {
+    /// That of a stored version.
+    pub fn of(info: &VersionInfo) -> Self {
+        Self { id: info.version, modified: info.modified, etag: info.etag.clone() }
+    }
+
+    /// The id that its first store gave it, and the one that it gets where that is taken.
+    pub(crate) fn ids(&self) -> [VersionId; 2] {
+        let text = self.id.to_string();
+        let original = text.strip_prefix(RENAMED).and_then(|rest| rest.split_once('.'));
+        let original = original.map_or(&*text, |(id, _)| id).parse().unwrap_or(self.id);
+        let renamed = format!("{RENAMED}{original}.{:x}", self.modified.as_millis());
+        [original, renamed.parse().ok().filter(|_| original != VersionId::Null).unwrap_or(original)]
+    }
+
+    /// A key by which all stores order concurrent versions alike. Equal for the same version.
+    pub(crate) fn rank(&self) -> impl Ord + '_ {
+        (self.modified, self.ids()[0].to_string(), self.etag.as_str())
+    }
+}
+
+/// Where a replica belongs in the history of its key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// The version before it at its source.
+    pub previous: Option<VersionIdentity>,
+    /// Whether it is the newest there.
+    pub is_latest: bool,
+}
+
+/// When each attribute of a version last changed; 0 if not while its bucket was replicated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeTimes {
+    /// The tags.
+    pub tags: Timestamp,
+    /// The retention.
+    pub retention: Timestamp,
+    /// The legal hold.
+    pub hold: Timestamp,
+}
+
+impl ChangeTimes {
+    /// The time of the attribute that a change sets; `None` if that does not follow to replicas.
+    pub(crate) fn of(&mut self, change: &AttributeChange) -> Option<&mut Timestamp> {
+        match change {
+            AttributeChange::Tags(_) => Some(&mut self.tags),
+            AttributeChange::Retention { .. } => Some(&mut self.retention),
+            AttributeChange::LegalHold(_) => Some(&mut self.hold),
+            AttributeChange::Access(_) => None,
+        }
+    }
+}
+
+/// The attributes that follow a version to its replicas.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedAttributes {
+    /// Its tags.
+    pub tags: Tags,
+    /// Its retention.
+    pub retention: Option<Retention>,
+    /// Whether its legal hold is on, if one was ever set.
+    pub hold: Option<bool>,
+    /// When they changed.
+    pub changed: ChangeTimes,
+}
+
+impl SharedAttributes {
+    /// Those of a version with these attributes.
+    pub fn of(attributes: Option<&Attributes>, changed: ChangeTimes) -> Self {
+        let Attributes { tags, retention, legal_hold, .. } =
+            attributes.cloned().unwrap_or_default();
+        Self { tags, retention, hold: legal_hold.map(|hold| hold.is_on), changed }
+    }
+}
+
+/// What one destination has of a version. It stays until the version's deletion has been handled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplicaRecord {
+    /// The version.
+    pub version: VersionIdentity,
+    /// Its id there; `None` while it is unknown whether it has arrived.
+    pub remote: Option<String>,
+    /// Its attributes there; `None` if they are unknown.
+    pub attributes: Option<SharedAttributes>,
+}
+
+/// What happened to a version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EventKind {
+    /// It was created.
+    Created(Origin),
+    /// It was created as a delete marker.
+    MarkerCreated,
+    /// It was removed for good.
+    Removed,
+    /// Its tags were replaced.
+    Tagged,
+    /// Its tags were removed.
+    Untagged,
+    /// Its access data changed.
+    AccessChanged,
+    /// Its retention changed.
+    RetentionChanged,
+    /// Its legal hold changed.
+    HoldChanged,
+    /// It arrived at a destination.
+    Replicated,
+    /// A destination did not accept it.
+    ReplicationFailed,
+}
+
+/// What made a change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Cause {
+    /// A client, a job, an import or a restore.
+    #[default]
+    Request,
+    /// A lifecycle rule.
+    Lifecycle,
+    /// A replication rule, here or in another store.
+    Replication,
+}
+
+/// A change of a version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VersionChange {
+    /// What happened.
+    pub kind: EventKind,
+    /// Why.
+    pub cause: Cause,
+    /// Its key.
+    pub key: ObjectKey,
+    /// The version.
+    pub version: VersionIdentity,
+    /// Its bytes.
+    pub size: u64,
+}
+
+/// What an event is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EventSubject {
+    /// One version.
+    Version(VersionChange),
+    /// Several objects that changed together, as the entry of that commit describes them.
+    Commit(AuditEntry),
+}
+
+/// An event of a bucket's feed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BucketEvent {
+    /// Counts the events of the feed, without gaps.
+    pub number: u64,
+    /// The position of its command.
+    pub position: u64,
+    /// When it happened, by the clock.
+    pub time: Timestamp,
+    /// The same in log time, from which its age is measured.
+    pub logged: Timestamp,
+    /// What happened.
+    pub subject: EventSubject,
+}
