@@ -1,5 +1,6 @@
 //! How object metadata is stored, for the S3 API and the management API alike.
 
+use coffer_storage_engine::feed::ReplicationStatus;
 use coffer_storage_engine::lifecycle::{Transition, TransitionTime};
 
 /// The accepted storage classes. The engine stores their positions in this list: only ever append.
@@ -35,4 +36,19 @@ pub fn transition(name: &str, time: TransitionTime) -> Option<Transition> {
     let (class, _) = numbered().find(|(_, it)| *it == name)?;
     let earlier = numbered().filter(|(_, it)| !later.contains(it));
     Some(Transition { time, class, replaces: earlier.map(|(class, _)| 1 << class).sum() })
+}
+
+/// The value of `x-amz-replication-status`.
+pub fn replication_status(status: ReplicationStatus) -> &'static str {
+    match status {
+        ReplicationStatus::Replica => "REPLICA",
+        ReplicationStatus::Completed => "COMPLETED",
+        ReplicationStatus::Pending => "PENDING",
+        ReplicationStatus::Failed => "FAILED",
+    }
+}
+
+/// The number of a storage class, by its exact name.
+pub fn parse_storage_class(name: &str) -> Option<u8> {
+    (0..).zip(STORAGE_CLASSES).find_map(|(number, known)| (known == name).then_some(number))
 }

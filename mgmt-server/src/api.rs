@@ -14,7 +14,7 @@ use coffer_mgmt_api::{
     Settings, Speed, Trace, TraceRequests, VerifyBackups,
 };
 use coffer_package_registries::Registries;
-use coffer_transfer::Imports;
+use coffer_transfer::{Deliveries, Imports};
 use coffer_types::Clock;
 use futures::future::BoxFuture;
 
@@ -71,6 +71,8 @@ pub struct Api {
     pub targets: Targets,
     /// Imports from them.
     pub imports: Imports,
+    /// Notifications and replication.
+    pub deliveries: Deliveries,
     /// Prepared downloads, and limits on concurrent work.
     pub browser: BrowserState,
     /// Accounts and access keys.

@@ -5,15 +5,18 @@ mod session_token;
 mod signing;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use coffer_access::Headers;
 use coffer_access::action::{Action, GetObject};
+use coffer_access::feeds::Feeds;
 use coffer_access::policy::AccountNumber;
 use coffer_access::{
     Access, Authorized, BucketSettings, Client, Iam, Principal, Resource, SeenPolicy, Sent, Store,
     Subject,
 };
 use coffer_http_common::paced::Pacer;
+use coffer_http_common::slots::Slots;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::{ObjectError, VersionId};
@@ -35,6 +38,7 @@ use crate::request::{RateLimited, RequestState, Visitor};
 /// What operations work with.
 pub(crate) struct Api {
     pub(crate) store: Store,
+    pub(crate) feeds: Feeds,
     pub(crate) access: Arc<Access>,
     pub(crate) iam: Iam,
     pub(crate) bucket_settings: BucketSettings,
@@ -48,6 +52,10 @@ pub(crate) struct Api {
     pub(crate) allow_insecure_customer_keys: bool,
     /// Bounds the memory and processor time of all extractions of archives together.
     pub(crate) extractions: Semaphore,
+    /// The open streams of events.
+    pub(crate) listeners: Slots<String>,
+    /// Ends those streams.
+    pub(crate) is_stopping: AtomicBool,
 }
 
 /// The head of a request, whether or not the protocol library has parsed it.

@@ -1,5 +1,6 @@
 //! Takes reads of objects over from the protocol library, after it has verified the signature and
-//! before it parses the operation.
+//! before it parses the operation. Likewise the two calls that it does not know: listening for
+//! events, and receiving replicas.
 
 use std::sync::Arc;
 
@@ -12,9 +13,11 @@ use s3s::{Body, S3Request, S3Response, S3Result};
 use crate::asked::{Api, Asked, Asking, RequestHead};
 use crate::auth;
 use crate::error::Failure;
+use crate::events::listen;
 use crate::host::Hosts;
 use crate::ops::{get_object, head_object};
 use crate::read::{ReadRequest, Target, names_subresource};
+use crate::replication::{protocol, receive};
 use crate::request::RequestState;
 use crate::workarounds::reread::Reads;
 
@@ -24,12 +27,42 @@ pub(crate) struct ReadRoute {
     pub(crate) hosts: Hosts,
 }
 
+/// A call that is not part of S3, with its bucket.
+#[derive(Clone)]
+enum Extension {
+    /// The name is empty for all buckets.
+    Listen(String),
+    Replica(String),
+}
+
 impl ReadRoute {
+    fn extension(&self, method: &Method, uri: &Uri, headers: &HeaderMap) -> Option<Extension> {
+        let mut names = uri.query()?.split('&').filter_map(|parameter| parameter.split('=').next());
+        let call = match *method {
+            Method::GET if names.any(|name| name == "events") => Extension::Listen,
+            Method::POST if names.any(|name| name == protocol::PARAMETER) => Extension::Replica,
+            _ => return None,
+        };
+        let host_bucket = self.hosts.bucket_in(headers);
+        let names_object = Target::parse(uri.path(), host_bucket.clone()).is_some();
+        (!names_object)
+            .then(|| call(host_bucket.unwrap_or_else(|| uri.path().trim_matches('/').to_owned())))
+    }
+
     async fn read(
         &self,
         mut request: S3Request<Body>,
         state: &RequestState,
     ) -> Result<S3Response<Body>, Failure> {
+        match request.extensions.remove() {
+            Some(Extension::Listen(bucket)) => {
+                return listen::respond(&self.api, bucket, request).await;
+            }
+            Some(Extension::Replica(bucket)) => {
+                return receive::respond(&self.api, bucket, request).await;
+            }
+            None => {}
+        }
         let head = request.method == Method::HEAD;
         let target = request.extensions.remove::<Target>();
         let target = target.expect("`is_match` put it there");
@@ -73,6 +106,10 @@ impl Reads for ReadRoute {
         headers: &HeaderMap,
         extensions: &mut Extensions,
     ) -> bool {
+        if let Some(call) = self.extension(method, uri, headers) {
+            extensions.insert(call);
+            return true;
+        }
         let read = matches!(*method, Method::GET | Method::HEAD);
         if !read || uri.query().is_some_and(names_subresource) {
             return false;

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use coffer_access::feeds::Feeds;
 use coffer_access::{Access, BucketSettings, Client, Iam, Store};
 use coffer_http_common::boxed_in_place;
 use coffer_http_common::paced::Paced;
+use coffer_http_common::slots::Slots;
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
 use hyper::header::{CONNECTION, HeaderMap, HeaderValue, ORIGIN};
@@ -97,6 +99,9 @@ impl S3Gateway {
         let clock = Arc::clone(&config.clock);
         let allow_insecure_customer_keys = config.allow_insecure_customer_keys;
         let api = Api {
+            feeds: Feeds::new(&store),
+            listeners: Slots::new(crate::events::listen::LIMITS),
+            is_stopping: false.into(),
             store,
             access,
             iam,
@@ -127,6 +132,21 @@ impl S3Gateway {
             ids: AtomicU64::new(0),
         };
         Self { s3, completed, fast_path, shared: Arc::new(shared) }
+    }
+
+    /// The feeds of its buckets.
+    pub fn feeds(&self) -> Feeds {
+        self.shared.api.feeds.clone()
+    }
+
+    /// The region that it names in responses.
+    pub fn region(&self) -> &str {
+        self.shared.api.region()
+    }
+
+    /// Ends the streams of events, which would otherwise delay a shutdown.
+    pub fn stop_listeners(&self) {
+        self.shared.api.is_stopping.store(true, Ordering::Relaxed);
     }
 
     /// For tests: the same gateway, but every request goes through the protocol library.

@@ -3,12 +3,16 @@
 //! ```text
 //! import ─► source ─► connectors: requests to a target
 //!    └────► access: each write is authorized for the job's creator ─► engine
+//! delivery: a bucket's feed ─► events to a webhook or broker, or versions to another store
 //! ```
 
+mod delivery;
 mod import;
 mod source;
+mod sync;
 pub mod targets;
 
+pub use delivery::{Deliveries, DeliveryStats};
 pub use import::{ImportError, ImportStats, Imports, Services};
 #[doc(hidden)]
 pub use source::listing::parse_for_fuzzing;

@@ -80,6 +80,10 @@ actions! {
     EmptyBucket(Bucket): "coffer:EmptyBucket";
     // Lists what was dropped from a bucket and is still being swept.
     ListBucketSweeps(Bucket): "coffer:ListBucketSweeps";
+    // Lets another store write versions with its own ids and dates.
+    ReceiveReplicas(Bucket): "coffer:ReceiveReplicas";
+    ReplicateObject(Object): "s3:ReplicateObject";
+    ReplicateDelete(Object): "s3:ReplicateDelete";
     GetObject(Object): "s3:GetObject", "s3:GetObjectVersion";
     GetObjectAttributes(Object): "s3:GetObjectAttributes", "s3:GetObjectVersionAttributes";
     // Also needed to begin and complete uploads, and to put parts.

@@ -5,6 +5,7 @@ pub mod acme;
 pub(crate) mod audit;
 pub mod audit_export;
 pub(crate) mod backups;
+pub mod feeds;
 pub mod job;
 pub(crate) mod provision;
 pub mod share;

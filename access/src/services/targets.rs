@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
+use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::{Engine, import};
-use coffer_types::{AuditTopic, TargetName};
+use coffer_types::{AuditTopic, BucketName, TargetName};
 use futures::future::BoxFuture;
 
 use crate::action::{self, Action};
@@ -25,6 +26,11 @@ pub enum TargetError {
     /// The name is taken.
     #[error("the target {0} exists already: change it with `coffer target set`")]
     Exists(TargetName),
+    /// A rule sends to it.
+    #[error(
+        "a notification or replication rule of the bucket {0} uses this target: remove the rule first"
+    )]
+    InUse(BucketName),
     /// There are too many.
     #[error("a store has at most {TARGETS_MAX} targets")]
     TooMany,
@@ -116,7 +122,23 @@ impl Targets {
 
     /// Removes one.
     pub fn delete(&self, delete: Authorized<action::DeleteTarget, TargetName>) -> Changed<'_> {
-        Box::pin(async move { self.replace(&delete, Some(self.get(&delete)?), None).await })
+        Box::pin(async move {
+            if let Some(bucket) = self.used_by(delete.input()).map_err(DocumentError::from)? {
+                return Err(TargetError::InUse(bucket));
+            }
+            self.replace(&delete, Some(self.get(&delete)?), None).await
+        })
+    }
+
+    fn used_by(&self, name: &TargetName) -> Result<Option<BucketName>, MetadataError> {
+        for feed in self.engine.bucket_feeds()? {
+            if feed.readers()?.iter().any(|it| it.reader.destination.target == *name)
+                && !feed.is_orphaned()?
+            {
+                return Ok(Some(feed.bucket().name().clone()));
+            }
+        }
+        Ok(None)
     }
 
     pub(crate) fn read(&self, name: &TargetName) -> Result<StoredTarget, TargetError> {

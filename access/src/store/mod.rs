@@ -19,6 +19,7 @@ mod objects;
 mod owners;
 mod protection;
 mod quotas;
+mod replicas;
 mod repositories;
 mod scrub;
 pub(crate) mod store_key;
@@ -45,8 +46,8 @@ pub use self::uploads::OwnUpload;
 /// The engine, for callers that can prove their permission. Cheap to clone.
 #[derive(Clone)]
 pub struct Store {
-    engine: Engine,
-    access: Arc<Access>,
+    pub(crate) engine: Engine,
+    pub(crate) access: Arc<Access>,
 }
 
 impl Store {
@@ -83,7 +84,7 @@ impl Store {
     }
 
     /// The same for a change that is committed together with its entry of the audit.
-    fn audited<A: Action, T>(&self, proof: &Authorized<A, T>, entry: &Entry) -> Engine {
+    pub(crate) fn audited<A: Action, T>(&self, proof: &Authorized<A, T>, entry: &Entry) -> Engine {
         self.changed_by(proof).audited(record::encode_entry(entry))
     }
 }

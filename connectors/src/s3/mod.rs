@@ -36,7 +36,7 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 pub use self::error::{Rejection, S3Error};
-pub use self::reader::{Read, S3Document, S3Reader, Sign, Signable};
+pub use self::reader::{Read, S3Document, S3Reader, Sign, Signable, Write};
 use self::retry::{Backoff, Contact};
 use self::route::Route;
 use self::transport::{Clients, Transport};

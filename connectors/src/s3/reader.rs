@@ -1,13 +1,17 @@
-//! Any GET or HEAD request to an S3 store, with retries and redirects. `object_store` cannot list
+//! Any request to an S3 store; reads with retries and redirects. `object_store` cannot list
 //! versions or read settings, and it changes keys that are not clean paths.
 
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use bytes::Bytes;
 use coffer_types::BucketName;
 use futures::future::BoxFuture;
+use futures::stream::{BoxStream, StreamExt};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue};
+use reqwest::header::{ACCEPT_ENCODING, CONTENT_LENGTH, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Url};
 use tokio::time::Instant;
 
@@ -26,7 +30,7 @@ const ERROR_MAX: usize = 256 << 10;
 /// How long a request is retried while the server returns temporary errors.
 const RETRY: Duration = Duration::from_mins(1);
 
-/// A request without a body, to be signed.
+/// A request to be signed.
 pub struct Signable<'a> {
     /// Its method.
     pub method: &'a str,
@@ -38,6 +42,8 @@ pub struct Signable<'a> {
     pub headers: &'a [(&'a str, &'a str)],
     /// The region.
     pub region: &'a str,
+    /// Whether it has a body, which the signature does not cover.
+    pub has_body: bool,
 }
 
 /// Returns the headers that sign a request; `None` if it cannot be signed.
@@ -53,7 +59,23 @@ pub struct Read<'a> {
     /// The parameters, not encoded.
     pub query: &'a [(&'a str, &'a str)],
     /// Further headers.
-    pub headers: &'a [(&'static str, &'a str)],
+    pub headers: &'a [(&'a str, &'a str)],
+}
+
+/// A request that changes something.
+pub struct Write<'a> {
+    /// Its method.
+    pub method: Method,
+    /// The key, not encoded; empty for the bucket itself.
+    pub key: &'a str,
+    /// The parameters, not encoded.
+    pub query: &'a [(&'a str, &'a str)],
+    /// Further headers.
+    pub headers: HeaderMap,
+    /// The length of the body.
+    pub length: u64,
+    /// The body. An error aborts the request.
+    pub body: BoxStream<'static, std::io::Result<Bytes>>,
 }
 
 /// A response that was read to its end.
@@ -69,6 +91,7 @@ pub struct S3Reader {
     outbound: Outbound,
     sign: Sign,
     bucket: Option<BucketName>,
+    retry: Duration,
     state: Mutex<State>,
 }
 
@@ -83,7 +106,7 @@ impl S3Reader {
     ) -> Self {
         let state =
             State { route: Route { endpoint, region, virtual_host }, contact: Contact::None };
-        Self { outbound, sign, bucket: None, state: Mutex::new(state) }
+        Self { outbound, sign, bucket: None, retry: RETRY, state: Mutex::new(state) }
     }
 
     /// For one of its buckets, which may be in another region.
@@ -95,8 +118,47 @@ impl S3Reader {
             outbound: self.outbound.clone(),
             sign: Arc::clone(&self.sign),
             bucket: Some(name),
+            retry: self.retry,
             state,
         }
+    }
+
+    /// For a caller that has its own back-off.
+    #[must_use]
+    pub fn without_retries(self) -> Self {
+        Self { retry: Duration::ZERO, ..self }
+    }
+
+    /// Sends a write once, to where the last read went. It times out when it makes no progress.
+    pub fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, Result<S3Document, S3Error>> {
+        Box::pin(async move {
+            let Write { method, key, query, headers, length, body } = write;
+            let route = self.state().route.clone();
+            let signed = headers
+                .iter()
+                .filter(|(name, _)| name.as_str().starts_with("x-amz-") || *name == "content-md5");
+            let signed: Vec<_> = signed
+                .filter_map(|(name, value)| {
+                    Some((name.as_str(), str::from_utf8(value.as_bytes()).ok()?))
+                })
+                .collect();
+            let mut request = self.request(
+                &route,
+                method,
+                Read { key, query, headers: &signed, is_head: false },
+            )?;
+            request.headers_mut().extend(headers);
+            request.headers_mut().insert(CONTENT_LENGTH, length.into());
+            let progress = Arc::new(AtomicBool::new(false));
+            if length > 0 {
+                let progress = Arc::clone(&progress);
+                *request.body_mut() = Some(reqwest::Body::wrap_stream(
+                    body.inspect(move |_| progress.store(true, Ordering::Relaxed)),
+                ));
+            }
+            let (response, body) = self.exchange(&route, request, &progress, true).await?;
+            Ok(S3Document { headers: response.headers().clone(), body })
+        })
     }
 
     /// Makes it wait for a server that does not respond, because the address is known to be right.
@@ -122,13 +184,17 @@ impl S3Reader {
         read: Read<'_>,
         reads_body: bool,
     ) -> Result<(GuardedResponse, Vec<u8>), S3Error> {
-        let (mut backoff, mut redirects, mut first_failure) = (Backoff::new(RETRY, false), 0, None);
+        let (mut backoff, mut redirects, mut first_failure) =
+            (Backoff::new(self.retry, false), 0, None);
         loop {
             let route = self.state().route.clone();
-            let error = match self.attempt(&route, read, reads_body).await {
-                Ok(response) => return Ok(response),
-                Err(error) => error,
-            };
+            let request =
+                self.request(&route, if read.is_head { Method::HEAD } else { Method::GET }, read)?;
+            let error =
+                match self.exchange(&route, request, &AtomicBool::new(false), reads_body).await {
+                    Ok(response) => return Ok(response),
+                    Err(error) => error,
+                };
             let next = error.rejection().and_then(|rejection| match &self.bucket {
                 Some(bucket) => route.redirected(bucket, rejection),
                 None => route.in_named_region(rejection),
@@ -146,17 +212,24 @@ impl S3Reader {
         }
     }
 
-    async fn attempt(
+    async fn exchange(
         &self,
         route: &Route,
-        read: Read<'_>,
+        request: reqwest::Request,
+        progress: &AtomicBool,
         reads_body: bool,
     ) -> Result<(GuardedResponse, Vec<u8>), S3Error> {
         let failed = |error: GuardedError| S3Error::Guarded { url: route.endpoint.url(), error };
-        let sent =
-            tokio::time::timeout(TIMEOUT, self.outbound.send(self.request(route, read)?)).await;
-        let sent =
-            sent.map_err(|_| S3Error::Timeout { url: route.endpoint.url(), after: TIMEOUT })?;
+        let mut sending = pin!(self.outbound.send(request));
+        let sent = loop {
+            match tokio::time::timeout(TIMEOUT, &mut sending).await {
+                Ok(sent) => break sent,
+                Err(_) if progress.swap(false, Ordering::Relaxed) => {}
+                Err(_) => {
+                    return Err(S3Error::Timeout { url: route.endpoint.url(), after: TIMEOUT });
+                }
+            }
+        };
         let mut response = GuardedResponse::new(Response(sent.map_err(failed)?), TIMEOUT);
         self.assume_contact();
         if !response.status().is_success() {
@@ -172,7 +245,12 @@ impl S3Reader {
         Ok((response, body))
     }
 
-    fn request(&self, route: &Route, read: Read<'_>) -> Result<reqwest::Request, S3Error> {
+    fn request(
+        &self,
+        route: &Route,
+        method: Method,
+        read: Read<'_>,
+    ) -> Result<reqwest::Request, S3Error> {
         let base = match &self.bucket {
             Some(bucket) => route.bucket_url(bucket)?,
             None => route.endpoint.url(),
@@ -195,19 +273,20 @@ impl S3Reader {
         let query = read.query.iter().map(pair).collect::<Vec<_>>().join("&");
         url.set_query(Some(&*query).filter(|query| !query.is_empty()));
 
-        let method = if read.is_head { Method::HEAD } else { Method::GET };
         let signed = (self.sign)(Signable {
             method: method.as_str(),
             target: &format!("{path}?{query}"),
             host: url.authority(),
             headers: read.headers,
             region: &route.region,
+            has_body: matches!(method, Method::PUT | Method::POST),
         });
         let signed = signed.ok_or(S3Error::InvalidKey)?;
         let mut request = reqwest::Request::new(method, url);
         request.headers_mut().insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
         let signed = signed.iter().map(|(name, value)| (*name, value.as_str()));
         for (name, value) in read.headers.iter().copied().chain(signed) {
+            let name: HeaderName = name.parse().map_err(|_| S3Error::InvalidKey)?;
             request.headers_mut().insert(name, value.parse().map_err(|_| S3Error::InvalidKey)?);
         }
         Ok(request)

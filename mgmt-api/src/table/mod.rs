@@ -128,7 +128,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
         ("Limits", "Bucket quotas and rate limits", limits::OPERATIONS),
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
-        ("Transfer", "Targets, and imports from them", transfer::OPERATIONS),
+        ("Transfer", "Targets, imports, notifications and replication", transfer::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),
         ("Community", "Owners, aliases, trusted keys, comments and stars", community::OPERATIONS),
         ("Declarative", "Repositories that a schema describes", declarative::OPERATIONS),

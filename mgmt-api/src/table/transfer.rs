@@ -1,11 +1,13 @@
-//! The endpoints for targets and imports.
+//! The endpoints for targets, imports, notifications and replication.
 
-use coffer_types::TargetName;
+use coffer_types::{BucketName, TargetName};
 
 use crate::{
-    CancelImport, CreateTarget, DeleteTarget, GetImport, GetTarget, ImportJob, Imports, JobId,
-    ListImports, ListTargets, Needs, StartImport, TargetInfo, TargetTest, Targets, TestTarget,
-    UpdateTarget,
+    BucketReplication, CancelImport, ControlBucketReplication, ControlNotifications, CreateTarget,
+    DeleteTarget, Deliveries, GetBucketReplication, GetImport, GetNotifications, GetTarget,
+    ImportJob, Imports, JobId, ListDeliveries, ListImports, ListTargets, Needs, Notifications,
+    SetBucketReplication, SetNotifications, StartImport, TargetInfo, TargetTest, Targets,
+    TestTarget, UpdateTarget,
 };
 
 endpoints! {
@@ -29,4 +31,18 @@ endpoints! {
         Needs::Action("coffer:ImportBuckets"), "Get the progress and report of an import";
     CancelImport: Post "/api/v1/imports/{job}/cancel", JobId => 200 ImportJob,
         Needs::Action("coffer:ImportBuckets"), "Cancel an import";
+    GetNotifications: Get "/api/v1/buckets/{bucket}/notifications", BucketName => 200 Notifications,
+        Needs::Action("s3:GetBucketNotification"), "Get the notification rules and their state";
+    SetNotifications: Put "/api/v1/buckets/{bucket}/notifications", BucketName => 204 (),
+        Needs::Action("s3:PutBucketNotification"), "Replace the notification rules";
+    ControlNotifications: Post "/api/v1/buckets/{bucket}/notifications/control", BucketName => 204 (),
+        Needs::Action("s3:PutBucketNotification"), "Retry, replay or skip events";
+    GetBucketReplication: Get "/api/v1/buckets/{bucket}/replication", BucketName => 200 BucketReplication,
+        Needs::Action("s3:GetReplicationConfiguration"), "Get the replication rules and their state";
+    SetBucketReplication: Put "/api/v1/buckets/{bucket}/replication", BucketName => 204 (),
+        Needs::Action("s3:PutReplicationConfiguration"), "Replace the replication rules";
+    ControlBucketReplication: Post "/api/v1/buckets/{bucket}/replication/control", BucketName => 204 (),
+        Needs::Action("s3:PutReplicationConfiguration"), "Retry or resync replication";
+    ListDeliveries: Get "/api/v1/deliveries", () => 200 Deliveries,
+        Needs::Action("coffer:ListTargets"), "List the destinations of all buckets";
 }

@@ -13,6 +13,7 @@ mod create_bucket;
 pub(crate) mod declarative;
 mod delete_bucket;
 mod delete_objects;
+mod deliveries;
 mod diagnostics;
 pub(crate) mod downloads;
 pub(crate) mod drives;

@@ -88,6 +88,9 @@ impl From<TargetError> for Failure {
                 "Target not available",
                 detail,
             ),
+            TargetError::InUse(_) => {
+                Self::new(StatusCode::CONFLICT, "target-in-use", "Target in use", detail)
+            }
             TargetError::Denied(denied) => denied.into(),
             TargetError::Store(error) => error.into(),
         }

@@ -5,6 +5,7 @@
 
 pub(crate) mod acl;
 pub(crate) mod cors;
+pub(crate) mod deliveries;
 pub(crate) mod encryption;
 pub(crate) mod lifecycle;
 pub(crate) mod lock;

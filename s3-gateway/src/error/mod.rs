@@ -8,6 +8,7 @@
 mod body;
 mod code;
 mod encryption;
+mod feed;
 mod object;
 mod upload;
 

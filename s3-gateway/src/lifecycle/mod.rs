@@ -11,8 +11,8 @@ use s3s::dto::TransitionDefaultMinimumObjectSize as MinimumSize;
 use crate::error::Failure;
 use crate::wire::http_date_header;
 
-pub(crate) use parse::parse;
-pub(crate) use write::write;
+pub(crate) use parse::{filter as parse_filter, malformed, parse};
+pub(crate) use write::{filter as write_filter, write};
 
 const EXPIRATION: HeaderName = HeaderName::from_static("x-amz-expiration");
 const ABORT_DATE: HeaderName = HeaderName::from_static("x-amz-abort-date");

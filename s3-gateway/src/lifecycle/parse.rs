@@ -21,7 +21,7 @@ pub(crate) fn parse(
     Ok(LifecycleRules::new(rules.into_iter().map(rule).collect::<Result<_, _>>()?)?)
 }
 
-fn malformed(why: &str) -> Failure {
+pub(crate) fn malformed(why: &str) -> Failure {
     let message = format!("The XML you provided did not validate against the schema: {why}.");
     Failure::new(Code::MalformedXml, message)
 }
@@ -95,7 +95,7 @@ fn transition(
     })
 }
 
-fn filter(written: dto::LifecycleRuleFilter) -> Result<Filter, Failure> {
+pub(crate) fn filter(written: dto::LifecycleRuleFilter) -> Result<Filter, Failure> {
     let single = Filter {
         form: FilterForm::Single,
         prefix: written.prefix,

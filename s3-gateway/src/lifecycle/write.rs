@@ -28,7 +28,7 @@ pub(crate) fn write(rules: &LifecycleRules) -> Bytes {
     document.finish(ROOT)
 }
 
-fn filter(document: &mut Document, filter: &Filter) {
+pub(crate) fn filter(document: &mut Document, filter: &Filter) {
     let wrappers: &[&str] = match filter.form {
         FilterForm::Legacy => &[],
         FilterForm::Single => &["Filter"],

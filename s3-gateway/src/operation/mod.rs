@@ -99,10 +99,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
         ),
         op("DeleteBucketOwnershipControls", Subresource("ownershipControls")),
         op("DeleteBucketPolicy", Subresource("policy")),
-        op(
-            "DeleteBucketReplication",
-            unset(BucketSetting::PutReplicationConfiguration, "replication", NothingLeft),
-        ),
+        op("DeleteBucketReplication", Subresource("replication")),
         op("DeleteBucketTagging", Subresource("tagging")),
         op("DeleteBucketWebsite", Subresource("website")),
         op("DeleteObject", Document),
@@ -179,25 +176,11 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "GetBucketMetricsConfiguration",
             unset(BucketSetting::GetMetricsConfiguration, "metrics", NO_SUCH_CONFIGURATION),
         ),
-        op(
-            "GetBucketNotificationConfiguration",
-            unset(
-                BucketSetting::GetBucketNotification,
-                "notification",
-                Says { words: "none", root: "NotificationConfiguration", content: "" },
-            ),
-        ),
+        op("GetBucketNotificationConfiguration", Subresource("notification")),
         op("GetBucketOwnershipControls", Subresource("ownershipControls")),
         op("GetBucketPolicy", Subresource("policy")),
         op("GetBucketPolicyStatus", Document),
-        op(
-            "GetBucketReplication",
-            unset(
-                BucketSetting::GetReplicationConfiguration,
-                "replication",
-                Missing(Code::ReplicationConfigurationNotFound),
-            ),
-        ),
+        op("GetBucketReplication", Subresource("replication")),
         op(
             "GetBucketRequestPayment",
             unset(
@@ -314,17 +297,10 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             ),
         ),
         op("PutBucketMetricsConfiguration", Refused("metrics have no filters; see /metrics")),
-        op(
-            "PutBucketNotificationConfiguration",
-            unset(
-                BucketSetting::PutBucketNotification,
-                "notification",
-                Holds { words: "none", elements: &["NotificationConfiguration"] },
-            ),
-        ),
+        op("PutBucketNotificationConfiguration", Subresource("notification")),
         op("PutBucketOwnershipControls", Subresource("ownershipControls")),
         op("PutBucketPolicy", Subresource("policy")),
-        op("PutBucketReplication", Refused("there is no replication")),
+        op("PutBucketReplication", Subresource("replication")),
         op(
             "PutBucketRequestPayment",
             unset(

@@ -7,6 +7,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
+use crate::replication::receive;
 use crate::xml::Document;
 
 // The library awaits every operation.
@@ -25,5 +26,6 @@ pub(crate) async fn get_bucket_versioning(
         Versioning::Suspended => document.plain("Status", "Suspended"),
     }
     asked.state.answer(document.finish("VersioningConfiguration"));
-    Ok(S3Response::new(GetBucketVersioningOutput::default()))
+    let headers = receive::greet(api, &asked, &bucket, &request.headers);
+    Ok(S3Response::with_headers(GetBucketVersioningOutput::default(), headers))
 }

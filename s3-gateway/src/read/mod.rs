@@ -8,6 +8,7 @@ mod part;
 mod target;
 
 use coffer_http_common::conditions::{self, Comparison};
+use coffer_http_common::metadata::replication_status;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::{
@@ -142,6 +143,12 @@ impl ReadRequest {
     ) {
         self.encryption.add_headers(headers, api, bucket, info.encryption.as_ref());
         lifecycle::add_expiration(headers, info.expiration.as_ref());
+        if let Some(status) = info.replication {
+            headers.insert(
+                "x-amz-replication-status",
+                HeaderValue::from_static(replication_status(status)),
+            );
+        }
         if let Some(attributes) = &info.attributes {
             let named = NamedVersion { bucket, key: self.key.clone(), version: self.version };
             named.add_headers(headers, asked, attributes);
@@ -240,7 +247,7 @@ fn range_condition(header: &HeaderValue) -> RangeCondition {
 }
 
 /// User metadata; what is not ASCII is encoded as RFC 2047 says, as S3 does.
-fn add_metadata(headers: &mut HeaderMap, metadata: &[StoredHeader]) {
+pub(crate) fn add_metadata(headers: &mut HeaderMap, metadata: &[StoredHeader]) {
     for StoredHeader { name, value } in metadata {
         let name = HeaderName::try_from(format!("x-amz-meta-{name}"));
         let value = s3s_rfc2047::encode(value).map(|value| HeaderValue::from_str(&value));

@@ -49,7 +49,6 @@ of_buckets! {
     DeleteBucketMetadataConfigurationInput,
     DeleteBucketMetadataTableConfigurationInput,
     DeleteBucketMetricsConfigurationInput,
-    DeleteBucketReplicationInput,
     GetBucketAbacInput,
     GetBucketAccelerateConfigurationInput,
     GetBucketAnalyticsConfigurationInput,
@@ -59,8 +58,6 @@ of_buckets! {
     GetBucketMetadataConfigurationInput,
     GetBucketMetadataTableConfigurationInput,
     GetBucketMetricsConfigurationInput,
-    GetBucketNotificationConfigurationInput,
-    GetBucketReplicationInput,
     GetBucketRequestPaymentInput,
     ListBucketAnalyticsConfigurationsInput,
     ListBucketIntelligentTieringConfigurationsInput,
@@ -77,18 +74,6 @@ writes! {
         status.is_none_or(|status| status.as_str() != "Suspended")
     };
     PutBucketLoggingInput |put| put.bucket_logging_status.logging_enabled.is_some();
-    PutBucketNotificationConfigurationInput |put| {
-        let NotificationConfiguration {
-            event_bridge_configuration,
-            lambda_function_configurations,
-            queue_configurations,
-            topic_configurations,
-        } = &put.notification_configuration;
-        event_bridge_configuration.is_some()
-            || lambda_function_configurations.as_ref().is_some_and(|list| !list.is_empty())
-            || queue_configurations.as_ref().is_some_and(|list| !list.is_empty())
-            || topic_configurations.as_ref().is_some_and(|list| !list.is_empty())
-    };
     PutBucketRequestPaymentInput |put| {
         put.request_payment_configuration.payer.as_str() != Payer::BUCKET_OWNER
     };

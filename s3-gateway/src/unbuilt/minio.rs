@@ -47,7 +47,7 @@ pub(super) fn check_parameter(operation: &str, name: &str) -> Result<(), Failure
         ("lambdaArn", "GetObject" | "HeadObject") => "transforming objects",
         // The URL of an object may have parameters for the client's own use.
         (_, "GetObject" | "HeadObject" | "PutObject" | "UploadPart") => return Ok(()),
-        ("events", _) => "listening for events",
+        ("events", _) => "events are streamed only by a GET of a bucket, or of /",
         ("replication-check" | "replication-metrics" | "replication-reset-status", _) => {
             "replication"
         }

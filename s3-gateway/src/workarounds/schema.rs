@@ -26,7 +26,7 @@ const LISTS: [(&str, &str); 4] = [
 
 /// The elements that hold other elements. The library skips text in them, and would read
 /// `<Filter>logs/</Filter>` as a filter that matches everything.
-const STRUCTURES: [&str; 26] = [
+const STRUCTURES: &[&str] = &[
     "AbortIncompleteMultipartUpload",
     "AccessControlList",
     "And",
@@ -35,6 +35,7 @@ const STRUCTURES: [&str; 26] = [
     "CORSRule",
     "Condition",
     "DefaultRetention",
+    "DeleteMarkerReplication",
     "ErrorDocument",
     "Expiration",
     "Filter",
@@ -49,6 +50,7 @@ const STRUCTURES: [&str; 26] = [
     "RoutingRule",
     "RoutingRules",
     "Rule",
+    "S3Key",
     "Tag",
     "TagSet",
     "Tags",
@@ -57,7 +59,7 @@ const STRUCTURES: [&str; 26] = [
 
 /// The elements that hold an integer. The library stops at the first character that is not a digit,
 /// and would read `1,000` days as one day.
-const INTEGERS: [&str; 10] = [
+const INTEGERS: [&str; 11] = [
     "Days",
     "DaysAfterInitiation",
     "MaxAgeSeconds",
@@ -66,6 +68,7 @@ const INTEGERS: [&str; 10] = [
     "ObjectSizeGreaterThan",
     "ObjectSizeLessThan",
     "PartNumber",
+    "Priority",
     "Size",
     "Years",
 ];
@@ -109,6 +112,15 @@ impl Schema {
     /// The tags of a bucket or an object.
     pub(crate) const TAGGING: Self = Self::strict("Tagging", &["TagSet"]);
 
+    const NOTIFICATION: Self = Self::strict(
+        "NotificationConfiguration",
+        &[
+            "QueueConfiguration",
+            "TopicConfiguration",
+            "CloudFunctionConfiguration",
+            "EventBridgeConfiguration",
+        ],
+    );
     /// The library reads the first two children. The others come from MinIO's clients, and the
     /// operation checks them.
     const VERSIONING: Self = Self::strict(
@@ -148,6 +160,8 @@ impl Schema {
                 Self { size_max: DOCUMENT_MAX, ..Self::strict("LifecycleConfiguration", &["Rule"]) }
             }
             "PutBucketOwnershipControls" => Self::strict("OwnershipControls", &["Rule"]),
+            "PutBucketNotificationConfiguration" => Self::NOTIFICATION,
+            "PutBucketReplication" => Self::strict("ReplicationConfiguration", &["Role", "Rule"]),
             "PutBucketTagging" | "PutObjectTagging" => Self::TAGGING,
             "PutBucketVersioning" => Self::VERSIONING,
             "PutBucketWebsite" => {

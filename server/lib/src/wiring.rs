@@ -30,7 +30,7 @@ use coffer_package_registries::{Outcome, Registries, RegistriesConfig, StoreHeal
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
-use coffer_transfer::Imports;
+use coffer_transfer::{Deliveries, Imports};
 use coffer_types::{AccountId, BucketName};
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
@@ -70,6 +70,7 @@ pub(crate) struct OpenStore {
     /// Background jobs on objects.
     pub(crate) jobs: Jobs,
     pub(crate) imports: Imports,
+    pub(crate) deliveries: Deliveries,
     /// Accounts and access keys.
     pub(crate) access: Arc<Access>,
     /// The providers of the sign-in page.
@@ -177,6 +178,7 @@ fn assemble(
     let defaults = server_defaults(settings);
     let settings = settings.shown.clone();
     Ok(OpenStore {
+        deliveries: Deliveries::new(gateway.s3.feeds(), system_world(), gateway.s3.region()),
         imports: imports(&engine, &access, &bucket_settings, &jobs),
         engine,
         gateway,
@@ -503,6 +505,7 @@ impl OpenStore {
             jobs: self.jobs.clone(),
             targets: Targets::new(self.engine.clone(), Arc::clone(&self.access)),
             imports: self.imports.clone(),
+            deliveries: self.deliveries.clone(),
             browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             iam: self.iam.clone(),

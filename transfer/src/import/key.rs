@@ -10,10 +10,11 @@ use super::context::Bucket;
 use super::describe::Version;
 use super::error::{ImportError, Result};
 use super::plan::{self, Step};
-use super::report::{add, lock};
+use super::report::add;
 use super::{compare, copy, prune};
 use crate::source::Address;
 use crate::source::listing::History;
+use crate::sync::lock;
 
 const CONFLICT: &str = "the key was also written here, and that is kept; delete what was written here to import the source's";
 const OUT_OF_ORDER: &str = "newer versions are here already: it was deleted here, or could not be read when they were imported";

@@ -39,9 +39,10 @@ use self::context::Run;
 pub use self::context::Services;
 pub use self::error::ImportError;
 use self::error::Result;
-use self::report::{Report, Severity, lock};
+use self::report::{Report, Severity};
 use crate::source::Source;
 use crate::source::body::Bandwidth;
+use crate::sync::lock;
 
 /// How often the report is published, and the creator's permissions are checked.
 const TICK: Duration = Duration::from_millis(250);

@@ -45,10 +45,6 @@ fn shortened(text: &str) -> &str {
     &text[..text.floor_char_boundary(1_024)]
 }
 
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Report {
     pub(super) fn new(metrics: Option<Arc<Mutex<ImportCounts>>>) -> Self {
         Self { state: Mutex::default(), metrics }

@@ -36,11 +36,13 @@ impl Source {
     pub(crate) fn new(target: &Target, world: &World) -> Result<Self, InvalidRoute> {
         let (key, clock, body) =
             (target.s3().clone(), Arc::clone(&world.clock), signature::hash(&[]));
-        let sign = move |Signable { method, target, host, headers, region }: Signable<'_>| {
-            let signer = Signer::new(&key.access_key, key.secret.0.expose(), region, "s3");
-            let unsigned = Unsigned { method, target, host, headers, body: &body };
-            Some(signer.sign(unsigned, clock.wall())?.into_pairs())
-        };
+        let sign =
+            move |Signable { method, target, host, headers, region, has_body }: Signable<'_>| {
+                let signer = Signer::new(&key.access_key, key.secret.0.expose(), region, "s3");
+                let body = if has_body { coffer_access::UNSIGNED_PAYLOAD } else { &body };
+                let unsigned = Unsigned { method, target, host, headers, body };
+                Some(signer.sign(unsigned, clock.wall())?.into_pairs())
+            };
         let endpoint = Endpoint::read(&target.url).ok_or(InvalidRoute::Url)?;
         let (region, virtual_host) = (target.s3().region.clone(), target.s3().virtual_host);
         Ok(Self(S3Reader::new(outbound(target)?, Arc::new(sign), endpoint, region, virtual_host)))
@@ -110,7 +112,7 @@ pub(crate) enum Portion {
 }
 
 /// One of its buckets.
-pub(crate) struct SourceBucket(S3Reader);
+pub(crate) struct SourceBucket(pub(crate) S3Reader);
 
 impl SourceBucket {
     pub(crate) async fn check_listing(&self, prefix: &str) -> Result<(), S3Error> {

@@ -34,6 +34,7 @@ const NOT_ROOT: &[&str] = &[
     "coffer:ListTargets",
     "coffer:UpdateTarget",
     "coffer:UseTarget",
+    "coffer:ReceiveReplicas",
 ];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.

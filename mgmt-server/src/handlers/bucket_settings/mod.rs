@@ -21,7 +21,7 @@ use crate::route::Asked;
 pub(super) type SettingProof = Authorized<BucketSetting, BucketRef>;
 
 /// Authorizes the endpoint's action on the bucket in its path.
-fn authorize<E: Endpoint<At = BucketName>>(
+pub(super) fn authorize<E: Endpoint<At = BucketName>>(
     api: &Api,
     asked: &Asked<E>,
     action: BucketSetting,

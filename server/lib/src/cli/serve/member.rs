@@ -142,6 +142,7 @@ impl Process<'_> {
             ending = until_ending(node, &mut self.stop) => ending,
             never = announce => match never {},
         };
+        running.stop_listeners();
         match ending {
             Ending::Signal => self.leave(&member).await,
             Ending::Node(Exit::Removed) => {

@@ -6,6 +6,7 @@
 //! | the audit file | each node |
 //! | backup schedule, imports, configured accounts, certificate orders | the leader |
 //! | store key rotation | each node updates its drives; the leader re-encrypts the secrets |
+//! | notifications and replication | the leader |
 //! | package expiry, provider rechecks, object jobs, audit trimming | the leader; they bind themselves to its term |
 
 use std::sync::Arc;
@@ -76,6 +77,8 @@ impl Running {
         vitals.audit_file = audit_file.as_ref().map(AuditFileJob::status);
         lifecycle.serving(vitals); // clients send requests as soon as it is ready
 
+        let (engine, deliveries) = (store.engine.clone(), store.deliveries.clone());
+        jobs.spawn(async move { engine.while_leading(|| deliveries.run()).await });
         let (engine, backups) = (store.engine.clone(), store.backups.clone());
         jobs.spawn(async move { engine.while_leading(|| backups.clone().follow_schedule()).await });
         jobs.spawn(resume_imports(store.engine.clone(), store.imports.clone()));
@@ -110,7 +113,12 @@ impl Running {
         })
     }
 
+    pub(super) fn stop_listeners(&self) {
+        self.store.gateway.s3.stop_listeners();
+    }
+
     pub(super) async fn stop_jobs(&mut self) {
+        self.stop_listeners();
         self.jobs.abort_all();
         self.store.backups.stop();
         self.store.jobs.stop().await;

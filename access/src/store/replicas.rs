@@ -1,0 +1,149 @@
+//! Versions that another store replicates to this one. Each call needs `coffer:ReceiveReplicas` on
+//! the bucket, and a permission for its key.
+
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
+use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::feed::{Placement, RemoteChange, ReplicationStatus, VersionIdentity};
+use coffer_storage_engine::import::VersionImport;
+use coffer_storage_engine::object::delete::DeleteObject;
+use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::put::PutObject;
+use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_types::{ObjectKey, Timestamp};
+use futures::future::BoxFuture;
+
+use super::Store;
+use crate::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, ReplicateObject};
+use crate::model::entry::properties;
+use crate::{Authorized, Repository};
+
+type Receive = Authorized<ReceiveReplicas, BucketRef>;
+type Followed<'a> = BoxFuture<'a, Result<(), ObjectError>>;
+
+/// The object that marks the prefix of a repository.
+const REPOSITORY_MARKER: &str = ".coffer/repository";
+
+impl Store {
+    /// Whether this bucket itself has the reader that wants to send to it.
+    pub fn has_reader(&self, receive: &Receive, id: u64, created: Timestamp) -> bool {
+        let state =
+            self.engine.bucket_feed(receive.input()).ok().and_then(|feed| feed.state().ok()?);
+        state.is_some_and(|state| {
+            state.created == created && state.readers.iter().any(|reader| reader.id == id)
+        })
+    }
+
+    /// The id that a version of the other store has here.
+    pub fn find_replica(
+        &self,
+        receive: &Receive,
+        find: &Authorized<ReplicateObject, GetObject>,
+        version: &VersionIdentity,
+    ) -> Result<Option<VersionId>, ObjectError> {
+        Ok(self
+            .engine
+            .find_replica(receive.input(), &find.input().key, version)?
+            .map(|info| info.version))
+    }
+
+    /// Prepares to add a version or a delete marker.
+    pub fn add_replica(
+        &self,
+        receive: &Receive,
+        put: Authorized<ReplicateObject, PutObject>,
+        version: VersionIdentity,
+        placement: Placement,
+    ) -> Result<VersionImport, ObjectError> {
+        self.spare_own_repositories(receive.input(), &put.input().key)?;
+        let engine =
+            self.object_writer(&put, |_| properties([("replica", version.id.to_string())]));
+        let mut put = put.into_input();
+        self.access.attribute_write(receive.principal(), receive.input(), &mut put.options);
+        Ok(engine.add_replica(put, version, placement))
+    }
+
+    /// Removes a version that the other store has removed.
+    pub fn remove_replica<'a>(
+        &'a self,
+        receive: &'a Receive,
+        delete: Authorized<ReplicateDelete, DeleteObject>,
+        version: VersionIdentity,
+    ) -> Followed<'a> {
+        Box::pin(async move {
+            self.spare_own_repositories(receive.input(), &delete.input().key)?;
+            let engine = self.object_writer(&delete, |_| Vec::new());
+            engine
+                .follow_replica(
+                    receive.input(),
+                    delete.into_input().key,
+                    version,
+                    RemoteChange::Removed,
+                )
+                .await
+        })
+    }
+
+    /// Applies a change that the other store made at this time.
+    pub fn change_replica<'a>(
+        &'a self,
+        receive: &'a Receive,
+        change: Authorized<ObjectSetting, ChangeAttributes>,
+        version: VersionIdentity,
+        time: Timestamp,
+    ) -> Followed<'a> {
+        Box::pin(async move {
+            let bypasses = matches!(
+                change.input().change,
+                AttributeChange::Retention { bypass_governance: true, .. }
+            );
+            let engine =
+                match bypasses.then(|| self.bypass_entry(&change, receive.input())).flatten() {
+                    Some(entry) => self.audited(&change, &entry),
+                    None => self.object_writer(&change, |_| Vec::new()),
+                };
+            let ChangeAttributes { key, mut change, .. } = change.into_input();
+            if let AttributeChange::LegalHold(hold) = &mut change {
+                hold.by = self.access.display_name(receive.principal());
+            }
+            engine
+                .follow_replica(
+                    receive.input(),
+                    key,
+                    version,
+                    RemoteChange::Attribute(change, time),
+                )
+                .await
+        })
+    }
+
+    fn spare_own_repositories(
+        &self,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+    ) -> Result<(), ObjectError> {
+        for repository in self.access.glance().repositories.in_bucket(bucket.name()) {
+            if key.as_str().starts_with(&repository.prefix)
+                && !is_replica(&self.engine, bucket, repository)?
+            {
+                return Err(ObjectError::NotPermitted(
+                    "replicas in a repository that is written at this site",
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether another store writes this repository.
+pub(super) fn is_replica(
+    engine: &Engine,
+    bucket: &BucketRef,
+    repository: &Repository,
+) -> Result<bool, ObjectError> {
+    let Ok(marker) = ObjectKey::parse([&repository.prefix, REPOSITORY_MARKER].concat()) else {
+        return Ok(false);
+    };
+    let history = engine.history(bucket, &marker)?;
+    Ok(history.first().is_none_or(|it| it.info.replication == Some(ReplicationStatus::Replica)))
+}

@@ -1,0 +1,277 @@
+//! Notification and replication rules of buckets, and the state of their deliveries.
+
+use coffer_types::{BucketName, TargetName, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::Tag;
+
+/// Sends events to a target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct NotificationRule {
+    /// Unique in the bucket. The server chooses one if it is empty.
+    #[serde(default)]
+    pub id: String,
+    /// A webhook or a broker.
+    pub target: TargetName,
+    /// Such as `s3:ObjectCreated:*`.
+    pub events: Vec<String>,
+    /// What keys must begin with.
+    #[serde(default)]
+    pub prefix: String,
+    /// What they must end with.
+    #[serde(default)]
+    pub suffix: String,
+    /// Whether events are named as in MinIO instead of AWS.
+    #[serde(default)]
+    pub minio_names: bool,
+}
+
+/// Copies versions to a bucket of another store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ReplicationRule {
+    /// Unique in the bucket. The server chooses one if it is empty.
+    #[serde(default)]
+    pub id: String,
+    /// The other store.
+    pub target: TargetName,
+    /// The bucket there, which must exist.
+    pub to_bucket: BucketName,
+    /// Whether the rule is paused.
+    #[serde(default)]
+    pub disabled: bool,
+    /// Of the matching rules with one destination, the highest applies.
+    #[serde(default)]
+    pub priority: i32,
+    /// What keys must begin with.
+    #[serde(default)]
+    pub prefix: String,
+    /// Tags that a version must all have.
+    #[serde(default)]
+    pub tags: Vec<Tag>,
+    /// Whether delete markers stay here.
+    #[serde(default)]
+    pub skip_delete_markers: bool,
+    /// Whether permanent deletions follow.
+    #[serde(default)]
+    pub permanent_deletes: bool,
+    /// The storage class of replicas, in place of their own.
+    pub storage_class: Option<String>,
+    /// The destination's key for SSE-KMS versions, in place of its default key.
+    pub encryption_key: Option<String>,
+}
+
+/// Gets the notification rules of a bucket, and their state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct GetNotifications {}
+
+/// The notification rules of a bucket, and their state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Notifications {
+    /// In their order.
+    pub rules: Vec<NotificationRule>,
+    /// Changes with the notification and replication rules.
+    pub revision: u64,
+    /// One for each destination.
+    pub destinations: Vec<DeliveryStatus>,
+}
+
+/// Replaces the notification rules. A destination that no rule names loses its backlog.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SetNotifications {
+    /// At most 100.
+    pub rules: Vec<NotificationRule>,
+    /// The request fails with 409 if the rules no longer have this revision.
+    pub revision: Option<u64>,
+}
+
+/// Gets the replication rules of a bucket, and their state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct GetBucketReplication {}
+
+/// The replication rules of a bucket, and their state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BucketReplication {
+    /// In their order.
+    pub rules: Vec<ReplicationRule>,
+    /// Changes with the notification and replication rules.
+    pub revision: u64,
+    /// One for each destination.
+    pub destinations: Vec<DeliveryStatus>,
+}
+
+/// Replaces the replication rules. A destination that no rule names loses its backlog.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SetBucketReplication {
+    /// At most 100.
+    pub rules: Vec<ReplicationRule>,
+    /// The request fails with 409 if the rules no longer have this revision.
+    pub revision: Option<u64>,
+}
+
+/// Acts on the deliveries of events.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ControlNotifications {
+    /// What to do.
+    pub action: NotificationAction,
+    /// Only for this target.
+    pub target: Option<TargetName>,
+    /// For a replay: the time of the first event. Without it, all that are kept.
+    pub since: Option<Timestamp>,
+}
+
+/// What to do with the deliveries of events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum NotificationAction {
+    /// Tries again now.
+    Retry,
+    /// Sends delivered events again.
+    Replay,
+    /// Gives up the oldest waiting event, which then counts as lost.
+    Skip,
+    /// Resets the count of lost events, and so ends their alert.
+    Acknowledge,
+}
+
+/// Acts on replication.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ControlBucketReplication {
+    /// What to do.
+    pub action: ReplicationAction,
+    /// Only for this target.
+    pub target: Option<TargetName>,
+    /// For a resync: also sends the versions that came from another store.
+    #[serde(default)]
+    pub include_replicas: bool,
+}
+
+/// What to do with replication.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ReplicationAction {
+    /// Tries again now.
+    Retry,
+    /// Compares every version with the destination, and sends what is missing.
+    Resync,
+}
+
+/// Lists the destinations of all buckets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ListDeliveries {}
+
+/// Some destinations.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Deliveries {
+    /// By bucket.
+    pub destinations: Vec<DeliveryStatus>,
+}
+
+/// The state of one bucket's rules with one destination.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct DeliveryStatus {
+    /// The source.
+    pub bucket: BucketName,
+    /// Whether the source was deleted, and its last changes still wait.
+    pub bucket_deleted: bool,
+    /// The other server.
+    pub target: TargetName,
+    /// The bucket there; absent for notifications.
+    pub to_bucket: Option<BucketName>,
+    /// In one word.
+    pub state: DeliveryState,
+    /// How many changes of the bucket wait, whether or not a rule selects them.
+    pub backlog: u64,
+    /// How many can wait before the oldest are lost.
+    pub backlog_limit: u64,
+    /// The age of the oldest.
+    pub lag_seconds: u64,
+    /// Events that were dropped or skipped. Replication makes up for them with a scan.
+    pub lost: u64,
+    /// Keys that wait for a retry.
+    pub failed: u64,
+    /// The progress of a scan, while one runs.
+    pub scanned_keys: Option<u64>,
+    /// Why it is backing off.
+    pub error: Option<String>,
+    /// When it tries again.
+    pub retry_at: Option<Timestamp>,
+    /// The time of the oldest event that is kept.
+    pub replay_from: Option<Timestamp>,
+    /// The first 100 failed keys; only in the response about one bucket.
+    pub failures: Vec<ReplicationFailure>,
+    /// The leader's last 20 attempts, newest first; likewise.
+    pub recent: Vec<DeliveryAttempt>,
+}
+
+/// The state of a destination.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum DeliveryState {
+    /// Nothing waits.
+    Current,
+    /// Changes are on their way.
+    Sending,
+    /// All keys are being compared.
+    Scanning,
+    /// The destination, or some keys, wait for a retry.
+    Failing,
+    /// All its rules are disabled.
+    Paused,
+}
+
+/// A key that waits for a retry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ReplicationFailure {
+    /// The key.
+    pub key: String,
+    /// Why the last attempt failed.
+    pub error: String,
+}
+
+/// One attempt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct DeliveryAttempt {
+    /// When it ended.
+    pub time: Timestamp,
+    /// The name of the event, or what was replicated.
+    pub event: String,
+    /// The object's key; empty if the attempt was to connect.
+    pub key: String,
+    /// Whether the destination accepted it.
+    pub succeeded: bool,
+    /// Its response, or the error.
+    pub response: String,
+}

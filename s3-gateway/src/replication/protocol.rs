@@ -1,0 +1,75 @@
+//! Replication between two Coffer stores.
+//!
+//! The sender adds [`GREETING`] to `GetBucketVersioning`, which other stores ignore. Each later
+//! request is `POST /BUCKET?coffer-replica`. Its body is a [`Message`] in JSON, and then the bytes of
+//! the version, if any. The signed header [`MESSAGE`] has the length and digest of the JSON, which
+//! in turn has the checksums of the bytes. The response names the version's id there, if it exists.
+//!
+//! Stores of different releases exchange these messages, so no field may be renamed or removed.
+
+use coffer_storage_engine::attributes::Attributes;
+use coffer_storage_engine::feed::{Placement, RemoteChange, VersionIdentity};
+use coffer_storage_engine::keys::DefaultEncryption;
+use coffer_storage_engine::object::{ChecksumKind, PartLayout, StoredHeader, checksum_of};
+use coffer_types::{ChecksumAlgorithm, ChecksumValue, ObjectKey};
+use serde::{Deserialize, Serialize};
+
+/// The query parameter.
+pub const PARAMETER: &str = "coffer-replica";
+/// The header whose value [`describe`] gives.
+pub const MESSAGE: &str = "x-amz-coffer-message";
+/// In a request `READER.CREATED`; in the response [`READY`], or why the bucket takes no replicas.
+pub const GREETING: &str = "x-coffer-replication";
+/// The bucket takes replicas from this sender.
+pub const READY: &str = "ready";
+
+/// A request about one version.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Message {
+    /// Its key.
+    pub key: ObjectKey,
+    /// The version.
+    pub version: VersionIdentity,
+    /// What to do.
+    pub action: Action,
+}
+
+/// What to do with a version. Each can be repeated.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Action {
+    /// Nothing.
+    Find,
+    /// Adds it; without content, as a delete marker.
+    Add(Placement, Option<Box<Content>>),
+    /// Changes or removes it.
+    Change(RemoteChange),
+}
+
+/// Everything about a replica except its bytes.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Content {
+    /// Its length.
+    pub size: u64,
+    /// Its parts; none if it is in one piece.
+    pub parts: PartLayout,
+    /// Its checksums.
+    pub checksums: Vec<ChecksumValue>,
+    /// What those are computed over.
+    pub checksum_kind: ChecksumKind,
+    /// `Content-Type` and the like.
+    pub headers: Vec<StoredHeader>,
+    /// Its user metadata.
+    pub user_metadata: Vec<StoredHeader>,
+    /// Its storage class.
+    pub class: u8,
+    /// Its tags and locks.
+    pub attributes: Attributes,
+    /// How it must be encrypted.
+    pub encryption: Option<DefaultEncryption>,
+}
+
+/// The length and SHA-256 of a message.
+pub fn describe(json: &[u8]) -> String {
+    let digest = checksum_of(ChecksumAlgorithm::Sha256, &[json]);
+    format!("{}:{}", json.len(), base64_simd::STANDARD.encode_to_string(digest.as_bytes()))
+}

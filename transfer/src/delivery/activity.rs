@@ -1,0 +1,124 @@
+//! What a worker has tried lately, and its back-off. This is kept in memory only.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use coffer_mgmt_api::DeliveryAttempt;
+use coffer_storage_engine::feed::{Destination, FeedReader};
+use coffer_storage_engine::ports::World;
+use coffer_types::{BucketName, Timestamp};
+
+use crate::sync::lock;
+
+const RECENT_MAX: usize = 20;
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+/// Short, so that delivery resumes soon after an outage.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// Totals of all workers.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DeliveryStats {
+    /// Events that a target acknowledged.
+    pub events: u64,
+    /// Versions, attributes and deletions that a destination acknowledged.
+    pub changes: u64,
+    /// The bytes of those versions.
+    pub bytes: u64,
+    /// Attempts of either kind that failed.
+    pub failures: u64,
+}
+
+#[derive(Default)]
+pub(super) struct Recent {
+    pub(super) attempts: VecDeque<DeliveryAttempt>,
+    pub(super) error: Option<String>,
+    pub(super) retry_at: Option<Timestamp>,
+    /// How many [`Backoff`]s have waited, and still exist.
+    waiting: usize,
+}
+
+pub(super) struct Activity {
+    pub(super) world: World,
+    pub(super) recent: Mutex<Recent>,
+    bucket: BucketName,
+    to: Destination,
+    stats: Arc<Mutex<DeliveryStats>>,
+}
+
+/// The pauses of one delivery. From its first on, the destination counts as failing.
+pub(super) struct Backoff<'a> {
+    activity: &'a Activity,
+    pause: Duration,
+    has_waited: bool,
+}
+
+impl Activity {
+    pub(super) fn new(reader: &FeedReader, world: World, stats: Arc<Mutex<DeliveryStats>>) -> Self {
+        let (bucket, to) = (reader.feed.bucket().name().clone(), reader.reader.destination.clone());
+        Self { world, recent: Mutex::default(), bucket, to, stats }
+    }
+
+    pub(super) fn succeeded(&self, event: &str, key: &str, response: String, bytes: u64) {
+        self.note(event, key, true, response);
+        let stats = &mut *lock(&self.stats);
+        *if self.to.bucket.is_some() { &mut stats.changes } else { &mut stats.events } += 1;
+        stats.bytes += bytes;
+    }
+
+    pub(super) fn failed(&self, event: &str, key: &str, error: String) {
+        self.note(event, key, false, error);
+        lock(&self.stats).failures += 1;
+    }
+
+    pub(super) fn backoff(&self) -> Backoff<'_> {
+        Backoff { activity: self, pause: FIRST_PAUSE, has_waited: false }
+    }
+
+    fn note(&self, event: &str, key: &str, succeeded: bool, response: String) {
+        let attempt = DeliveryAttempt {
+            time: self.world.clock.wall(),
+            event: event.to_owned(),
+            key: key.to_owned(),
+            succeeded,
+            response,
+        };
+        let attempts = &mut lock(&self.recent).attempts;
+        attempts.truncate(RECENT_MAX - 1);
+        attempts.push_front(attempt);
+    }
+}
+
+impl Backoff<'_> {
+    pub(super) fn longest(mut self) -> Self {
+        self.pause = PAUSE_MAX;
+        self
+    }
+
+    pub(super) async fn wait(&mut self, error: String) {
+        let Activity { world, recent, bucket, to, .. } = self.activity;
+        {
+            let mut recent = lock(recent);
+            if recent.waiting == 0 {
+                tracing::info!(%bucket, to = %to.target, error, "a delivery failed, and will be retried");
+            }
+            recent.waiting += usize::from(!std::mem::replace(&mut self.has_waited, true));
+            (recent.error, recent.retry_at) =
+                (Some(error), Some(world.clock.wall().plus(self.pause)));
+        }
+        world.runtime.sleep(self.pause).await;
+        self.pause = PAUSE_MAX.min(self.pause * 2);
+    }
+}
+
+impl Drop for Backoff<'_> {
+    fn drop(&mut self) {
+        if self.has_waited {
+            let mut recent = lock(&self.activity.recent);
+            recent.waiting -= 1;
+            if recent.waiting == 0 {
+                (recent.error, recent.retry_at) = (None, None);
+            }
+        }
+    }
+}

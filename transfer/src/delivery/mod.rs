@@ -1,0 +1,160 @@
+//! Notifications and replication. The leader runs one worker for each reader of a bucket's feed, so
+//! that no destination delays another. All progress is in the feed: a worker can be dropped at any
+//! moment, and its successor repeats what was not stored.
+
+mod activity;
+mod notify;
+mod replicate;
+mod status;
+mod turns;
+mod worker;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use coffer_access::feeds::Feeds;
+use coffer_access::targets::{Target, TargetError};
+use coffer_storage_engine::feed::{BucketFeed, BucketFeedError, FeedReader, Reader};
+use coffer_storage_engine::ports::World;
+use coffer_storage_engine::replica::LeaderTerm;
+use coffer_types::BucketId;
+use futures::future::{self, BoxFuture};
+use tokio::sync::oneshot;
+
+use self::activity::Activity;
+pub use self::activity::DeliveryStats;
+use self::worker::Worker;
+use crate::sync::lock;
+
+/// How often rules and targets are compared with the running workers.
+const INTERVAL: Duration = Duration::from_millis(250);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ReaderId(Option<BucketId>, u64);
+
+impl ReaderId {
+    fn of(feed: &BucketFeed, reader: &Reader) -> Self {
+        Self(feed.bucket().id(), reader.id)
+    }
+}
+
+/// A worker, which stops when this is dropped.
+struct Running {
+    generation: u64,
+    target: Result<Target, String>,
+    stop: oneshot::Sender<()>,
+}
+
+/// The deliveries of a store. Cheap to clone.
+#[derive(Clone)]
+pub struct Deliveries {
+    feeds: Feeds,
+    world: World,
+    region: Arc<str>,
+    activities: Arc<Mutex<BTreeMap<ReaderId, Arc<Activity>>>>,
+    stats: Arc<Mutex<DeliveryStats>>,
+}
+
+impl Deliveries {
+    /// Sends nothing before [`Self::run`].
+    pub fn new(feeds: Feeds, world: World, region: &str) -> Self {
+        Self {
+            feeds,
+            world,
+            region: region.into(),
+            activities: Arc::default(),
+            stats: Arc::default(),
+        }
+    }
+
+    /// Delivers until the future is dropped. Call it in each term as leader.
+    pub fn run(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut running = BTreeMap::new();
+            loop {
+                // A failing index or drive raises its own alert.
+                if let Err(error) = self.reconcile(&mut running).await {
+                    tracing::debug!(%error, "cannot update the deliveries");
+                }
+                self.world.runtime.sleep(INTERVAL).await;
+            }
+        })
+    }
+
+    /// Totals of this node since it started.
+    pub fn stats(&self) -> DeliveryStats {
+        *lock(&self.stats)
+    }
+
+    async fn reconcile(
+        &self,
+        running: &mut BTreeMap<ReaderId, Running>,
+    ) -> Result<(), BucketFeedError> {
+        let mut readers = BTreeMap::new();
+        for feed in self.feeds.all()? {
+            readers.extend(
+                feed.readers()?.into_iter().map(|it| (ReaderId::of(&feed, &it.reader), it)),
+            );
+        }
+        running.retain(|id, _| readers.contains_key(id));
+        lock(&self.activities).retain(|id, _| readers.contains_key(id));
+        for (id, reader) in readers {
+            let target = self.feeds.target(&reader);
+            if matches!(target, Err(TargetError::NotFound(_))) && reader.feed.is_orphaned()? {
+                abandon(&reader).await?;
+                continue;
+            }
+            let target = target.map_err(|error| error.to_string());
+            match running.get(&id) {
+                None => _ = running.insert(id, self.start(id, reader, target)),
+                Some(it)
+                    if it.generation == reader.reader.generation
+                        && it.target == target
+                        && !it.stop.is_closed() => {}
+                // Its successor starts one interval later, when its last requests have ended.
+                Some(_) => _ = running.remove(&id),
+            }
+        }
+        Ok(())
+    }
+
+    fn start(&self, id: ReaderId, reader: FeedReader, target: Result<Target, String>) -> Running {
+        let new = || Arc::new(Activity::new(&reader, self.world.clone(), Arc::clone(&self.stats)));
+        let activity = Arc::clone(lock(&self.activities).entry(id).or_insert_with(new));
+        let (stop, stopped) = oneshot::channel();
+        let running =
+            Running { generation: reader.reader.generation, target: target.clone(), stop };
+        let (worker, region) = (Worker::new(reader, activity), Arc::clone(&self.region));
+        let work = async move {
+            let ended = match (target, &worker.reader.reader.destination.bucket) {
+                (Ok(target), None) => {
+                    notify::run(&worker, &target, &region).await.map_err(|error| error.to_string())
+                }
+                (Ok(target), Some(bucket)) => replicate::run(&worker, &target, bucket)
+                    .await
+                    .map_err(|error| error.to_string()),
+                (Err(error), _) => Err(error),
+            };
+            if let Err(error) = ended {
+                worker.activity.backoff().longest().wait(error).await;
+            }
+        };
+        let task = async move { drop(future::select(stopped, Box::pin(work)).await) };
+        self.world.runtime.spawn("delivery", Box::pin(LeaderTerm::inherit(task)));
+        running
+    }
+}
+
+/// Gives up a backlog whose bucket and target were both deleted.
+async fn abandon(reader: &FeedReader) -> Result<(), BucketFeedError> {
+    let (Some(mut state), target) = (reader.feed.state()?, &reader.reader.destination.target)
+    else {
+        return Ok(());
+    };
+    state.rules.notifications.retain(|rule| rule.target != *target);
+    state.rules.replication.retain(|rule| rule.target != *target);
+    reader.feed.configure(state.revision, state.rules).await?;
+    tracing::info!(bucket = %state.name, to = %target, "dropped the backlog of a deleted bucket for a deleted target");
+    Ok(())
+}

@@ -1,0 +1,55 @@
+//! What a replica gets of its version.
+
+use coffer_s3_gateway::replication::protocol::Content;
+use coffer_storage_engine::attributes::{AttributeChange, Attributes, LegalHold};
+use coffer_storage_engine::feed::{ReplicationRule, SharedAttributes, TrackedVersion};
+use coffer_storage_engine::keys::{DefaultEncryption, EncryptionInfo};
+use coffer_types::Timestamp;
+
+/// Without checksums, which an encrypted version shows only when it is read.
+pub(super) fn of(version: &TrackedVersion, rule: &ReplicationRule) -> Content {
+    let info = &version.info;
+    Content {
+        size: info.size,
+        parts: info.parts.clone(),
+        checksums: Vec::new(),
+        checksum_kind: info.checksum_kind,
+        headers: info.headers.clone(),
+        user_metadata: info.user_metadata.clone(),
+        class: rule.class.unwrap_or(info.class),
+        // An ACL names accounts of this store.
+        attributes: Attributes {
+            access: None,
+            ..info.attributes.as_deref().cloned().unwrap_or_default()
+        },
+        encryption: info.encryption.as_ref().map(|encryption| match encryption {
+            EncryptionInfo::Named(_) => DefaultEncryption::Named(rule.encryption_key.clone()),
+            _ => DefaultEncryption::Managed,
+        }),
+    }
+}
+
+/// The changes from `old` to `new`, each with its time.
+pub(super) fn changes(
+    old: &SharedAttributes,
+    new: &SharedAttributes,
+) -> Vec<(AttributeChange, Timestamp)> {
+    let each = |it: &SharedAttributes| {
+        [
+            (AttributeChange::Tags(it.tags.clone()), it.changed.tags),
+            (
+                AttributeChange::LegalHold(LegalHold::requested(it.hold == Some(true))),
+                it.changed.hold,
+            ),
+            (
+                AttributeChange::Retention { retention: it.retention, bypass_governance: false },
+                it.changed.retention,
+            ),
+        ]
+    };
+    each(new)
+        .into_iter()
+        .zip(each(old))
+        .filter_map(|(new, old)| (new != old).then_some(new))
+        .collect()
+}

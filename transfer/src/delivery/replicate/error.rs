@@ -1,0 +1,51 @@
+//! Why a key was not replicated.
+
+use coffer_connectors::s3::S3Error;
+use coffer_storage_engine::feed::BucketFeedError;
+use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::object::ObjectError;
+
+use crate::source::explained;
+
+pub(super) type Result<T> = std::result::Result<T, ReplicationError>;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReplicationError {
+    #[error("{}", explained(.0))]
+    Remote(#[from] S3Error),
+    #[error("the destination takes no replicas: {0:.200}")]
+    Declined(String),
+    #[error("this bucket has versions, so the destination bucket needs versioning enabled")]
+    NeedsVersioning,
+    #[error("a version is encrypted with a customer's key (SSE-C), which the server does not have")]
+    CustomerKey,
+    #[error("the destination stored a version without confirming its encryption")]
+    Unencrypted,
+    #[error(
+        "the destination lacks a version below newer ones, and cannot insert it: delete the key's versions there, and all are sent again"
+    )]
+    OutOfOrder,
+    #[error("cannot read it here: {0}")]
+    Object(#[from] ObjectError),
+    #[error("cannot store the progress here: {0}")]
+    Feed(#[from] BucketFeedError),
+    #[error(transparent)]
+    Metadata(#[from] MetadataError),
+}
+
+impl ReplicationError {
+    /// The status and the code of the destination's response.
+    pub(super) fn rejection(&self) -> Option<(u16, &str)> {
+        let Self::Remote(error) = self else { return None };
+        error.rejection().map(|it| (it.status, it.code.as_str()))
+    }
+
+    /// Whether the version was deleted or replaced here meanwhile, which has its own event.
+    pub(super) fn is_obsolete(&self) -> bool {
+        use ObjectError::{Conflict, IsDeleteMarker, NoSuchBucket, NoSuchVersion};
+        matches!(
+            self,
+            Self::Object(Conflict | IsDeleteMarker { .. } | NoSuchBucket(_) | NoSuchVersion(_))
+        )
+    }
+}

@@ -1,0 +1,319 @@
+//! Brings one key up to date: new versions oldest first, then their attributes, then deletions.
+
+use std::sync::atomic::Ordering;
+
+use coffer_s3_gateway::replication::protocol::Action;
+use coffer_storage_engine::attributes::{AttributeChange, Tag};
+use coffer_storage_engine::feed::{
+    ChangeTimes, FeedReader, KeyState, Placement, RemoteChange, ReplicaRecord, ReplicationRule,
+    Scan, Scope, SharedAttributes, TrackedVersion, VersionIdentity,
+};
+use coffer_storage_engine::keys::EncryptionInfo;
+use coffer_storage_engine::object::VersionId;
+use coffer_types::{ObjectKey, Timestamp};
+use futures::FutureExt;
+
+use super::error::{ReplicationError, Result};
+use super::matching::History;
+use super::remote::{Remote, SMALL_MAX};
+use super::{content, native, plain};
+
+/// A reason to look at a key.
+pub(super) struct Task {
+    pub(super) key: ObjectKey,
+    pub(super) scope: Scope,
+    /// The version that was removed here, or got other attributes.
+    pub(super) changed: Option<VersionIdentity>,
+    /// Whether the destination may have versions of which there is no record.
+    pub(super) may_be_there: bool,
+    pub(super) scan: Scan,
+}
+
+struct Run<'a> {
+    remote: &'a Remote<'a>,
+    reader: &'a FeedReader,
+    task: &'a Task,
+    /// `None` if the destination is a Coffer store.
+    plain: Option<plain::Object<'a>>,
+}
+
+pub(super) async fn replicate(remote: &Remote<'_>, task: &Task) -> Result<()> {
+    let (reader, key) = (&remote.worker.reader, &task.key);
+    let plain = (!remote.traits().is_coffer).then_some(plain::Object { remote, key: key.as_str() });
+    let (run, state) = (Run { remote, reader, task, plain }, reader.key(key, task.scope)?);
+    let had_failed = state.failure.is_some();
+    if run.rule(None).is_some() {
+        run.update(state).await?;
+    }
+    if had_failed {
+        reader.set_failure(key, None).await?;
+    }
+    Ok(())
+}
+
+impl<'a> Run<'a> {
+    fn rule(&self, tags: Option<&[Tag]>) -> Option<&'a ReplicationRule> {
+        self.reader.rules.select(&self.reader.reader.destination, &self.task.key, tags)
+    }
+
+    /// The rule that sends a version. A marker has no tags, so it follows the versions that it hides.
+    fn rule_for(
+        &self,
+        version: &TrackedVersion,
+        is_key_there: bool,
+    ) -> Option<&'a ReplicationRule> {
+        let TrackedVersion { info, attributes, record } = version;
+        let rule = self
+            .rule(Some(&attributes.tags))
+            .or_else(|| self.rule(None).filter(|_| info.is_delete_marker && is_key_there));
+        // Sending a replica back could revive what its source has deleted.
+        rule.filter(|rule| {
+            (rule.markers || !info.is_delete_marker)
+                && (info.replication.is_none() || record.is_some())
+        })
+    }
+
+    async fn update(&self, mut state: KeyState) -> Result<()> {
+        self.adopt(&mut state).await?;
+        let verifies = self.task.scan.verifies || state.failure.is_some();
+        let may_be_there =
+            self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed);
+        let is_uncertain = |it: &TrackedVersion| {
+            it.remote().is_none()
+                && (may_be_there || it.record.is_some())
+                && self.rule_for(it, true).is_some()
+        };
+        let has_doubt = || {
+            state.versions.iter().any(is_uncertain)
+                || state.removed.iter().any(|it| it.remote.is_none())
+        };
+        if verifies || (self.plain.is_some() && has_doubt()) {
+            state = self.compare(verifies).boxed().await?;
+        }
+        let mut result = self.add_all(&mut state.versions).await;
+        for version in &mut state.versions {
+            result = result.and(self.update_attributes(version).await);
+        }
+        for record in &state.removed {
+            result = result.and(self.remove(record, state.versions.is_empty()).await);
+        }
+        result
+    }
+
+    /// Gives a record to versions that need one although this reader has not sent them. From then
+    /// on a retry finds the work without this task.
+    async fn adopt(&self, state: &mut KeyState) -> Result<()> {
+        // Another Coffer store finds a version by its identity, whichever of the two wrote it.
+        let changed = self.task.changed.as_ref().filter(|_| self.plain.is_none());
+        for version in state
+            .versions
+            .iter_mut()
+            .filter(|it| it.info.replication.is_some() && it.record.is_none())
+        {
+            if self.task.scan.includes_replicas {
+                self.store(version, None, None).await?;
+            } else if changed.is_some_and(|changed| changed.id == version.info.version) {
+                self.store(version, Some(version.info.version.to_string()), None).await?;
+            }
+        }
+        if let Some(version) = changed
+            && self.rule(None).is_some_and(|rule| rule.deletions)
+            && state.versions.iter().all(|it| it.info.version != version.id)
+            && state.removed.iter().all(|it| it.version != *version)
+        {
+            let record = ReplicaRecord { version: version.clone(), remote: None, attributes: None };
+            self.reader.set_record(&self.task.key, version.id, Some(record.clone())).await?;
+            state.removed.retain(|it| it.version.id != version.id);
+            state.removed.push(record);
+        }
+        Ok(())
+    }
+
+    /// Corrects the records by what the destination has.
+    async fn compare(&self, verifies: bool) -> Result<KeyState> {
+        let key = &self.task.key;
+        let mut state = self.reader.key(key, Scope::All)?;
+        let mut history = match self.plain {
+            Some(_) => Some(History::read(self.remote, key.as_str(), &state).await?),
+            None => None,
+        };
+        if let Some(history) = &mut history {
+            for record in state.removed.iter_mut().filter(|it| it.remote.is_none()) {
+                record.remote = history.find_removed(record).await?;
+            }
+        }
+        for version in state
+            .versions
+            .iter_mut()
+            .filter(|it| it.record.is_some() || self.rule_for(it, true).is_some())
+        {
+            let found = match &mut history {
+                Some(history) => history.find(version).await?,
+                None => {
+                    native::call(self.remote, key, VersionIdentity::of(&version.info), Action::Find)
+                        .await?
+                }
+            };
+            // Only a resync brings back what was deleted there, as by its own lifecycle rules.
+            let is_wanted = verifies
+                && (version.info.replication.is_none() || self.task.scan.includes_replicas);
+            let repeats_attributes =
+                self.task.scan.verifies && version.attributes != SharedAttributes::default();
+            if (found.is_some() || is_wanted)
+                && (found.as_deref() != version.remote() || repeats_attributes)
+            {
+                self.store(version, found, None).await?;
+            }
+        }
+        Ok(state)
+    }
+
+    /// A failure holds back newer versions, unless no retry could end it.
+    async fn add_all(&self, versions: &mut [TrackedVersion]) -> Result<()> {
+        let newest_there = versions.iter().rposition(|it| it.remote().is_some());
+        let (mut result, mut previous, mut is_key_there) = (Ok(()), None, false);
+        for (index, version) in versions.iter_mut().enumerate() {
+            let previous = previous.replace(VersionIdentity::of(&version.info));
+            match self.rule_for(version, is_key_there).filter(|_| version.remote().is_none()) {
+                None => {}
+                Some(_) if version.info.encryption == Some(EncryptionInfo::Customer) => {
+                    result = Err(ReplicationError::CustomerKey)
+                }
+                Some(_) if self.plain.is_some() && Some(index) < newest_there => {
+                    result = Err(ReplicationError::OutOfOrder)
+                }
+                Some(rule) => match self.add(version, rule, previous).boxed().await {
+                    Err(error) if !error.is_obsolete() => return Err(error),
+                    _ => {}
+                },
+            }
+            is_key_there |= version.remote().is_some() || version.info.replication.is_some();
+        }
+        result
+    }
+
+    async fn add(
+        &self,
+        version: &mut TrackedVersion,
+        rule: &ReplicationRule,
+        previous: Option<VersionIdentity>,
+    ) -> Result<()> {
+        if version.info.version != VersionId::Null && !self.remote.traits().is_versioned {
+            return Err(ReplicationError::NeedsVersioning);
+        }
+        if self.plain.is_some() && version.record.is_none() {
+            // After a crash, this says that the destination must be asked first.
+            self.store(version, None, None).await?;
+        }
+        let (info, content) = (&version.info, content::of(version, rule));
+        let _turn =
+            if info.size > SMALL_MAX { self.remote.large.acquire().await.ok() } else { None };
+        let id = match self.plain {
+            Some(object) => object.add(info, content).boxed().await?,
+            None => {
+                let placement = Placement { previous, is_latest: info.is_latest };
+                native::add(self.remote, info, content, placement).await?
+            }
+        };
+        self.note(if info.is_delete_marker { "Delete marker" } else { "Version" }, &id, info.size);
+        // A Coffer store may have had it already, with older attributes. Those that were ever
+        // changed are therefore sent again, with their times.
+        let mut attributes = version.attributes.clone();
+        if self.plain.is_none() {
+            attributes.changed = ChangeTimes::default();
+        }
+        self.store(version, Some(id), Some(attributes)).await
+    }
+
+    async fn update_attributes(&self, version: &mut TrackedVersion) -> Result<()> {
+        let Some(ReplicaRecord { version: identity, remote: Some(id), attributes }) =
+            version.record.clone()
+        else {
+            return Ok(());
+        };
+        if attributes.as_ref() == Some(&version.attributes) {
+            return Ok(());
+        }
+        for (mut change, time) in
+            content::changes(&attributes.unwrap_or_default(), &version.attributes)
+        {
+            let mut result = self.change(&identity, &id, &change, time).boxed().await;
+            // A bypass needs its own permission there, so it is requested only when it is needed.
+            if let (Err(error), AttributeChange::Retention { bypass_governance, .. }) =
+                (&result, &mut change)
+                && matches!(error.rejection(), Some((400 | 403, _)))
+            {
+                *bypass_governance = true;
+                result = self.change(&identity, &id, &change, time).boxed().await.or(result);
+            }
+            result?;
+            self.note("Attributes", &id, 0);
+        }
+        self.store(version, Some(id), Some(version.attributes.clone())).await
+    }
+
+    async fn change(
+        &self,
+        version: &VersionIdentity,
+        id: &str,
+        change: &AttributeChange,
+        time: Timestamp,
+    ) -> Result<()> {
+        if let Some(object) = self.plain {
+            return object.change(id, change).await;
+        }
+        let action = Action::Change(RemoteChange::Attribute(change.clone(), time));
+        native::call(self.remote, &self.task.key, version.clone(), action).await.map(drop)
+    }
+
+    async fn remove(&self, record: &ReplicaRecord, is_key_gone: bool) -> Result<()> {
+        let (ReplicaRecord { version, remote, attributes }, key) = (record, &self.task.key);
+        let rule =
+            self.rule(attributes.as_ref().map(|it| &it.tags[..])).or_else(|| self.rule(None));
+        if rule.is_some_and(|rule| rule.deletions) {
+            match (self.plain, remote) {
+                (None, _) => {
+                    _ = native::call(
+                        self.remote,
+                        key,
+                        version.clone(),
+                        Action::Change(RemoteChange::Removed),
+                    )
+                    .boxed()
+                    .await?
+                }
+                // Removing its copy by id would uncover the copy of the object that it replaced.
+                (Some(object), _) if is_key_gone && version.id == VersionId::Null => {
+                    object.remove(None).boxed().await?
+                }
+                (Some(object), Some(id)) => object.remove(Some(id)).boxed().await?,
+                (Some(_), None) => {}
+            }
+            self.note("Deletion", &remote.clone().unwrap_or_else(|| version.id.to_string()), 0);
+        }
+        Ok(self.reader.set_record(key, version.id, None).await?)
+    }
+
+    async fn store(
+        &self,
+        version: &mut TrackedVersion,
+        remote: Option<String>,
+        attributes: Option<SharedAttributes>,
+    ) -> Result<()> {
+        version.record =
+            Some(ReplicaRecord { version: VersionIdentity::of(&version.info), remote, attributes });
+        Ok(self
+            .reader
+            .set_record(&self.task.key, version.info.version, version.record.clone())
+            .await?)
+    }
+
+    fn note(&self, what: &str, id: &str, bytes: u64) {
+        self.remote.worker.activity.succeeded(
+            what,
+            self.task.key.as_str(),
+            format!("version {id}"),
+            bytes,
+        );
+    }
+}

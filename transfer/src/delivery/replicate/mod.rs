@@ -1,0 +1,180 @@
+//! Replication to one bucket. Events, scans and retries only name keys; [`key`] then compares each
+//! with the records of what was sent.
+//!
+//! While the destination is down, nothing advances. A key that fails by itself is marked in the feed
+//! and retried, so that it holds up no other.
+
+mod content;
+mod error;
+mod key;
+mod matching;
+mod native;
+mod plain;
+mod remote;
+
+use std::pin::pin;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use coffer_access::targets::Target;
+use coffer_connectors::guarded::InvalidRoute;
+use coffer_storage_engine::feed::{
+    BucketEvent, BucketFeedError, Cause, Control, EventKind, EventSubject, Scan, Scope,
+};
+use coffer_storage_engine::object::VersionId;
+use coffer_types::{BucketName, ObjectKey};
+use futures::future::{self, BoxFuture};
+use futures::{FutureExt, StreamExt, stream};
+
+use self::error::ReplicationError;
+use self::key::Task;
+use self::remote::Remote;
+use super::worker::{CONCURRENCY, Worker};
+
+const PAGE: usize = 1_000;
+const RETRY_MIN: Duration = Duration::from_secs(1);
+const RETRY_MAX: Duration = Duration::from_mins(1);
+
+struct Replicator<'a> {
+    worker: &'a Worker,
+    remote: Remote<'a>,
+    failures_in_a_row: AtomicUsize,
+}
+
+pub(super) async fn run(
+    worker: &Worker,
+    target: &Target,
+    bucket: &BucketName,
+) -> Result<(), InvalidRoute> {
+    let replicator = &Replicator {
+        worker,
+        remote: Remote::new(worker, target, bucket)?,
+        failures_in_a_row: 0.into(),
+    };
+    // A store that was restored from a backup may have sent these without having a record.
+    let old_events = worker.reader.feed.numbers().unwrap_or_default();
+    if worker.reader.rules.replication.iter().any(|rule| rule.is_enabled) {
+        replicator.connect().await;
+    }
+    let handle = move |event: BucketEvent| {
+        Some(replicator.submit(task_of(old_events.contains(&event.number), event)?))
+    };
+    let passes = future::try_join(replicator.scan(), replicator.retry());
+    future::select(pin!(worker.follow(&handle)), pin!(passes)).await;
+    Ok(())
+}
+
+fn task_of(may_be_there: bool, event: BucketEvent) -> Option<Task> {
+    use EventKind::{
+        AccessChanged, Created, MarkerCreated, Removed, Replicated, ReplicationFailed,
+    };
+    let EventSubject::Version(change) = event.subject else { return None };
+    let is_local = change.cause != Cause::Replication;
+    let scope = match change.kind {
+        Created(_) | MarkerCreated if is_local => Scope::Recent,
+        Created(_) | MarkerCreated | AccessChanged | Replicated | ReplicationFailed => return None,
+        Removed if change.version.id == VersionId::Null => Scope::All,
+        _ => Scope::Version(change.version.id),
+    };
+    let changed = (is_local && scope != Scope::Recent).then_some(change.version);
+    Some(Task { key: change.key, scope, changed, may_be_there, scan: Scan::default() })
+}
+
+impl Replicator<'_> {
+    fn submit(&self, task: Task) -> BoxFuture<'_, ()> {
+        self.worker.in_order(task.key.clone().as_str(), move || self.settle(task).boxed())
+    }
+
+    /// Waits until the destination responds. Returns whether it did so at once.
+    async fn connect(&self) -> bool {
+        let (Worker { reader, activity, .. }, mut is_first) = (self.worker, true);
+        let mut backoff = activity.backoff();
+        while let Err(error) = self.remote.greet().await {
+            // If the bucket is created again, it has none of what the records say.
+            let scan = reader.reader.scan.clone().unwrap_or_default();
+            let is_planned = scan.verifies && scan.after.is_none() && !self.remote.was_greeted();
+            if error.rejection() == Some((404, "NoSuchBucket")) && !is_planned {
+                let scan = Scan {
+                    verifies: true,
+                    includes_replicas: scan.includes_replicas,
+                    ..Scan::default()
+                };
+                reader.feed.control(&reader.reader, Control::Scan(scan)).await.ok();
+            }
+            activity.failed("Connect", "", error.to_string());
+            backoff.wait(error.to_string()).await;
+            is_first = false;
+        }
+        is_first
+    }
+
+    /// Ends when the key is replicated, or durably marked for a retry.
+    async fn settle(&self, mut task: Task) {
+        let Worker { reader, activity, .. } = self.worker;
+        let (mut backoff, mut has_failed) = (activity.backoff(), false);
+        while let Err(error) = key::replicate(&self.remote, &task).await {
+            let text = error.to_string();
+            activity.failed("Replicate", task.key.as_str(), text.clone());
+            task.may_be_there = true;
+            if self.failures_in_a_row.fetch_add(1, Ordering::Relaxed) > 4 * CONCURRENCY {
+                // The destination rejects everything, as when it is full.
+                backoff = backoff.longest();
+            }
+            // The key is at fault if it fails twice while both stores work.
+            let is_own =
+                !matches!(error, ReplicationError::Feed(_) | ReplicationError::Metadata(_))
+                    && self.connect().await;
+            if is_own
+                && has_failed
+                && reader.set_failure(&task.key, Some(text.clone())).await.is_ok()
+            {
+                return;
+            }
+            has_failed = is_own;
+            backoff.wait(text).await;
+        }
+        self.failures_in_a_row.store(0, Ordering::Relaxed);
+    }
+
+    async fn settle_all(&self, keys: Vec<ObjectKey>, scan: &Scan, concurrency: usize) {
+        let task = |key| Task {
+            key,
+            scope: Scope::All,
+            changed: None,
+            may_be_there: true,
+            scan: scan.clone(),
+        };
+        stream::iter(keys).for_each_concurrent(concurrency, |key| self.submit(task(key))).await;
+    }
+
+    async fn scan(&self) -> Result<(), BucketFeedError> {
+        let reader = &self.worker.reader;
+        let mut next = reader.reader.scan.clone();
+        while let Some(scan) = next {
+            let keys = reader.keys(scan.after.as_ref(), PAGE)?;
+            next = (keys.len() == PAGE).then(|| Scan {
+                after: keys.last().cloned(),
+                keys: scan.keys + PAGE as u64,
+                ..scan
+            });
+            self.settle_all(keys, &scan, CONCURRENCY).await;
+            reader.set_scan(next.clone()).await?;
+        }
+        self.remote.is_scanning.store(false, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn retry(&self) -> Result<(), BucketFeedError> {
+        let (reader, mut pause, mut after) = (&self.worker.reader, RETRY_MIN, None);
+        loop {
+            let failures = reader.feed.failures(&reader.reader, after.as_ref(), PAGE)?;
+            let keys: Vec<_> = failures.into_iter().map(|failure| failure.key).collect();
+            if keys.is_empty() {
+                pause = if after.is_some() { RETRY_MAX.min(pause * 2) } else { RETRY_MIN };
+                self.worker.sleep(pause).await;
+            }
+            after = keys.last().cloned();
+            self.settle_all(keys, &Scan::default(), CONCURRENCY / 2).await;
+        }
+    }
+}

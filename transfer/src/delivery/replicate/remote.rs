@@ -1,0 +1,90 @@
+//! The destination bucket, and what kind of store has it.
+
+use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
+
+use coffer_access::targets::Target;
+use coffer_connectors::guarded::InvalidRoute;
+use coffer_connectors::s3::{Read, S3Error};
+use coffer_s3_gateway::replication::protocol::{GREETING, READY};
+use coffer_types::BucketName;
+use tokio::sync::Semaphore;
+
+use super::error::{ReplicationError, Result};
+use crate::delivery::worker::Worker;
+use crate::source::xml::Element;
+use crate::source::{Source, SourceBucket, header};
+use crate::sync::lock;
+
+/// Larger versions take turns, which bounds their buffers.
+pub(super) const SMALL_MAX: u64 = 256 << 10;
+const LARGE_AT_ONCE: usize = 8;
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Traits {
+    pub(super) is_coffer: bool,
+    pub(super) is_versioned: bool,
+}
+
+pub(super) struct Remote<'a> {
+    pub(super) worker: &'a Worker,
+    pub(super) bucket: SourceBucket,
+    pub(super) large: Semaphore,
+    /// Until its scan ends, the destination may have any version without a record here.
+    pub(super) is_scanning: AtomicBool,
+    traits: Mutex<Option<Traits>>,
+}
+
+impl<'a> Remote<'a> {
+    pub(super) fn new(
+        worker: &'a Worker,
+        target: &Target,
+        bucket: &BucketName,
+    ) -> std::result::Result<Self, InvalidRoute> {
+        let bucket = Source(Source::new(target, &worker.activity.world)?.0.without_retries())
+            .bucket(bucket.clone());
+        Ok(Self {
+            worker,
+            bucket,
+            large: Semaphore::new(LARGE_AT_ONCE),
+            is_scanning: true.into(),
+            traits: Mutex::default(),
+        })
+    }
+
+    pub(super) fn traits(&self) -> Traits {
+        lock(&self.traits).unwrap_or_default()
+    }
+
+    pub(super) fn was_greeted(&self) -> bool {
+        lock(&self.traits).is_some()
+    }
+
+    /// Learns its traits, which also shows that it is reachable.
+    pub(super) async fn greet(&self) -> Result<()> {
+        let reader = &self.worker.reader;
+        let sender = format!("{}.{}", reader.reader.id, reader.created.as_millis());
+        let read = Read {
+            query: &[("versioning", "")],
+            headers: &[(GREETING, &sender)],
+            ..Read::default()
+        };
+        let traits = match self.bucket.0.document(read).await {
+            Err(S3Error::Rejected(it)) if it.code == "NotImplemented" => Traits::default(),
+            Err(error) => return Err(error.into()),
+            Ok(document) => {
+                let (reply, root) =
+                    (header(&document.headers, GREETING), Element::parse(&document.body)?);
+                if !matches!(reply, "" | READY) {
+                    return Err(ReplicationError::Declined(reply.to_owned()));
+                }
+                if !matches!(root.name.as_str(), "VersioningConfiguration" | "ListBucketResult") {
+                    return Err(S3Error::invalid(&"it does not describe a bucket").into());
+                }
+                Traits { is_coffer: reply == READY, is_versioned: root.text("Status") == "Enabled" }
+            }
+        };
+        *lock(&self.traits) = Some(traits);
+        Ok(())
+    }
+}
