@@ -180,7 +180,11 @@ fn start_tls_mock(name: &str, connections: usize) -> (u16, Trust) {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, made.cert.pem()).expect("written");
     let key = rustls::pki_types::PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
-    let config = rustls::ServerConfig::builder().with_no_client_auth();
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let config = rustls::ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .expect("supported versions")
+        .with_no_client_auth();
     let config = config.with_single_cert(vec![made.cert.der().clone()], key.into());
     let config = Arc::new(config.expect("its own key"));
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
