@@ -12,6 +12,30 @@ use crate::Hidden;
 pub enum TargetKind {
     /// An S3 store.
     S3,
+    /// An HTTP endpoint for events.
+    Webhook,
+    /// A Kafka cluster.
+    Kafka,
+    /// A NATS server.
+    Nats,
+    /// An AMQP 0-9-1 broker.
+    Amqp,
+}
+
+impl TargetKind {
+    /// Every kind.
+    pub const ALL: [Self; 5] = [Self::S3, Self::Webhook, Self::Kafka, Self::Nats, Self::Amqp];
+
+    /// Its name in JSON and on the command line.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::S3 => "s3",
+            Self::Webhook => "webhook",
+            Self::Kafka => "kafka",
+            Self::Nats => "nats",
+            Self::Amqp => "amqp",
+        }
+    }
 }
 
 /// A target, without its secrets.
@@ -25,11 +49,11 @@ pub struct TargetInfo {
     pub arn: String,
     /// Its protocol.
     pub kind: TargetKind,
-    /// Where it is.
+    /// Where it is. The path and query of a webhook are shown as `/***`.
     pub url: String,
-    /// The region that requests are signed for.
+    /// The region that requests are signed for; empty except for S3.
     pub region: String,
-    /// The ID of its access key.
+    /// The ID of its access key; empty except for S3.
     pub access_key: String,
     /// Whether the bucket goes into the host name instead of the path.
     pub virtual_host: bool,
@@ -39,6 +63,31 @@ pub struct TargetInfo {
     pub has_ca: bool,
     /// Its proxy, without user and password.
     pub proxy: Option<String>,
+    /// How it receives events; null for S3.
+    pub events: Option<EventTargetInfo>,
+}
+
+/// The settings of a target that receives events. Those of other kinds are null.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct EventTargetInfo {
+    /// Its name in notification rules: `arn:coffer:sqs::NAME:KIND`.
+    pub arn: String,
+    /// The Kafka topic, NATS subject or AMQP routing key.
+    pub topic: Option<String>,
+    /// The user at a broker.
+    pub username: Option<String>,
+    /// Kafka's SASL mechanism: `plain` (the default), `scram-sha-256` or `scram-sha-512`.
+    pub sasl: Option<String>,
+    /// Whether a NATS stream must acknowledge each event.
+    pub jetstream: Option<bool>,
+    /// The AMQP exchange; empty for the default exchange.
+    pub exchange: Option<String>,
+    /// Whether a webhook or a NATS target has a token.
+    pub has_token: Option<bool>,
+    /// Whether a webhook has a signing secret.
+    pub signed: Option<bool>,
 }
 
 /// Lists the targets.
@@ -71,7 +120,8 @@ pub struct CreateTarget {
     pub name: TargetName,
     /// Its protocol.
     pub kind: TargetKind,
-    /// `url`, `accessKey` and `secret` are required.
+    /// `url` is required. S3 also needs `accessKey` and `secret`, Kafka and NATS need `topic`, and
+    /// AMQP needs `username`, `secret`, and `topic` or `exchange`.
     pub settings: UpdateTarget,
 }
 
@@ -80,7 +130,7 @@ pub struct CreateTarget {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct UpdateTarget {
-    /// Scheme, host and port.
+    /// Scheme, host and port. A webhook may have a path, and a broker several hosts.
     #[serde(default)]
     pub url: Option<String>,
     /// The region to sign for; `us-east-1` by default.
@@ -89,7 +139,7 @@ pub struct UpdateTarget {
     /// The ID of the access key.
     #[serde(default)]
     pub access_key: Option<String>,
-    /// Its secret, which is never returned.
+    /// The secret key, a broker's password or a webhook's signing secret. It is never returned.
     #[serde(default)]
     pub secret: Option<Hidden>,
     /// Whether the bucket goes into the host name instead of the path.
@@ -104,6 +154,24 @@ pub struct UpdateTarget {
     /// The URL of an HTTP proxy. Its user and password are never returned.
     #[serde(default)]
     pub proxy: Option<Hidden>,
+    /// The Kafka topic, NATS subject or AMQP routing key.
+    #[serde(default)]
+    pub topic: Option<String>,
+    /// The user at a broker.
+    #[serde(default)]
+    pub username: Option<String>,
+    /// Kafka's SASL mechanism: `plain` (the default), `scram-sha-256` or `scram-sha-512`.
+    #[serde(default)]
+    pub sasl: Option<String>,
+    /// Whether a NATS stream must acknowledge each event.
+    #[serde(default)]
+    pub jetstream: Option<bool>,
+    /// The AMQP exchange; empty for the default exchange.
+    #[serde(default)]
+    pub exchange: Option<String>,
+    /// The token of a webhook or a NATS target. It is never returned.
+    #[serde(default)]
+    pub token: Option<Hidden>,
 }
 
 /// Deletes a target. An import that uses it stops.
@@ -112,14 +180,14 @@ pub struct UpdateTarget {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeleteTarget {}
 
-/// Connects to a target with its credentials.
+/// Connects to a target with its credentials. One that receives events is sent an `s3:TestEvent`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TestTarget {}
 
 /// The result of a test.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TargetTest {
@@ -127,4 +195,6 @@ pub struct TargetTest {
     pub error: Option<String>,
     /// The buckets that its key can list.
     pub buckets: Vec<String>,
+    /// Its response to the test event.
+    pub response: Option<String>,
 }

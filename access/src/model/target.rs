@@ -7,7 +7,7 @@ use super::secret::Secret;
 /// A target.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
-    /// Where it is.
+    /// Where it is. It contains no secret.
     pub url: String,
     /// PEM certificates to trust in place of the machine's.
     pub ca: Option<String>,
@@ -22,10 +22,18 @@ pub struct Target {
 pub enum Protocol {
     /// An S3 store.
     S3(S3Settings),
+    /// An HTTP endpoint for events.
+    Webhook(WebhookSettings),
+    /// A Kafka cluster.
+    Kafka(KafkaSettings),
+    /// A NATS server.
+    Nats(NatsSettings),
+    /// An AMQP 0-9-1 broker.
+    Amqp(AmqpSettings),
 }
 
 /// The settings of an S3 target.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct S3Settings {
     /// The region to sign for, until the server names another.
     pub region: String,
@@ -39,9 +47,70 @@ pub struct S3Settings {
     pub bucket: Option<String>,
 }
 
+/// The settings of a webhook.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WebhookSettings {
+    /// The path and query of its URL, which many services use as a credential.
+    pub path: TargetSecret,
+    /// A bearer token.
+    pub token: Option<TargetSecret>,
+    /// The key that signs requests.
+    pub signing_secret: Option<TargetSecret>,
+}
+
+/// The settings of a Kafka target.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KafkaSettings {
+    /// The topic.
+    pub topic: String,
+    /// Its credentials.
+    pub login: Option<Login>,
+    /// The name of the SASL mechanism for the login.
+    pub sasl: String,
+}
+
+/// The settings of a NATS target.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NatsSettings {
+    /// The subject.
+    pub subject: String,
+    /// Its credentials.
+    pub login: Option<Login>,
+    /// The alternative to a login.
+    pub token: Option<TargetSecret>,
+    /// Whether a stream must acknowledge each message.
+    pub jetstream: bool,
+}
+
+/// The settings of an AMQP target.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AmqpSettings {
+    /// The routing key.
+    pub routing_key: String,
+    /// Its credentials.
+    pub login: Option<Login>,
+    /// Empty for the default exchange.
+    pub exchange: String,
+}
+
+/// The credentials for a broker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Login {
+    /// The user.
+    pub user: String,
+    /// The password.
+    pub password: TargetSecret,
+}
+
 /// A secret that can be serialized, for the encrypted record of a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TargetSecret(pub Secret);
+
+impl Default for TargetSecret {
+    fn default() -> Self {
+        Self(Secret::new(""))
+    }
+}
 
 impl Serialize for TargetSecret {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -56,10 +125,40 @@ impl<'de> Deserialize<'de> for TargetSecret {
 }
 
 impl Target {
-    /// Its S3 settings.
-    pub fn s3(&self) -> &S3Settings {
-        let Protocol::S3(settings) = &self.protocol;
-        settings
+    /// The name of its protocol.
+    pub fn kind(&self) -> &'static str {
+        match self.protocol {
+            Protocol::S3(_) => "s3",
+            Protocol::Webhook(_) => "webhook",
+            Protocol::Kafka(_) => "kafka",
+            Protocol::Nats(_) => "nats",
+            Protocol::Amqp(_) => "amqp",
+        }
+    }
+
+    /// Its settings, if it is an S3 store.
+    pub fn s3(&self) -> Option<&S3Settings> {
+        if let Protocol::S3(settings) = &self.protocol { Some(settings) } else { None }
+    }
+
+    /// The credentials of a broker.
+    pub fn login(&self) -> Option<&Login> {
+        match &self.protocol {
+            Protocol::S3(_) | Protocol::Webhook(_) => None,
+            Protocol::Kafka(it) => it.login.as_ref(),
+            Protocol::Nats(it) => it.login.as_ref(),
+            Protocol::Amqp(it) => it.login.as_ref(),
+        }
+    }
+
+    /// The topic, subject or routing key of a broker.
+    pub fn topic(&self) -> Option<&str> {
+        match &self.protocol {
+            Protocol::S3(_) | Protocol::Webhook(_) => None,
+            Protocol::Kafka(it) => Some(&it.topic),
+            Protocol::Nats(it) => Some(&it.subject),
+            Protocol::Amqp(it) => Some(&it.routing_key),
+        }
     }
 
     /// The URL of its proxy, without user and password.

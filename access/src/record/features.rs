@@ -2,7 +2,7 @@
 //! not listed gets `SIGN_ON`; list every newer one.
 
 use coffer_storage_engine::documents::PutDocument;
-use coffer_storage_engine::format::identity::{IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
+use coffer_storage_engine::format::identity::{DELIVERIES, IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
 
 use crate::record::job::JOB;
 use crate::record::retired_root_key::RETIRED_ROOT_KEY;
@@ -36,6 +36,7 @@ fn of_record(kind: &str, version: u8) -> u64 {
         (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
         | (POLICY_HISTORY, 2) => TENANCY,
         (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
+        (TARGET, 2) => DELIVERIES,
         (TARGET | IMPORT_STATE | JOB, _) => IMPORTS,
         _ => SIGN_ON,
     }

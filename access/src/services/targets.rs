@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
-use coffer_storage_engine::{Engine, import};
+use coffer_storage_engine::{Engine, feed, import};
 use coffer_types::{AuditTopic, TargetName};
 use futures::future::BoxFuture;
 
 use crate::action::{self, Action};
 use crate::model::entry::{Entry, Properties};
-pub use crate::model::target::{Protocol, S3Settings, Target, TargetSecret};
+pub use crate::model::target::{
+    AmqpSettings, KafkaSettings, Login, NatsSettings, Protocol, S3Settings, Target, TargetSecret,
+    WebhookSettings,
+};
 use crate::record::RecordError;
 use crate::record::target::{TARGET, decode_target, encode_target};
 use crate::{Access, ActionDenied, Authorized, DocumentStore, Server, documents};
@@ -29,7 +32,7 @@ pub enum TargetError {
     #[error("a store has at most {TARGETS_MAX} targets")]
     TooMany,
     /// Some node could not read the record.
-    #[error("targets are available once all nodes of the cluster are upgraded")]
+    #[error("targets of this kind are available once all nodes of the cluster are upgraded")]
     NeedsUpgrade,
     /// The change needs a further permission.
     #[error(transparent)]
@@ -91,7 +94,8 @@ impl Targets {
         target: Target,
     ) -> Changed<'_> {
         Box::pin(async move {
-            if self.engine.topology().is_some_and(|topology| topology.level < import::LEVEL) {
+            let level = if target.s3().is_some() { import::LEVEL } else { feed::LEVEL };
+            if self.engine.topology().is_some_and(|topology| topology.level < level) {
                 return Err(TargetError::NeedsUpgrade);
             }
             if self.read(create.input()).is_ok() {
@@ -134,7 +138,7 @@ impl Targets {
     ) -> Result<(), TargetError> {
         let old = seen.as_ref().map(|it| &it.target);
         // A user who chooses where backups go receives the data of all accounts.
-        if old.into_iter().chain(&new).any(|target| target.s3().bucket.is_some()) {
+        if old.into_iter().chain(&new).filter_map(Target::s3).any(|s3| s3.bucket.is_some()) {
             let from = (proof.sent(), proof.headers());
             self.access.require(proof.principal(), from, action::SetBackupRemote, Server)?;
         }
@@ -156,8 +160,11 @@ impl Targets {
 fn described(target: &Target) -> Properties {
     let all = [
         ("url", Some(target.url.clone())),
-        ("access key", Some(target.s3().access_key.clone())),
-        ("bucket", target.s3().bucket.clone()),
+        ("kind", Some(target.kind().to_owned())),
+        ("access key", target.s3().map(|s3| s3.access_key.clone())),
+        ("bucket", target.s3().and_then(|s3| s3.bucket.clone())),
+        ("username", target.login().map(|login| login.user.clone())),
+        ("topic", target.topic().map(str::to_owned)),
         ("proxy", target.proxy_address()),
         ("own CA", target.ca.as_ref().map(|_| "true".to_owned())),
     ];

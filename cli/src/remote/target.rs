@@ -31,7 +31,7 @@ pub(crate) enum TargetCommand {
     List,
     /// Show a target, without its secrets
     Show(TargetArg),
-    /// Connect to a target from the server; exit code 1 if that fails
+    /// Connect to a target from the server, or send it a test event; exit code 1 if that fails
     Test(TargetArg),
     /// Change the settings that are given; an empty value removes an optional one
     Set {
@@ -42,6 +42,12 @@ pub(crate) enum TargetCommand {
         /// Trust the server machine's certificates again
         #[arg(long, conflicts_with = "target_ca")]
         no_target_ca: bool,
+        /// Remove the token
+        #[arg(long, conflicts_with = "token_file")]
+        no_token: bool,
+        /// Remove a webhook's signing secret
+        #[arg(long, conflicts_with = "secret_file")]
+        no_secret: bool,
     },
     /// Delete a target; nothing on it is touched
     Delete {
@@ -56,6 +62,26 @@ pub(crate) enum TargetCommand {
 pub(crate) enum Kind {
     /// MinIO, AWS or any other S3 store
     S3,
+    /// An HTTP endpoint for events
+    Webhook,
+    /// A Kafka topic for events
+    Kafka,
+    /// A NATS subject for events
+    Nats,
+    /// An AMQP 0-9-1 exchange for events
+    Amqp,
+}
+
+impl From<Kind> for TargetKind {
+    fn from(kind: Kind) -> Self {
+        match kind {
+            Kind::S3 => Self::S3,
+            Kind::Webhook => Self::Webhook,
+            Kind::Kafka => Self::Kafka,
+            Kind::Nats => Self::Nats,
+            Kind::Amqp => Self::Amqp,
+        }
+    }
 }
 
 #[derive(Args)]
@@ -67,13 +93,16 @@ pub(crate) struct TargetArg {
 
 #[derive(Args)]
 pub(crate) struct Settings {
-    /// The target's scheme, host and port
+    /// The target's scheme, host and port; for a webhook, its whole URL
     #[arg(long, value_name = "URL")]
     url: Option<String>,
+    /// File with a webhook URL that contains a secret; - reads standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "url")]
+    url_file: Option<PathBuf>,
     /// The ID of the target's access key
     #[arg(long, value_name = "ID")]
     access_key: Option<String>,
-    /// File with the secret of that key; - reads standard input
+    /// File with the secret key, broker password or webhook signing secret; - reads standard input
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
     /// The region to sign for [default: us-east-1, or the one that the target names]
@@ -94,11 +123,48 @@ pub(crate) struct Settings {
     /// File with the URL of a proxy that needs a password; - reads standard input
     #[arg(long, value_name = "FILE", conflicts_with = "proxy")]
     proxy_file: Option<PathBuf>,
+    /// File with the token for a webhook or NATS; - reads standard input
+    #[arg(long, value_name = "FILE")]
+    token_file: Option<PathBuf>,
+    /// The user at a broker
+    #[arg(long, value_name = "NAME")]
+    username: Option<String>,
+    /// The Kafka topic, NATS subject or AMQP routing key
+    #[arg(long, value_name = "NAME", visible_aliases = ["subject", "routing-key"])]
+    topic: Option<String>,
+    /// How to log in to Kafka: plain, scram-sha-256 or scram-sha-512 [default: plain]
+    #[arg(long, value_name = "MECHANISM")]
+    sasl: Option<String>,
+    /// Wait until a NATS stream has stored each event
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    jetstream: Option<bool>,
+    /// The AMQP exchange; without one, the routing key names a queue
+    #[arg(long, value_name = "NAME")]
+    exchange: Option<String>,
 }
 
 impl Settings {
+    /// The server checks the rest.
+    fn check_required(&self, kind: Kind) -> Result<(), Failure> {
+        let has_url = self.url.is_some() || self.url_file.is_some();
+        let has_key = self.access_key.is_some() && self.secret_file.is_some();
+        match kind {
+            Kind::S3 if !(has_url && has_key) => {
+                Err(Failure::usage("an S3 target needs --url, --access-key and --secret-file"))
+            }
+            _ if !has_url => Err(Failure::usage("a target needs --url")),
+            _ => Ok(()),
+        }
+    }
+
     fn read(self) -> Result<UpdateTarget, Failure> {
-        let files = [&self.secret_file, &self.target_ca, &self.proxy_file];
+        let files = [
+            &self.secret_file,
+            &self.target_ca,
+            &self.proxy_file,
+            &self.token_file,
+            &self.url_file,
+        ];
         if files.into_iter().flatten().filter(|file| is_standard_stream(file)).count() > 1 {
             return Err(Failure::usage("only one file can be standard input"));
         }
@@ -109,14 +175,20 @@ impl Settings {
             return Err(Failure::usage("the file of --target-ca is empty"));
         }
         Ok(UpdateTarget {
-            url: self.url,
+            url: secret(self.url_file, "URL")?.map(|it| it.expose().to_owned()).or(self.url),
             region: self.region,
             access_key: self.access_key,
-            secret: secret(self.secret_file, "secret key")?,
+            secret: secret(self.secret_file, "secret")?,
             virtual_host: self.virtual_host,
             bucket: self.bucket,
             ca: ca.map(|text| text.to_string()),
             proxy: secret(self.proxy_file, "proxy URL")?.or(self.proxy.map(Hidden::new)),
+            token: secret(self.token_file, "token")?,
+            topic: self.topic,
+            username: self.username,
+            sasl: self.sasl,
+            jetstream: self.jetstream,
+            exchange: self.exchange,
         })
     }
 }
@@ -124,25 +196,17 @@ impl Settings {
 impl Run for TargetCommand {
     fn run(self, session: &Session) -> Result<(), Failure> {
         match self {
-            Self::Create { target: TargetArg { name }, kind: Kind::S3, settings } => {
-                if settings.url.is_none()
-                    || settings.access_key.is_none()
-                    || settings.secret_file.is_none()
-                {
-                    return Err(Failure::usage(
-                        "an S3 target needs --url, --access-key and --secret-file",
-                    ));
-                }
+            Self::Create { target: TargetArg { name }, kind, settings } => {
+                settings.check_required(kind)?;
                 let sentence =
                     format!("Created target {name}. Check it with `coffer target test {name}`.");
-                let request =
-                    CreateTarget { name, kind: TargetKind::S3, settings: settings.read()? };
+                let request = CreateTarget { name, kind: kind.into(), settings: settings.read()? };
                 session.report(&session.call(&(), &request)?, &sentence)
             }
             Self::List => {
                 let all = session.call(&(), &ListTargets {})?;
                 let row = |it: &TargetInfo| {
-                    [it.name.to_string(), kind(it), it.url.clone(), it.access_key.clone()]
+                    [it.name.as_str(), it.kind.as_str(), &it.url, &it.access_key].map(str::to_owned)
                 };
                 session.print(&all, || {
                     table(["NAME", "KIND", "URL", "ACCESS KEY"], all.targets.iter().map(row))
@@ -158,12 +222,23 @@ impl Run for TargetCommand {
                     session.print(&test, String::new)?;
                     return Err(Failure::failed(format!("target {name} does not work: {error}")));
                 }
+                if let Some(response) = &test.response {
+                    return session.report(&test, &format!("Target {name} works: {response}"));
+                }
                 let buckets = count(test.buckets.len() as u64, "bucket");
                 session.report(&test, &format!("Target {name} works, and lists {buckets}."))
             }
-            Self::Set { target: TargetArg { name }, settings, no_target_ca } => {
+            Self::Set {
+                target: TargetArg { name },
+                settings,
+                no_target_ca,
+                no_token,
+                no_secret,
+            } => {
                 let mut request = settings.read()?;
                 request.ca = request.ca.or(no_target_ca.then(String::new));
+                request.token = request.token.or(no_token.then(|| Hidden::new(String::new())));
+                request.secret = request.secret.or(no_secret.then(|| Hidden::new(String::new())));
                 if request == UpdateTarget::default() {
                     return Err(Failure::usage("give a setting to change, such as --url"));
                 }
@@ -171,7 +246,7 @@ impl Run for TargetCommand {
             }
             Self::Delete { target: TargetArg { name }, confirmation } => {
                 confirmation.ask_in_terminal(&format!(
-                    "Delete target {name}? Imports and backups that use it will fail."
+                    "Delete target {name}? Imports, backups and rules that use it will fail."
                 ))?;
                 session.call(&name, &DeleteTarget {})?;
                 session.report_deleted("target", name.as_str())
@@ -180,23 +255,38 @@ impl Run for TargetCommand {
     }
 }
 
-fn kind(target: &TargetInfo) -> String {
-    match target.kind {
-        TargetKind::S3 => "s3".to_owned(),
-    }
-}
-
 fn described(target: TargetInfo) -> String {
-    details([
+    let mut rows = vec![
         ("Name", target.name.to_string()),
-        ("Kind", kind(&target)),
+        ("Kind", target.kind.as_str().to_owned()),
         ("ARN", target.arn),
         ("URL", target.url),
-        ("Region", target.region),
-        ("Access key", target.access_key),
-        ("Virtual host", yes_or_no(target.virtual_host)),
-        ("Backup bucket", optional(target.bucket)),
-        ("Own CA", yes_or_no(target.has_ca)),
-        ("Proxy", optional(target.proxy)),
-    ])
+    ];
+    if let Some(events) = target.events {
+        let topic = match target.kind {
+            TargetKind::Nats => "Subject",
+            TargetKind::Amqp => "Routing key",
+            _ => "Topic",
+        };
+        let all = [
+            ("ARN for rules", Some(events.arn)),
+            ("Exchange", events.exchange),
+            (topic, events.topic),
+            ("JetStream", events.jetstream.map(yes_or_no)),
+            ("Username", events.username),
+            ("SASL", events.sasl),
+            ("Token", events.has_token.map(yes_or_no)),
+            ("Signed", events.signed.map(yes_or_no)),
+        ];
+        rows.extend(all.into_iter().filter_map(|(label, value)| Some((label, value?))));
+    } else {
+        rows.extend([
+            ("Region", target.region),
+            ("Access key", target.access_key),
+            ("Virtual host", yes_or_no(target.virtual_host)),
+            ("Backup bucket", optional(target.bucket)),
+        ]);
+    }
+    rows.extend([("Own CA", yes_or_no(target.has_ca)), ("Proxy", optional(target.proxy))]);
+    details(rows)
 }

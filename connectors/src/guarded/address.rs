@@ -37,12 +37,12 @@ const METADATA: [IpAddr; 6] = [
 
 impl Reach {
     /// Checks the host of a URL, if that is an address.
-    pub(super) fn check_literal(self, url: &reqwest::Url) -> Result<(), Blocked> {
+    pub(crate) fn check_literal(self, url: &reqwest::Url) -> Result<(), Blocked> {
         let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
         host.parse().map_or(Ok(()), |address| self.check(address))
     }
 
-    pub(super) fn check(self, address: IpAddr) -> Result<(), Blocked> {
+    pub(crate) fn check(self, address: IpAddr) -> Result<(), Blocked> {
         match restriction(address) {
             None => Ok(()),
             Some(Blocked::Private) if self == Self::Private => Ok(()),

@@ -40,6 +40,20 @@ pub enum InvalidRoute {
     /// The proxy has a forbidden address.
     #[error("the proxy is not allowed: {0}")]
     ProxyBlocked(Blocked),
+    /// The server speaks another protocol.
+    #[error("the target is not an S3 store: it can only receive events")]
+    NotS3,
+}
+
+impl Trust {
+    /// A target's own CA, or else the machine's certificates, which only TLS requires.
+    pub(crate) fn for_target(ca: Option<&str>, is_tls: bool) -> Result<Self, InvalidRoute> {
+        match ca {
+            Some(own) => Self::pem(own).ok_or(InvalidRoute::Ca),
+            None if is_tls => Self::system().map_err(|_| InvalidRoute::NoTrust),
+            None => Ok(Self::system().unwrap_or_else(|_| Self::nobody())),
+        }
+    }
 }
 
 /// A pool of guarded connections. Cheap to clone.
@@ -56,14 +70,7 @@ impl Outbound {
     pub fn new(url: &str, ca: Option<&str>, proxy: Option<&str>) -> Result<Self, InvalidRoute> {
         let url = Url::parse(url).map_err(|_| InvalidRoute::Url)?;
         Reach::Private.check_literal(&url).map_err(InvalidRoute::Blocked)?;
-        let trust = match ca.map(Trust::pem) {
-            Some(own) => own.ok_or(InvalidRoute::Ca)?,
-            None if url.scheme() == "https" => {
-                Trust::system().map_err(|_| InvalidRoute::NoTrust)?
-            }
-            None => Trust::system().unwrap_or_else(|_| Trust::nobody()),
-        };
-        let mut builder = http::builder(trust)
+        let mut builder = http::builder(Trust::for_target(ca, url.scheme() == "https")?)
             .no_proxy()
             .dns_resolver(GuardedResolver::new(system_lookup, Reach::Private))
             .connect_timeout(CONNECT_TIMEOUT)

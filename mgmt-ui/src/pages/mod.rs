@@ -33,6 +33,7 @@ pub(crate) mod shares;
 pub(crate) mod shell;
 pub(crate) mod sign_in;
 pub(crate) mod storage;
+mod target_form;
 pub(crate) mod targets;
 mod totp;
 pub(crate) mod unreadable;

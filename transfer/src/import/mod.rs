@@ -28,6 +28,7 @@ use std::time::Duration;
 use coffer_access::job::{Delegate, Job, NewJob, Work};
 use coffer_access::targets::Target;
 use coffer_access::{Server, action};
+use coffer_connectors::guarded::InvalidRoute;
 use coffer_mgmt_api::{ImportAmount, ImportCounts, StartImport};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::object::ObjectError;
@@ -79,7 +80,7 @@ impl Imports {
         request: StartImport,
     ) -> BoxFuture<'_, Result<Arc<Job>>> {
         Box::pin(async move {
-            usable_target(&self.services, &creator, &request)?;
+            usable_target(&self.services, &creator, &request)?.s3().ok_or(InvalidRoute::NotS3)?;
             if request.bytes_per_second.is_some_and(|rate| rate < RATE_MIN) {
                 return Err(ImportError::TooSlow);
             }

@@ -34,15 +34,15 @@ pub(crate) struct Source(pub(crate) S3Reader);
 
 impl Source {
     pub(crate) fn new(target: &Target, world: &World) -> Result<Self, InvalidRoute> {
-        let (key, clock, body) =
-            (target.s3().clone(), Arc::clone(&world.clock), signature::hash(&[]));
+        let s3 = target.s3().ok_or(InvalidRoute::NotS3)?;
+        let (key, clock, body) = (s3.clone(), Arc::clone(&world.clock), signature::hash(&[]));
         let sign = move |Signable { method, target, host, headers, region }: Signable<'_>| {
             let signer = Signer::new(&key.access_key, key.secret.0.expose(), region, "s3");
             let unsigned = Unsigned { method, target, host, headers, body: &body };
             Some(signer.sign(unsigned, clock.wall())?.into_pairs())
         };
         let endpoint = Endpoint::read(&target.url).ok_or(InvalidRoute::Url)?;
-        let (region, virtual_host) = (target.s3().region.clone(), target.s3().virtual_host);
+        let (region, virtual_host) = (s3.region.clone(), s3.virtual_host);
         Ok(Self(S3Reader::new(outbound(target)?, Arc::new(sign), endpoint, region, virtual_host)))
     }
 

@@ -1,23 +1,27 @@
 //! Validates, shows and tests targets.
 
+mod events;
+mod settings;
+
 use std::pin::pin;
 use std::time::Duration;
 
-use coffer_access::Secret;
 use coffer_access::policy::AccountNumber;
-use coffer_access::targets::{Protocol, S3Settings, Target, TargetSecret};
-use coffer_connectors::endpoint::Endpoint;
+use coffer_access::targets::{Protocol, S3Settings, Target};
 use coffer_connectors::guarded::InvalidRoute;
-use coffer_mgmt_api::{TargetInfo, TargetKind, TargetTest, UpdateTarget};
+use coffer_mgmt_api::{EventTargetInfo, TargetInfo, TargetKind, TargetTest};
 use coffer_storage_engine::ports::World;
-use coffer_types::{AccountId, BucketName, TargetName};
+use coffer_types::{AccountId, TargetName};
 use futures::future::{self, BoxFuture, Either};
 
+pub use self::events::publisher;
+use self::settings::bucket_of;
+pub use self::settings::{blank, changed};
 pub use crate::source::outbound;
 use crate::source::{Source, explained};
 
-const DEFAULT_REGION: &str = "us-east-1";
-const TEXT_MAX: usize = 512;
+/// Shown in place of the path and query of a webhook.
+const HIDDEN_PATH: &str = "/***";
 /// A user is waiting for a test.
 const TEST_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -30,124 +34,119 @@ pub struct InvalidTarget {
     message: String,
 }
 
+impl InvalidTarget {
+    fn new(field: &'static str, message: impl Into<String>) -> Self {
+        Self { field, message: message.into() }
+    }
+}
+
 impl From<InvalidRoute> for InvalidTarget {
     fn from(error: InvalidRoute) -> Self {
         let field = match error {
             InvalidRoute::Url | InvalidRoute::Blocked(_) => "url",
             InvalidRoute::Ca | InvalidRoute::NoTrust => "ca",
             InvalidRoute::Proxy | InvalidRoute::ProxyBlocked(_) => "proxy",
+            InvalidRoute::NotS3 => "kind",
         };
         Self { field, message: error.to_string() }
     }
 }
 
-/// A target with the default settings of its kind, which is not valid yet.
-pub fn blank(kind: TargetKind) -> Target {
-    let protocol = match kind {
-        TargetKind::S3 => Protocol::S3(S3Settings {
-            region: DEFAULT_REGION.to_owned(),
-            access_key: String::new(),
-            secret: TargetSecret(Secret::new("")),
-            virtual_host: false,
-            bucket: None,
-        }),
-    };
-    Target { url: String::new(), ca: None, proxy: None, protocol }
-}
-
-/// The target with these changes, if it is valid then.
-pub fn changed(target: Target, change: &UpdateTarget) -> Result<Target, InvalidTarget> {
-    let Target { url, ca, proxy, protocol: Protocol::S3(old) } = target;
-    let change = change.clone();
-    let optional = |new: Option<String>, old| new.or(old).filter(|text| !text.is_empty());
-    let secret = |text: coffer_mgmt_api::Hidden| TargetSecret(Secret::new(text.expose()));
-    let settings = S3Settings {
-        region: optional(change.region, Some(old.region)).unwrap_or(DEFAULT_REGION.to_owned()),
-        access_key: change.access_key.unwrap_or(old.access_key),
-        secret: change.secret.map_or(old.secret, secret),
-        virtual_host: change.virtual_host.unwrap_or(old.virtual_host),
-        bucket: optional(change.bucket, old.bucket),
-    };
-    let url = change.url.unwrap_or(url);
-    let endpoint =
-        Endpoint::read(url.trim()).filter(|_| url.len() <= TEXT_MAX).ok_or(InvalidRoute::Url)?;
-    check(&settings, &endpoint)?;
-    let target = Target {
-        url: endpoint.url(),
-        ca: optional(change.ca, ca),
-        proxy: change.proxy.map(secret).or(proxy).filter(|it| !it.0.expose().is_empty()),
-        protocol: Protocol::S3(settings),
-    };
-    outbound(&target)?;
-    Ok(target)
-}
-
-fn check(settings: &S3Settings, endpoint: &Endpoint) -> Result<(), InvalidTarget> {
-    let require = |holds: bool, field, message: &str| {
-        if holds { Ok(()) } else { Err(InvalidTarget { field, message: message.to_owned() }) }
-    };
-    let has_only = |text: &str, is_allowed: fn(char) -> bool| {
-        (1..=TEXT_MAX).contains(&text.len()) && text.chars().all(is_allowed)
-    };
-    let S3Settings { region, access_key, secret, virtual_host, bucket } = settings;
-    let is_region = has_only(region, |c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-    require(is_region, "region", "a region consists of letters, digits and hyphens")?;
-    let is_key = has_only(access_key, |c| c.is_ascii_graphic());
-    require(is_key, "accessKey", "an access key has 1 to 512 ASCII characters, without spaces")?;
-    let is_secret = has_only(secret.0.expose(), |c| !c.is_control());
-    require(is_secret, "secret", "a secret is one line of 1 to 512 characters")?;
-    let has_name = endpoint.host.parse::<std::net::IpAddr>().is_err();
-    require(has_name || !virtual_host, "virtualHost", "virtual-host addressing needs a host name")?;
-    let is_place = bucket.as_deref().is_none_or(|place| {
-        bucket_of(place).is_some()
-            && !format!("{place}/").contains("./")
-            && has_only(place, |c| c.is_ascii_alphanumeric() || "-_./".contains(c))
-    });
-    require(is_place, "bucket", "write BUCKET or BUCKET/PREFIX, with letters, digits and -_./")
-}
-
-fn bucket_of(place: &str) -> Option<BucketName> {
-    BucketName::parse(place.split('/').next()?).ok()
-}
-
 /// A target of this account, as the API shows it.
 pub fn shown(account: AccountId, name: &TargetName, target: &Target) -> TargetInfo {
-    let S3Settings { region, access_key, virtual_host, bucket, .. } = target.s3().clone();
+    let S3Settings { region, access_key, virtual_host, bucket, .. } =
+        target.s3().cloned().unwrap_or_default();
     TargetInfo {
         name: name.clone(),
         arn: format!("arn:aws:iam::{}:target/{name}", AccountNumber::of(account.as_bytes())),
-        kind: TargetKind::S3,
-        url: target.url.clone(),
+        kind: match target.protocol {
+            Protocol::S3(_) => TargetKind::S3,
+            Protocol::Webhook(_) => TargetKind::Webhook,
+            Protocol::Kafka(_) => TargetKind::Kafka,
+            Protocol::Nats(_) => TargetKind::Nats,
+            Protocol::Amqp(_) => TargetKind::Amqp,
+        },
+        url: shown_url(target),
         region,
         access_key,
         virtual_host,
         bucket,
         has_ca: target.ca.is_some(),
         proxy: target.proxy_address(),
+        events: shown_events(name, target),
     }
 }
 
-/// Lists the buckets of a target. If it has one for backups, its key may be limited to that.
+fn shown_url(target: &Target) -> String {
+    let has_path =
+        matches!(&target.protocol, Protocol::Webhook(it) if it.path.0.expose().len() > 1);
+    format!("{}{}", target.url, if has_path { HIDDEN_PATH } else { "" })
+}
+
+fn shown_events(name: &TargetName, target: &Target) -> Option<EventTargetInfo> {
+    let mut info = EventTargetInfo {
+        arn: format!("arn:coffer:sqs::{name}:{}", target.kind()),
+        topic: target.topic().map(str::to_owned),
+        username: target.login().map(|login| login.user.clone()),
+        ..EventTargetInfo::default()
+    };
+    match &target.protocol {
+        Protocol::S3(_) => return None,
+        Protocol::Webhook(it) => {
+            info.has_token = Some(it.token.is_some());
+            info.signed = Some(it.signing_secret.is_some());
+        }
+        Protocol::Kafka(it) => info.sasl = Some(it.sasl.clone()),
+        Protocol::Nats(it) => {
+            info.has_token = Some(it.token.is_some());
+            info.jetstream = Some(it.jetstream);
+        }
+        Protocol::Amqp(it) => info.exchange = Some(it.exchange.clone()),
+    }
+    Some(info)
+}
+
+/// Lists the buckets of an S3 target, or sends a test event to any other.
 pub fn test<'a>(target: &'a Target, world: &'a World) -> BoxFuture<'a, TargetTest> {
     Box::pin(async move {
-        let list = pin!(async {
-            let source = Source::new(target, world).map_err(|error| error.to_string())?;
-            let Some(place) = &target.s3().bucket else {
-                return source.buckets().await.map_err(|error| explained(&error));
-            };
-            let bucket = source.bucket(bucket_of(place).ok_or("its bucket is not valid")?);
-            let prefix = place.split_once('/').map_or("", |(_, prefix)| prefix);
-            bucket.check_listing(prefix).await.map_err(|error| explained(&error))?;
-            Ok(source.buckets().await.unwrap_or_default())
-        });
-        let listed = match future::select(list, world.runtime.sleep(TEST_TIMEOUT)).await {
-            Either::Left((listed, _)) => listed,
-            Either::Right(_) => Err(format!(
-                "{} gave no usable response within {} s",
-                target.url,
-                TEST_TIMEOUT.as_secs()
-            )),
+        let tested = match target.s3() {
+            Some(settings) => list_buckets(target, settings, world).await,
+            None => send_test_event(target, world).await,
         };
-        TargetTest { error: listed.as_ref().err().cloned(), buckets: listed.unwrap_or_default() }
+        tested.unwrap_or_else(|error| TargetTest { error: Some(error), ..TargetTest::default() })
     })
+}
+
+async fn send_test_event(target: &Target, world: &World) -> Result<TargetTest, String> {
+    let publisher = publisher(target).map_err(|error| error.to_string())?;
+    let sent = publisher.publish(&events::test_event(world)).await;
+    let response = sent.map_err(|error| error.to_string())?;
+    Ok(TargetTest { response: Some(response), ..TargetTest::default() })
+}
+
+/// If the target has a bucket for backups, its key may be limited to that.
+async fn list_buckets(
+    target: &Target,
+    settings: &S3Settings,
+    world: &World,
+) -> Result<TargetTest, String> {
+    let list = pin!(async {
+        let source = Source::new(target, world).map_err(|error| error.to_string())?;
+        let Some(place) = &settings.bucket else {
+            return source.buckets().await.map_err(|error| explained(&error));
+        };
+        let bucket = source.bucket(bucket_of(place).ok_or("its bucket is not valid")?);
+        let prefix = place.split_once('/').map_or("", |(_, prefix)| prefix);
+        bucket.check_listing(prefix).await.map_err(|error| explained(&error))?;
+        Ok(source.buckets().await.unwrap_or_default())
+    });
+    let listed = match future::select(list, world.runtime.sleep(TEST_TIMEOUT)).await {
+        Either::Left((listed, _)) => listed,
+        Either::Right(_) => Err(format!(
+            "{} gave no usable response within {} s",
+            target.url,
+            TEST_TIMEOUT.as_secs()
+        )),
+    };
+    Ok(TargetTest { buckets: listed?, ..TargetTest::default() })
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use coffer_mgmt_api::{ListTargets, StartImport, Targets};
+use coffer_mgmt_api::{ListTargets, StartImport, TargetKind, Targets};
 use coffer_types::{BucketName, TargetName};
 use leptos::prelude::*;
 
@@ -16,7 +16,8 @@ use crate::{live, size_input, text};
 pub(super) fn source(page: Dialogs) -> AnyView {
     let (all, chosen) = (live::follow_on_demand(|| ((), ListTargets {})), RwSignal::new(0));
     let mut prompt = page.prompt(text::imports_step_source());
-    prompt.add(parts::loaded(all, move |Targets { targets }| {
+    prompt.add(parts::loaded(all, move |Targets { mut targets }| {
+        targets.retain(|it| it.kind == TargetKind::S3);
         if targets.is_empty() {
             return vec![
                 parts::nothing(text::imports_needs_target()),
@@ -28,7 +29,8 @@ pub(super) fn source(page: Dialogs) -> AnyView {
         parts::data("", parts::choose("target", text::target(), names, chosen))
     }));
     let next = move || {
-        let target = all.value.get_untracked()?.targets.get(chosen.get_untracked())?.name.clone();
+        let all = all.value.get_untracked()?.targets.into_iter();
+        let target = all.filter(|it| it.kind == TargetKind::S3).nth(chosen.get_untracked())?.name;
         page.form.set(Some(Arc::new(move || buckets(page, target.clone()))));
         None
     };

@@ -81,6 +81,7 @@ pub(super) fn target(
 pub(super) fn place_of(target: &targets::Target) -> Result<(BucketName, String), TargetError> {
     match target
         .s3()
+        .ok_or(InvalidRoute::NotS3)?
         .bucket
         .as_ref()
         .map(|place| Location::parse(&format!("s3://{place}")))
@@ -96,7 +97,8 @@ pub(super) fn stored_target(
     retry: Duration,
 ) -> Result<S3Target, TargetError> {
     let (bucket, prefix) = place_of(target)?;
-    let S3Settings { region, access_key, secret, virtual_host, .. } = target.s3().clone();
+    let S3Settings { region, access_key, secret, virtual_host, .. } =
+        target.s3().ok_or(InvalidRoute::NotS3)?.clone();
     let key = KeySource::Fixed(S3Key {
         id: access_key,
         secret: secret.0.expose().to_owned().into(),

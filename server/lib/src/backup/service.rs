@@ -289,7 +289,7 @@ impl Service {
                 existing.is_some_and(|path| drives.any(|drive| path.starts_with(drive)))
             }
             Location::Target(name) => self.book.target(name).is_ok_and(|target| {
-                self.access.key(&target.s3().access_key).is_some()
+                target.s3().is_some_and(|s3| self.access.key(&s3.access_key).is_some())
                     && super::s3::place_of(&target)
                         .is_ok_and(|(bucket, _)| self.engine.bucket(&bucket).is_ok())
             }),

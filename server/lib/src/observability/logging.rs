@@ -28,10 +28,11 @@ pub(crate) fn begin(settings: &Settings, log: &StreamWriter) -> Result<(), TryIn
     // The protocol library logs every rejected request as an error, and the access log has them
     // already. Its signature module logs strings to sign, which can contain a customer key.
     // The QUIC library warns of single packets, which anyone can send. The LDAP library warns of
-    // broken connections, which its caller reports.
+    // broken connections, which its caller reports. So do the broker libraries, whose debug output
+    // may also contain credentials.
     let filter = EnvFilter::new(format!(
         "s3s=off,quinn_proto=off,quinn_udp=off,ldap3=off,{level},s3s::ops::signature=off,\
-         {STORE_SPANS}={span_level}"
+         async_nats=off,rskafka=off,{STORE_SPANS}={span_level}"
     ));
     let registry = tracing_subscriber::registry().with(filter).with(spans);
     let lines = log.clone();

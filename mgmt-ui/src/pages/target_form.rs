@@ -1,0 +1,209 @@
+//! The form that creates or edits a target. Its fields depend on the kind.
+
+use coffer_mgmt_api::{CreateTarget, Hidden, TargetInfo, TargetKind, UpdateTarget};
+use coffer_types::TargetName;
+use leptos::prelude::*;
+
+use super::dialogs::Dialogs;
+use crate::api::Question;
+use crate::parts::{self, Field, Input};
+use crate::text;
+
+const MECHANISMS: [&str; 3] = ["plain", "scram-sha-256", "scram-sha-512"];
+
+/// Creates a target, or edits the `old` one.
+pub(super) fn form(page: Dialogs, old: Option<&TargetInfo>) -> AnyView {
+    let mut prompt =
+        page.prompt(old.map_or_else(text::targets_new, |it| text::targets_edit(&it.name)));
+    let (fields, chosen, old_kind) = (Fields::new(old), RwSignal::new(0), old.map(|it| it.kind));
+    let name = Field::with(old.map_or("", |it| it.name.as_str()));
+    if old.is_none() {
+        let kinds = TargetKind::ALL.map(|kind| kind.as_str().to_owned()).into();
+        prompt.add(parts::field(name, Input::new("name", text::name())));
+        prompt.add(parts::data("", parts::choose("kind", text::targets_kind(), kinds, chosen)));
+    }
+    let kind = move || old_kind.unwrap_or(TargetKind::ALL[chosen.get()]);
+    let old_proxy = fields.proxy.trimmed();
+    // Each kind has its own slot, so that no input element is reused for another setting.
+    for it in TargetKind::ALL {
+        prompt.add(parts::anew(move || (kind() == it).then(|| untrack(|| fields.view(it)))));
+    }
+    let request = move || {
+        let (name, kind) = (name.read(TargetName::parse)?, untrack(kind));
+        let mut settings = fields.settings(kind);
+        // The stored URL may have a password, which the field does not show.
+        settings.proxy = settings.proxy.filter(|it| it.expose() != old_proxy);
+        Some(match old_kind {
+            Some(_) => Question::of(&name, &settings),
+            None => Question::of(&(), &CreateTarget { name, kind, settings }),
+        })
+    };
+    prompt.validated(text::save(), Box::new(request))
+}
+
+/// An optional setting whose stored value the server does not return.
+#[derive(Clone, Copy)]
+struct WriteOnly {
+    field: Field,
+    keeps: RwSignal<bool>,
+}
+
+impl WriteOnly {
+    fn new(is_stored: bool) -> Self {
+        Self { field: Field::with(""), keeps: RwSignal::new(is_stored) }
+    }
+
+    fn checkbox(self, label: String) -> AnyView {
+        self.keeps.get_untracked().then(|| parts::checkbox(label, self.keeps)).into_any()
+    }
+
+    /// `None` keeps the stored value, and an empty text removes it.
+    fn change(self) -> Option<String> {
+        Some(self.field.trimmed()).filter(|it| !it.is_empty() || !self.keeps.get_untracked())
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Fields {
+    url: Field,
+    access_key: Field,
+    region: Field,
+    bucket: Field,
+    proxy: Field,
+    topic: Field,
+    exchange: Field,
+    username: Field,
+    secret: WriteOnly,
+    token: WriteOnly,
+    ca: WriteOnly,
+    sasl: RwSignal<usize>,
+    jetstream: RwSignal<bool>,
+    virtual_host: RwSignal<bool>,
+}
+
+impl Fields {
+    fn new(old: Option<&TargetInfo>) -> Self {
+        let events = old.and_then(|it| it.events.clone()).unwrap_or_default();
+        let field = |value: Option<&String>| Field::with(value.map_or("", String::as_str));
+        let has_secret = old.is_some_and(|it| it.kind == TargetKind::S3)
+            || events.username.is_some()
+            || events.signed == Some(true);
+        let sasl = MECHANISMS.iter().position(|it| Some(*it) == events.sasl.as_deref());
+        Self {
+            url: field(old.map(|it| &it.url)),
+            access_key: field(old.map(|it| &it.access_key)),
+            region: field(old.map(|it| &it.region)),
+            bucket: field(old.and_then(|it| it.bucket.as_ref())),
+            proxy: field(old.and_then(|it| it.proxy.as_ref())),
+            topic: field(events.topic.as_ref()),
+            exchange: field(events.exchange.as_ref()),
+            username: field(events.username.as_ref()),
+            secret: WriteOnly::new(has_secret),
+            token: WriteOnly::new(events.has_token == Some(true)),
+            ca: WriteOnly::new(old.is_some_and(|it| it.has_ca)),
+            sasl: RwSignal::new(sasl.unwrap_or(0)),
+            jetstream: RwSignal::new(events.jetstream == Some(true)),
+            virtual_host: RwSignal::new(old.is_some_and(|it| it.virtual_host)),
+        }
+    }
+
+    fn view(&self, kind: TargetKind) -> AnyView {
+        let help = text::targets_url_help(match kind {
+            TargetKind::S3 => "https://minio.example:9000",
+            TargetKind::Webhook => "https://app.example/events",
+            TargetKind::Kafka => "kafkas://a.example:9093,b.example:9093",
+            TargetKind::Nats => "tls://nats.example:4222",
+            TargetKind::Amqp => "amqps://rabbit.example:5671/vhost",
+        });
+        let mut more = Vec::new();
+        if kind == TargetKind::S3 {
+            let bucket = Input::optional("bucket", text::targets_bucket());
+            more.push(parts::field(self.region, Input::optional("region", text::region())));
+            more.push(parts::field(self.bucket, bucket.help(text::targets_bucket_help())));
+            more.push(parts::checkbox(text::targets_virtual_host(), self.virtual_host));
+        }
+        if matches!(kind, TargetKind::S3 | TargetKind::Webhook) {
+            more.push(parts::field(self.proxy, Input::optional("proxy", text::targets_proxy())));
+        }
+        more.push(parts::text_area(self.ca.field, Input::optional("ca", text::targets_ca())));
+        more.push(self.ca.checkbox(text::targets_keep_ca()));
+        let url = parts::field(self.url, Input::new("url", text::targets_url()).help(help));
+        let more = parts::folded(text::targets_more(), more.into_any());
+        vec![url, self.controls(kind).into_any(), more].into_any()
+    }
+
+    fn controls(&self, kind: TargetKind) -> Vec<AnyView> {
+        let masked = |id, label| Input { fill: "new-password", ..Input::optional(id, label) };
+        let secret = |label, optional: bool| {
+            let is_stored = self.secret.keeps.get_untracked();
+            let help = is_stored.then(text::targets_secret_kept).unwrap_or_default();
+            let input = Input { optional: optional || is_stored, help, ..masked("secret", label) };
+            parts::field(self.secret.field, input)
+        };
+        let login = |optional| {
+            let input = Input { optional, ..Input::new("username", text::user_name()) };
+            vec![parts::field(self.username, input), secret(text::password(), optional)].into_any()
+        };
+        let token = || {
+            let field = parts::field(self.token.field, masked("token", text::targets_token()));
+            vec![field, self.token.checkbox(text::targets_keep_token())].into_any()
+        };
+        match kind {
+            TargetKind::S3 => vec![
+                parts::field(self.access_key, Input::new("key", text::access_key())),
+                secret(text::targets_secret(), false),
+            ],
+            TargetKind::Webhook => {
+                let input = masked("secret", text::targets_signing_secret());
+                vec![
+                    token(),
+                    parts::field(self.secret.field, input.help(text::targets_signing_help())),
+                    self.secret.checkbox(text::targets_keep_signing_secret()),
+                ]
+            }
+            TargetKind::Kafka => {
+                let names = MECHANISMS.map(str::to_uppercase).into();
+                vec![
+                    parts::field(self.topic, Input::new("topic", text::targets_topic())),
+                    login(true),
+                    parts::data("", parts::choose("sasl", text::targets_sasl(), names, self.sasl)),
+                ]
+            }
+            TargetKind::Nats => vec![
+                parts::field(self.topic, Input::new("topic", text::targets_subject())),
+                parts::checkbox(text::targets_jetstream(), self.jetstream),
+                login(true),
+                token(),
+            ],
+            TargetKind::Amqp => {
+                let input = Input::optional("exchange", text::targets_exchange());
+                vec![
+                    parts::field(self.exchange, input.help(text::targets_exchange_help())),
+                    parts::field(self.topic, Input::optional("topic", text::targets_routing_key())),
+                    login(false),
+                ]
+            }
+        }
+    }
+
+    fn settings(&self, kind: TargetKind) -> UpdateTarget {
+        use TargetKind::{Amqp, Kafka, Nats, S3, Webhook};
+        let is_broker = matches!(kind, Kafka | Nats | Amqp);
+        UpdateTarget {
+            url: Some(self.url.trimmed()),
+            secret: self.secret.change().map(Hidden::new),
+            ca: self.ca.change(),
+            region: (kind == S3).then(|| self.region.trimmed()),
+            access_key: (kind == S3).then(|| self.access_key.trimmed()),
+            virtual_host: (kind == S3).then(|| self.virtual_host.get_untracked()),
+            bucket: (kind == S3).then(|| self.bucket.trimmed()),
+            proxy: (!is_broker).then(|| Hidden::new(self.proxy.trimmed())),
+            token: self.token.change().filter(|_| matches!(kind, Webhook | Nats)).map(Hidden::new),
+            topic: is_broker.then(|| self.topic.trimmed()),
+            username: is_broker.then(|| self.username.trimmed()),
+            sasl: (kind == Kafka).then(|| MECHANISMS[self.sasl.get_untracked()].to_owned()),
+            jetstream: (kind == Nats).then(|| self.jetstream.get_untracked()),
+            exchange: (kind == Amqp).then(|| self.exchange.trimmed()),
+        }
+    }
+}
