@@ -149,7 +149,7 @@ fn destinations(
     asked: &Asked<impl Endpoint>,
     get: &Proof,
 ) -> Result<Vec<DeliveryStatus>, Failure> {
-    let shows_keys = asked.allowed(action::ListBucket, get.input()).is_some();
+    let shows_keys = asked.allowed(action::ListBucket, get.input()).is_ok();
     let mut all = api.deliveries.of(&Feeds::new(&api.store).get(get)?, shows_keys)?;
     all.retain(|it| {
         it.to_bucket.is_none() == (get.action() == BucketSetting::GetBucketNotification)

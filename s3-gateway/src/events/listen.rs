@@ -142,7 +142,8 @@ impl Query {
                 "prefix" => query.prefix = value.into(),
                 "suffix" => query.suffix = value.into(),
                 "ping" => {
-                    query.ping = Some(Duration::from_secs(value.parse().unwrap_or(10).clamp(1, 30)))
+                    query.ping =
+                        Some(Duration::from_secs(value.parse().unwrap_or(10).clamp(1, 30)));
                 }
                 _ => {}
             }

@@ -7,7 +7,6 @@ use coffer_access::action::BucketSetting;
 
 pub(crate) use self::setting::{Answer, Setting};
 use self::setting::{NO_METADATA_TABLE, NO_SUCH_CONFIGURATION};
-use crate::error::Code;
 
 /// The operation that a response belongs to, by its name in the API reference. Every response whose
 /// operation is known has it in its extensions.
@@ -40,7 +39,7 @@ pub(crate) struct Operation {
 
 /// All operations, by name.
 pub(crate) static OPERATIONS: [Operation; 113] = {
-    use Answer::{Holds, Missing, NothingLeft, Says};
+    use Answer::{Holds, NothingLeft, Says};
     use Support::{Bytes, Document, Refused, Subresource};
     const fn op(name: &'static str, support: Support) -> Operation {
         Operation { name, support }

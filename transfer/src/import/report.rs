@@ -1,12 +1,13 @@
 //! Collects what an import does. Findings with one cause share a line, so the report stays small
 //! enough for the job's record; the server's log names every key.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use coffer_mgmt_api::{ImportAmount, ImportCounts, ImportFinding, ImportReport, ImportedBucket};
 use coffer_types::BucketName;
 
 use crate::source::Address;
+use crate::sync::lock;
 
 const BUCKETS_MAX: usize = 250;
 const EXAMPLES_MAX: usize = 100;

@@ -91,7 +91,7 @@ pub(crate) fn respond(
         let find = || api.store.find_replica(&receiver.allowed, &find, &receiver.version);
         match (action, find()?) {
             (Action::Add(placement, content), None) => {
-                receiver.add(placement, content, body).await?
+                receiver.add(placement, content, body).await?;
             }
             (Action::Add(_, Some(content)), Some(_)) => body.read(content.size, |_| {}).await?,
             (Action::Change(RemoteChange::Removed), id) => {
@@ -101,7 +101,7 @@ pub(crate) fn respond(
                     .await?;
             }
             (Action::Change(RemoteChange::Attribute(change, time)), Some(id)) => {
-                receiver.change(id, change, time).await?
+                receiver.change(id, change, time).await?;
             }
             _ => {}
         }

@@ -177,10 +177,10 @@ impl<'a> Run<'a> {
             match self.rule_for(version, is_key_there).filter(|_| version.remote().is_none()) {
                 None => {}
                 Some(_) if version.info.encryption == Some(EncryptionInfo::Customer) => {
-                    result = Err(ReplicationError::CustomerKey)
+                    result = Err(ReplicationError::CustomerKey);
                 }
                 Some(_) if self.plain.is_some() && Some(index) < newest_there => {
-                    result = Err(ReplicationError::OutOfOrder)
+                    result = Err(ReplicationError::OutOfOrder);
                 }
                 Some(rule) => match self.add(version, rule, previous).boxed().await {
                     Err(error) if !error.is_obsolete() => return Err(error),
@@ -280,11 +280,11 @@ impl<'a> Run<'a> {
                         Action::Change(RemoteChange::Removed),
                     )
                     .boxed()
-                    .await?
+                    .await?;
                 }
                 // Removing its copy by id would uncover the copy of the object that it replaced.
                 (Some(object), _) if is_key_gone && version.id == VersionId::Null => {
-                    object.remove(None).boxed().await?
+                    object.remove(None).boxed().await?;
                 }
                 (Some(object), Some(id)) => object.remove(Some(id)).boxed().await?,
                 (Some(_), None) => {}
