@@ -418,7 +418,7 @@ fn store_health(engine: &Engine) -> StoreHealth {
 
 /// The protocols behind the S3 port.
 pub(crate) struct Gateway {
-    s3: S3Gateway,
+    pub(crate) s3: S3Gateway,
     pub(crate) registries: Registries,
     share_site: ShareSite,
     router: Option<Arc<Router>>,
