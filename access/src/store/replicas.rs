@@ -9,7 +9,7 @@ use coffer_storage_engine::import::VersionImport;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_storage_engine::object::{ObjectError, VersionInfo};
 use coffer_types::{ObjectKey, Timestamp};
 use futures::future::BoxFuture;
 
@@ -34,17 +34,14 @@ impl Store {
         })
     }
 
-    /// The id that a version of the other store has here.
+    /// A version of the other store, if it is here.
     pub fn find_replica(
         &self,
         receive: &Receive,
         find: &Authorized<ReplicateObject, GetObject>,
         version: &VersionIdentity,
-    ) -> Result<Option<VersionId>, ObjectError> {
-        Ok(self
-            .engine
-            .find_replica(receive.input(), &find.input().key, version)?
-            .map(|info| info.version))
+    ) -> Result<Option<VersionInfo>, ObjectError> {
+        self.engine.find_replica(receive.input(), &find.input().key, version)
     }
 
     /// Prepares to add a version or a delete marker.

@@ -20,8 +20,8 @@ async fn headers_and_parameters_that_change_a_request_are_rejected() {
         put().header("x-minio-unheard-of", "1"),
         put().header("x-amz-replication-status", "REPLICA"),
         s3.get("/photos/a").query("lambdaArn", "arn:minio:s3-object-lambda::f:webhook"),
-        s3.get("/photos").query("events", "s3:ObjectCreated:*"),
-        s3.get("/").query("events", "s3:ObjectCreated:*"),
+        s3.get("/photos").query("events", "s3:ObjectAccessed:*"),
+        s3.get("/").query("events", "s3:ObjectAccessed:*"),
         s3.get("/photos").query("replication-metrics", "2"),
     ]
     .into_iter()

@@ -141,9 +141,9 @@ pub struct FeedState {
 }
 
 impl ReplicationRule {
-    /// Whether it is enabled, and the key has its prefix.
+    /// Whether the key has its prefix.
     pub fn covers(&self, key: &ObjectKey) -> bool {
-        self.is_enabled && key.as_str().starts_with(self.filter.prefix.as_deref().unwrap_or(""))
+        key.as_str().starts_with(self.filter.prefix.as_deref().unwrap_or(""))
     }
 
     fn sends_to(&self, to: &Destination) -> bool {
@@ -180,7 +180,10 @@ impl FeedRules {
         tags: Option<&[Tag]>,
     ) -> Option<&ReplicationRule> {
         let has = |wanted| tags.is_none_or(|tags| tags.contains(wanted));
-        let covering = self.replication.iter().filter(|rule| rule.sends_to(to) && rule.covers(key));
+        let covering = self
+            .replication
+            .iter()
+            .filter(|rule| rule.is_enabled && rule.sends_to(to) && rule.covers(key));
         covering.filter(|rule| rule.filter.tags.iter().all(has)).max_by_key(|rule| rule.priority)
     }
 }

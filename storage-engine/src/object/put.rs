@@ -10,9 +10,10 @@ use super::intake::{self, Reception, Recorded, Taken};
 use super::{ETag, ObjectError, StoredHeader, VersionId, WriteCondition, find, get};
 use crate::bucket::BucketRef;
 use crate::keys;
-use crate::metadata::command::{Command, Outcome, PutVersion, WriteExtras};
+use crate::metadata::bucket_feed::{HeadRow, head_key};
+use crate::metadata::command::{Command, ExtendedWrite, ObjectWrite, Outcome, PutVersion, WriteExtras};
 use crate::metadata::{condition, query};
-use crate::model::{EncryptionInfo, Expiration, WriteOptions};
+use crate::model::{Origin, EncryptionInfo, Expiration, WriteOptions};
 use crate::store::Store;
 
 /// What to put.
@@ -106,7 +107,7 @@ pub(crate) async fn put(
     let how =
         Reception { group: to.group, announced: put.length, algorithms: body.algorithms(), key };
     let taken = intake::take_with(store, how, body).await?;
-    commit(store, to, put, taken).await
+    commit(store, to, put, taken, Origin::Put).await
 }
 
 /// Commits a body that was received.
@@ -114,13 +115,12 @@ pub(super) async fn commit(
     store: &Store,
     to: Destination,
     put: PutObject,
-    taken: Taken,
-) -> Result<PutDone, ObjectError> {
+taken: Taken, origin: Origin) -> Result<PutDone, ObjectError> {
     let (Recorded { etag, checksums, sealed, .. }, encryption) =
         (taken.recorded(), taken.encryption());
     let Taken { size, verified, extents, small, written, .. } = taken;
     let key = to.has_lifecycle.then(|| put.key.clone());
-    let command = Command::PutVersion(PutVersion {
+    let command = command(store, to.group, origin, WriteExtras { attributes: put.options.attributes, sealed }, PutVersion {
         bucket: to.bucket,
         key: put.key,
         size,
@@ -131,8 +131,7 @@ pub(super) async fn commit(
         extents,
         condition: put.condition,
         class: put.class,
-    })
-    .with_extras(WriteExtras { attributes: put.options.attributes, sealed });
+    })?;
     let _epoch = written.hand_over();
     match store.propose_with(to.group, store.with_entry(command), small).await? {
         Outcome::Put { version, versioned, modified, etag, .. } => Ok(PutDone {
@@ -146,4 +145,12 @@ pub(super) async fn commit(
         }),
         refused => Err(super::refusal(refused, &put.bucket)),
     }
+}
+
+/// Older versions cannot read the command of a copy, but they cannot have a feed either.
+fn command(store: &Store, group: GroupId, origin: Origin, extras: WriteExtras, put: PutVersion) -> Result<Command, ObjectError> {
+    if origin == Origin::Copy && query::get::<HeadRow>(&store.view(group), &head_key(put.bucket))?.is_some() {
+        return Ok(Command::Extended(Box::new(ExtendedWrite { write: ObjectWrite::Rewrite(put), extras })));
+    }
+    Ok(Command::PutVersion(put).with_extras(extras))
 }

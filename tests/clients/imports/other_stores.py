@@ -60,11 +60,8 @@ class OtherStore(Case):
         cls.old = s3_client(cls.url, key)
         wait("the source responds", responds, 60)
 
-
-class Minio(OtherStore):
     @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
+    def launch_minio(cls):
         environment = {
             "MINIO_ROOT_USER": ROOT.access,
             "MINIO_ROOT_PASSWORD": ROOT.secret,
@@ -77,6 +74,36 @@ class Minio(OtherStore):
             environment,
             ROOT,
         )
+
+    def launch_garage(self):
+        key, rpc = Key("GK" + "1" * 24, "2" * 64), f"127.0.0.1:{free_port()}"
+        Path(self.folder, "garage.toml").write_text(f"""
+            metadata_dir = "meta"
+            data_dir = "data"
+            replication_factor = 1
+            rpc_bind_addr = "{rpc}"
+            rpc_public_addr = "{rpc}"
+            rpc_secret = "{os.urandom(32).hex()}"
+            s3_api = {{ s3_region = "us-east-1", api_bind_addr = "{self.address}" }}
+        """)
+        garage = [os.environ["GARAGE"], "--config", "garage.toml"]
+        self.launch([*garage, "server"], {"RUST_LOG": "error"}, key)
+        node = run([*garage, "node", "id", "--quiet"], self.folder, {}).split("@")[0]
+        for arguments in [
+            f"layout assign --zone a --capacity 1G {node}",
+            "layout apply --version 1",
+            f"key import --yes {key.access} {key.secret}",
+            f"key allow --create-bucket {key.access}",
+        ]:
+            run(garage + arguments.split(), self.folder, {})
+        return key
+
+
+class Minio(OtherStore):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.launch_minio()
         fill(cls.old, "payroll")
         cls.old.create_bucket(Bucket="many")
         set_versioning(cls.old, "many")
@@ -158,26 +185,7 @@ class Minio(OtherStore):
 
 class Garage(OtherStore):
     def test_to_one_node(self):
-        key, rpc = Key("GK" + "1" * 24, "2" * 64), f"127.0.0.1:{free_port()}"
-        Path(self.folder, "garage.toml").write_text(f"""
-            metadata_dir = "meta"
-            data_dir = "data"
-            replication_factor = 1
-            rpc_bind_addr = "{rpc}"
-            rpc_public_addr = "{rpc}"
-            rpc_secret = "{os.urandom(32).hex()}"
-            s3_api = {{ s3_region = "us-east-1", api_bind_addr = "{self.address}" }}
-        """)
-        garage = [os.environ["GARAGE"], "--config", "garage.toml"]
-        self.launch([*garage, "server"], {"RUST_LOG": "error"}, key)
-        node = run([*garage, "node", "id", "--quiet"], self.folder, {}).split("@")[0]
-        for arguments in [
-            f"layout assign --zone a --capacity 1G {node}",
-            "layout apply --version 1",
-            f"key import --yes {key.access} {key.secret}",
-            f"key allow --create-bucket {key.access}",
-        ]:
-            run(garage + arguments.split(), self.folder, {})
+        key = self.launch_garage()
         fill_plain(self.old, "plain")
         put_many(self.old, "plain", [f"many/{number}" for number in range(1100)], 10)
         add_target(self.store, "old", self.url, "--region", "elsewhere", key=key)

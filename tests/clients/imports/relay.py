@@ -65,4 +65,4 @@ class Handler(BaseHTTPRequestHandler):
         except ConnectionError:
             pass  # The import has stopped, or wanted only the headers.
 
-    do_GET = do_HEAD = do_PUT = do_DELETE = forward
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = forward

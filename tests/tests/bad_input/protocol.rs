@@ -116,7 +116,7 @@ fn refusals() -> Vec<(&'static str, Request, Vec<u8>, u16)> {
         ("not supported", put(4).header("x-amz-storage-class", "GLACIER"), body(), 501),
         (
             "not supported",
-            Request::new("PUT", "/bucket").query("replication=").length(4),
+            Request::new("PUT", "/bucket").query("analytics=&id=1").length(4),
             body(),
             501,
         ),

@@ -13,7 +13,9 @@ use coffer_storage_engine::keys::{DefaultEncryption, EncryptionRequest};
 use coffer_storage_engine::multipart::UploadChecksum;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ObjectError, VersionId, WriteCondition, WriteOptions};
+use coffer_storage_engine::object::{
+    ObjectError, VersionId, VersionInfo, WriteCondition, WriteOptions,
+};
 use coffer_types::{ChecksumValue, ObjectKey, Timestamp};
 use futures::future::BoxFuture;
 use hyper::header::{CONTENT_LENGTH, HeaderMap, HeaderValue};
@@ -94,18 +96,18 @@ pub(crate) fn respond(
                 receiver.add(placement, content, body).await?;
             }
             (Action::Add(_, Some(content)), Some(_)) => body.read(content.size, |_| {}).await?,
-            (Action::Change(RemoteChange::Removed), id) => {
-                let delete = receiver.may_delete(id)?;
+            (Action::Change(RemoteChange::Removed), found) => {
+                let delete = receiver.may_delete(found.map(|info| info.version))?;
                 api.store
                     .remove_replica(&receiver.allowed, delete, receiver.version.clone())
                     .await?;
             }
-            (Action::Change(RemoteChange::Attribute(change, time)), Some(id)) => {
-                receiver.change(id, change, time).await?;
+            (Action::Change(RemoteChange::Attribute(change, time)), Some(info)) => {
+                receiver.change(info, change, time).await?;
             }
             _ => {}
         }
-        let headers = find()?.map(|id| (wire::VERSION_ID, wire::version_header(id)));
+        let headers = find()?.map(|info| (wire::VERSION_ID, wire::version_header(info.version)));
         Ok(S3Response::with_headers(Body::empty(), headers.into_iter().collect()))
     })
 }
@@ -227,11 +229,16 @@ impl Receiver<'_> {
 
     async fn change(
         &self,
-        id: VersionId,
+        info: VersionInfo,
         change: AttributeChange,
         time: Timestamp,
     ) -> Result<(), Failure> {
-        let action = match change {
+        let own = info.attributes.unwrap_or_default();
+        let action = match &change {
+            // A resync sends this for every version.
+            AttributeChange::Tags(tags) if *tags == own.tags && time == Timestamp::default() => {
+                return Ok(());
+            }
             AttributeChange::Tags(_) => ObjectSetting::PutObjectTagging,
             AttributeChange::Retention { .. } => ObjectSetting::PutObjectRetention,
             AttributeChange::LegalHold(_) => ObjectSetting::PutObjectLegalHold,
@@ -240,7 +247,7 @@ impl Receiver<'_> {
         let change = ChangeAttributes {
             bucket: (&self.bucket).into(),
             key: self.key.clone(),
-            version: Some(id),
+            version: Some(info.version),
             expected: None,
             change,
         };

@@ -59,3 +59,34 @@ fn are_tags(tags: &Tags) -> bool {
 fn is_retention(retention: Option<Retention>) -> bool {
     retention.is_none_or(|it| convert::is_printable(it.until))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Every later release must accept this.
+    const GOLDEN: &str = r#"{"key":"a","version":{"id":{"Seq":4},"modified":5,"etag":"e"},
+        "action":{"Add":[{"previous":null,"is_latest":true},{"size":3,"parts":[],
+        "checksums":[{"algorithm":"Crc32","bytes":[1,2,3,4]}],"checksum_kind":"FullObject",
+        "headers":[{"name":"content-type","value":"a/b"}],"user_metadata":[],"class":0,
+        "attributes":{"tags":[{"key":"k","value":"v"}],"access":null,
+        "retention":{"mode":"Compliance","until":6},"legal_hold":{"is_on":true,"by":"","since":7}},
+        "encryption":{"Named":null}}]}}"#;
+
+    #[test]
+    fn a_message_has_only_what_a_client_could_store() {
+        let accepts = |json: &str| is_valid(&serde_json::from_str(json).unwrap());
+        assert!(accepts(GOLDEN));
+        for (good, bad) in [
+            (r#""e""#, r#""<e>""#),
+            (r#""k""#, r#""aws:k""#),
+            ("content-type", "set-cookie"),
+            (r#""class":0"#, r#""class":9"#),
+            (r#""access":null"#, r#""access":[1]"#),
+            (":5,", ":18446744073709551615,"),
+            (":6}", ":18446744073709551615}"),
+        ] {
+            assert!(!accepts(&GOLDEN.replace(good, bad)), "{bad}");
+        }
+    }
+}

@@ -79,9 +79,13 @@ fn admit(
     }
     let [own, renamed] = version.ids().map(VersionName::from);
     let name = if change.find(tables, own)?.is_some() { renamed } else { own };
-    let may_replace =
-        |seq, row: &VersionRow| row.is_replica() || row.identity(seq).rank() < version.rank();
+let may_replace = |seq, row: &VersionRow| supersedes(version, seq, row);
     Ok(change.admit_import(tables, name, is_marker, may_replace)?.map_or(Ok(name), Err))
+}
+
+/// Whether the other store's null version takes the place of this one.
+fn supersedes(version: &VersionIdentity, seq: VersionSeq, row: &VersionRow) -> bool {
+    row.is_replica() || row.identity(seq).rank() < version.rank()
 }
 
 fn find(
@@ -142,7 +146,7 @@ pub(super) fn follow(
     let mut found = find(tables, &object, version)?;
     // The source may have replaced its null version, and deleted it before that was sent.
     if found.is_none() && version.id == VersionId::Null && *remote == RemoteChange::Removed {
-        found = object.find(tables, VersionName::Null)?.filter(|(_, row)| row.is_replica());
+        found = object.find(tables, VersionName::Null)?.filter(|(seq, row)| supersedes(version, *seq, row));
     }
     let Some((position, row)) = found else { return Ok(Outcome::VersionGone) };
     let RemoteChange::Attribute(change, time) = remote else {

@@ -60,6 +60,8 @@ pub enum ObjectWrite {
     Import(Box<RestoreVersion>, VersionName),
     /// The same for a replica, whose place in the history `apply` decides.
     Replica(Box<RestoreVersion>, Box<NewReplica>),
+    /// As [`Self::Put`], with the event of a copy. Only for a bucket that has a feed.
+    Rewrite(PutVersion),
 }
 
 impl WriteExtras {
@@ -73,7 +75,7 @@ impl ObjectWrite {
     /// The command without extras that has the same event, and writes to the same bucket.
     pub(crate) fn command(&self) -> Command {
         match self.clone() {
-            Self::Put(put) => Command::PutVersion(put),
+            Self::Put(put) | Self::Rewrite(put) => Command::PutVersion(put),
             Self::Copy(copy) => Command::CopyVersion(copy),
             Self::Begin(upload) => Command::BeginUpload(upload),
             Self::Part(part) => Command::PutPart(part),
@@ -90,7 +92,7 @@ impl ObjectWrite {
     /// The extents to which it gives their first row.
     pub(super) fn new_extents(&self) -> &[NewExtent] {
         match self {
-            Self::Put(PutVersion { extents, .. })
+            Self::Put(PutVersion { extents, .. }) | Self::Rewrite(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
                 match &restore.version {
@@ -104,7 +106,7 @@ impl ObjectWrite {
 
     pub(super) fn new_extents_mut(&mut self) -> &mut [NewExtent] {
         match self {
-            Self::Put(PutVersion { extents, .. })
+            Self::Put(PutVersion { extents, .. }) | Self::Rewrite(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
                 match &mut restore.version {

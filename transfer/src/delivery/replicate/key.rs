@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use coffer_s3_gateway::replication::protocol::Action;
-use coffer_storage_engine::attributes::{AttributeChange, Tag};
+use coffer_storage_engine::attributes::{AttributeChange, Tag, Tags};
 use coffer_storage_engine::feed::{
     ChangeTimes, FeedReader, KeyState, Placement, RemoteChange, ReplicaRecord, ReplicationRule,
     Scan, Scope, SharedAttributes, TrackedVersion, VersionIdentity,
@@ -22,8 +22,8 @@ use super::{content, native, plain};
 pub(super) struct Task {
     pub(super) key: ObjectKey,
     pub(super) scope: Scope,
-    /// The version that was removed here, or got other attributes.
-    pub(super) changed: Option<VersionIdentity>,
+    /// The version that was removed here.
+    pub(super) removed: Option<VersionIdentity>,
     /// Whether the destination may have versions of which there is no record.
     pub(super) may_be_there: bool,
     pub(super) scan: Scan,
@@ -40,8 +40,9 @@ struct Run<'a> {
 pub(super) async fn replicate(remote: &Remote<'_>, task: &Task) -> Result<()> {
     let (reader, key) = (&remote.worker.reader, &task.key);
     let plain = (!remote.traits().is_coffer).then_some(plain::Object { remote, key: key.as_str() });
-    let (run, state) = (Run { remote, reader, task, plain }, reader.key(key, task.scope)?);
+    let (run, mut state) = (Run { remote, reader, task, plain }, reader.key(key, task.scope)?);
     let had_failed = state.failure.is_some();
+    run.adopt_removed(&mut state).await?;
     if run.rule(None).is_some() {
         run.update(state).await?;
     }
@@ -74,7 +75,7 @@ impl<'a> Run<'a> {
     }
 
     async fn update(&self, mut state: KeyState) -> Result<()> {
-        self.adopt(&mut state).await?;
+        self.adopt_replicas(&mut state.versions).await?;
         let verifies = self.task.scan.verifies || state.failure.is_some();
         let may_be_there =
             self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed);
@@ -88,7 +89,7 @@ impl<'a> Run<'a> {
                 || state.removed.iter().any(|it| it.remote.is_none())
         };
         if verifies || (self.plain.is_some() && has_doubt()) {
-            state = self.compare(verifies).boxed().await?;
+            state = self.compare().boxed().await?;
         }
         let mut result = self.add_all(&mut state.versions).await;
         for version in &mut state.versions {
@@ -100,29 +101,32 @@ impl<'a> Run<'a> {
         result
     }
 
-    /// Gives a record to versions that need one although this reader has not sent them. From then
-    /// on a retry finds the work without this task.
-    async fn adopt(&self, state: &mut KeyState) -> Result<()> {
-        // Another Coffer store finds a version by its identity, whichever of the two wrote it.
-        let changed = self.task.changed.as_ref().filter(|_| self.plain.is_none());
-        for version in state
-            .versions
-            .iter_mut()
-            .filter(|it| it.info.replication.is_some() && it.record.is_none())
+    /// Gives a record to the replicas that need work, so that a retry finds it too.
+    async fn adopt_replicas(&self, versions: &mut [TrackedVersion]) -> Result<()> {
+        for version in
+            versions.iter_mut().filter(|it| it.info.replication.is_some() && it.record.is_none())
         {
             if self.task.scan.includes_replicas {
                 self.store(version, None, None).await?;
-            } else if changed.is_some_and(|changed| changed.id == version.info.version) {
+            } else if self.plain.is_none() && version.attributes.changed != ChangeTimes::default() {
+                // A Coffer store finds a version by its identity, whichever of the two wrote it.
                 self.store(version, Some(version.info.version.to_string()), None).await?;
             }
         }
-        if let Some(version) = changed
-            && self.rule(None).is_some_and(|rule| rule.deletions)
+        Ok(())
+    }
+
+    /// The same for a removed version. Only its event knows of it, so a paused rule does this too.
+    async fn adopt_removed(&self, state: &mut KeyState) -> Result<()> {
+        let key = &self.task.key;
+        if let Some(version) = &self.task.removed
+            && (self.plain.is_none() || !self.remote.was_greeted())
+            && self.reader.rules.replication.iter().any(|rule| rule.deletions && rule.covers(key))
             && state.versions.iter().all(|it| it.info.version != version.id)
             && state.removed.iter().all(|it| it.version != *version)
         {
             let record = ReplicaRecord { version: version.clone(), remote: None, attributes: None };
-            self.reader.set_record(&self.task.key, version.id, Some(record.clone())).await?;
+            self.reader.set_record(key, version.id, Some(record.clone())).await?;
             state.removed.retain(|it| it.version.id != version.id);
             state.removed.push(record);
         }
@@ -130,8 +134,8 @@ impl<'a> Run<'a> {
     }
 
     /// Corrects the records by what the destination has.
-    async fn compare(&self, verifies: bool) -> Result<KeyState> {
-        let key = &self.task.key;
+    async fn compare(&self) -> Result<KeyState> {
+        let Task { key, scan, .. } = self.task;
         let mut state = self.reader.key(key, Scope::All)?;
         let mut history = match self.plain {
             Some(_) => Some(History::read(self.remote, key.as_str(), &state).await?),
@@ -142,23 +146,23 @@ impl<'a> Run<'a> {
                 record.remote = history.find_removed(record).await?;
             }
         }
+        let mut compared = Vec::new();
         for version in state
             .versions
             .iter_mut()
             .filter(|it| it.record.is_some() || self.rule_for(it, true).is_some())
         {
-            let found = match &mut history {
-                Some(history) => history.find(version).await?,
-                None => {
-                    native::call(self.remote, key, VersionIdentity::of(&version.info), Action::Find)
-                        .await?
-                }
-            };
-            // Only a resync brings back what was deleted there, as by its own lifecycle rules.
-            let is_wanted = verifies
-                && (version.info.replication.is_none() || self.task.scan.includes_replicas);
+            compared.push((self.find(version, history.as_mut()).await?, version));
+        }
+        // The destination may expire old versions by its own rules. They are sent again only by a
+        // resync, or if it has lost the whole of a key that failed.
+        let repairs = scan.verifies
+            || (state.failure.is_some() && compared.iter().all(|(found, _)| found.is_none()));
+        for (found, version) in compared {
+            let is_wanted =
+                repairs && (version.info.replication.is_none() || scan.includes_replicas);
             let repeats_attributes =
-                self.task.scan.verifies && version.attributes != SharedAttributes::default();
+                scan.verifies && version.attributes != SharedAttributes::default();
             if (found.is_some() || is_wanted)
                 && (found.as_deref() != version.remote() || repeats_attributes)
             {
@@ -166,6 +170,34 @@ impl<'a> Run<'a> {
             }
         }
         Ok(state)
+    }
+
+    /// The id of a version there. A resync also removes tags that only its replica has.
+    async fn find(
+        &self,
+        version: &TrackedVersion,
+        history: Option<&mut History<'_>>,
+    ) -> Result<Option<String>> {
+        let TrackedVersion { info, attributes, .. } = version;
+        let clears =
+            self.task.scan.verifies && attributes.tags.is_empty() && !info.is_delete_marker;
+        let no_tags = AttributeChange::Tags(Tags::default());
+        let Some((history, object)) = history.zip(self.plain) else {
+            let action = if clears {
+                Action::Change(RemoteChange::Attribute(no_tags, attributes.changed.tags))
+            } else {
+                Action::Find
+            };
+            return native::call(self.remote, &info.key, VersionIdentity::of(info), action).await;
+        };
+        let found = history.find(version).await?;
+        if let Some(id) = &found
+            && clears
+            && history.has_tags().await?
+        {
+            object.change(id, &no_tags).await?;
+        }
+        Ok(found)
     }
 
     /// A failure holds back newer versions, unless no retry could end it.

@@ -85,6 +85,11 @@ impl<'a> History<'a> {
         Ok(None)
     }
 
+    /// Whether the replica that was found last has tags.
+    pub(super) async fn has_tags(&mut self) -> Result<bool> {
+        Ok(!matches!(header(self.headers(self.next - 1).await?, "x-amz-tagging-count"), "" | "0"))
+    }
+
     /// The id of the replica of a removed version, whose arrival was never confirmed.
     pub(super) async fn find_removed(&mut self, record: &ReplicaRecord) -> Result<Option<String>> {
         let is_marker = record.version.etag.as_str().is_empty();

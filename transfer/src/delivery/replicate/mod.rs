@@ -76,8 +76,8 @@ fn task_of(may_be_there: bool, event: BucketEvent) -> Option<Task> {
         Removed if change.version.id == VersionId::Null => Scope::All,
         _ => Scope::Version(change.version.id),
     };
-    let changed = (is_local && scope != Scope::Recent).then_some(change.version);
-    Some(Task { key: change.key, scope, changed, may_be_there, scan: Scan::default() })
+    let removed = (is_local && change.kind == Removed).then_some(change.version);
+    Some(Task { key: change.key, scope, removed, may_be_there, scan: Scan::default() })
 }
 
 impl Replicator<'_> {
@@ -140,7 +140,7 @@ impl Replicator<'_> {
         let task = |key| Task {
             key,
             scope: Scope::All,
-            changed: None,
+            removed: None,
             may_be_there: true,
             scan: scan.clone(),
         };

@@ -1,6 +1,7 @@
 //! The state machine against a model.
 
 mod attributes;
+mod feeds;
 mod histories;
 mod imports;
 mod locks;

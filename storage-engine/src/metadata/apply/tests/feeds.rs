@@ -1,0 +1,125 @@
+//! The feed of a bucket: what it costs, what it drops, and its bytes.
+
+use coffer_types::{AccountId, TargetName};
+
+use super::*;
+use crate::metadata::bucket_feed::{HeadRow, event_key, head_key, state_key};
+use crate::metadata::command::{FeedCommand, NewFeed, ReaderChange};
+use crate::metadata::rows::Row;
+use crate::metadata::tables::{EVENTS, FEEDS};
+use crate::model::{
+    BucketEvent, ETag, FeedRules, FeedState, Filter, NotificationRule, Reader, ReplicaRecord,
+    ReplicationRule, Scan, SharedAttributes, VersionId, VersionIdentity,
+};
+
+fn command(command: FeedCommand) -> Command {
+    Command::BucketFeed(BUCKET, Box::new(command))
+}
+
+fn configure(revision: u64, rules: FeedRules) -> Command {
+    let feed = NewFeed {
+        name: BucketName::parse("src").unwrap(),
+        owner: AccountId::from_bytes([7; 32]),
+        keep: 3,
+    };
+    command(FeedCommand::Configure { feed, revision, rules })
+}
+
+fn rules() -> FeedRules {
+    let target = TargetName::parse("t").unwrap();
+    let [id, written_as, event, prefix, suffix] = ["i", "w", "e", "p", "s"].map(str::to_owned);
+    let replication = ReplicationRule {
+        id: id.clone(),
+        is_enabled: true,
+        priority: 2,
+        target: target.clone(),
+        bucket: BucketName::parse("dst").unwrap(),
+        written_as: written_as.clone(),
+        filter: Filter::default(),
+        markers: true,
+        deletions: false,
+        class: Some(3),
+        encryption_key: None,
+        confirmed: Vec::new(),
+    };
+    let notification =
+        NotificationRule { id, target, written_as, form: 2, events: vec![event], prefix, suffix };
+    FeedRules {
+        notifications: vec![notification],
+        replication: vec![replication],
+        role: "r".to_owned(),
+    }
+}
+
+fn row<R: Row>(machine: &Machine, key: &[u8]) -> R {
+    query::get(&machine.view(), key).unwrap().unwrap()
+}
+
+fn rows(machine: &Machine) -> usize {
+    [FEEDS, EVENTS]
+        .map(|table| query::with_prefix(&machine.view(), table, &[]).count())
+        .iter()
+        .sum()
+}
+
+#[test]
+fn an_overflow_starts_a_scan_and_removed_rules_leave_nothing() {
+    let mut machine = Machine::new();
+    machine.write(&put("a", 1, 1, false));
+    assert_eq!(rows(&machine), 0);
+    let revision = machine.write(&configure(0, rules())).0;
+    assert_eq!(machine.apply(&configure(0, rules())), Outcome::NoFeed);
+    let replicator =
+        |machine: &Machine| row::<FeedState>(machine, &state_key(BUCKET)).readers.remove(1);
+    let Reader { id, generation, .. } = replicator(&machine);
+    let change = |change| command(FeedCommand::Reader { id, change });
+    machine.write(&change(ReaderChange::Scanned { generation, scan: None }));
+    for counter in 2..7 {
+        machine.write(&put("a", counter, 1, false));
+    }
+    let head: HeadRow = row(&machine, &head_key(BUCKET));
+    assert_eq!((head.first, head.next, rows(&machine)), (2, 5, 2 + 3));
+
+    let advance = change(ReaderChange::Advance { generation, next: 3, lost: 2 });
+    machine.write(&advance);
+    assert_eq!(replicator(&machine).scan, Some(Scan::default()));
+    assert_eq!(machine.apply(&advance), Outcome::NoFeed, "its worker must start again");
+
+    machine.write(&change(ReaderChange::Failure { key: key("a"), error: Some("full".to_owned()) }));
+    machine.write(&configure(revision, FeedRules::default()));
+    while machine.apply(&command(FeedCommand::Trim { limit: 2 })).took_effect() {}
+    assert_eq!(rows(&machine), 0);
+}
+
+#[test]
+fn golden_bytes() {
+    const RULES: &[u8] = b"\x01\x01i\x01t\x01w\x02\x01\x01e\x01p\x01s\
+        \x01\x01i\x01\x04\x01t\x03dst\x01w\0\0\0\0\0\x01\0\x01\x03\0\0\x01r";
+    const READERS: &[u8] =
+        b"\x02\x80\x04\x02\x01t\0\0\0\0\0\x81\x04\x02\x01t\x01\x03dst\0\0\0\x01\0\0\0\0\0";
+    let (mut machine, first) = (Machine::new(), configure(0, rules()));
+    assert_eq!(
+        first.encode(),
+        [b"\x02\x25\x01\x01\0\x03src", &[7; 32][..], b"\x03\0", RULES].concat()
+    );
+    machine.write(&first);
+    machine.write(&put("a", 1, 9, false));
+    assert_eq!(row::<HeadRow>(&machine, &head_key(BUCKET)).encode(), [1, 0, 1, 3, 1, 1, 0]);
+    assert_eq!(
+        row::<FeedState>(&machine, &state_key(BUCKET)).encode(),
+        [b"\x01\x03src", &[7; 32][..], b"\xd0\x0f\x02", RULES, READERS].concat()
+    );
+    assert_eq!(
+        row::<BucketEvent>(&machine, &event_key(BUCKET, 0)).encode(),
+        b"\x01\0\x03\xb8\x17\xb8\x17\0\0\0\0\x01a\0\xb8\x17\x011\x09"
+    );
+    let version = VersionIdentity {
+        id: VersionId::Seq(VersionSeq(4)),
+        modified: Timestamp::from_millis(5),
+        etag: ETag::new("e"),
+    };
+    let attributes = SharedAttributes { hold: Some(true), ..SharedAttributes::default() };
+    let record =
+        ReplicaRecord { version, remote: Some("r".to_owned()), attributes: Some(attributes) };
+    assert_eq!(record.encode(), b"\x01\x01\x04\x05\x01e\x01\x01r\x01\0\0\x01\x01\0\0\0");
+}

@@ -1,0 +1,51 @@
+"""Replication to a real MinIO, and to a real Garage, which has no versioning."""
+
+import unittest
+
+from delivery import control, migration, replicate, settled
+from ledger import check_ledger, crashes, elections
+from other_stores import OtherStore
+from replication_cases import KIND, AnyDestination
+
+
+class ToMinio(AnyDestination, OtherStore):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.launch_minio()
+        cls.far, cls.far_port = cls.old, int(cls.address.split(":")[1])
+        cls.connect()
+
+    def test_crashes(self):
+        check_ledger(self, [self.store], self.url, crashes(*[self.store] * 5))
+
+    def test_elections(self):
+        with migration.Cluster() as cluster:
+            check_ledger(self, cluster.running(), self.url, elections(cluster, 2), "elections")
+
+
+class ToGarage(OtherStore):
+    def test_a_bucket_without_versions(self):
+        migration.add_target(self.store, "far", self.url, key=self.launch_garage())
+        s3 = self.store.s3()
+        migration.fill_plain(s3, "plain")
+        self.old.create_bucket(Bucket="plain")
+        replicate(self.store, "plain", "far", permanentDeletes=True)
+        settled(self.store, "plain")
+        s3.put_object(Bucket="plain", Key="described", Body=b"replaced")
+        s3.delete_object(Bucket="plain", Key="folder/")
+        self.old.delete_object(Bucket="plain", Key="parts")
+        control(self.store, "plain", KIND, "resync")
+        settled(self.store, "plain")
+
+        def objects(client):
+            keys = [it["Key"] for it in client.list_objects_v2(Bucket="plain")["Contents"]]
+            return {
+                key: hash(client.get_object(Bucket="plain", Key=key)["Body"].read()) for key in keys
+            }
+
+        self.assertEqual(objects(self.old), objects(s3))
+
+
+if __name__ == "__main__":
+    unittest.main()
