@@ -164,8 +164,11 @@ impl Listener {
         let ping_at =
             self.api.clock.monotonic() + self.query.ping.unwrap_or(Duration::from_secs(5));
         while !self.api.is_stopping.load(Ordering::Relaxed) {
-            let lines =
-                self.read().await.map_err(|failure| std::io::Error::other(failure.message))?;
+            let lines = match self.read().await {
+                // The client reconnects, and then gets this error.
+                Err(failure) if failure.code.status().is_client_error() => break,
+                other => other.map_err(|failure| std::io::Error::other(failure.message))?,
+            };
             if !lines.is_empty() {
                 return Ok(Some(lines));
             }
@@ -269,6 +272,7 @@ impl Listener {
                     bucket: cursor.feed.bucket(),
                     region: self.api.region(),
                     rule: "Config",
+                    encodes_key: false,
                     dialect,
                     name,
                     event,

@@ -19,6 +19,8 @@ pub struct Record<'a> {
     pub rule: &'a str,
     /// What the consumer expects.
     pub dialect: Dialect,
+    /// Whether the key is form-encoded. Listeners expect it as it is.
+    pub encodes_key: bool,
     /// The name of the event, as rules write it.
     pub name: &'a str,
     /// The event.
@@ -56,7 +58,11 @@ impl Record<'_> {
 
     /// A template, because building these nested maps would take longer than sending them.
     fn write(&self, key: &str, mut object: Value, extra: &str) -> String {
-        object["key"] = form_urlencoded::byte_serialize(key.as_bytes()).collect::<String>().into();
+        object["key"] = if self.encodes_key {
+            form_urlencoded::byte_serialize(key.as_bytes()).collect::<String>().into()
+        } else {
+            key.into()
+        };
         object["sequencer"] = format!("{:016X}", self.event.position).into();
         let (version, source, name) = match self.dialect {
             Dialect::Aws => ("2.1", "aws:s3", self.name.trim_start_matches("s3:")),

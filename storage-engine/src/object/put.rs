@@ -11,9 +11,11 @@ use super::{ETag, ObjectError, StoredHeader, VersionId, WriteCondition, find, ge
 use crate::bucket::BucketRef;
 use crate::keys;
 use crate::metadata::bucket_feed::{HeadRow, head_key};
-use crate::metadata::command::{Command, ExtendedWrite, ObjectWrite, Outcome, PutVersion, WriteExtras};
+use crate::metadata::command::{
+    Command, ExtendedWrite, ObjectWrite, Outcome, PutVersion, WriteExtras,
+};
 use crate::metadata::{condition, query};
-use crate::model::{Origin, EncryptionInfo, Expiration, WriteOptions};
+use crate::model::{EncryptionInfo, Expiration, Origin, WriteOptions};
 use crate::store::Store;
 
 /// What to put.
@@ -115,23 +117,31 @@ pub(super) async fn commit(
     store: &Store,
     to: Destination,
     put: PutObject,
-taken: Taken, origin: Origin) -> Result<PutDone, ObjectError> {
+    taken: Taken,
+    origin: Origin,
+) -> Result<PutDone, ObjectError> {
     let (Recorded { etag, checksums, sealed, .. }, encryption) =
         (taken.recorded(), taken.encryption());
     let Taken { size, verified, extents, small, written, .. } = taken;
     let key = to.has_lifecycle.then(|| put.key.clone());
-    let command = command(store, to.group, origin, WriteExtras { attributes: put.options.attributes, sealed }, PutVersion {
-        bucket: to.bucket,
-        key: put.key,
-        size,
-        etag,
-        headers: put.headers,
-        user_metadata: put.user_metadata,
-        checksums,
-        extents,
-        condition: put.condition,
-        class: put.class,
-    })?;
+    let command = command(
+        store,
+        to.group,
+        origin,
+        WriteExtras { attributes: put.options.attributes, sealed },
+        PutVersion {
+            bucket: to.bucket,
+            key: put.key,
+            size,
+            etag,
+            headers: put.headers,
+            user_metadata: put.user_metadata,
+            checksums,
+            extents,
+            condition: put.condition,
+            class: put.class,
+        },
+    )?;
     let _epoch = written.hand_over();
     match store.propose_with(to.group, store.with_entry(command), small).await? {
         Outcome::Put { version, versioned, modified, etag, .. } => Ok(PutDone {
@@ -148,9 +158,20 @@ taken: Taken, origin: Origin) -> Result<PutDone, ObjectError> {
 }
 
 /// Older versions cannot read the command of a copy, but they cannot have a feed either.
-fn command(store: &Store, group: GroupId, origin: Origin, extras: WriteExtras, put: PutVersion) -> Result<Command, ObjectError> {
-    if origin == Origin::Copy && query::get::<HeadRow>(&store.view(group), &head_key(put.bucket))?.is_some() {
-        return Ok(Command::Extended(Box::new(ExtendedWrite { write: ObjectWrite::Rewrite(put), extras })));
+fn command(
+    store: &Store,
+    group: GroupId,
+    origin: Origin,
+    extras: WriteExtras,
+    put: PutVersion,
+) -> Result<Command, ObjectError> {
+    if origin == Origin::Copy
+        && query::get::<HeadRow>(&store.view(group), &head_key(put.bucket))?.is_some()
+    {
+        return Ok(Command::Extended(Box::new(ExtendedWrite {
+            write: ObjectWrite::Rewrite(put),
+            extras,
+        })));
     }
     Ok(Command::PutVersion(put).with_extras(extras))
 }

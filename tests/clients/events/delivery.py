@@ -100,11 +100,13 @@ def settled(store, bucket, kind="replication"):
 
 
 def contents(s3, bucket):
-    """All versions and markers, without what another kind of store chooses itself."""
+    """All versions, without what other stores choose themselves. Markers show in `is_latest`."""
     rows = []
     for key, version, etag, _, is_latest, _ in versions(s3, bucket):
-        fields = described(s3, Bucket=bucket, Key=key, VersionId=version) if etag else {}
-        fields.get("Metadata", {}).pop("coffer-source", None)
+        if not etag:
+            continue
+        fields = described(s3, Bucket=bucket, Key=key, VersionId=version)
+        fields["Metadata"].pop("coffer-source", None)
         own = ("LastModified", "Checksum", "ETag")
         rows.append((key, is_latest, {k: v for k, v in fields.items() if not k.startswith(own)}))
     return rows

@@ -21,7 +21,7 @@ def listen(store, path, key=ROOT):
     request = AWSRequest("GET", f"{store.url}{path}events=s3%3AObjectCreated%3A%2A")
     S3SigV4Auth(Credentials(*key), "s3", "us-east-1").add_auth(request)
     connection = http.client.HTTPConnection(store.host, timeout=60)
-    connection.request("GET", request.url.removeprefix(store.url), headers=dict(request.headers))
+    connection.request("GET", request.url.removeprefix(store.url), headers={**request.headers, "Connection": "close"})
     return connection.getresponse()
 
 
@@ -197,7 +197,7 @@ class Notifications(migration.Case):
         seen = next_object(narrow)
         self.assertEqual((seen["key"], "userMetadata" in seen), ("own", False))
         self.store.manage("DELETE", f"access-keys/{key.access}").expect(204)
-        self.assertRaises(http.client.IncompleteRead, narrow.read)
+        self.assertEqual(narrow.read().strip(), b"")
         self.store.stop()
         self.assertEqual(everything.read().strip(), b"")
 

@@ -90,6 +90,17 @@ class AnyDestination:
                 settled(self.store, bucket)
             self.assertEqual([row[0] for row in versions(self.far, bucket)], ["kept"])
 
+    def test_markers_that_hide_nothing(self):
+        at = {"Bucket": self.create(), "Key": "a"}
+        replicate(self.store, self.bucket, "far", permanentDeletes=True)
+        markers = [self.s3.delete_object(**at)]
+        self.put("a")
+        markers += [self.s3.delete_object(**at) for _ in range(2)]
+        for marker in markers:
+            self.assert_same(self.bucket)
+            self.s3.delete_object(**at, VersionId=marker["VersionId"])
+        self.assert_same(self.bucket)
+
     def test_filters(self):
         bucket = self.create()
         replicate(self.store, bucket, "far", prefix="in/", tags=[{"key": "state", "value": "done"}])
@@ -118,6 +129,7 @@ class AnyDestination:
             self.s3.put_object(Bucket=bucket, Key="a", Body=b"the same bytes")
             self.s3.delete_object(Bucket=bucket, Key="a")
         self.assert_same(bucket)
+        self.assertEqual(len(versions(self.far, bucket)), 4)
         self.assertIn("planted", str(settled(self.store, bucket)["recent"]))
 
     def test_a_failing_key_holds_up_no_other(self):

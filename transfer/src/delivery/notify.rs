@@ -83,6 +83,7 @@ impl<'a> Selected<'a> {
             bucket,
             region,
             rule: &rule.id,
+            encodes_key: true,
             dialect: Dialect::of(&rule.written_as),
             name,
             event,

@@ -183,7 +183,9 @@ fn extended(
     let extras = Extras::from(&extended.extras);
     match &extended.write {
         ObjectWrite::Put(put) => version::put(tables, at, put, extras),
-ObjectWrite::Rewrite(put) => version::put(tables, at, put, Extras { is_copy: true, ..extras }),
+        ObjectWrite::Rewrite(put) => {
+            version::put(tables, at, put, Extras { is_copy: true, ..extras })
+        }
         ObjectWrite::Copy(copy) => copy::version(tables, at, copy, extras),
         ObjectWrite::Begin(new) => upload::begin(tables, at, new, extras),
         ObjectWrite::Part(part) => upload::put_part(tables, at, part, extras),

@@ -79,7 +79,7 @@ fn admit(
     }
     let [own, renamed] = version.ids().map(VersionName::from);
     let name = if change.find(tables, own)?.is_some() { renamed } else { own };
-let may_replace = |seq, row: &VersionRow| supersedes(version, seq, row);
+    let may_replace = |seq, row: &VersionRow| supersedes(version, seq, row);
     Ok(change.admit_import(tables, name, is_marker, may_replace)?.map_or(Ok(name), Err))
 }
 
@@ -146,7 +146,9 @@ pub(super) fn follow(
     let mut found = find(tables, &object, version)?;
     // The source may have replaced its null version, and deleted it before that was sent.
     if found.is_none() && version.id == VersionId::Null && *remote == RemoteChange::Removed {
-        found = object.find(tables, VersionName::Null)?.filter(|(seq, row)| supersedes(version, *seq, row));
+        found = object
+            .find(tables, VersionName::Null)?
+            .filter(|(seq, row)| supersedes(version, *seq, row));
     }
     let Some((position, row)) = found else { return Ok(Outcome::VersionGone) };
     let RemoteChange::Attribute(change, time) = remote else {

@@ -92,7 +92,8 @@ impl ObjectWrite {
     /// The extents to which it gives their first row.
     pub(super) fn new_extents(&self) -> &[NewExtent] {
         match self {
-            Self::Put(PutVersion { extents, .. }) | Self::Rewrite(PutVersion { extents, .. })
+            Self::Put(PutVersion { extents, .. })
+            | Self::Rewrite(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
                 match &restore.version {
@@ -106,7 +107,8 @@ impl ObjectWrite {
 
     pub(super) fn new_extents_mut(&mut self) -> &mut [NewExtent] {
         match self {
-            Self::Put(PutVersion { extents, .. }) | Self::Rewrite(PutVersion { extents, .. })
+            Self::Put(PutVersion { extents, .. })
+            | Self::Rewrite(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore) | Self::Import(restore, _) | Self::Replica(restore, _) => {
                 match &mut restore.version {

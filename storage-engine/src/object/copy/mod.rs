@@ -23,7 +23,7 @@ use crate::keys::{self, Span};
 use crate::limits::{OBJECT_MAX, ROWS_MAX};
 use crate::metadata::command::{Command, CopyVersion, Outcome, WriteExtras};
 use crate::metadata::{condition, query};
-use crate::model::{Origin, Attributes, EncryptionInfo, Expiration, ReadOptions, WriteOptions};
+use crate::model::{Attributes, EncryptionInfo, Expiration, Origin, ReadOptions, WriteOptions};
 use crate::store::Store;
 use source::{Source, from_source, in_source};
 

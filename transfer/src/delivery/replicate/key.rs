@@ -302,7 +302,7 @@ impl<'a> Run<'a> {
         let (ReplicaRecord { version, remote, attributes }, key) = (record, &self.task.key);
         let rule =
             self.rule(attributes.as_ref().map(|it| &it.tags[..])).or_else(|| self.rule(None));
-        if rule.is_some_and(|rule| rule.deletions) {
+        if let Some(rule) = rule.filter(|rule| rule.deletions) {
             match (self.plain, remote) {
                 (None, _) => {
                     _ = native::call(
@@ -321,9 +321,23 @@ impl<'a> Run<'a> {
                 (Some(object), Some(id)) => object.remove(Some(id)).boxed().await?,
                 (Some(_), None) => {}
             }
+            self.hide_again(rule).boxed().await?;
             self.note("Deletion", &remote.clone().unwrap_or_else(|| version.id.to_string()), 0);
         }
         Ok(self.reader.set_record(key, version.id, None).await?)
+    }
+
+    /// A store may keep one delete marker for several in a row, and that one may just have been removed.
+    async fn hide_again(&self, rule: &ReplicationRule) -> Result<()> {
+        if let Some(object) = self.plain
+            && let Some(mut newest) = self.reader.key(&self.task.key, Scope::Recent)?.versions.pop()
+            && newest.info.is_delete_marker
+            && newest.remote().is_some()
+            && object.is_visible().await?
+        {
+            self.add(&mut newest, rule, None).await?;
+        }
+        Ok(())
     }
 
     async fn store(

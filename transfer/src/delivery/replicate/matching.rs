@@ -13,6 +13,8 @@ use crate::source::listing::Listed;
 use crate::source::{Address, Portion, header};
 
 const MARK: &str = "coffer-source";
+/// The id of a delete marker that the store did not need. MinIO adds none where nothing is visible.
+pub(super) const NO_MARKER: &str = "none";
 
 /// The user metadata that names a replica's version.
 pub(super) fn mark(version: &VersionIdentity) -> StoredHeader {
@@ -80,6 +82,14 @@ impl<'a> History<'a> {
                 (self.next, self.has_gap) = (index + 1, false);
                 return Ok(Some(id_of(&self.versions[index].0).to_owned()));
             }
+        }
+        let is_hidden =
+            !self.has_gap && self.versions[..self.next].last().is_none_or(|it| it.0.is_marker);
+        if info.is_delete_marker
+            && is_hidden
+            && (version.remote().is_some() || self.next < self.versions.len())
+        {
+            return Ok(Some(NO_MARKER.to_owned()));
         }
         self.has_gap = true;
         Ok(None)

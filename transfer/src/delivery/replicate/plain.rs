@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io;
 
 use bytes::Bytes;
-use coffer_connectors::s3::{S3Document, S3Error, Write};
+use coffer_connectors::s3::{Read, S3Document, S3Error, Write};
 use coffer_s3_gateway::replication::plain::{attribute_request, upload_headers};
 use coffer_s3_gateway::replication::protocol::Content;
 use coffer_storage_engine::attributes::AttributeChange;
@@ -17,7 +17,7 @@ use hyper::header::{HeaderMap, HeaderValue};
 use quick_xml::escape::escape;
 
 use super::error::{ReplicationError, Result};
-use super::matching;
+use super::matching::{self, NO_MARKER};
 use super::remote::Remote;
 use crate::source::header;
 use crate::source::xml::Element;
@@ -56,6 +56,7 @@ impl Object<'_> {
             self.in_parts(info, &parts, headers).await?
         };
         match header(&response.headers, "x-amz-version-id") {
+            "" if info.is_delete_marker => Ok(NO_MARKER.to_owned()),
             "" | "null" if info.version != VersionId::Null => {
                 Err(ReplicationError::NeedsVersioning)
             }
@@ -67,8 +68,24 @@ impl Object<'_> {
         }
     }
 
+    pub(super) async fn is_visible(self) -> Result<bool> {
+        match self
+            .remote
+            .bucket
+            .0
+            .open(Read { is_head: true, key: self.key, ..Read::default() })
+            .await
+        {
+            Err(S3Error::Rejected(it)) if it.status == 404 => Ok(false),
+            other => Ok(other.map(|_| true)?),
+        }
+    }
+
     /// Removes a version, or else whatever is current.
     pub(super) async fn remove(self, id: Option<&str>) -> Result<()> {
+        if id == Some(NO_MARKER) {
+            return Ok(());
+        }
         let query = Vec::from_iter(id.map(|id| ("versionId", id)));
         unless_missing(self.send(Method::DELETE, &query, HeaderMap::new(), Bytes::new()).await)
     }
