@@ -273,7 +273,8 @@ pictures: test-console
 test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
                    $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed $(TOOLS)/oidc/.installed \
-                   $(TOOLS)/octokit/.installed \
+                   $(TOOLS)/octokit/.installed $(TOOLS)/kafka/.installed $(TOOLS)/consumers/.installed \
+                   $(if $(MICROMAMBA),$(TOOLS)/bin/rabbitmq-server) \
                    $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
 	@$(call nextest,--test more_clients $(ONLY)) $(SUMMARY)
 
@@ -381,6 +382,14 @@ $(TOOLS)/more/.installed $(TOOLS)/deploy/.installed $(TOOLS)/pypi/.installed:
 	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(^:%=--requirement %)
 	touch $@
 
+$(TOOLS)/consumers/.installed: tests/clients/events/requirements.txt | $(VENV)/.installed
+	rm -rf $(@D)
+	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --target $(@D) --requirement $<
+	touch $@
+
+$(TOOLS)/bin/rabbitmq-server:
+	$(call prebuilt,rabbitmq-server=4.2.5,rabbitmq-server)
+
 $(TOOLS)/zig-%/.installed: | $(VENV)/.installed
 	rm -rf $(@D)
 	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
@@ -414,10 +423,12 @@ $(patsubst %,$(TOOLS)/%/.installed,js console lint npm npm12 octokit oidc yarn):
 
 # Maven's cache stays inside this folder, too. `java` runs the test from its source.
 $(TOOLS)/java/.installed: tests/clients/java/pom.xml
+$(TOOLS)/kafka/.installed: tests/clients/events/pom.xml
+$(TOOLS)/java/.installed $(TOOLS)/kafka/.installed:
 	@$(call without,mvn); \
-	rm -rf $(TOOLS)/java/lib; \
-	mvn --batch-mode --quiet --file $< -Dmaven.repo.local=$(TOOLS)/java/repository \
-	  dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(TOOLS)/java/lib; \
+	rm -rf $(@D)/lib; \
+	mvn --batch-mode --quiet --file $< -Dmaven.repo.local=$(@D)/repository \
+	  dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(@D)/lib; \
 	touch $@
 
 $(TOOLS)/go/rclone: tests/clients/go/rclone/main.go

@@ -9,6 +9,7 @@ import { ANNA, becomes, call, go, heading, look, openAs, secretField, walk } fro
 function respond({ pathname, searchParams }) {
   const listed = (key) => `<Contents><Key>${key}</Key><Size>5</Size><ETag>e</ETag>
     <LastModified>2020-01-01T00:00:00Z</LastModified></Contents>`;
+  if (pathname === "/hook") return [200, "thanks"];
   if (pathname === "/") {
     return [200, "<ListAllMyBucketsResult><Buckets><Bucket><Name>moved</Name></Bucket></Buckets></ListAllMyBucketsResult>"];
   }
@@ -69,4 +70,25 @@ walk("a target is created, imported from, changed and deleted", async (open) => 
   await press("Delete target old");
   await submit("Delete");
   await page.getByText("No targets yet.").waitFor();
+
+  await press("Create target");
+  await dialog.getByRole("textbox", { name: "Name", exact: true }).fill("hook");
+  for (const [label, name] of [["kafka", "Topic"], ["nats", "Subject"], ["amqp", "Exchange"], ["webhook", "URL"]]) {
+    await dialog.getByRole("combobox", { name: "Kind" }).selectOption({ label });
+    await dialog.getByRole("textbox", { name }).first().waitFor();
+  }
+  await secretField(page, "Token").fill("token");
+  await dialog.getByRole("textbox", { name: "URL", exact: true }).fill(`${values.URL}/hook`);
+  await submit("Save");
+  await page.getByRole("cell", { name: "arn:coffer:sqs::hook:webhook" }).waitFor();
+  // Saving the form unchanged must keep the hidden path and the token.
+  await press("Edit target hook");
+  await submit("Save");
+  assert.match(JSON.stringify(await call(page, "GET", "/api/v1/targets/hook")), /"hasToken":true/);
+  await press("Send test to hook");
+  await dialog.getByText("200 OK: thanks").waitFor();
+  await submit("Close");
+  await go(page, "/imports");
+  await press("Import buckets");
+  await dialog.getByRole("button", { name: "Create target" }).waitFor();
 });

@@ -50,6 +50,11 @@ pub fn import_script(name: &str) -> Script {
     script_with_binary(&format!("imports/{name}"))
 }
 
+/// The same for a script of `tests/clients/events/`.
+pub fn event_script(name: &str) -> Script {
+    script_with_binary(&format!("events/{name}"))
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

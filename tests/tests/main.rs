@@ -14,6 +14,7 @@ mod console;
 mod declarative;
 mod drives;
 mod empty;
+mod events;
 mod exchanges;
 mod first_start;
 mod folder;

@@ -372,3 +372,29 @@ fn import_from_minio_and_garage() {
     let Some(restic) = client_if_any("restic", "restic") else { return };
     script.env("RESTIC", &restic).passes(3, Duration::from_mins(30));
 }
+
+fn broker_script(class: &str) -> coffer_tests::Script {
+    coffer_tests::event_script("brokers.py").env("PYTHONPATH", &installed("consumers")).arg(class)
+}
+
+#[test]
+fn events_to_nats() {
+    let Some(server) = client_if_any("nats-server", "/usr/sbin/nats-server") else { return };
+    broker_script("Nats").env("NATS", &server).passes(8, LIMIT);
+}
+
+#[test]
+fn events_to_rabbitmq() {
+    let server = installed("venv").with_file_name("conda/rabbitmq-server/bin/rabbitmq-server");
+    if !server.exists() {
+        return skip("RabbitMQ is installed only with micromamba");
+    }
+    broker_script("RabbitMq").env("RABBITMQ", &server).passes(5, LIMIT);
+}
+
+#[test]
+fn events_to_kafka() {
+    let Some(java) = client_if_any("java", "java/bin/java") else { return };
+    let Some(jars) = client_if_any("kafka-jars", "kafka/lib") else { return };
+    broker_script("Kafka").env("JAVA", &java).env("KAFKA", &jars).passes(5, LIMIT);
+}
