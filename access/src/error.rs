@@ -8,6 +8,7 @@ use crate::acl::AclError;
 use crate::model::credentials::RefusedCredentials;
 use crate::policy::PolicyError;
 use crate::record::RecordError;
+use crate::setting::reports::INVENTORIES_MAX;
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]
@@ -82,6 +83,9 @@ pub enum RulesError {
          another bucket for object lock"
     )]
     Repository(RepositoryName),
+    /// The bucket cannot have another inventory.
+    #[error("a bucket has at most {INVENTORIES_MAX} inventories")]
+    TooManyInventories,
     /// The engine did not create or change the bucket.
     #[error(transparent)]
     Bucket(#[from] BucketError),

@@ -97,6 +97,7 @@ pub use repositories::{Repositories, RepositoryError};
 pub use services::audit::{Audit, AuditFilter, ListedEntry};
 pub use services::backups::BackupBook;
 pub use services::provision::{Provision, ProvisionFailure, ProvisionedKey, ProvisionedUser};
+pub use services::reports;
 pub use services::{acme, audit_export, job, share, targets};
 pub use setting::{SettingField, SimpleSetting, SimpleSettings, cors, website};
 pub use store::store_key::StoreKeyReport;

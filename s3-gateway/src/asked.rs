@@ -27,7 +27,7 @@ use s3s::S3Request;
 use tokio::sync::Semaphore;
 
 pub(crate) use self::policy_context::Asking;
-pub(crate) use self::signing::signature_of;
+pub use self::signing::signature_of;
 use crate::config::{DEFAULT_REGION, Region};
 use crate::error::{Code, Failure};
 use crate::request::{RateLimited, RequestState, Visitor};

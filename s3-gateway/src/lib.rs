@@ -59,6 +59,7 @@ mod workarounds;
 mod xml;
 
 pub use answer::ErrorName;
+pub use asked::signature_of;
 pub use config::{
     AllowedOrigin, BaseDomain, GatewayConfig, InvalidAllowedOrigin, InvalidBaseDomain,
     InvalidRegion, Region,

@@ -16,7 +16,7 @@ use crate::changes::ChangeQueue;
 /// even if its future is dropped.
 #[derive(Clone)]
 pub struct BucketSettings {
-    changes: ChangeQueue,
+    pub(crate) changes: ChangeQueue,
     defaults: BucketDefaults,
 }
 

@@ -13,7 +13,8 @@ use crate::action::{BucketSetting, DeleteBucket};
 use crate::error::RulesError;
 use crate::model::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, PUBLIC_ACCESS};
-use crate::setting::SimpleSettings;
+use crate::setting::reports::{Inventories, Logging};
+use crate::setting::{SettingField, SimpleSettings};
 use crate::{Authorized, Entry, Subject, documents};
 
 /// Which policy a change of it expects to find.
@@ -42,9 +43,12 @@ impl BucketSettings {
     pub(crate) async fn initialize_rules(
         &self,
         bucket: BucketRef,
-        first: BucketRules,
+        mut first: BucketRules,
         by: (Asker, Entry),
     ) -> Result<(), RulesError> {
+        // Restored reports would belong to another bucket, and act for users who did not ask.
+        Logging::set(&mut first.simple, None);
+        Inventories::set(&mut first.simple, None);
         let change = |now: BucketRules| Ok(if now == BucketRules::NEW { first } else { now });
         self.enqueue_rules(bucket, by, Box::new(change)).await
     }
@@ -108,7 +112,7 @@ impl BucketSettings {
         self.changes.run(Box::pin(self.clone().remove_rules(deleted)))
     }
 
-    pub(super) fn change_rules(
+    pub(crate) fn change_rules(
         &self,
         proof: Authorized<BucketSetting, impl Subject>,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,

@@ -17,6 +17,7 @@ use crate::model::entry::{Properties, properties};
 use crate::policy::{
     AccountNumber, ActionName, Effect, Kind, Policy, PolicyError, Principal, Statement, without_bom,
 };
+use crate::setting::reports::Logging;
 use crate::setting::{SimpleSetting, SimpleSettings};
 
 /// The rules of all buckets that have other ones than a new bucket.
@@ -25,6 +26,9 @@ pub(crate) struct AllRules {
     by_bucket: HashMap<BucketId, Arc<BucketRules>>,
     /// How many of them have a policy.
     policies: usize,
+    /// How many of them have an access log, by bucket name. The rules of a deleted bucket can
+    /// outlive it, so a name can occur twice.
+    logged: HashMap<String, usize>,
 }
 
 impl AllRules {
@@ -40,14 +44,25 @@ impl AllRules {
         self.policies > 0
     }
 
+    pub(crate) fn logged(&self) -> &HashMap<String, usize> {
+        &self.logged
+    }
+
     pub(crate) fn insert(&mut self, id: BucketId, rules: Arc<BucketRules>) {
         self.remove(id);
         self.policies += usize::from(rules.policy.is_some());
+        if let Some(logging) = rules.setting::<Logging>() {
+            *self.logged.entry(logging.route.source.to_string()).or_default() += 1;
+        }
         self.by_bucket.insert(id, rules);
     }
 
     pub(crate) fn remove(&mut self, id: BucketId) {
         let removed = self.by_bucket.remove(&id);
+        if let Some(logging) = removed.as_ref().and_then(|rules| rules.setting::<Logging>()) {
+            self.logged.entry(logging.route.source.to_string()).and_modify(|count| *count -= 1);
+            self.logged.retain(|_, count| *count > 0);
+        }
         self.policies -= usize::from(removed.is_some_and(|rules| rules.policy.is_some()));
     }
 }

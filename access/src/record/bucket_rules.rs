@@ -92,6 +92,7 @@ mod tests {
     use crate::acl::CannedAcl;
     use crate::setting::SettingField;
     use crate::setting::cors::{Cors, CorsRule};
+    use crate::setting::reports::{Inventories, KeyFormat, Logging};
     use crate::setting::website::{Website, WebsiteSettings};
 
     const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*",
@@ -155,6 +156,32 @@ mod tests {
         .concat();
         assert_eq!(*encode_rules(&BucketName::parse("photos").expect("valid"), &rules), golden);
         assert_eq!(decode_rules(&golden).expect("decodes"), rules);
+    }
+
+    #[test]
+    fn golden_bytes_of_version_3() {
+        let route = [
+            &b"\x2a\x06photos\x01\x02"[..],
+            &[7; 32],
+            b"\x04logs\x01p\0\x01\x03",
+            &[8; 32],
+            b"\0\0\x7f\0\0\x01\x01",
+        ]
+        .concat();
+        let golden = [
+            &b"\x03\x06photos\0\0\0\0\0\0\0\0\x01"[..],
+            &route,
+            b"\x02\x01\x01",
+            &route,
+            b"\x01i\x01\0\x01\x01f\x01\x02",
+        ]
+        .concat();
+        let rules = decode_rules(&golden).expect("decodes");
+        let logging = rules.setting::<Logging>().expect("set");
+        assert_eq!((logging.route.serial, logging.key_format), (42, KeyFormat::EventTime));
+        let options = &rules.setting::<Inventories>().expect("set").0[0].options;
+        assert_eq!((options.is_weekly, options.fields[0].name()), (false, "ETag"));
+        assert_eq!(*encode_rules(&logging.route.source, &rules), golden);
     }
 
     #[test]

@@ -2,9 +2,10 @@
 //! not listed gets `SIGN_ON`; list every newer one.
 
 use coffer_storage_engine::documents::PutDocument;
-use coffer_storage_engine::format::identity::{IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
+use coffer_storage_engine::format::identity::{DELIVERIES, IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
 
 use crate::record::job::JOB;
+use crate::record::report_status::REPORT_STATUS;
 use crate::record::retired_root_key::RETIRED_ROOT_KEY;
 use crate::record::share::{SHARE, SHARE_GUARD};
 use crate::record::target::{IMPORT_STATE, TARGET};
@@ -35,6 +36,7 @@ fn of_record(kind: &str, version: u8) -> u64 {
         | (USER, ..=4) => 0,
         (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
         | (POLICY_HISTORY, 2) => TENANCY,
+        (BUCKET_RULES, 3) | (REPORT_STATUS, 1) => DELIVERIES,
         (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
         (TARGET | IMPORT_STATE | JOB, _) => IMPORTS,
         _ => SIGN_ON,

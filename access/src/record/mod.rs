@@ -19,7 +19,8 @@
 //! | `bearer_token`, its id | 1 | yes |
 //! | `signing_key`, its id | 1 | yes |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
-//! | `bucket_rules`, the bucket's id | 2 | no |
+//! | `bucket_rules`, the bucket's id | 3 | no |
+//! | `report_status`, the report's serial number in hexadecimal | 1 | no |
 //! | `repository`, its name | 2 | no |
 //! | `repository_connections`, the repository's name | 1 | yes |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
@@ -47,6 +48,7 @@ mod object_access;
 mod policy;
 mod policy_history;
 mod rate_limits;
+pub(crate) mod report_status;
 mod repository;
 pub(crate) mod retired_root_key;
 mod role;

@@ -7,5 +7,6 @@ pub mod audit_export;
 pub(crate) mod backups;
 pub mod job;
 pub(crate) mod provision;
+pub mod reports;
 pub mod share;
 pub mod targets;

@@ -77,4 +77,6 @@ simple_settings! {
     tags: Tags, 2;
     cors: super::cors::Cors, 2;
     website: super::website::Website, 2;
+    logging: super::reports::Logging, 3;
+    inventories: super::reports::Inventories, 3;
 }

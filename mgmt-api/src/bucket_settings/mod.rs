@@ -6,6 +6,7 @@ mod acl;
 mod cors;
 mod lifecycle;
 mod lock;
+mod reports;
 mod tags;
 mod website;
 
@@ -15,6 +16,7 @@ pub use self::acl::*;
 pub use self::cors::*;
 pub use self::lifecycle::*;
 pub use self::lock::*;
+pub use self::reports::*;
 pub use self::tags::*;
 pub use self::website::*;
 use crate::Encryption;
@@ -51,6 +53,10 @@ pub enum BucketSettingName {
     ObjectLock,
     /// Default encryption.
     Encryption,
+    /// The access log. Never in `readable` or `editable`, where earlier clients would reject it.
+    Logging,
+    /// The inventories. Never in those lists either.
+    Inventory,
 }
 
 impl BucketSettingName {
@@ -66,6 +72,8 @@ impl BucketSettingName {
             Self::Lifecycle => "s3:GetLifecycleConfiguration",
             Self::ObjectLock => "s3:GetBucketObjectLockConfiguration",
             Self::Encryption => "s3:GetEncryptionConfiguration",
+            Self::Logging => "s3:GetBucketLogging",
+            Self::Inventory => "s3:GetInventoryConfiguration",
         }
     }
 }
@@ -101,6 +109,30 @@ pub struct BucketSettings {
     pub block_customer_keys: bool,
     /// Server settings that affect the bucket.
     pub server: ServerDefaults,
+    /// The access log; null if the caller may not read it.
+    pub logging: Option<LoggingState>,
+    /// The inventories; null if the caller may not read them.
+    pub inventory: Option<InventoryList>,
+}
+
+impl BucketSettings {
+    /// Whether the caller may read a setting.
+    pub fn is_readable(&self, name: BucketSettingName) -> bool {
+        match name {
+            BucketSettingName::Logging => self.logging.is_some(),
+            BucketSettingName::Inventory => self.inventory.is_some(),
+            _ => self.readable.contains(&name),
+        }
+    }
+
+    /// Whether the caller may change a setting.
+    pub fn is_editable(&self, name: BucketSettingName) -> bool {
+        match name {
+            BucketSettingName::Logging => self.logging.as_ref().is_some_and(|it| it.editable),
+            BucketSettingName::Inventory => self.inventory.as_ref().is_some_and(|it| it.editable),
+            _ => self.editable.contains(&name),
+        }
+    }
 }
 
 /// Server settings that affect every bucket.

@@ -4,10 +4,10 @@ use coffer_types::BucketName;
 
 use crate::{
     BucketSettings, DeleteBucketAcl, DeleteBucketEncryption, DeleteBucketTags, DeleteCors,
-    DeleteDefaultRetention, DeleteLifecycle, DeleteOwnership, DeleteWebsite, GetBucketSettings,
-    GetLifecycleStatus, LifecyclePreview, LifecycleStatus, Needs, PreviewLifecycle, SetBucketAcl,
-    SetBucketEncryption, SetBucketTags, SetCors, SetLifecycle, SetObjectLock, SetOwnership,
-    SetPublicAccessBlock, SetWebsite,
+    DeleteDefaultRetention, DeleteInventory, DeleteLifecycle, DeleteLogging, DeleteOwnership,
+    DeleteWebsite, GetBucketSettings, GetLifecycleStatus, LifecyclePreview, LifecycleStatus, Needs,
+    PreviewLifecycle, SetBucketAcl, SetBucketEncryption, SetBucketTags, SetCors, SetInventory,
+    SetLifecycle, SetLogging, SetObjectLock, SetOwnership, SetPublicAccessBlock, SetWebsite,
 };
 
 endpoints! {
@@ -25,6 +25,14 @@ endpoints! {
         Needs::Action("s3:PutBucketWebsite"), "Serve a bucket as a static website";
     DeleteWebsite: Delete "/api/v1/buckets/{bucket}/website", BucketName => 204 (),
         Needs::Action("s3:DeleteBucketWebsite"), "Stop serving a bucket as a website";
+    SetLogging: Put "/api/v1/buckets/{bucket}/logging", BucketName => 204 (),
+        Needs::Action("s3:PutBucketLogging"), "Deliver a bucket's access log to a bucket";
+    DeleteLogging: Delete "/api/v1/buckets/{bucket}/logging", BucketName => 204 (),
+        Needs::Action("s3:PutBucketLogging"), "Disable a bucket's access log";
+    SetInventory: Put "/api/v1/buckets/{bucket}/inventory", BucketName => 204 (),
+        Needs::Action("s3:PutInventoryConfiguration"), "Add or replace an inventory";
+    DeleteInventory: Delete "/api/v1/buckets/{bucket}/inventory", BucketName => 204 (),
+        Needs::Action("s3:PutInventoryConfiguration"), "Delete an inventory";
     SetOwnership: Put "/api/v1/buckets/{bucket}/ownership", BucketName => 204 (),
         Needs::Action("s3:PutBucketOwnershipControls"), "Set object ownership";
     DeleteOwnership: Delete "/api/v1/buckets/{bucket}/ownership", BucketName => 204 (),

@@ -195,6 +195,9 @@ impl From<RulesError> for Failure {
                     .code("MalformedPolicy")
             }
             RulesError::Changed => PeopleError::Changed.into(),
+            RulesError::TooManyInventories => {
+                Self::bad_request("too-many-inventories", "Too many inventories", error.to_string())
+            }
             RulesError::Acl(error) => error.into(),
             RulesError::Bucket(error) => error.into(),
             RulesError::Repository(_) => {

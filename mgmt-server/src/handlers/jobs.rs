@@ -95,7 +95,7 @@ pub(super) fn find<E: Endpoint<At = JobId>>(
     visible.into_iter().find(|job| job.id() == id).ok_or_else(not_found)
 }
 
-/// Converts a job to the API's type; `None` for an import, or a request of a newer release.
+/// Converts a job to the API's type; `None` for an import, an inventory, or a request of a newer release.
 fn shown(job: &job::Job) -> Option<Job> {
     let progress = job.progress();
     Some(Job {

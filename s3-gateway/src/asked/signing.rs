@@ -9,7 +9,7 @@ use hyper::header::{AUTHORIZATION, HeaderMap};
 ///
 /// A request can carry several kinds, of which only one is verified. The order here must be the
 /// library's, or the holder of a presigned URL could add a bogus header to evade a policy.
-pub(crate) fn signature_of(headers: &HeaderMap, query: Option<&str>) -> Option<Signature> {
+pub fn signature_of(headers: &HeaderMap, query: Option<&str>) -> Option<Signature> {
     // The library decodes parameter names, so they may be percent-encoded.
     let query = query.filter(|query| query.contains("Signature") || query.contains('%'));
     let parameter = |wanted: &str| -> Option<Cow<'_, str>> {

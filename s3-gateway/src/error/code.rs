@@ -108,6 +108,7 @@ codes! {
     InvalidStorageClass = "InvalidStorageClass" BAD_REQUEST
         "The storage class you specified is not valid";
     InvalidTag = "InvalidTag" BAD_REQUEST;
+    InvalidTargetBucketForLogging = "InvalidTargetBucketForLogging" BAD_REQUEST;
     InvalidToken = "InvalidToken" BAD_REQUEST
         "The provided token is malformed or otherwise invalid.";
     InvalidUri = "InvalidURI" BAD_REQUEST "Couldn't parse the specified URI.";
@@ -185,6 +186,7 @@ codes! {
         "The request signature we calculated does not match the signature you provided. Check your \
          key and signing method.";
     SlowDown = "SlowDown" SERVICE_UNAVAILABLE "Please reduce your request rate.";
+    TooManyConfigurations = "TooManyConfigurations" BAD_REQUEST;
     UnexpectedContent = "UnexpectedContent" BAD_REQUEST "This request does not support content";
     UnresolvableGrantByEmailAddress = "UnresolvableGrantByEmailAddress" BAD_REQUEST
         "The e-mail address you provided does not match any account on record.";

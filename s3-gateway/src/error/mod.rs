@@ -203,6 +203,9 @@ impl From<RulesError> for Failure {
             RulesError::Public => Self::new(Code::AccessDenied, error.to_string()),
             RulesError::Changed => Self::new(Code::PreconditionFailed, error.to_string()),
             RulesError::Repository(_) => Self::new(Code::InvalidBucketState, as_sentence(&error)),
+            RulesError::TooManyInventories => {
+                Self::new(Code::TooManyConfigurations, as_sentence(&error))
+            }
             RulesError::Acl(error) => error.into(),
             RulesError::Bucket(error) => error.into(),
             RulesError::Store(error) => error.into(),

@@ -72,10 +72,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 NO_SUCH_CONFIGURATION,
             ),
         ),
-        op(
-            "DeleteBucketInventoryConfiguration",
-            unset(BucketSetting::PutInventoryConfiguration, "inventory", NO_SUCH_CONFIGURATION),
-        ),
+        op("DeleteBucketInventoryConfiguration", Subresource("inventory")),
         op("DeleteBucketLifecycle", Subresource("lifecycle")),
         op(
             "DeleteBucketMetadataConfiguration",
@@ -145,20 +142,10 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 NO_SUCH_CONFIGURATION,
             ),
         ),
-        op(
-            "GetBucketInventoryConfiguration",
-            unset(BucketSetting::GetInventoryConfiguration, "inventory", NO_SUCH_CONFIGURATION),
-        ),
+        op("GetBucketInventoryConfiguration", Subresource("inventory")),
         op("GetBucketLifecycleConfiguration", Subresource("lifecycle")),
         op("GetBucketLocation", Document),
-        op(
-            "GetBucketLogging",
-            unset(
-                BucketSetting::GetBucketLogging,
-                "logging",
-                Says { words: "none", root: "BucketLoggingStatus", content: "" },
-            ),
-        ),
+        op("GetBucketLogging", Subresource("logging")),
         op(
             "GetBucketMetadataConfiguration",
             unset(
@@ -249,18 +236,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 },
             ),
         ),
-        op(
-            "ListBucketInventoryConfigurations",
-            unset(
-                BucketSetting::GetInventoryConfiguration,
-                "inventory",
-                Says {
-                    words: "none",
-                    root: "ListInventoryConfigurationsResult",
-                    content: "<IsTruncated>false</IsTruncated>",
-                },
-            ),
-        ),
+        op("ListBucketInventoryConfigurations", Subresource("inventory")),
         op(
             "ListBucketMetricsConfigurations",
             unset(
@@ -303,16 +279,9 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
         op("PutBucketCors", Subresource("cors")),
         op("PutBucketEncryption", Subresource("encryption")),
         op("PutBucketIntelligentTieringConfiguration", Refused("objects stay in their class")),
-        op("PutBucketInventoryConfiguration", Refused("no inventories are written")),
+        op("PutBucketInventoryConfiguration", Subresource("inventory")),
         op("PutBucketLifecycleConfiguration", Subresource("lifecycle")),
-        op(
-            "PutBucketLogging",
-            unset(
-                BucketSetting::PutBucketLogging,
-                "logging",
-                Holds { words: "none", elements: &["BucketLoggingStatus"] },
-            ),
-        ),
+        op("PutBucketLogging", Subresource("logging")),
         op("PutBucketMetricsConfiguration", Refused("metrics have no filters; see /metrics")),
         op(
             "PutBucketNotificationConfiguration",

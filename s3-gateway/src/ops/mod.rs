@@ -53,6 +53,15 @@ pub(crate) mod put_object_lock_configuration;
 pub(crate) mod put_object_retention;
 pub(crate) mod put_object_tagging;
 pub(crate) mod put_public_access_block;
+pub(crate) mod reports;
 pub(crate) mod simple_setting;
 pub(crate) mod upload_part;
 pub(crate) mod upload_part_copy;
+
+// These share a file.
+pub(crate) use self::{
+    reports as delete_bucket_inventory_configuration,
+    reports as get_bucket_inventory_configuration, reports as get_bucket_logging,
+    reports as list_bucket_inventory_configurations, reports as put_bucket_inventory_configuration,
+    reports as put_bucket_logging,
+};

@@ -45,7 +45,6 @@ macro_rules! writes {
 of_buckets! {
     DeleteBucketAnalyticsConfigurationInput,
     DeleteBucketIntelligentTieringConfigurationInput,
-    DeleteBucketInventoryConfigurationInput,
     DeleteBucketMetadataConfigurationInput,
     DeleteBucketMetadataTableConfigurationInput,
     DeleteBucketMetricsConfigurationInput,
@@ -54,8 +53,6 @@ of_buckets! {
     GetBucketAccelerateConfigurationInput,
     GetBucketAnalyticsConfigurationInput,
     GetBucketIntelligentTieringConfigurationInput,
-    GetBucketInventoryConfigurationInput,
-    GetBucketLoggingInput,
     GetBucketMetadataConfigurationInput,
     GetBucketMetadataTableConfigurationInput,
     GetBucketMetricsConfigurationInput,
@@ -64,7 +61,6 @@ of_buckets! {
     GetBucketRequestPaymentInput,
     ListBucketAnalyticsConfigurationsInput,
     ListBucketIntelligentTieringConfigurationsInput,
-    ListBucketInventoryConfigurationsInput,
     ListBucketMetricsConfigurationsInput,
 }
 
@@ -76,7 +72,6 @@ writes! {
         let status = put.accelerate_configuration.status.as_ref();
         status.is_none_or(|status| status.as_str() != "Suspended")
     };
-    PutBucketLoggingInput |put| put.bucket_logging_status.logging_enabled.is_some();
     PutBucketNotificationConfigurationInput |put| {
         let NotificationConfiguration {
             event_bridge_configuration,

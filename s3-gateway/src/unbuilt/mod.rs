@@ -175,6 +175,7 @@ fn understands(operation: &Operation, parameter: &str) -> bool {
         // last two headers in the query.
         "AWSAccessKeyId" | "Signature" | "Expires" | "content-type" | "content-md5" => true,
         "versionId" => operation == "DeleteObject",
+        "id" => operation.ends_with("InventoryConfiguration"),
         "delete" => operation == "DeleteObjects",
         "uploads" => operation == "CreateMultipartUpload",
         "partNumber" => matches!(operation, "UploadPart" | "UploadPartCopy"),

@@ -17,8 +17,9 @@ const ELEMENTS_MAX: usize = 50_000;
 const SETTING_MAX: usize = 256 << 10;
 
 /// The elements that wrap a list, each with the name of its members.
-const LISTS: [(&str, &str); 4] = [
+const LISTS: [(&str, &str); 5] = [
     ("AccessControlList", "Grant"),
+    ("OptionalFields", "Field"),
     ("RoutingRules", "RoutingRule"),
     ("TagSet", "Tag"),
     ("Tags", "Tag"),
@@ -26,7 +27,7 @@ const LISTS: [(&str, &str); 4] = [
 
 /// The elements that hold other elements. The library skips text in them, and would read
 /// `<Filter>logs/</Filter>` as a filter that matches everything.
-const STRUCTURES: [&str; 26] = [
+const STRUCTURES: [&str; 30] = [
     "AbortIncompleteMultipartUpload",
     "AccessControlList",
     "And",
@@ -43,7 +44,9 @@ const STRUCTURES: [&str; 26] = [
     "IndexDocument",
     "NoncurrentVersionExpiration",
     "NoncurrentVersionTransition",
+    "OptionalFields",
     "Owner",
+    "PartitionedPrefix",
     "Redirect",
     "RedirectAllRequestsTo",
     "RoutingRule",
@@ -52,6 +55,8 @@ const STRUCTURES: [&str; 26] = [
     "Tag",
     "TagSet",
     "Tags",
+    "TargetGrants",
+    "TargetObjectKeyFormat",
     "Transition",
 ];
 
@@ -123,6 +128,19 @@ impl Schema {
         ],
     );
 
+    const INVENTORY: Self = Self::strict(
+        "InventoryConfiguration",
+        &[
+            "Destination",
+            "Filter",
+            "Id",
+            "IncludedObjectVersions",
+            "IsEnabled",
+            "OptionalFields",
+            "Schedule",
+        ],
+    );
+
     /// `None` if the operation takes no XML document.
     pub(crate) fn of(operation: &Operation) -> Option<Self> {
         if let Support::Unset(Setting { answer: Answer::Holds { elements, .. }, .. }) =
@@ -144,6 +162,8 @@ impl Schema {
                 Self { size_max: 64 << 10, ..Self::strict("CORSConfiguration", &["CORSRule"]) }
             }
             "PutBucketEncryption" => Self::strict("ServerSideEncryptionConfiguration", &["Rule"]),
+            "PutBucketInventoryConfiguration" => Self::INVENTORY,
+            "PutBucketLogging" => Self::strict("BucketLoggingStatus", &["LoggingEnabled"]),
             "PutBucketLifecycleConfiguration" => {
                 Self { size_max: DOCUMENT_MAX, ..Self::strict("LifecycleConfiguration", &["Rule"]) }
             }

@@ -277,7 +277,7 @@ fn other_lists(owner: &str) -> [String; 4] {
 }
 
 /// Settings of a bucket that would need to have an effect.
-const OBEYED: [(&str, &str); 7] = [
+const OBEYED: [(&str, &str); 6] = [
     (
         "notification",
         "<NotificationConfiguration><TopicConfiguration><Topic>t</Topic><Event>s3:ObjectCreated:*\
@@ -290,11 +290,6 @@ const OBEYED: [(&str, &str); 7] = [
     ("notification", "<NotificationConfiguration><Shiny/></NotificationConfiguration>"),
     ("accelerate", "<AccelerateConfiguration><Status>Enabled</Status></AccelerateConfiguration>"),
     ("abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>"),
-    (
-        "logging",
-        "<BucketLoggingStatus><LoggingEnabled><TargetBucket>b</TargetBucket><TargetPrefix>\
-         </TargetPrefix></LoggingEnabled></BucketLoggingStatus>",
-    ),
     (
         "requestPayment",
         "<RequestPaymentConfiguration><Payer>Requester</Payer></RequestPaymentConfiguration>",

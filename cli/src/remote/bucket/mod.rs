@@ -10,6 +10,7 @@ mod lifecycle_preview;
 mod lock;
 mod policy;
 mod quota;
+mod reports;
 mod settings;
 mod tags;
 mod website;
@@ -34,6 +35,7 @@ use self::lock::LockCommand;
 pub(super) use self::lock::{Mode, mode_name};
 use self::policy::PolicyArgs;
 use self::quota::QuotaArgs;
+use self::reports::{InventoryCommand, LoggingCommand};
 use self::tags::TagsCommand;
 use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
@@ -93,6 +95,12 @@ pub(crate) enum BucketCommand {
     /// Serve the bucket as a static website
     #[command(subcommand)]
     Website(WebsiteCommand),
+    /// Deliver an access log of the bucket's requests to a bucket
+    #[command(subcommand)]
+    Logging(LoggingCommand),
+    /// Deliver daily or weekly CSV lists of the bucket's objects to a bucket
+    #[command(subcommand)]
+    Inventory(InventoryCommand),
     /// Expire objects, old versions and incomplete uploads by rules
     #[command(subcommand)]
     Lifecycle(LifecycleCommand),
@@ -155,6 +163,8 @@ impl Run for BucketCommand {
             Self::Tags(command) => command.run(session),
             Self::Cors(command) => command.run(session),
             Self::Website(command) => command.run(session),
+            Self::Logging(command) => command.run(session),
+            Self::Inventory(command) => command.run(session),
             Self::Lifecycle(command) => command.run(session),
             Self::Lock(command) => command.run(session),
             Self::Encryption(command) => command.run(session),

@@ -14,7 +14,7 @@ pub(super) fn read(
     needed: BucketSettingName,
 ) -> Result<BucketSettings, Failure> {
     let settings = session.call(bucket, &GetBucketSettings {})?;
-    if settings.readable.contains(&needed) {
+    if settings.is_readable(needed) {
         return Ok(settings);
     }
     let action = needed.read_action();

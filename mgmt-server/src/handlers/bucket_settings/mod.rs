@@ -4,6 +4,7 @@ mod access;
 mod lifecycle;
 mod protection;
 mod read;
+mod reports;
 mod simple;
 
 use coffer_access::Authorized;

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{BucketSettingName, BucketSettings, GetBucketSettings};
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 
-use super::SettingProof;
+use super::{SettingProof, reports};
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::handlers::bucket::allowed_actions;
@@ -56,7 +56,20 @@ impl Handled for GetBucketSettings {
                 settings.editable.push(name);
             }
         }
-        if settings.readable.is_empty() && allowed_actions(&asked, &bucket, "").is_empty() {
+        let allowed = |action: BucketSetting| asked.allowed(action, BucketRef::from(&bucket));
+        if let Ok(get) = allowed(BucketSetting::GetBucketLogging) {
+            let editable = allowed(BucketSetting::PutBucketLogging).is_ok();
+            settings.logging = Some(reports::logging(api, &get, editable)?);
+        }
+        if let Ok(get) = allowed(BucketSetting::GetInventoryConfiguration) {
+            let editable = allowed(BucketSetting::PutInventoryConfiguration).is_ok();
+            settings.inventory = Some(reports::inventories(api, &get, editable)?);
+        }
+        let reads_reports = settings.logging.is_some() || settings.inventory.is_some();
+        if settings.readable.is_empty()
+            && !reads_reports
+            && allowed_actions(&asked, &bucket, "").is_empty()
+        {
             // Somebody without any access to the bucket gets the usual denial.
             drop(asked.may_also(BucketSetting::GetBucketTagging, BucketRef::from(&bucket))?);
         }
@@ -104,6 +117,8 @@ fn fill_in(
             let stored = api.store.lifecycle(get)?;
             settings.lifecycle = stored.as_ref().map(lifecycle::shown).unwrap_or_default();
         }
+        // These are not in `SETTINGS`.
+        BucketSettingName::Logging | BucketSettingName::Inventory => {}
         BucketSettingName::ObjectLock => settings.object_lock = bucket.lock.map(lock::shown),
         BucketSettingName::Encryption => {
             let stored = bucket.encryption.as_ref();

@@ -63,7 +63,7 @@ impl Card {
         let stored = Memo::new(move |_| live.value.get());
         let obstacle = Memo::new(move |_| {
             let stored = stored.get()?;
-            if stored.editable.contains(&self.setting) {
+            if stored.is_editable(self.setting) {
                 (self.obstacle)(settings, &stored)
             } else {
                 Some(text::bucket_requires(self.write_action))
@@ -78,7 +78,7 @@ impl Card {
         let shown = move || match (failure.get(), stored.get()) {
             (Some(why), _) => load_failure(&why, live.pulse),
             (None, None) => view! { <div class="coming" aria-busy="true"><i></i></div> }.into_any(),
-            (None, Some(stored)) if !stored.readable.contains(&self.setting) => {
+            (None, Some(stored)) if !stored.is_readable(self.setting) => {
                 note(text::bucket_requires(self.read_action))
             }
             (None, Some(stored)) => {
@@ -98,7 +98,7 @@ impl Card {
     async fn read(&self, settings: Settings) -> Result<BucketSettings, Failed> {
         let name = settings.name.try_get_value().ok_or(Failed::Away)?;
         let stored = api::call(&name, &GetBucketSettings {}).await?;
-        if stored.readable.contains(&self.setting) {
+        if stored.is_readable(self.setting) {
             Ok(stored)
         } else {
             Err(Failed::told(text::bucket_requires(self.read_action)))
@@ -214,6 +214,16 @@ fn is_same(setting: BucketSettingName, one: &BucketSettings, two: &BucketSetting
         BucketSettingName::Tags => one.tags == two.tags,
         BucketSettingName::Cors => one.cors == two.cors,
         BucketSettingName::Website => one.website == two.website,
+        BucketSettingName::Logging => {
+            let [one, two] = [one, two].map(|it| it.logging.as_ref().map(|it| &it.configuration));
+            one == two
+        }
+        BucketSettingName::Inventory => {
+            let [one, two] = [one, two].map(|it| {
+                it.inventory.iter().flat_map(|it| &it.inventories).map(|it| &it.configuration)
+            });
+            one.eq(two)
+        }
         BucketSettingName::Ownership => one.ownership == two.ownership,
         BucketSettingName::Acl => one.acl == two.acl,
         BucketSettingName::PublicAccessBlock => one.public_access_block == two.public_access_block,

@@ -11,6 +11,7 @@ mod lock;
 mod oversight;
 mod policy;
 mod public_access;
+mod reports;
 mod rules;
 mod tags;
 mod users;
@@ -36,7 +37,7 @@ struct Topic {
     cards: Cards,
 }
 
-const TOPICS: [Topic; 5] = [
+const TOPICS: [Topic; 6] = [
     Topic {
         title: text::topic_protection,
         summary: text::topic_protection_has,
@@ -70,6 +71,14 @@ const TOPICS: [Topic; 5] = [
             |settings| tags::CARD.view(settings),
             oversight::quota_card,
             oversight::audit_card,
+        ],
+    },
+    Topic {
+        title: text::topic_reports,
+        summary: text::topic_reports_has,
+        cards: &[
+            |settings| reports::LOGGING_CARD.view(settings),
+            |settings| reports::INVENTORY_CARD.view(settings),
         ],
     },
     Topic {
