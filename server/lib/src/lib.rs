@@ -25,6 +25,7 @@ mod oauth;
 mod observability;
 #[cfg(test)]
 mod reference;
+mod reports;
 mod routes;
 pub mod text_file;
 pub mod units;

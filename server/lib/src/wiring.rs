@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use coffer_access::job::Jobs;
+use coffer_access::reports::Reports;
 use coffer_access::share::Shares;
 use coffer_access::targets::Targets;
 use coffer_access::{
@@ -52,6 +53,7 @@ use crate::observability::health::{BucketActivity, ClusterVitals, Lifecycle, Vit
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
+use crate::reports::logs::BucketLogs;
 use crate::routes::cluster::Router;
 use crate::routes::s3::{Backend, Protocol};
 use crate::routes::shares::ShareSite;
@@ -144,11 +146,7 @@ fn assemble(
     access.set_grant_recognizer(|text| coffer_mgmt_api::grants_from_policy(text).is_some());
     let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), system_world());
     let iam = Iam::new(changes.clone());
-    let bucket_defaults = BucketDefaults {
-        block_public_access: settings.buckets.block_public_access,
-        ownership: settings.buckets.object_ownership,
-    };
-    let bucket_settings = BucketSettings::new(changes.clone(), bucket_defaults);
+    let bucket_settings = BucketSettings::new(changes.clone(), bucket_defaults(settings));
     let root = access.root().expect("a foundation has one").id;
     let config = gateway_config(settings)?;
     let of_registries = registries_config(settings, &config, engine.clone())?;
@@ -163,10 +161,12 @@ fn assemble(
     let shares = Shares::new(engine.clone(), Arc::clone(&access), iam.clone(), system_world());
     let share_site =
         ShareSite::new(shares.clone(), Arc::clone(&config.budget), Arc::new(SystemClock::new()));
+    let logs = BucketLogs::new(Reports::new(&store, &bucket_settings), settings);
     let s3 =
         S3Gateway::new(config, store, Arc::clone(&access), iam.clone(), bucket_settings.clone());
     let router = member.as_ref().map(|member| Arc::clone(&member.router));
-    let gateway = Arc::new(Gateway { s3, registries, share_site, router, engine: engine.clone() });
+    let gateway =
+        Arc::new(Gateway { s3, registries, share_site, logs, router, engine: engine.clone() });
     let audit = Audit::new(engine.clone(), Arc::clone(&access), settings.audit);
     let audit = Arc::new(audit.with_file(settings.audit_file.is_some()));
     let backups =
@@ -241,6 +241,13 @@ async fn configure_engine(engine: &Engine, settings: &Settings) -> Result<(), Fa
     engine.start_scrubbing(settings.scrub_every);
     warn_of_shared_devices(engine);
     Ok(())
+}
+
+fn bucket_defaults(settings: &Settings) -> BucketDefaults {
+    BucketDefaults {
+        block_public_access: settings.buckets.block_public_access,
+        ownership: settings.buckets.object_ownership,
+    }
 }
 
 fn server_defaults(settings: &Settings) -> ServerDefaults {
@@ -419,6 +426,7 @@ pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
     share_site: ShareSite,
+    pub(crate) logs: Arc<BucketLogs>,
     router: Option<Arc<Router>>,
     engine: Engine,
 }
@@ -430,6 +438,10 @@ impl Backend for Gateway {
 
     fn has_bucket(&self, name: &str) -> bool {
         BucketName::parse(name).is_ok_and(|name| self.engine.bucket(&name).is_ok())
+    }
+
+    fn bucket_logs(&self) -> Option<&Arc<BucketLogs>> {
+        Some(&self.logs)
     }
 
     fn router(&self) -> Option<&Router> {
@@ -554,6 +566,7 @@ impl OpenStore {
                 throttled_requests: limiter.throttled_requests(),
             }),
             audit_file: None,
+            reports: self.gateway.logs.counters.clone(),
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),
             imports: Box::new(move || imports.stats()),

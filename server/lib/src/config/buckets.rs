@@ -29,6 +29,8 @@ pub(crate) struct BucketSettings {
     pub(crate) encrypt_by_default: bool,
     /// The length of a day in lifecycle rules, if it is shortened.
     pub(crate) lifecycle_day: Option<Duration>,
+    /// How long access log lines are buffered.
+    pub(crate) access_log_interval: Duration,
 }
 
 impl BucketSettings {
@@ -42,6 +44,7 @@ impl BucketSettings {
             signature_v2: layers.value("s3.signature_v2", value::switch),
             encrypt_by_default: layers.value("encryption.by_default", value::switch),
             lifecycle_day: layers.optional("lifecycle.day", day).filter(|day| *day != DAY),
+            access_log_interval: layers.value("log.bucket_interval", day),
         }
     }
 }

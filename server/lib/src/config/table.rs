@@ -253,6 +253,9 @@ pub const SETTINGS: &[Setting] = &[
              duration. It does not change the level of other log lines, and is the same as adding \
              `access=debug` to `log.level`.",
         ),
+    one("log.bucket_interval", None, "60 s")
+        .about("How often each node delivers the access logs of buckets")
+        .details("Between `1 s` and `1 d`. A crash loses the lines that are not delivered yet."),
     one("traces.endpoint", None, "").about("URL of an OpenTelemetry collector").details(
         "For OTLP over HTTP, such as `http://collector:4318`. Without it, nothing is traced. \
          `OTEL_EXPORTER_OTLP_HEADERS` adds headers, such as credentials.",

@@ -1,6 +1,8 @@
 //! The access log: one line per request, written when its response has ended. It contains no
 //! secrets: of the query, only the values of parameters that are known to be harmless are kept.
 
+mod bucket_line;
+
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -16,6 +18,7 @@ use hyper::{Method, Request, Response, StatusCode, Uri};
 use percent_encoding::percent_decode_str;
 use tracing::field::display;
 
+use self::bucket_line::BucketLine;
 use crate::http::body::{Ending, Progress};
 use crate::observability::live_requests::LiveRequests;
 use crate::observability::logging;
@@ -80,6 +83,7 @@ pub(crate) struct Exchange {
     is_served_elsewhere: bool,
     is_rate_limited: bool,
     span: Option<Box<RequestSpan>>,
+    bucket_line: Option<Box<BucketLine>>,
 }
 
 impl Exchange {
@@ -121,6 +125,7 @@ impl Exchange {
             is_served_elsewhere: false,
             is_rate_limited: false,
             span: None,
+            bucket_line: None,
         }
     }
 
@@ -169,6 +174,9 @@ impl Exchange {
     /// extensions in which each protocol leaves them.
     pub(crate) fn record_response<B>(&mut self, response: &mut Response<B>) {
         self.status = Some(response.status());
+        if let Some(line) = &mut self.bucket_line {
+            line.record_response(response.headers(), self.begun.elapsed());
+        }
         let extensions = response.extensions_mut();
         self.is_served_elsewhere = extensions.get::<ServedElsewhere>().is_some();
         self.is_rate_limited = extensions.get::<RateLimited>().is_some();
@@ -304,6 +312,9 @@ impl Drop for Exchange {
             if let Some(code) = self.registry_code {
                 metrics.count_registry_error(self.op, code);
             }
+        }
+        if let Some(line) = self.bucket_line.take() {
+            line.write(self);
         }
         self.write_line();
     }

@@ -54,6 +54,7 @@ use crate::http::response;
 use crate::http::tls::managed::ManagedCertificate;
 use crate::observability::live_requests::LiveRequests;
 use crate::observability::traces::Traces;
+use crate::reports::ReportCounters;
 
 /// Storage is reported as nearly full above this percentage.
 const NEARLY_FULL_PERCENT: u64 = 85;
@@ -76,6 +77,8 @@ pub(crate) struct Vitals {
     pub(crate) audit_file: Option<AuditFileStatus>,
     /// Totals of the jobs on objects.
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
+    /// Totals of access logs and inventories.
+    pub(crate) reports: ReportCounters,
     /// Totals of the imports.
     pub(crate) imports: Box<dyn Fn() -> ImportStats + Send + Sync>,
     /// The state of each identity provider.
@@ -368,6 +371,11 @@ impl Lifecycle {
         self.vitals.load_full().map(|vitals| (vitals.backup)())
     }
 
+    /// Totals of access logs and inventories, once the engine is open.
+    pub(crate) fn reports(&self) -> Option<ReportCounters> {
+        self.vitals.load_full().map(|vitals| vitals.reports.clone())
+    }
+
     /// Totals of the imports, once the engine is open.
     pub(crate) fn imports(&self) -> Option<ImportStats> {
         self.vitals.load_full().map(|vitals| (vitals.imports)())
@@ -576,6 +584,7 @@ pub(crate) mod tests {
             backup: Box::new(BackupHealth::default),
             audit_file: None,
             jobs: Box::new(JobStats::default),
+            reports: ReportCounters::default(),
             imports: Box::new(ImportStats::default),
             bucket_activity: Box::new(BucketActivity::default),
             providers: Box::new(Vec::new),

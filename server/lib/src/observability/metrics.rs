@@ -8,11 +8,13 @@ mod imports;
 mod integrations;
 mod providers;
 mod registries;
+mod reports;
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
 
+use coffer_access::job::JobStats;
 use coffer_mgmt_api::{DriveInfo, Drives};
 use coffer_storage_engine::engine::EngineStatus;
 use hyper::{Response, StatusCode};
@@ -203,15 +205,7 @@ impl Collector for EngineCollector {
         if let Some(node) = self.0.node() {
             writer.cluster(&cluster::ClusterMetrics::of(&node))?;
         }
-        if let Some(jobs) = self.0.jobs() {
-            writer.gauge(
-                "jobs_running",
-                "Object jobs and imports that are running",
-                jobs.running,
-            )?;
-            writer.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;
-            writer.counter("job_failures", "Objects that jobs failed to process", jobs.failed)?;
-        }
+        writer.jobs(self.0.jobs())?;
         if let Some(activity) = self.0.bucket_activity() {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
@@ -220,6 +214,7 @@ impl Collector for EngineCollector {
             let help = "Requests that the limit of a key, user, account or address rejected";
             writer.counter("throttled_requests", help, activity.throttled_requests)?;
         }
+        writer.reports(self.0.reports())?;
         writer.imports(self.0.imports())?;
         writer.providers(self.0.providers())?;
         if let Some(values) = self.0.registries() {
@@ -515,6 +510,17 @@ impl MetricWriter<'_, '_> {
             let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
             value.encode(family.encode_family(&[(label, which)])?)
         })
+    }
+
+    fn jobs(&mut self, totals: Option<JobStats>) -> Result<(), fmt::Error> {
+        let Some(jobs) = totals else { return Ok(()) };
+        self.gauge(
+            "jobs_running",
+            "Object jobs, imports and inventories that are running",
+            jobs.running,
+        )?;
+        self.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;
+        self.counter("job_failures", "Objects that jobs failed to process", jobs.failed)
     }
 
     fn counters(

@@ -3,10 +3,10 @@
 //! | Job | In a cluster, runs on |
 //! |---|---|
 //! | `credentials` and `endpoints` files, traffic samples, denied requests, download counts, loading the ACME certificate | each node |
-//! | the audit file | each node |
+//! | the audit file, access logs of buckets | each node |
 //! | backup schedule, imports, configured accounts, certificate orders | the leader |
 //! | store key rotation | each node updates its drives; the leader re-encrypts the secrets |
-//! | package expiry, provider rechecks, object jobs, audit trimming | the leader; they bind themselves to its term |
+//! | package expiry, provider rechecks, object jobs, inventories, audit trimming | the leader; they bind themselves to its term |
 
 use std::sync::Arc;
 
@@ -26,6 +26,7 @@ use crate::host::shutdown::StopRequest;
 use crate::host::stdio::StreamWriter;
 use crate::observability::process::Maintenance;
 use crate::observability::supervisor;
+use crate::reports::schedule::InventorySchedule;
 use crate::wiring::store_key::StoreKeyJob;
 use crate::wiring::{ClusterAccounts, OpenStore};
 
@@ -65,6 +66,10 @@ impl Running {
         let mut jobs = JoinSet::new();
         jobs.spawn(store.gateway.registries.clone().keep_up());
         jobs.spawn(store.iam.clone().follow_providers());
+        let logs = &store.gateway.logs;
+        let (reports, counters) = (logs.reports.clone(), logs.counters.clone());
+        jobs.spawn(Arc::clone(logs).run());
+        jobs.spawn(InventorySchedule { reports, jobs: store.jobs.clone(), counters }.run());
         if let Some((acme, certificate)) = settings.acme.as_ref().zip(lifecycle.certificate.clone())
         {
             jobs.spawn(crate::acme::start(acme, certificate, store.engine.clone(), store.root)?);
@@ -118,7 +123,8 @@ impl Running {
 
     /// Writes what is only in memory. Call it before the engine closes.
     pub(super) async fn finish(self) {
-        self.store.gateway.registries.flush_statistics().await;
+        let gateway = &self.store.gateway;
+        futures::future::join(gateway.logs.finish(), gateway.registries.flush_statistics()).await;
         self.maintenance.finish().await;
         if let Some(audit_file) = self.audit_file {
             audit_file.finish().await;

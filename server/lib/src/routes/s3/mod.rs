@@ -33,6 +33,7 @@ use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
 use crate::observability::access_log::{Addressing, Exchange, Operation};
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::reports::logs::BucketLogs;
 use crate::routes::cluster::{Origin, Port, Router};
 use crate::routes::shares::{self, ShareErrorCode};
 
@@ -54,6 +55,11 @@ pub(crate) trait Backend: Send + Sync + 'static {
 
     /// Whether this node knows a bucket of this name.
     fn has_bucket(&self, name: &str) -> bool;
+
+    /// The access logs of buckets.
+    fn bucket_logs(&self) -> Option<&Arc<BucketLogs>> {
+        None
+    }
 
     /// Decides where requests run; `None` without peers.
     fn router(&self) -> Option<&Router>;
@@ -215,6 +221,9 @@ impl<F: Backend> S3Handler<F> {
         if protocol == Protocol::S3 {
             let bucket = host_bucket(&request, &self.config.domains);
             exchange.addressing = bucket.map_or(Addressing::PathStyle, Addressing::VirtualHost);
+            if let Some(logs) = self.backend.load().as_deref().and_then(F::bucket_logs) {
+                exchange.log_to_bucket(logs, &request);
+            }
         }
         request.extensions_mut().insert(client);
         exchange.trace(self.lifecycle.traces.as_ref(), &request);

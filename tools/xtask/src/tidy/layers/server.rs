@@ -9,7 +9,7 @@ const LAYERS: Layers = &[
     &["failure", "text_file", "units"],
     &["config"],
     &["host"],
-    &["audit_file", "http", "ldap", "oauth"],
+    &["audit_file", "http", "ldap", "oauth", "reports"],
     &["observability"],
     &["acme", "backup", "nodes", "routes"],
     &["wiring"],
