@@ -22,6 +22,16 @@ fn paths_tags_and_managed_policies() {
 }
 
 #[test]
+fn access_logs_and_inventories() {
+    iam_script("reports.py").arg("OneNode").passes(8, LIMIT);
+}
+
+#[test]
+fn access_logs_and_inventories_in_a_cluster() {
+    iam_script("reports.py").arg("ThreeNodes").passes(1, LIMIT);
+}
+
+#[test]
 fn quotas_and_rate_limits() {
     iam_script("limits.py").passes(10, LIMIT);
 }

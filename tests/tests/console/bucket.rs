@@ -13,6 +13,11 @@ fn bucket_settings() {
 }
 
 #[test]
+fn bucket_reports() {
+    plays_with("[log]\nbucket_interval = \"1 s\"", "bucket_reports", 1);
+}
+
+#[test]
 fn bucket_rules() {
     plays_with("[lifecycle]\nday = \"2 s\"", "bucket_rules", 3);
 }

@@ -86,6 +86,11 @@ fn door(server: &Server, others: &Others, caller: Caller) -> Door {
 
 fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
     match caller {
+        Caller::RoleSession | Caller::KeySession | Caller::WebSession
+            if line.contains(&"@permanent") =>
+        {
+            403
+        }
         Caller::RootKey
         | Caller::RootSession
         | Caller::Administrator

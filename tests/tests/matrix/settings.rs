@@ -25,6 +25,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
     let configured = |body: Value| (CONFIGURED.to_owned(), body.to_string());
     let locked = |body: Value| (LOCKED.to_owned(), body.to_string());
     let tags = json!([{ "key": "team", "value": "web" }]);
+    let inventory = json!({ "id": "all", "toBucket": CONFIGURED, "disabled": true });
     Some(match line.name.as_str() {
         "GetBucketSettings"
         | "DeleteBucketTags"
@@ -32,6 +33,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         | "DeleteBucketQuota"
         | "DeleteCors"
         | "DeleteWebsite"
+        | "DeleteLogging"
         | "DeleteOwnership"
         | "DeleteBucketAcl"
         | "DeleteLifecycle"
@@ -50,6 +52,16 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
             configured(json!({ "rules": [{ "allowedOrigins": ["*"], "allowedMethods": ["GET"] }] }))
         }
         "SetWebsite" => configured(json!({ "website": { "indexDocument": "index.html" } })),
+        "SetLogging" => configured(json!({ "toBucket": CONFIGURED })),
+        "SetInventory" => configured(inventory),
+        "DeleteInventory" => {
+            let path = format!("/api/v1/buckets/{CONFIGURED}/inventory");
+            assert_eq!(
+                manage(server, &server.keys, "PUT", &path, &inventory.to_string()).status,
+                204
+            );
+            (format!("{CONFIGURED}?id=all"), String::new())
+        }
         "SetOwnership" => configured(json!({ "ownership": "objectWriter" })),
         "SetBucketAcl" => configured(json!({ "canned": "private" })),
         "SetPublicAccessBlock" => configured(json!({ "block": {

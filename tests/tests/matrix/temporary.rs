@@ -133,6 +133,7 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
             action,
             "coffer:CreateShare" | "coffer:RotateStoreKey" | "coffer:RotateRootKey"
         )
+        || matches!(&*line.name, "SetLogging" | "SetInventory")
         || ["CreateSignInLink", "CreateBackup", "SetBackupRemote", "RotateSigningKey"]
             .contains(&&*line.name);
     match caller {
