@@ -8,5 +8,6 @@ pub(crate) mod backups;
 pub mod feeds;
 pub mod job;
 pub(crate) mod provision;
+pub mod reports;
 pub mod share;
 pub mod targets;

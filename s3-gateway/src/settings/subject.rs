@@ -45,7 +45,6 @@ macro_rules! writes {
 of_buckets! {
     DeleteBucketAnalyticsConfigurationInput,
     DeleteBucketIntelligentTieringConfigurationInput,
-    DeleteBucketInventoryConfigurationInput,
     DeleteBucketMetadataConfigurationInput,
     DeleteBucketMetadataTableConfigurationInput,
     DeleteBucketMetricsConfigurationInput,
@@ -53,15 +52,12 @@ of_buckets! {
     GetBucketAccelerateConfigurationInput,
     GetBucketAnalyticsConfigurationInput,
     GetBucketIntelligentTieringConfigurationInput,
-    GetBucketInventoryConfigurationInput,
-    GetBucketLoggingInput,
     GetBucketMetadataConfigurationInput,
     GetBucketMetadataTableConfigurationInput,
     GetBucketMetricsConfigurationInput,
     GetBucketRequestPaymentInput,
     ListBucketAnalyticsConfigurationsInput,
     ListBucketIntelligentTieringConfigurationsInput,
-    ListBucketInventoryConfigurationsInput,
     ListBucketMetricsConfigurationsInput,
 }
 
@@ -73,7 +69,6 @@ writes! {
         let status = put.accelerate_configuration.status.as_ref();
         status.is_none_or(|status| status.as_str() != "Suspended")
     };
-    PutBucketLoggingInput |put| put.bucket_logging_status.logging_enabled.is_some();
     PutBucketRequestPaymentInput |put| {
         put.request_payment_configuration.payer.as_str() != Payer::BUCKET_OWNER
     };
