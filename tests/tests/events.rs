@@ -1,12 +1,27 @@
-//! Targets that receive events. The scripts are in `tests/clients/events/`.
+//! Notifications, their targets, and replication. The scripts are in `tests/clients/events/`.
 
 use std::time::Duration;
 
-use coffer_tests::event_script;
+use coffer_tests::{event_script, installed};
 
 const LIMIT: Duration = Duration::from_mins(5);
 
 #[test]
 fn targets() {
     event_script("targets.py").passes(9, LIMIT);
+}
+
+#[test]
+fn notifications() {
+    event_script("notifications.py").env("MC", &installed("bin/mc")).passes(8, LIMIT);
+}
+
+#[test]
+fn replication() {
+    event_script("replication.py").passes(13, LIMIT);
+}
+
+#[test]
+fn ledger_under_crashes() {
+    event_script("ledger.py").arg("Ledger.test_crashes_of_both_stores").passes(1, LIMIT);
 }

@@ -358,17 +358,37 @@ fn import_across_an_election() {
     coffer_tests::import_script("buckets.py").arg("Election").passes(1, LIMIT);
 }
 
-#[test]
-fn import_from_minio_and_garage() {
+fn with_other_stores(mut script: coffer_tests::Script) -> Option<coffer_tests::Script> {
     let conda = installed("venv").with_file_name("conda");
-    let mut script = coffer_tests::import_script("other_stores.py");
     for (variable, name) in [("MINIO", "minio"), ("GARAGE", "garage"), ("MC", "mc")] {
         let program = conda.join(name).join("bin").join(name);
         if !program.exists() {
-            return skip("MinIO and Garage are installed only with micromamba");
+            skip("MinIO and Garage are installed only with micromamba");
+            return None;
         }
         script = script.env(variable, &program);
     }
+    Some(script)
+}
+
+#[test]
+fn replication_to_minio_and_garage() {
+    let Some(script) = with_other_stores(coffer_tests::event_script("to_other_stores.py")) else {
+        return;
+    };
+    script.passes(11, 2 * LIMIT);
+}
+
+#[test]
+fn ledger_under_elections() {
+    coffer_tests::event_script("ledger.py").arg("Ledger.test_elections").passes(1, LIMIT);
+}
+
+#[test]
+fn import_from_minio_and_garage() {
+    let Some(script) = with_other_stores(coffer_tests::import_script("other_stores.py")) else {
+        return;
+    };
     let Some(restic) = client_if_any("restic", "restic") else { return };
     script.env("RESTIC", &restic).passes(3, Duration::from_mins(30));
 }

@@ -277,17 +277,11 @@ fn other_lists(owner: &str) -> [String; 4] {
 }
 
 /// Settings of a bucket that would need to have an effect.
-const OBEYED: [(&str, &str); 6] = [
-    (
-        "notification",
-        "<NotificationConfiguration><TopicConfiguration><Topic>t</Topic><Event>s3:ObjectCreated:*\
-         </Event></TopicConfiguration></NotificationConfiguration>",
-    ),
+const OBEYED: [(&str, &str); 4] = [
     (
         "notification",
         "<NotificationConfiguration><EventBridgeConfiguration/></NotificationConfiguration>",
     ),
-    ("notification", "<NotificationConfiguration><Shiny/></NotificationConfiguration>"),
     ("accelerate", "<AccelerateConfiguration><Status>Enabled</Status></AccelerateConfiguration>"),
     ("abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>"),
     (

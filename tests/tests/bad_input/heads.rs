@@ -150,7 +150,7 @@ fn documents_that_do_not_parse_are_refused() {
 #[test]
 fn what_is_not_built_yet_says_so() {
     let battery = Battery::new();
-    for query in ["replication=", "analytics=&id=1", "id=1&metrics="] {
+    for query in ["analytics=&id=1", "id=1&metrics="] {
         let put = Request::new("PUT", "/bucket").query(query).signed_body(b"<Asked/>");
         refused(&battery.send(&put, b"<Asked/>"), 501, "NotImplemented");
         let get = battery.send(&Request::new("GET", "/bucket").query(query), b"");
