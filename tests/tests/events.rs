@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_tests::{event_script, installed};
+use coffer_tests::{client_if_any, event_script};
 
 const LIMIT: Duration = Duration::from_mins(5);
 
@@ -13,7 +13,8 @@ fn targets() {
 
 #[test]
 fn notifications() {
-    event_script("notifications.py").env("MC", &installed("bin/mc")).passes(8, LIMIT);
+    let Some(mc) = client_if_any("mc-of-minio", "bin/mc") else { return };
+    event_script("notifications.py").env("MC", &mc).passes(8, LIMIT);
 }
 
 #[test]
