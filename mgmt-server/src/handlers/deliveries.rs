@@ -154,6 +154,9 @@ fn destinations(
     all.retain(|it| {
         it.to_bucket.is_none() == (get.action() == BucketSetting::GetBucketNotification)
     });
+    for error in all.iter_mut().filter_map(|it| it.error.as_mut()).filter(|_| !shows_keys) {
+        "a delivery failed: its response can name keys, and needs s3:ListBucket".clone_into(error);
+    }
     Ok(all)
 }
 

@@ -72,9 +72,12 @@ pub(crate) fn respond(
     Box::pin(async move {
         let asked = api.asked(&request)?;
         let signature = asked.state.signature();
-        // Version 2 does not sign these parameters, so they could be added to a presigned listing.
-        if signature.is_some_and(|it| !it.is_v4 && it.auth_type == AuthType::Query) {
-            return Err(Failure::of(Code::AccessDenied));
+        // The stream would outlast a presigned URL.
+        if signature.is_some_and(|it| it.auth_type == AuthType::Query) {
+            return Err(Failure::new(
+                Code::AccessDenied,
+                "A presigned URL cannot listen for events.",
+            ));
         }
         let user_agent = request
             .headers

@@ -20,6 +20,8 @@ pub const PARAMETER: &str = "coffer-replica";
 pub const MESSAGE: &str = "x-amz-coffer-message";
 /// In a request `READER.CREATED`; in the response [`READY`], or why the bucket takes no replicas.
 pub const GREETING: &str = "x-coffer-replication";
+/// Beside it in the response: a value that changes if the bucket is created again.
+pub const BUCKET_ID: &str = "x-coffer-bucket";
 /// The bucket takes replicas from this sender.
 pub const READY: &str = "ready";
 

@@ -146,6 +146,11 @@ impl FeedReader {
         self.commit(ReaderChange::Scanned { generation: self.reader.generation, scan })
     }
 
+    /// Stores which bucket the destination is. If it was another, a scan compares everything.
+    pub fn set_peer(&self, peer: String) -> Committed<'_> {
+        self.commit(ReaderChange::Peer(peer))
+    }
+
     /// Stores or removes the record of a version.
     pub fn set_record(
         &self,

@@ -178,17 +178,9 @@ pub(crate) fn garbage(
 ) -> Result<Option<Garbage>, MetadataError> {
     let Some(head) = rows.row::<HeadRow>(&head_key(bucket))? else { return Ok(None) };
     let state = rows.row::<FeedState>(&state_key(bucket))?.ok_or(DAMAGED)?;
-    let existing = |prefix: Vec<u8>| {
-        let exists = rows.below(EVENTS, &prefix, None).next().is_some();
-        exists.then_some(Garbage::Rows(prefix))
-    };
-    if let Some(reader) = state.retired.last() {
-        return Ok(existing(reader_prefix(*reader)).or(Some(Garbage::Reader)));
-    }
-    if !head.replicates
-        && let Some(times) = existing(bucket_key(b't', bucket).to_vec())
-    {
-        return Ok(Some(times));
+    if let Some(prefix) = state.retired.last().copied().map(reader_prefix) {
+        let has_rows = rows.below(EVENTS, &prefix, None).next().is_some();
+        return Ok(Some(if has_rows { Garbage::Rows(prefix) } else { Garbage::Reader }));
     }
     let period = match (head.notifies, head.is_watched(now)) {
         (true, _) => REPLAY_PERIOD,

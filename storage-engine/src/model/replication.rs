@@ -55,7 +55,7 @@ pub struct Placement {
     pub is_latest: bool,
 }
 
-/// When each attribute of a version last changed; 0 if not while its bucket was replicated.
+/// When each attribute of a version last changed; 0 if not since it took part in replication.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeTimes {
     /// The tags.

@@ -91,6 +91,8 @@ pub struct Reader {
     pub failed: u64,
     /// Its pass over all keys, while one is due.
     pub scan: Option<Scan>,
+    /// Identifies the bucket that its records are about; empty before the first contact.
+    pub peer: String,
 }
 
 /// A pass over all keys of a bucket.

@@ -14,6 +14,7 @@ use coffer_storage_engine::feed::{
     ReplicationRule,
 };
 use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::object::VersionId;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, ObjectKey, TargetName};
@@ -24,7 +25,7 @@ pub use self::validate::InvalidRule;
 use super::targets::{Target, TargetError, Targets};
 use crate::action::{self, BucketSetting};
 use crate::model::entry::{Entry, Properties, properties};
-use crate::{ActionDenied, Authorized, Headers, Store};
+use crate::{ActionDenied, Authorized, Headers, Server, Store};
 
 type Proof = Authorized<BucketSetting, BucketRef>;
 type Changed<'a> = BoxFuture<'a, Result<(), FeedError>>;
@@ -245,25 +246,27 @@ impl Feeds {
             }
             .into());
         }
-        // Only a resource pattern that covers the whole prefix matches this key.
-        let any_key = format!("{}*", rule.filter.prefix.as_deref().unwrap_or_default());
-        let key = ObjectKey::parse(any_key).map_err(|_| InvalidRule::TooLong)?;
-        let (condition, options) = Default::default();
-        let get = GetObject {
-            bucket: put.input().clone(),
-            key,
-            version: None,
-            range: None,
-            part: None,
-            condition,
-            options,
-        };
-        self.store.access.require(
-            put.principal(),
-            (put.sent(), headers),
-            action::GetObject,
-            get,
-        )?;
+        let (access, from) = (&self.store.access, (put.sent(), headers));
+        // Its key can overwrite the backups of all accounts.
+        if target.s3().is_some_and(|s3| s3.bucket.is_some()) {
+            access.require(put.principal(), from, action::SetBackupRemote, Server)?;
+        }
+        // Only a resource pattern that covers the whole prefix matches both of these keys.
+        let prefix = rule.filter.prefix.as_deref().unwrap_or_default();
+        for (rest, version) in [("*", None), ("*/*", Some(VersionId::Null))] {
+            let key = ObjectKey::parse([prefix, rest].concat()).map_err(|_| InvalidRule::Text)?;
+            let (condition, options) = Default::default();
+            let get = GetObject {
+                bucket: put.input().clone(),
+                key,
+                version,
+                range: None,
+                part: None,
+                condition,
+                options,
+            };
+            access.require(put.principal(), from, action::GetObject, get)?;
+        }
         Ok(())
     }
 }

@@ -23,9 +23,9 @@ pub enum InvalidRule {
     /// An id is unusable.
     #[error("the ID of a rule must be unique, and have at most {ID_MAX} printable characters")]
     Id,
-    /// Some text is too long.
-    #[error("a prefix, suffix or ARN has at most {TEXT_MAX} bytes")]
-    TooLong,
+    /// Some text is unusable.
+    #[error("a prefix, suffix or ARN has at most {TEXT_MAX} bytes, and no control characters")]
+    Text,
     /// A rule has no events, or too many.
     #[error("a rule names 1 to {EVENTS_MAX} events")]
     EventCount,
@@ -78,7 +78,11 @@ pub(super) fn check(rules: &mut FeedRules) -> Result<(), InvalidRule> {
             return Err(InvalidRule::EncryptionKey);
         }
     }
-    if texts.iter().any(|text| text.len() > TEXT_MAX) { Err(InvalidRule::TooLong) } else { Ok(()) }
+    if texts.iter().any(|text| text.len() > TEXT_MAX || text.contains(char::is_control)) {
+        Err(InvalidRule::Text)
+    } else {
+        Ok(())
+    }
 }
 
 fn assign_ids(ids: Vec<&mut String>) -> Result<(), InvalidRule> {

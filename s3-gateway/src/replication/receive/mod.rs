@@ -58,6 +58,7 @@ pub(crate) fn greet(
             Some(_) => READY,
         };
         headers.insert(GREETING, HeaderValue::from_static(reply));
+        headers.insert(protocol::BUCKET_ID, bucket.created.as_millis().into());
     }
     headers
 }

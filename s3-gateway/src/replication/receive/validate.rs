@@ -18,7 +18,9 @@ pub(super) fn is_valid(message: &Message) -> bool {
         Action::Find | Action::Change(RemoteChange::Removed) => true,
         Action::Add(placement, content) => {
             placement.previous.iter().all(|it| it.etag.as_str().len() <= ETAG_MAX)
-                && content.as_deref().map_or(etag.is_empty(), is_content)
+                && content
+                    .as_deref()
+                    .map_or(etag.is_empty(), |it| !etag.is_empty() && is_content(it))
         }
         Action::Change(RemoteChange::Attribute(change, time)) => {
             convert::is_printable(*time)
@@ -44,6 +46,10 @@ fn is_content(content: &Content) -> bool {
         && headers
             .iter()
             .all(|it| HeaderName::try_from(&it.name).is_ok_and(|name| convert::is_stored(&name)))
+        && headers.iter().all(|it| !it.value.contains(['\r', '\n']))
+        && user_metadata
+            .iter()
+            .all(|it| HeaderName::try_from(format!("x-amz-meta-{}", it.name)).is_ok())
         && convert::stored_headers(&as_sent).is_ok()
         && usize::from(*class) < storage_class::TAKEN.len()
         && attributes.access.is_none()
@@ -81,6 +87,8 @@ mod tests {
             (r#""e""#, r#""<e>""#),
             (r#""k""#, r#""aws:k""#),
             ("content-type", "set-cookie"),
+            ("a/b", r"a\r\nb"),
+            (r#""e""#, r#""""#),
             (r#""class":0"#, r#""class":9"#),
             (r#""access":null"#, r#""access":[1]"#),
             (":5,", ":18446744073709551615,"),

@@ -149,7 +149,7 @@ pub(super) fn set(
     } else {
         write(tables, bucket, &mut settings, &row_key, &row);
     }
-    announce(tables, at, Changed { bucket, key, seq: position, row: &version }, change)?;
+    announce(tables, at, &settings, Changed { bucket, key, seq: position, row: &version }, change)?;
     key_changed(tables, at, bucket, &settings, key)?;
     Ok(Outcome::AttributesSet(Box::new(row.attributes)))
 }
@@ -158,12 +158,21 @@ pub(super) fn set(
 fn announce(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
+    settings: &BucketRow,
     version: Changed<'_>,
     change: &AttributeChange,
 ) -> Result<(), MetadataError> {
-    if replicates(&*tables.tx, version.bucket)? {
-        let key = times_key(version.bucket, version.key, version.row.name(version.seq).into());
-        let mut times = tables.get::<ChangeTimes>(&key)?.unwrap_or_default();
+    let key = times_key(version.bucket, version.key, version.row.name(version.seq).into());
+    let known = tables.get::<ChangeTimes>(&key)?;
+    // Also without a rule: one may be added later, and an undated change would lose to an older one.
+    if known.is_some() || version.row.is_replica() || replicates(&*tables.tx, version.bucket)? {
+        let mut times = known.unwrap_or_default();
+        if !settings.has_attributes {
+            tables.put(
+                &version.bucket.to_bytes(),
+                &BucketRow { has_attributes: true, ..settings.clone() },
+            );
+        }
         if let Some(time) = times.of(change) {
             // It must be later than the change that it replaces, whichever clock dated that.
             *time = at.times.clock.max(time.plus(Duration::from_millis(1)));

@@ -96,6 +96,7 @@ impl Feed {
                     lost: 0,
                     failed: 0,
                     scan: None,
+                    peer: String::new(),
                 },
             };
             if has_changed {
@@ -138,6 +139,13 @@ impl Feed {
                 if scan.is_none() && reader.lost > 0 {
                     (reader.lost, reader.generation) = (0, self.at.index);
                 }
+            }
+            ReaderChange::Peer(peer) => {
+                if !reader.peer.is_empty() && reader.peer != *peer {
+                    reader.scan.get_or_insert_default().verifies = true;
+                    restart(reader, self.at);
+                }
+                reader.peer.clone_from(peer);
             }
             ReaderChange::Control(request) => control(reader, self.at, &self.head, request),
             ReaderChange::Record { key, id: version, record } => {

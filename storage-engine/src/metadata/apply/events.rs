@@ -19,6 +19,15 @@ pub(super) struct Changed<'a> {
 }
 
 impl Changed<'_> {
+    /// Removes the times of a removed version's attributes.
+    pub(super) fn forget_times(self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
+        let key = times_key(self.bucket, self.key, self.row.name(self.seq).into());
+        if tables.get::<ChangeTimes>(&key)?.is_some() {
+            tables.remove::<ChangeTimes>(&key);
+        }
+        Ok(())
+    }
+
     pub(super) fn record(
         self,
         tables: &mut Tables<'_, '_>,
@@ -32,13 +41,6 @@ impl Changed<'_> {
             return Ok(());
         }
         let version = row.identity(seq);
-        let replaces = row.null && matches!(kind, EventKind::Created(_) | EventKind::MarkerCreated);
-        if head.replicates && (replaces || kind == EventKind::Removed) {
-            let times = times_key(bucket, key, version.id);
-            if tables.get::<ChangeTimes>(&times)?.is_some() {
-                tables.remove::<ChangeTimes>(&times);
-            }
-        }
         let change =
             VersionChange { kind, cause: tables.cause, key: key.clone(), version, size: row.size };
         append(tables, at, bucket, head, EventSubject::Version(change));

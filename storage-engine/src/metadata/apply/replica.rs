@@ -79,13 +79,19 @@ fn admit(
     }
     let [own, renamed] = version.ids().map(VersionName::from);
     let name = if change.find(tables, own)?.is_some() { renamed } else { own };
-    let may_replace = |seq, row: &VersionRow| supersedes(version, seq, row);
+    let may_replace = |seq, row: &VersionRow| supersedes(change, version, seq, row);
     Ok(change.admit_import(tables, name, is_marker, may_replace)?.map_or(Ok(name), Err))
 }
 
-/// Whether the other store's null version takes the place of this one.
-fn supersedes(version: &VersionIdentity, seq: VersionSeq, row: &VersionRow) -> bool {
-    row.is_replica() || row.identity(seq).rank() < version.rank()
+/// Whether the other store's null version takes the place of this one. With versioning, what a
+/// client wrote here is never replaced.
+fn supersedes(
+    change: &Change<'_>,
+    version: &VersionIdentity,
+    seq: VersionSeq,
+    row: &VersionRow,
+) -> bool {
+    row.is_replica() || (change.writes_null() && row.identity(seq).rank() < version.rank())
 }
 
 fn find(
@@ -143,12 +149,13 @@ pub(super) fn follow(
     let Some(object) = Change::begin(tables, at, bucket, key)? else {
         return Ok(Outcome::NoBucket);
     };
+    let is_two_way = replicates(&*tables.tx, bucket)?;
     let mut found = find(tables, &object, version)?;
     // The source may have replaced its null version, and deleted it before that was sent.
     if found.is_none() && version.id == VersionId::Null && *remote == RemoteChange::Removed {
-        found = object
-            .find(tables, VersionName::Null)?
-            .filter(|(seq, row)| supersedes(version, *seq, row));
+        found = object.find(tables, VersionName::Null)?.filter(|(seq, row)| {
+            row.is_replica() || (is_two_way && supersedes(&object, version, *seq, row))
+        });
     }
     let Some((position, row)) = found else { return Ok(Outcome::VersionGone) };
     let RemoteChange::Attribute(change, time) = remote else {
@@ -166,7 +173,9 @@ pub(super) fn follow(
     let times_key = times_key(bucket, key, row.name(position).into());
     let mut times = tables.get::<ChangeTimes>(&times_key)?.unwrap_or_default();
     let Some(own_time) = times.of(change) else { return Ok(Outcome::Done) };
-    if prevails(change, *time, &own, *own_time) {
+    // In one direction, the source's tags count. A lock that was set here stays in either case.
+    let rival = if is_two_way || change.is_of_lock() { *own_time } else { Timestamp::default() };
+    if prevails(change, *time, &own, rival, at.times.clock) {
         let set = SetAttribute {
             bucket,
             key: key.clone(),
@@ -179,9 +188,7 @@ pub(super) fn follow(
             return Ok(outcome);
         }
         *own_time = (*own_time).max(*time);
-        if replicates(&*tables.tx, bucket)? {
-            tables.put(&times_key, &times);
-        }
+        tables.put(&times_key, &times);
     }
     Ok(Outcome::Done)
 }
@@ -192,6 +199,7 @@ fn prevails(
     time: Timestamp,
     own: &Attributes,
     own_time: Timestamp,
+    now: Timestamp,
 ) -> bool {
     let order = match change {
         AttributeChange::Tags(tags) => tags[..].cmp(&own.tags[..]),
@@ -202,9 +210,11 @@ fn prevails(
             let both = [*retention, own.retention];
             let [new, old] =
                 both.map(|it| it.map(|it| (it.until, it.mode == RetentionMode::Compliance)));
-            // Neither store can shorten these, so only the longer one can hold in both.
-            if new.zip(old).is_some_and(|(new, old)| new.1 && old.1) {
-                return new > old;
+            // Neither store can weaken a compliance retention, so only the longest can hold in both.
+            let [new_end, old_end] = [new, old]
+                .map(|it| it.filter(|&(until, is_compliance)| is_compliance && until > now));
+            if new_end.or(old_end).is_some() {
+                return new_end > old_end;
             }
             new.cmp(&old)
         }

@@ -242,6 +242,7 @@ fn sweep_version(
     // If the key was written again since the drop, this event would seem to remove the new object.
     if !(row.null && shown.as_ref().is_some_and(|shown| shown.null && shown.version != seq)) {
         changed.record(tables, at, EventKind::Removed)?;
+        changed.forget_times(tables)?;
     }
     let was_shown = shown.is_some_and(|shown| shown.version == seq);
     if was_shown {

@@ -184,7 +184,13 @@ impl<'c> Change<'c> {
         let (seq, counts) = (VersionSeq(self.at.index), self.stats.counts);
         extent::hold(tables, &row.extents, Owner { bucket: self.bucket, version: seq, part: 0 })?;
         // Parts are held under a position of their own, and stay where they are.
-        self.remove(tables, from, &VersionRow { parts: None, ..row.clone() })?;
+        extent::release(
+            tables,
+            self.at,
+            &row.extents,
+            Owner { bucket: self.bucket, version: from, part: 0 },
+        )?;
+        self.unlink(tables, from, &row)?;
         (self.stats.counts, self.imported) = (counts, Some(row.name(from)));
         self.make_room(tables)?;
         row.foreign_version = self.add_alias(tables)?;
@@ -234,7 +240,7 @@ impl<'c> Change<'c> {
     }
 
     /// Whether a new version becomes the null version, without an id of its own.
-    fn writes_null(&self) -> bool {
+    pub(super) fn writes_null(&self) -> bool {
         let by_default = self.settings.versioning != Versioning::Enabled;
         self.imported.map_or(by_default, |name| name == VersionName::Null)
     }
@@ -309,6 +315,19 @@ impl<'c> Change<'c> {
         row: &VersionRow,
     ) -> Result<(), MetadataError> {
         release_bytes(tables, self.at, self.bucket, seq, row)?;
+        if self.settings.has_attributes {
+            Changed { bucket: self.bucket, key: self.key, seq, row }.forget_times(tables)?;
+        }
+        self.unlink(tables, seq, row)
+    }
+
+    /// Removes the rows that lead to a version at this position.
+    fn unlink(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        seq: VersionSeq,
+        row: &VersionRow,
+    ) -> Result<(), MetadataError> {
         let row_key = self.version_key(seq);
         tables.remove::<VersionRow>(&row_key);
         if attributes::read(tables, &self.settings, &row_key)?.is_some() {

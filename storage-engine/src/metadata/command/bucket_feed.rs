@@ -43,6 +43,8 @@ pub enum ReaderChange {
     Record { key: ObjectKey, id: VersionId, record: Option<ReplicaRecord> },
     /// Marks a key for a retry, or removes the mark.
     Failure { key: ObjectKey, error: Option<String> },
+    /// Names the bucket that the destination is now. If it was another, everything is compared.
+    Peer(String),
 }
 
 /// What another store has done to a version.

@@ -34,22 +34,27 @@ pub(super) fn changes(
     old: &SharedAttributes,
     new: &SharedAttributes,
 ) -> Vec<(AttributeChange, Timestamp)> {
-    let each = |it: &SharedAttributes| {
-        [
-            (AttributeChange::Tags(it.tags.clone()), it.changed.tags),
-            (
-                AttributeChange::LegalHold(LegalHold::requested(it.hold == Some(true))),
-                it.changed.hold,
-            ),
-            (
-                AttributeChange::Retention { retention: it.retention, bypass_governance: false },
-                it.changed.retention,
-            ),
-        ]
-    };
-    each(new)
-        .into_iter()
-        .zip(each(old))
-        .filter_map(|(new, old)| (new != old).then_some(new))
+    let hold = LegalHold::requested(new.hold == Some(true));
+    let retention =
+        AttributeChange::Retention { retention: new.retention, bypass_governance: false };
+    let all = [
+        (
+            old.tags != new.tags,
+            old.changed.tags,
+            new.changed.tags,
+            AttributeChange::Tags(new.tags.clone()),
+        ),
+        (
+            old.hold != new.hold,
+            old.changed.hold,
+            new.changed.hold,
+            AttributeChange::LegalHold(hold),
+        ),
+        (old.retention != new.retention, old.changed.retention, new.changed.retention, retention),
+    ];
+    all.into_iter()
+        .filter_map(|(differs, before, time, change)| {
+            (differs || before != time).then_some((change, time))
+        })
         .collect()
 }

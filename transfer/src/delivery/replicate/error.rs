@@ -19,12 +19,16 @@ pub(super) enum ReplicationError {
     NeedsVersioning,
     #[error("a version is encrypted with a customer's key (SSE-C), which the server does not have")]
     CustomerKey,
-    #[error("the destination stored a version without confirming its encryption")]
+    #[error(
+        "the destination does not confirm that it encrypts, so encrypted versions stay here until a retry is requested"
+    )]
     Unencrypted,
     #[error(
         "the destination lacks a version below newer ones, and cannot insert it: delete the key's versions there, and all are sent again"
     )]
     OutOfOrder,
+    #[error("MinIO would store this key without its leading slash")]
+    LeadingSlash,
     #[error("cannot read it here: {0}")]
     Object(#[from] ObjectError),
     #[error("cannot store the progress here: {0}")]

@@ -75,13 +75,15 @@ impl<'a> Run<'a> {
     }
 
     async fn update(&self, mut state: KeyState) -> Result<()> {
+        if self.remote.traits().is_minio && self.task.key.as_str().starts_with('/') {
+            let is_wanted = state.versions.iter().any(|it| self.rule_for(it, false).is_some());
+            return if is_wanted { Err(ReplicationError::LeadingSlash) } else { Ok(()) };
+        }
         self.adopt_replicas(&mut state.versions).await?;
         let verifies = self.task.scan.verifies || state.failure.is_some();
-        let may_be_there =
-            self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed);
         let is_uncertain = |it: &TrackedVersion| {
             it.remote().is_none()
-                && (may_be_there || it.record.is_some())
+                && (self.may_be_there() || it.record.is_some())
                 && self.rule_for(it, true).is_some()
         };
         let has_doubt = || {
@@ -94,6 +96,10 @@ impl<'a> Run<'a> {
         let mut result = self.add_all(&mut state.versions).await;
         for version in &mut state.versions {
             result = result.and(self.update_attributes(version).await);
+        }
+        // The destination keeps its last copy until a successor has arrived.
+        if result.is_err() && state.versions.iter().all(|it| it.remote().is_none()) {
+            return result;
         }
         for record in &state.removed {
             result = result.and(self.remove(record, state.versions.is_empty()).await);
@@ -121,7 +127,11 @@ impl<'a> Run<'a> {
         let key = &self.task.key;
         if let Some(version) = &self.task.removed
             && (self.plain.is_none() || !self.remote.was_greeted())
-            && self.reader.rules.replication.iter().any(|rule| rule.deletions && rule.covers(key))
+            && self.reader.rules.replication.iter().any(|rule| {
+                rule.deletions
+                    && rule.covers(key)
+                    && (rule.filter.tags.is_empty() || version.id != VersionId::Null)
+            })
             && state.versions.iter().all(|it| it.info.version != version.id)
             && state.removed.iter().all(|it| it.version != *version)
         {
@@ -193,7 +203,7 @@ impl<'a> Run<'a> {
         let found = history.find(version).await?;
         if let Some(id) = &found
             && clears
-            && history.has_tags().await?
+            && history.has_tags(id).await?
         {
             object.change(id, &no_tags).await?;
         }
@@ -248,13 +258,16 @@ impl<'a> Run<'a> {
             }
         };
         self.note(if info.is_delete_marker { "Delete marker" } else { "Version" }, &id, info.size);
-        // A Coffer store may have had it already, with older attributes. Those that were ever
-        // changed are therefore sent again, with their times.
-        let mut attributes = version.attributes.clone();
-        if self.plain.is_none() {
-            attributes.changed = ChangeTimes::default();
-        }
-        self.store(version, Some(id), Some(attributes)).await
+        // A Coffer store may have had it already, with older attributes, which are then sent again.
+        let may_differ = self.plain.is_none()
+            && self.may_be_there()
+            && version.attributes != SharedAttributes::default();
+        let attributes = (!may_differ).then(|| version.attributes.clone());
+        self.store(version, Some(id), attributes).await
+    }
+
+    fn may_be_there(&self) -> bool {
+        self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed)
     }
 
     async fn update_attributes(&self, version: &mut TrackedVersion) -> Result<()> {
@@ -321,23 +334,26 @@ impl<'a> Run<'a> {
                 (Some(object), Some(id)) => object.remove(Some(id)).boxed().await?,
                 (Some(_), None) => {}
             }
-            self.hide_again(rule).boxed().await?;
+            self.restore_current(rule, version.id).boxed().await?;
             self.note("Deletion", &remote.clone().unwrap_or_else(|| version.id.to_string()), 0);
         }
         Ok(self.reader.set_record(key, version.id, None).await?)
     }
 
-    /// A store may keep one delete marker for several in a row, and that one may just have been removed.
-    async fn hide_again(&self, rule: &ReplicationRule) -> Result<()> {
-        if let Some(object) = self.plain
-            && let Some(mut newest) = self.reader.key(&self.task.key, Scope::Recent)?.versions.pop()
-            && newest.info.is_delete_marker
-            && newest.remote().is_some()
-            && object.is_visible().await?
-        {
-            self.add(&mut newest, rule, None).await?;
-        }
-        Ok(())
+    /// Sends the newest version again if a removal has left another one current. A store may keep one
+    /// copy for several markers or folders, and has the copies of null versions that were replaced.
+    async fn restore_current(&self, rule: &ReplicationRule, removed: VersionId) -> Result<()> {
+        let Some(object) = self.plain else { return Ok(()) };
+        let newest = self.reader.key(&self.task.key, Scope::Recent)?.versions.pop();
+        let Some(mut newest) = newest.filter(|it| it.remote().is_some()) else { return Ok(()) };
+        let is_right = match self.remote.current(object.key).await? {
+            None => newest.info.is_delete_marker,
+            Some(current) => {
+                !newest.info.is_delete_marker
+                    && (removed != VersionId::Null || current.version.as_deref() == newest.remote())
+            }
+        };
+        if is_right { Ok(()) } else { self.add(&mut newest, rule, None).await }
     }
 
     async fn store(

@@ -13,8 +13,8 @@ use crate::source::listing::Listed;
 use crate::source::{Address, Portion, header};
 
 const MARK: &str = "coffer-source";
-/// The id of a delete marker that the store did not need. MinIO adds none where nothing is visible.
-pub(super) const NO_MARKER: &str = "none";
+/// The id of a version that the store does not keep. MinIO adds no marker where nothing is visible.
+pub(super) const NO_COPY: &str = "none";
 
 /// The user metadata that names a replica's version.
 pub(super) fn mark(version: &VersionIdentity) -> StoredHeader {
@@ -41,6 +41,8 @@ pub(super) struct History<'a> {
     /// The index after the last match.
     next: usize,
     has_gap: bool,
+    /// Whether only the current version is known.
+    is_unlisted: bool,
 }
 
 fn id_of(listed: &Listed) -> &str {
@@ -56,24 +58,38 @@ impl<'a> History<'a> {
         // Of all keys with this prefix, the key itself comes first.
         let first =
             remote.bucket.list(remote.traits().is_versioned, false).below(key).next().await?;
-        let versions =
-            first.filter(|it| it.key == key.as_bytes()).into_iter().flat_map(|it| it.versions);
+        let mut versions =
+            first.filter(|it| it.key == key.as_bytes()).map(|it| it.versions).unwrap_or_default();
+        // MinIO lists nothing below the name of another object.
+        let unlisted = if versions.is_empty() && key.contains('/') {
+            remote.current(key).await?
+        } else {
+            None
+        };
+        let is_unlisted = unlisted.is_some();
+        versions.extend(unlisted);
         let records = state.versions.iter().flat_map(|it| &it.record).chain(&state.removed);
         let recorded =
             records.filter_map(|record| record.remote.clone()).filter(|id| id != "null").collect();
         Ok(Self {
             remote,
             key,
-            versions: versions.map(|listed| (listed, None)).collect(),
+            versions: versions.into_iter().map(|listed| (listed, None)).collect(),
             recorded,
             next: 0,
             has_gap: false,
+            is_unlisted,
         })
     }
 
     /// The id of a version's replica.
     pub(super) async fn find(&mut self, version: &TrackedVersion) -> Result<Option<String>> {
         let info = &version.info;
+        // MinIO keeps one version of a folder, and its listing may lack older versions.
+        let is_folder = self.remote.traits().is_minio && self.key.ends_with('/');
+        if !info.is_latest && (is_folder || (self.is_unlisted && version.remote().is_some())) {
+            return Ok(Some(version.remote().filter(|_| !is_folder).unwrap_or(NO_COPY).to_owned()));
+        }
         // An object without history is replicated only while its copy is the current one.
         let must_be_last = info.version == VersionId::Null && info.is_latest;
         let first = if must_be_last { self.versions.len().saturating_sub(1) } else { self.next };
@@ -89,15 +105,17 @@ impl<'a> History<'a> {
             && is_hidden
             && (version.remote().is_some() || self.next < self.versions.len())
         {
-            return Ok(Some(NO_MARKER.to_owned()));
+            return Ok(Some(NO_COPY.to_owned()));
         }
         self.has_gap = true;
         Ok(None)
     }
 
-    /// Whether the replica that was found last has tags.
-    pub(super) async fn has_tags(&mut self) -> Result<bool> {
-        Ok(!matches!(header(self.headers(self.next - 1).await?, "x-amz-tagging-count"), "" | "0"))
+    /// Whether the replica that was just found under this id has tags.
+    pub(super) async fn has_tags(&mut self, id: &str) -> Result<bool> {
+        let last = self.next.checked_sub(1).filter(|index| id_of(&self.versions[*index].0) == id);
+        let Some(index) = last else { return Ok(false) };
+        Ok(!matches!(header(self.headers(index).await?, "x-amz-tagging-count"), "" | "0"))
     }
 
     /// The id of the replica of a removed version, whose arrival was never confirmed.

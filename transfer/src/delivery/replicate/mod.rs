@@ -19,7 +19,7 @@ use std::time::Duration;
 use coffer_access::targets::Target;
 use coffer_connectors::guarded::InvalidRoute;
 use coffer_storage_engine::feed::{
-    BucketEvent, BucketFeedError, Cause, Control, EventKind, EventSubject, Scan, Scope,
+    BucketEvent, BucketFeedError, Cause, EventKind, EventSubject, Scan, Scope,
 };
 use coffer_storage_engine::object::VersionId;
 use coffer_types::{BucketName, ObjectKey};
@@ -32,6 +32,7 @@ use self::remote::Remote;
 use super::worker::{CONCURRENCY, Worker};
 
 const PAGE: usize = 1_000;
+const WATCH_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_mins(1);
 
@@ -53,13 +54,20 @@ pub(super) async fn run(
     };
     // A store that was restored from a backup may have sent these without having a record.
     let old_events = worker.reader.feed.numbers().unwrap_or_default();
-    if worker.reader.rules.replication.iter().any(|rule| rule.is_enabled) {
+    let is_enabled = worker.reader.rules.replication.iter().any(|rule| rule.is_enabled);
+    if is_enabled {
         replicator.connect().await;
     }
     let handle = move |event: BucketEvent| {
         Some(replicator.submit(task_of(old_events.contains(&event.number), event)?))
     };
-    let passes = future::try_join(replicator.scan(), replicator.retry());
+    let passes = async {
+        // A resync waits until a rule is enabled.
+        if !is_enabled {
+            future::pending::<()>().await;
+        }
+        future::try_join3(replicator.scan(), replicator.retry(), replicator.watch()).await
+    };
     future::select(pin!(worker.follow(&handle)), pin!(passes)).await;
     Ok(())
 }
@@ -87,20 +95,9 @@ impl Replicator<'_> {
 
     /// Waits until the destination responds. Returns whether it did so at once.
     async fn connect(&self) -> bool {
-        let (Worker { reader, activity, .. }, mut is_first) = (self.worker, true);
+        let (activity, mut is_first) = (&self.worker.activity, true);
         let mut backoff = activity.backoff();
         while let Err(error) = self.remote.greet().await {
-            // If the bucket is created again, it has none of what the records say.
-            let scan = reader.reader.scan.clone().unwrap_or_default();
-            let is_planned = scan.verifies && scan.after.is_none() && !self.remote.was_greeted();
-            if error.rejection() == Some((404, "NoSuchBucket")) && !is_planned {
-                let scan = Scan {
-                    verifies: true,
-                    includes_replicas: scan.includes_replicas,
-                    ..Scan::default()
-                };
-                reader.feed.control(&reader.reader, Control::Scan(scan)).await.ok();
-            }
             activity.failed("Connect", "", error.to_string());
             backoff.wait(error.to_string()).await;
             is_first = false;
@@ -162,6 +159,14 @@ impl Replicator<'_> {
         }
         self.remote.is_scanning.store(false, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Notices an outage, or another bucket under the same name, while nothing is sent.
+    async fn watch(&self) -> Result<(), BucketFeedError> {
+        loop {
+            self.worker.sleep(WATCH_INTERVAL).await;
+            self.connect().await;
+        }
     }
 
     async fn retry(&self) -> Result<(), BucketFeedError> {

@@ -2,9 +2,10 @@
 
 use std::fmt::Write as _;
 use std::io;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use coffer_connectors::s3::{Read, S3Document, S3Error, Write};
+use coffer_connectors::s3::{S3Document, S3Error, Write};
 use coffer_s3_gateway::replication::plain::{attribute_request, upload_headers};
 use coffer_s3_gateway::replication::protocol::Content;
 use coffer_storage_engine::attributes::AttributeChange;
@@ -17,7 +18,7 @@ use hyper::header::{HeaderMap, HeaderValue};
 use quick_xml::escape::escape;
 
 use super::error::{ReplicationError, Result};
-use super::matching::{self, NO_MARKER};
+use super::matching::{self, NO_COPY};
 use super::remote::Remote;
 use crate::source::header;
 use crate::source::xml::Element;
@@ -41,6 +42,9 @@ pub(super) struct Object<'a> {
 impl Object<'_> {
     /// Returns the id of the new version.
     pub(super) async fn add(self, info: &VersionInfo, mut content: Content) -> Result<String> {
+        if info.encryption.is_some() && self.remote.stores_plaintext.load(Ordering::Relaxed) {
+            return Err(ReplicationError::Unencrypted);
+        }
         // S3 rejects a retention that has ended.
         content
             .attributes
@@ -56,7 +60,7 @@ impl Object<'_> {
             self.in_parts(info, &parts, headers).await?
         };
         match header(&response.headers, "x-amz-version-id") {
-            "" if info.is_delete_marker => Ok(NO_MARKER.to_owned()),
+            "" if info.is_delete_marker => Ok(NO_COPY.to_owned()),
             "" | "null" if info.version != VersionId::Null => {
                 Err(ReplicationError::NeedsVersioning)
             }
@@ -68,22 +72,9 @@ impl Object<'_> {
         }
     }
 
-    pub(super) async fn is_visible(self) -> Result<bool> {
-        match self
-            .remote
-            .bucket
-            .0
-            .open(Read { is_head: true, key: self.key, ..Read::default() })
-            .await
-        {
-            Err(S3Error::Rejected(it)) if it.status == 404 => Ok(false),
-            other => Ok(other.map(|_| true)?),
-        }
-    }
-
     /// Removes a version, or else whatever is current.
     pub(super) async fn remove(self, id: Option<&str>) -> Result<()> {
-        if id == Some(NO_MARKER) {
+        if id == Some(NO_COPY) {
             return Ok(());
         }
         let query = Vec::from_iter(id.map(|id| ("versionId", id)));
@@ -94,7 +85,9 @@ impl Object<'_> {
         let has_ended = change
             .retention()
             .is_some_and(|it| it.until <= self.remote.worker.activity.world.clock.wall());
-        let Some((name, document)) = attribute_request(change).filter(|_| !has_ended) else {
+        let Some((name, document)) =
+            attribute_request(change).filter(|_| !has_ended && id != NO_COPY)
+        else {
             return Ok(());
         };
         let mut headers = HeaderMap::new();
@@ -105,7 +98,7 @@ impl Object<'_> {
         query.extend(
             (self.remote.traits().is_versioned || id != "null").then_some(("versionId", id)),
         );
-        self.send(Method::PUT, &query, headers, document).await.map(drop)
+        unless_missing(self.send(Method::PUT, &query, headers, document).await)
     }
 
     async fn in_parts(
@@ -183,7 +176,14 @@ impl Object<'_> {
         if !response.headers.contains_key("etag") {
             return Err(S3Error::invalid(&"an upload got no ETag").into());
         }
-        matching::check_encryption(info, &response.headers)?;
+        if let Err(error) = matching::check_encryption(info, &response.headers) {
+            self.remote.stores_plaintext.store(true, Ordering::Relaxed);
+            if range.is_none() {
+                let id = header(&response.headers, "x-amz-version-id");
+                self.remove(Some(id).filter(|_| self.remote.traits().is_versioned)).await?;
+            }
+            return Err(error);
+        }
         Ok(response)
     }
 

@@ -6,12 +6,13 @@ use std::sync::atomic::AtomicBool;
 use coffer_access::targets::Target;
 use coffer_connectors::guarded::InvalidRoute;
 use coffer_connectors::s3::{Read, S3Error};
-use coffer_s3_gateway::replication::protocol::{GREETING, READY};
+use coffer_s3_gateway::replication::protocol::{BUCKET_ID, GREETING, READY};
 use coffer_types::BucketName;
 use tokio::sync::Semaphore;
 
 use super::error::{ReplicationError, Result};
 use crate::delivery::worker::Worker;
+use crate::source::listing::{Listed, bare_etag};
 use crate::source::xml::Element;
 use crate::source::{Source, SourceBucket, header};
 use crate::sync::lock;
@@ -23,6 +24,7 @@ const LARGE_AT_ONCE: usize = 8;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Traits {
     pub(super) is_coffer: bool,
+    pub(super) is_minio: bool,
     pub(super) is_versioned: bool,
 }
 
@@ -33,6 +35,10 @@ pub(super) struct Remote<'a> {
     /// Until its scan ends, the destination may have any version without a record here.
     pub(super) is_scanning: AtomicBool,
     traits: Mutex<Option<Traits>>,
+    /// Set once it has ignored a request to encrypt.
+    pub(super) stores_plaintext: AtomicBool,
+    url: String,
+    peer: Mutex<String>,
 }
 
 impl<'a> Remote<'a> {
@@ -49,6 +55,9 @@ impl<'a> Remote<'a> {
             large: Semaphore::new(LARGE_AT_ONCE),
             is_scanning: true.into(),
             traits: Mutex::default(),
+            stores_plaintext: false.into(),
+            url: target.url.clone(),
+            peer: worker.reader.reader.peer.clone().into(),
         })
     }
 
@@ -60,6 +69,23 @@ impl<'a> Remote<'a> {
         lock(&self.traits).is_some()
     }
 
+    /// What a read of this key finds there.
+    pub(super) async fn current(&self, key: &str) -> Result<Option<Listed>> {
+        let response =
+            match self.bucket.0.open(Read { is_head: true, key, ..Read::default() }).await {
+                Err(S3Error::Rejected(it)) if it.status == 404 => return Ok(None),
+                other => other?,
+            };
+        let header = |name| header(response.headers(), name);
+        Ok(Some(Listed {
+            version: Some(header("x-amz-version-id").to_owned()).filter(|id| !id.is_empty()),
+            is_latest: true,
+            etag: bare_etag(header("etag")).unwrap_or_default(),
+            size: header("content-length").parse().unwrap_or(0),
+            ..Listed::default()
+        }))
+    }
+
     /// Learns its traits, which also shows that it is reachable.
     pub(super) async fn greet(&self) -> Result<()> {
         let reader = &self.worker.reader;
@@ -69,8 +95,13 @@ impl<'a> Remote<'a> {
             headers: &[(GREETING, &sender)],
             ..Read::default()
         };
+        let mut id = String::new();
         let traits = match self.bucket.0.document(read).await {
             Err(S3Error::Rejected(it)) if it.code == "NotImplemented" => Traits::default(),
+            Err(S3Error::Rejected(it)) if it.code == "NoSuchBucket" => {
+                self.identify("missing").await?;
+                return Err(S3Error::Rejected(it).into());
+            }
             Err(error) => return Err(error.into()),
             Ok(document) => {
                 let (reply, root) =
@@ -81,10 +112,25 @@ impl<'a> Remote<'a> {
                 if !matches!(root.name.as_str(), "VersioningConfiguration" | "ListBucketResult") {
                     return Err(S3Error::invalid(&"it does not describe a bucket").into());
                 }
-                Traits { is_coffer: reply == READY, is_versioned: root.text("Status") == "Enabled" }
+                header(&document.headers, BUCKET_ID).clone_into(&mut id);
+                Traits {
+                    is_coffer: reply == READY,
+                    is_minio: header(&document.headers, "server") == "MinIO",
+                    is_versioned: root.text("Status") == "Enabled",
+                }
             }
         };
         *lock(&self.traits) = Some(traits);
+        self.identify(&id).await
+    }
+
+    /// The records say nothing about a bucket at another address, or one that was created again.
+    async fn identify(&self, id: &str) -> Result<()> {
+        let peer = format!("{} {id:.64}", self.url);
+        if *lock(&self.peer) != peer {
+            self.worker.reader.set_peer(peer.clone()).await?;
+            *lock(&self.peer) = peer;
+        }
         Ok(())
     }
 }

@@ -96,7 +96,7 @@ fn golden_bytes() {
     const RULES: &[u8] = b"\x01\x01i\x01t\x01w\x02\x01\x01e\x01p\x01s\
         \x01\x01i\x01\x04\x01t\x03dst\x01w\0\0\0\0\0\x01\0\x01\x03\0\0\x01r";
     const READERS: &[u8] =
-        b"\x02\x80\x04\x02\x01t\0\0\0\0\0\x81\x04\x02\x01t\x01\x03dst\0\0\0\x01\0\0\0\0\0";
+        b"\x02\x80\x04\x02\x01t\0\0\0\0\0\0\x81\x04\x02\x01t\x01\x03dst\0\0\0\x01\0\0\0\0\0\0";
     let (mut machine, first) = (Machine::new(), configure(0, rules()));
     assert_eq!(
         first.encode(),
