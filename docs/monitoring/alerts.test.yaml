@@ -197,3 +197,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="CofferCertificateNotRenewed"}', value: 1}
           - {labels: '{alertname="CofferAuditFileBehind"}', value: 1}
+
+  - name: deliveries fall behind, lose events and fail for some keys
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x20}
+      - {series: 'coffer_delivery_lag_seconds{kind="notification"}', values: 0+60x20}
+      - {series: 'coffer_delivery_backlog{kind="notification"}', values: 0+7x20}
+      - {series: 'coffer_delivery_backlog_limit{kind="notification"}', values: 1000x20}
+      - {series: 'coffer_delivery_backlog{kind="replication"}', values: 0x20}
+      - {series: 'coffer_delivery_backlog_limit{kind="replication"}', values: 0x20}
+      - {series: coffer_delivery_lost_events, values: 0x15 1x4}
+      - {series: coffer_delivery_failed_keys, values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="CofferDeliveryBehind"}', value: 1}
+          - {labels: '{alertname="CofferDeliveryBacklog"}', value: 1}
+          - {labels: '{alertname="CofferEventsLost"}', value: 1}
+          - {labels: '{alertname="CofferReplicationKeysFailed"}', value: 1}

@@ -156,3 +156,29 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The audit file is behind. `coffer status` says why."
+
+      - alert: CofferDeliveryBehind
+        expr: coffer_delivery_lag_seconds > 15 * 60
+        labels: {severity: warning}
+        annotations:
+          summary: "A destination is more than 15 minutes behind. `coffer bucket {{ $labels.kind }} status` says why."
+
+      - alert: CofferDeliveryBacklog
+        expr: coffer_delivery_backlog > 0.1 * coffer_delivery_backlog_limit
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A backlog is above 10 % of its limit. `coffer bucket {{ $labels.kind }} status` names the destination."
+
+      - alert: CofferEventsLost
+        expr: coffer_delivery_lost_events > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Events were dropped or skipped. See `coffer bucket notification status`, then run `coffer bucket notification acknowledge BUCKET`."
+
+      - alert: CofferReplicationKeysFailed
+        expr: coffer_delivery_failed_keys > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some keys cannot be replicated. `coffer bucket replication status` names the bucket."

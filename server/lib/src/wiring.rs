@@ -48,7 +48,9 @@ use crate::host::{credentials, memory, open_files};
 use crate::http::body::{RequestBody, ResponseBody};
 use crate::nodes::ClusterAdmin;
 use crate::observability::access_log::{ErrorCode, Operation};
-use crate::observability::health::{BucketActivity, ClusterVitals, Lifecycle, Vitals};
+use crate::observability::health::{
+    BucketActivity, ClusterVitals, DeliveryActivity, Lifecycle, Vitals,
+};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
@@ -538,7 +540,7 @@ impl OpenStore {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
-        let imports = self.imports.clone();
+        let (imports, deliveries) = (self.imports.clone(), self.deliveries.clone());
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
         let declarative = registries.clone();
@@ -560,6 +562,10 @@ impl OpenStore {
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),
             imports: Box::new(move || imports.stats()),
+            deliveries: Box::new(move || DeliveryActivity {
+                totals: deliveries.stats(),
+                destinations: deliveries.all().ok(),
+            }),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
             cluster: self.member.as_ref().map(|member| ClusterVitals {

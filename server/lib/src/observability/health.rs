@@ -32,13 +32,13 @@ use arc_swap::ArcSwapOption;
 use coffer_access::ProviderStatus;
 use coffer_access::job::JobStats;
 use coffer_cluster::Node;
-use coffer_mgmt_api::{Drives, StopCheck};
+use coffer_mgmt_api::{DeliveryStatus, Drives, StopCheck};
 use coffer_package_registries::{DeclarativeStats, RegistryMetrics};
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::keys::EncryptionCounters;
 use coffer_storage_engine::lifecycle::LifecycleCounters;
-use coffer_transfer::ImportStats;
+use coffer_transfer::{DeliveryStats, ImportStats};
 use coffer_types::Timestamp;
 use hyper::header::{CONNECTION, HeaderValue};
 use hyper::{Response, StatusCode};
@@ -78,6 +78,8 @@ pub(crate) struct Vitals {
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
     /// Totals of the imports.
     pub(crate) imports: Box<dyn Fn() -> ImportStats + Send + Sync>,
+    /// The state of notifications and replication.
+    pub(crate) deliveries: Box<dyn Fn() -> DeliveryActivity + Send + Sync>,
     /// The state of each identity provider.
     pub(crate) providers: Box<dyn Fn() -> Vec<ProviderStatus> + Send + Sync>,
     /// What bucket settings have done.
@@ -101,6 +103,13 @@ pub(crate) struct BucketActivity {
     pub(crate) encryption: EncryptionCounters,
     pub(crate) store_key_overlaps: bool,
     pub(crate) throttled_requests: u64,
+}
+
+/// What notifications and replication have done since the start, and what waits.
+pub(crate) struct DeliveryActivity {
+    pub(crate) totals: DeliveryStats,
+    /// `None` if the metadata cannot be read.
+    pub(crate) destinations: Option<Vec<DeliveryStatus>>,
 }
 
 /// The state of this process, from its start to its end.
@@ -373,6 +382,11 @@ impl Lifecycle {
         self.vitals.load_full().map(|vitals| (vitals.imports)())
     }
 
+    /// The state of notifications and replication, once the engine is open.
+    pub(crate) fn deliveries(&self) -> Option<DeliveryActivity> {
+        self.vitals.load_full().map(|vitals| (vitals.deliveries)())
+    }
+
     /// Totals of the jobs on objects, once the engine is open.
     pub(crate) fn jobs(&self) -> Option<JobStats> {
         self.vitals.load_full().map(|vitals| (vitals.jobs)())
@@ -577,6 +591,10 @@ pub(crate) mod tests {
             audit_file: None,
             jobs: Box::new(JobStats::default),
             imports: Box::new(ImportStats::default),
+            deliveries: Box::new(|| DeliveryActivity {
+                totals: DeliveryStats::default(),
+                destinations: Some(Vec::new()),
+            }),
             bucket_activity: Box::new(BucketActivity::default),
             providers: Box::new(Vec::new),
             registries: Box::new(RegistryMetrics::default),

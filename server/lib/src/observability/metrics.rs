@@ -4,6 +4,7 @@ mod audit_file;
 mod buckets;
 mod cluster;
 mod declarative;
+mod deliveries;
 mod imports;
 mod integrations;
 mod providers;
@@ -220,6 +221,7 @@ impl Collector for EngineCollector {
             let help = "Requests that the limit of a key, user, account or address rejected";
             writer.counter("throttled_requests", help, activity.throttled_requests)?;
         }
+        writer.deliveries(self.0.deliveries())?;
         writer.imports(self.0.imports())?;
         writer.providers(self.0.providers())?;
         if let Some(values) = self.0.registries() {
@@ -230,11 +232,8 @@ impl Collector for EngineCollector {
         }
         writer.audit_file(self.0.audit_file())?;
         if let Some(backup) = self.0.backup() {
-            writer.gauge(
-                "backup_exists",
-                "1 if at least one intact backup exists",
-                backup.good.is_some().into(),
-            )?;
+            let help = "1 if at least one intact backup exists";
+            writer.gauge("backup_exists", help, backup.good.is_some().into())?;
             let help = "1 if the last backup failed, is corrupt or is overdue";
             writer.gauge("backup_failing", help, backup.failing.into())?;
             if let Some(age) = backup.age_seconds {
