@@ -25,6 +25,7 @@ mod health;
 
 mod can_stop;
 mod credentials;
+mod deliveries;
 mod iam;
 mod import;
 mod interrupt;

@@ -2,15 +2,16 @@
 
 use clap::Args;
 use coffer_mgmt_api::{
-    Drives, GetOverview, GetScrub, ListDrives, Need, Overview, Scrub, ScrubPass, State, Stored,
+    Drives, GetOverview, GetScrub, ListDeliveries, ListDrives, Need, Overview, Scrub, ScrubPass,
+    State, Stored,
 };
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count, date_time};
 use coffer_types::Timestamp;
 use serde::Serialize;
 
-use super::RemoteArgs;
 use super::drive_facts::{drive_table, facts};
+use super::{RemoteArgs, deliveries};
 use crate::output::{json, print};
 use crate::table::details;
 
@@ -37,6 +38,9 @@ struct Status {
     /// `None` if it cannot be read.
     scrub: Option<Scrub>,
     needs: Vec<Need>,
+    /// Empty if the caller may not list deliveries.
+    #[serde(rename = "deliveryAlerts", skip_serializing_if = "Vec::is_empty")]
+    delivery_alerts: Vec<String>,
 }
 
 /// Runs the command.
@@ -46,8 +50,19 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let drives = args.server.call(&ListDrives {}).ok();
     let healthy = state == State::Serving && drives.as_ref().is_some_and(Drives::are_healthy);
     let scrub = args.server.call(&GetScrub {}).ok();
-    let status =
-        Status { healthy, state, drives, stored, backup, certificate_expires_at, scrub, needs };
+    let destinations = args.server.call(&ListDeliveries {}).map(|it| it.destinations);
+    let delivery_alerts = destinations.iter().flatten().filter_map(deliveries::alert).collect();
+    let status = Status {
+        healthy,
+        state,
+        drives,
+        stored,
+        backup,
+        certificate_expires_at,
+        scrub,
+        needs,
+        delivery_alerts,
+    };
     print(&if args.json { json(&status) } else { text(status) })?;
     if healthy { Ok(()) } else { Err(Failure::found("the store is not healthy")) }
 }
@@ -71,6 +86,7 @@ fn text(status: Status) -> String {
         fields.extend(running.map(|running| ("Scrubbing", pass(running))));
     }
     fields.extend(status.needs.into_iter().flat_map(alerts).map(|alert| ("Alert", alert)));
+    fields.extend(status.delivery_alerts.into_iter().map(|alert| ("Alert", alert)));
     let drives = status.drives.map(|drives| format!("\n{}", drive_table(&drives)));
     details(fields) + &drives.unwrap_or_default()
 }

@@ -8,8 +8,10 @@ mod encryption;
 mod lifecycle;
 mod lifecycle_preview;
 mod lock;
+mod notification;
 mod policy;
 mod quota;
+mod replication;
 mod settings;
 mod tags;
 mod website;
@@ -21,7 +23,7 @@ use coffer_mgmt_api::{
 };
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, date_time};
-use coffer_types::BucketName;
+use coffer_types::{BucketName, TargetName};
 use serde_json::json;
 
 use self::access::{AclCommand, OwnershipCommand, PublicAccessCommand};
@@ -32,8 +34,10 @@ pub(super) use self::encryption::describe as describe_encryption;
 use self::lifecycle::LifecycleCommand;
 use self::lock::LockCommand;
 pub(super) use self::lock::{Mode, mode_name};
+use self::notification::NotificationCommand;
 use self::policy::PolicyArgs;
 use self::quota::QuotaArgs;
+use self::replication::ReplicationCommand;
 use self::tags::TagsCommand;
 use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
@@ -102,6 +106,12 @@ pub(crate) enum BucketCommand {
     /// Show, set or delete the default encryption
     #[command(subcommand)]
     Encryption(EncryptionCommand),
+    /// Send events to webhooks and brokers
+    #[command(subcommand)]
+    Notification(NotificationCommand),
+    /// Replicate the bucket to another store
+    #[command(subcommand)]
+    Replication(ReplicationCommand),
     /// Write the current objects to a tar archive, with metadata and SHA-256 checksums
     Export(ExportArgs),
     /// Verify an exported archive and upload its objects, with their tags and original ETags
@@ -113,6 +123,15 @@ pub(crate) struct BucketArg {
     /// Bucket name
     #[arg(value_name = "BUCKET", value_parser = crate::values::bucket)]
     name: BucketName,
+}
+
+#[derive(Args)]
+pub(crate) struct DestinationArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// Only for this target [default: all targets of the bucket's rules]
+    #[arg(long, value_name = "NAME", value_parser = TargetName::parse)]
+    target: Option<TargetName>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -158,6 +177,8 @@ impl Run for BucketCommand {
             Self::Lifecycle(command) => command.run(session),
             Self::Lock(command) => command.run(session),
             Self::Encryption(command) => command.run(session),
+            Self::Notification(command) => command.run(session),
+            Self::Replication(command) => command.run(session),
             Self::Export(args) => args.run(session),
             Self::Import(args) => args.run(session),
         }

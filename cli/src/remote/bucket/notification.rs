@@ -1,0 +1,223 @@
+//! `coffer bucket notification`.
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    ControlNotifications, DeliveryStatus, GetNotifications, NotificationAction, NotificationRule,
+    Notifications, SetNotifications,
+};
+use coffer_server::failure::Failure;
+use coffer_server::units::date_time;
+use coffer_types::{BucketName, TargetName, Timestamp};
+use serde_json::json;
+
+use super::{BucketArg, DestinationArgs};
+use crate::output::warn;
+use crate::prompt::Confirmation;
+use crate::remote::deliveries::{Kind, confirm_removal};
+use crate::remote::session::{Run, Session};
+use crate::table::{joined, table};
+use crate::values;
+
+#[derive(Subcommand)]
+pub(crate) enum NotificationCommand {
+    /// Add a rule that sends events to a webhook or a broker
+    Create(CreateArgs),
+    /// List the notification rules
+    List(BucketArg),
+    /// Delete a rule; a target without rules loses its backlog
+    Delete {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// Rule to delete
+        id: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Show lag, backlog and lost events, and the last deliveries of one bucket
+    Status {
+        /// Bucket name [default: all buckets]
+        #[arg(value_parser = values::bucket)]
+        bucket: Option<BucketName>,
+    },
+    /// Retry failed deliveries now
+    Retry(DestinationArgs),
+    /// Send past events again
+    Replay {
+        #[command(flatten)]
+        destinations: DestinationArgs,
+        /// Time of the first event, such as 2026-12-24T18:00 or "10 min ago"
+        #[arg(long, value_name = "TIME", value_parser = values::time)]
+        since: Timestamp,
+    },
+    /// Give up the oldest waiting event, which then counts as lost
+    Skip {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// Target that does not accept the event
+        #[arg(long, value_name = "NAME", value_parser = TargetName::parse)]
+        target: TargetName,
+    },
+    /// Reset the count of lost events, which ends their alert
+    Acknowledge(DestinationArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct CreateArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// Webhook or broker, from `coffer target create`
+    #[arg(long, value_name = "NAME", value_parser = TargetName::parse)]
+    target: TargetName,
+    /// Event to send; repeatable
+    #[arg(long, value_name = "NAME", default_values = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*"])]
+    event: Vec<String>,
+    /// Only keys that start with this, such as uploads/
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    prefix: Option<String>,
+    /// Only keys that end with this, such as .jpg
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    suffix: Option<String>,
+    /// Name of the rule [default: generated]
+    #[arg(long)]
+    id: Option<String>,
+    /// Use MinIO's event names instead of those of AWS
+    #[arg(long)]
+    minio_names: bool,
+}
+
+impl Run for NotificationCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Create(args) => args.run(session),
+            Self::List(BucketArg { name }) => list(session, &name),
+            Self::Delete { bucket, id, confirmation } => {
+                delete(session, &bucket.name, &id, confirmation)
+            }
+            Self::Status { bucket } => Kind::Notification.print_status(session, bucket.as_ref()),
+            Self::Retry(args) => control(session, args, NotificationAction::Retry, None),
+            Self::Replay { destinations, since } => replay(session, destinations, since),
+            Self::Skip { bucket, target } => {
+                let args = DestinationArgs { bucket, target: Some(target) };
+                if let Some(idle) = selected(session, &args).iter().find(|it| it.backlog == 0) {
+                    return Err(Failure::failed(format!(
+                        "no event is waiting for {}",
+                        idle.target
+                    )));
+                }
+                control(session, args, NotificationAction::Skip, None)
+            }
+            Self::Acknowledge(args) => {
+                control(session, args, NotificationAction::Acknowledge, None)
+            }
+        }
+    }
+}
+
+impl CreateArgs {
+    /// Creating the same rule twice changes nothing, so that a setup script can run again.
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        let name = &self.bucket.name;
+        let new = NotificationRule {
+            id: self.id.unwrap_or_default(),
+            target: self.target,
+            events: self.event,
+            prefix: self.prefix.unwrap_or_default(),
+            suffix: self.suffix.unwrap_or_default(),
+            minio_names: self.minio_names,
+        };
+        let is_same = |old: &NotificationRule| {
+            new == *old || new == NotificationRule { id: String::new(), ..old.clone() }
+        };
+        let Notifications { mut rules, revision, .. } = session.call(name, &GetNotifications {})?;
+        if !rules.iter().any(is_same) {
+            rules.push(new.clone());
+            session.call(name, &SetNotifications { rules, revision: Some(revision) })?;
+            rules = session.call(name, &GetNotifications {})?.rules;
+        }
+        let rule = rules.into_iter().find(is_same).unwrap_or(new);
+        session.report(
+            &rule,
+            &format!("Rule {} sends events of bucket {name} to {}.", rule.id, rule.target),
+        )
+    }
+}
+
+fn list(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let rules = session.call(name, &GetNotifications {})?.rules;
+    let row = |rule: NotificationRule| {
+        let names = if rule.minio_names { "MinIO" } else { "AWS" };
+        [
+            rule.id,
+            rule.target.to_string(),
+            rule.prefix,
+            rule.suffix,
+            names.to_owned(),
+            joined(rule.events),
+        ]
+    };
+    let header = ["ID", "TARGET", "PREFIX", "SUFFIX", "NAMES", "EVENTS"];
+    session.print(&json!({ "rules": rules }), || table(header, rules.into_iter().map(row)))
+}
+
+fn delete(
+    session: &Session,
+    name: &BucketName,
+    id: &str,
+    confirmation: Confirmation,
+) -> Result<(), Failure> {
+    let Notifications { mut rules, revision, destinations } =
+        session.call(name, &GetNotifications {})?;
+    let index = rules.iter().position(|rule| rule.id == id);
+    rules.remove(index.ok_or_else(|| Kind::Notification.no_such_rule(name, id))?);
+    for status in &destinations {
+        if !rules.iter().any(|rule| rule.target == status.target) {
+            confirm_removal(status, confirmation)?;
+        }
+    }
+    session.call(name, &SetNotifications { rules, revision: Some(revision) })?;
+    session.report_deleted("notification rule", id)
+}
+
+/// Empty if the status cannot be read, because acting on deliveries does not need that permission.
+fn selected(session: &Session, args: &DestinationArgs) -> Vec<DeliveryStatus> {
+    let mut all =
+        Kind::Notification.destinations(session, Some(&args.bucket.name)).unwrap_or_default();
+    all.retain(|it| args.target.as_ref().is_none_or(|target| it.target == *target));
+    all
+}
+
+fn replay(session: &Session, args: DestinationArgs, since: Timestamp) -> Result<(), Failure> {
+    if since > values::now() {
+        return Err(Failure::usage(format!("--since is in the future: {}", date_time(since))));
+    }
+    match selected(session, &args).first().map(|it| it.replay_from) {
+        Some(None) => warn("no events are kept, so there is nothing to replay"),
+        Some(Some(oldest)) if since.as_secs() < oldest.as_secs() => {
+            warn(&format!(
+                "no events before {} are kept: the replay starts there",
+                date_time(oldest)
+            ));
+        }
+        _ => {}
+    }
+    control(session, args, NotificationAction::Replay, Some(since))
+}
+
+fn control(
+    session: &Session,
+    args: DestinationArgs,
+    action: NotificationAction,
+    since: Option<Timestamp>,
+) -> Result<(), Failure> {
+    let (name, request) =
+        (args.bucket.name, ControlNotifications { action, target: args.target, since });
+    session.call(&name, &request)?;
+    let done = match action {
+        NotificationAction::Retry => "Retrying the waiting events",
+        NotificationAction::Replay => "Replaying the events",
+        NotificationAction::Skip => "Skipped the oldest waiting event",
+        NotificationAction::Acknowledge => "Acknowledged the lost events",
+    };
+    session.report(&request, &format!("{done} of bucket {name}."))
+}

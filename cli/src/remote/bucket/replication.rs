@@ -1,0 +1,271 @@
+//! `coffer bucket replication`.
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    BucketReplication, ControlBucketReplication, DeliveryState, DeliveryStatus,
+    GetBucketReplication, ReplicationAction, ReplicationRule, SetBucketReplication, Tag,
+};
+use coffer_server::failure::Failure;
+use coffer_server::units::count;
+use coffer_types::{BucketName, TargetName};
+use serde_json::json;
+
+use super::{BucketArg, DestinationArgs};
+use crate::progress::{POLL_INTERVAL, ProgressLine};
+use crate::prompt::Confirmation;
+use crate::remote::deliveries::{Kind, confirm_removal, destination};
+use crate::remote::session::{Run, Session};
+use crate::remote::tags;
+use crate::table::{joined, table, yes_or_no};
+use crate::values;
+
+#[derive(Subcommand)]
+pub(crate) enum ReplicationCommand {
+    /// Add a rule that copies existing and new versions to a bucket of another store
+    Create(Box<CreateArgs>),
+    /// List the replication rules
+    List(BucketArg),
+    /// Delete a rule; its replicas stay
+    Delete {
+        #[command(flatten)]
+        rule: RuleArgs,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Resume a rule
+    Enable(RuleArgs),
+    /// Pause a rule
+    Disable(RuleArgs),
+    /// Show lag, backlog and failures
+    Status {
+        /// Bucket name [default: all buckets]
+        #[arg(value_parser = values::bucket)]
+        bucket: Option<BucketName>,
+        /// Wait until every destination is current; fail if one is paused
+        #[arg(long)]
+        wait: bool,
+    },
+    /// Retry failed keys and unreachable destinations now
+    Retry(DestinationArgs),
+    /// Compare every version with the destination, and send what is missing
+    Resync {
+        #[command(flatten)]
+        destinations: DestinationArgs,
+        /// Also send the versions that were replicated from another store
+        #[arg(long)]
+        include_replicas: bool,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct RuleArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// Name of the rule
+    id: String,
+}
+
+#[derive(Args)]
+pub(crate) struct CreateArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// The other store, from `coffer target create`
+    #[arg(long, value_name = "NAME", value_parser = TargetName::parse)]
+    target: TargetName,
+    /// Bucket in that store, which must exist
+    #[arg(long, value_name = "NAME", value_parser = values::bucket)]
+    to_bucket: BucketName,
+    /// Only keys that start with this, such as reports/ [default: the whole bucket]
+    // An unset shell variable must not select the whole bucket.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    prefix: Option<String>,
+    /// Only versions with this tag; repeatable
+    #[arg(long, value_name = "KEY=VALUE", value_parser = tags::parse)]
+    tag: Vec<Tag>,
+    /// Do not replicate delete markers
+    #[arg(long)]
+    no_delete_markers: bool,
+    /// Delete a replica when its version is permanently deleted here
+    #[arg(long)]
+    permanent_deletes: bool,
+    /// Storage class of the replicas [default: that of each version]
+    #[arg(long, value_name = "CLASS")]
+    storage_class: Option<String>,
+    /// The destination's key for SSE-KMS versions [default: its default key]
+    #[arg(long, value_name = "NAME")]
+    encryption_key: Option<String>,
+    /// Of the matching rules with one destination, the highest applies
+    #[arg(long, value_name = "NUMBER", default_value_t = 0, allow_negative_numbers = true)]
+    priority: i32,
+    /// Name of the rule [default: generated]
+    #[arg(long)]
+    id: Option<String>,
+}
+
+impl Run for ReplicationCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Create(args) => args.run(session),
+            Self::List(BucketArg { name }) => list(session, &name),
+            Self::Delete { rule, confirmation } => rule.delete(session, confirmation),
+            Self::Enable(rule) => rule.set_disabled(session, false),
+            Self::Disable(rule) => rule.set_disabled(session, true),
+            Self::Status { bucket, wait } => {
+                if wait {
+                    wait_until_current(session, bucket.as_ref())?;
+                }
+                Kind::Replication.print_status(session, bucket.as_ref())
+            }
+            Self::Retry(args) => control(session, args, ReplicationAction::Retry, false),
+            Self::Resync { destinations, include_replicas } => {
+                control(session, destinations, ReplicationAction::Resync, include_replicas)
+            }
+        }
+    }
+}
+
+impl CreateArgs {
+    /// Creating the same rule twice changes nothing, so that a setup script can run again.
+    fn run(mut self, session: &Session) -> Result<(), Failure> {
+        let name = &self.bucket.name;
+        self.tag.sort_by(|a, b| a.key.cmp(&b.key));
+        let new = ReplicationRule {
+            id: self.id.unwrap_or_default(),
+            target: self.target,
+            to_bucket: self.to_bucket,
+            disabled: false,
+            priority: self.priority,
+            prefix: self.prefix.unwrap_or_default(),
+            tags: self.tag,
+            skip_delete_markers: self.no_delete_markers,
+            permanent_deletes: self.permanent_deletes,
+            storage_class: self.storage_class,
+            encryption_key: self.encryption_key,
+        };
+        let is_same = |old: &ReplicationRule| {
+            let id = if new.id.is_empty() { String::new() } else { old.id.clone() };
+            new == ReplicationRule { id, disabled: false, ..old.clone() }
+        };
+        let BucketReplication { mut rules, revision, .. } =
+            session.call(name, &GetBucketReplication {})?;
+        if !rules.iter().any(is_same) {
+            rules.push(new.clone());
+            session.call(name, &SetBucketReplication { rules, revision: Some(revision) })?;
+            rules = session.call(name, &GetBucketReplication {})?.rules;
+        }
+        let rule = rules.into_iter().find(is_same).unwrap_or(new);
+        let ReplicationRule { id, target, to_bucket, .. } = &rule;
+        let state = if rule.disabled { ", but is disabled" } else { "" };
+        session.report(
+            &rule,
+            &format!("Rule {id} replicates bucket {name} to {target}/{to_bucket}{state}."),
+        )
+    }
+}
+
+impl RuleArgs {
+    /// The bucket's rules, and the index of this one.
+    fn find(&self, session: &Session) -> Result<(BucketReplication, usize), Failure> {
+        let stored = session.call(&self.bucket.name, &GetBucketReplication {})?;
+        let index = stored.rules.iter().position(|rule| rule.id == self.id);
+        Ok((
+            stored,
+            index.ok_or_else(|| Kind::Replication.no_such_rule(&self.bucket.name, &self.id))?,
+        ))
+    }
+
+    fn delete(&self, session: &Session, confirmation: Confirmation) -> Result<(), Failure> {
+        let (BucketReplication { mut rules, revision, destinations }, index) =
+            self.find(session)?;
+        rules.remove(index);
+        for status in &destinations {
+            let place = (&status.target, status.to_bucket.as_ref());
+            if !rules.iter().any(|rule| (&rule.target, Some(&rule.to_bucket)) == place) {
+                confirm_removal(status, confirmation)?;
+            }
+        }
+        session
+            .call(&self.bucket.name, &SetBucketReplication { rules, revision: Some(revision) })?;
+        session.report_deleted("replication rule", &self.id)
+    }
+
+    fn set_disabled(&self, session: &Session, disabled: bool) -> Result<(), Failure> {
+        let (BucketReplication { mut rules, revision, .. }, index) = self.find(session)?;
+        rules[index].disabled = disabled;
+        let request = SetBucketReplication { rules, revision: Some(revision) };
+        session.call(&self.bucket.name, &request)?;
+        let done = if disabled { "Disabled" } else { "Enabled" };
+        session.report(&request.rules[index], &format!("{done} replication rule {}.", self.id))
+    }
+}
+
+fn list(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let rules = session.call(name, &GetBucketReplication {})?.rules;
+    let row = |rule: ReplicationRule| {
+        let prefix = (!rule.prefix.is_empty()).then(|| format!("prefix {}", rule.prefix));
+        let tags = rule.tags.iter().map(|tag| format!("tag {}", tags::text(tag)));
+        let options = [
+            rule.skip_delete_markers.then(|| "no delete markers".to_owned()),
+            rule.permanent_deletes.then(|| "permanent deletes".to_owned()),
+            rule.storage_class.map(|class| format!("storage class {class}")),
+            rule.encryption_key.map(|key| format!("encryption key {key}")),
+        ];
+        [
+            rule.id,
+            format!("{}/{}", rule.target, rule.to_bucket),
+            yes_or_no(!rule.disabled),
+            rule.priority.to_string(),
+            joined(prefix.into_iter().chain(tags)),
+            joined(options.into_iter().flatten()),
+        ]
+    };
+    let header = ["ID", "DESTINATION", "ENABLED", "PRIORITY", "FILTER", "OPTIONS"];
+    session.print(&json!({ "rules": rules }), || table(header, rules.into_iter().map(row)))
+}
+
+/// Scripts take success to mean that the data has arrived, so having no rule is an error.
+fn wait_until_current(session: &Session, bucket: Option<&BucketName>) -> Result<(), Failure> {
+    let mut line = ProgressLine::new();
+    loop {
+        let all = Kind::Replication.destinations(session, bucket)?;
+        if all.is_empty() {
+            return Err(Failure::failed("there is no replication rule to wait for"));
+        }
+        if let Some(paused) = all.iter().find(|it| it.state == DeliveryState::Paused) {
+            let (name, to) = (&paused.bucket, destination(paused));
+            return Err(Failure::failed(format!(
+                "replication to {to} is paused: run `coffer bucket replication enable {name} ID`"
+            )));
+        }
+        let Some(behind) = all.iter().find(|it| it.state != DeliveryState::Current) else {
+            return Ok(());
+        };
+        line.show(&progress(behind));
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn progress(status: &DeliveryStatus) -> String {
+    let parts = [
+        Some(count(status.backlog, "waiting change")),
+        status.scanned_keys.map(|keys| count(keys, "scanned key")),
+        (status.failed > 0).then(|| count(status.failed, "failed key")),
+        status.error.is_some().then(|| "retrying after an error".to_owned()),
+    ];
+    format!("{}: {}", destination(status), joined(parts.into_iter().flatten()))
+}
+
+fn control(
+    session: &Session,
+    args: DestinationArgs,
+    action: ReplicationAction,
+    include_replicas: bool,
+) -> Result<(), Failure> {
+    let name = args.bucket.name;
+    let request = ControlBucketReplication { action, target: args.target, include_replicas };
+    session.call(&name, &request)?;
+    let what = if action == ReplicationAction::Retry { "retry" } else { "resync" };
+    let advice = format!("`coffer bucket replication status {name} --wait` shows the progress");
+    session.report(&request, &format!("Started a {what}. {advice}."))
+}
