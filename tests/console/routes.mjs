@@ -1,11 +1,14 @@
 // The pages of the console behind the sign-in page: name of its pictures, path, heading.
 
+// Neighbours must have different titles, because tests wait for the title to change.
 export const ROUTES = [
   ["overview", "/", "Healthy"],
   ["buckets", "/buckets", "Buckets"],
   ["bucket", "/buckets/photos", "photos"],
   ["shares", "/shares", "Share links"],
+  ["bucket-events", "/buckets/photos?tab=events", "photos"],
   ["jobs", "/jobs", "Jobs"],
+  ["bucket-replication", "/buckets/photos?tab=replication", "photos"],
   ["packages", "/packages", "Packages"],
   ["repository", "/packages/tools", "tools"],
   ["package", "/packages/tools/greeter", "greeter"],

@@ -188,6 +188,11 @@ fn imports() {
 }
 
 #[test]
+fn deliveries() {
+    plays("deliveries", 1);
+}
+
+#[test]
 fn backups() {
     plays("backups", BACKUP_TESTS);
 }

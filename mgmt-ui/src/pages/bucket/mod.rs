@@ -1,9 +1,10 @@
-//! A bucket's page: the object browser with its panel, and the Lifecycle and Settings tabs.
+//! A bucket's page: the object browser with its panel, and the tabs for rules and settings.
 
 mod acl;
 mod breadcrumb;
 mod context;
 mod controls;
+mod deliveries;
 mod dialogs;
 mod listing;
 mod lock;
@@ -21,6 +22,7 @@ use leptos::prelude::*;
 
 pub(crate) use breadcrumb::crumbs;
 use context::{Action, BucketPage, OpenDialog, Selected};
+pub(crate) use deliveries::alert as delivery_alert;
 pub(crate) use place::{Place, Tab};
 
 use crate::api::Failed;
@@ -66,6 +68,8 @@ fn view(place: Memo<Place>) -> AnyView {
     let content = move || match tab.get() {
         Tab::Objects => untrack(|| split::view(page)),
         Tab::Lifecycle => untrack(|| settings::lifecycle_tab(page)),
+        Tab::Events => untrack(|| deliveries::notifications::tab(page)),
+        Tab::Replication => untrack(|| deliveries::replication::tab(page)),
         Tab::Settings => untrack(|| settings::settings_tab(page)),
     };
     let create = move || {
@@ -99,16 +103,18 @@ fn create_buttons(page: BucketPage) -> AnyView {
 }
 
 fn tabs(place: Memo<Place>, tab: Memo<Tab>) -> AnyView {
-    let current = move |this| move || (tab.get() == this).then_some("page");
-    view! {
-        <nav class="tabs" aria-label=text::bucket()>
-            <a href=move || place.with(|place| place.object(None).link())
-                aria-current=current(Tab::Objects)>{text::objects()}</a>
-            <a href=move || place.with(|place| place.on_tab(Tab::Lifecycle).link())
-                aria-current=current(Tab::Lifecycle)>{text::lifecycle()}</a>
-            <a href=move || place.with(|place| place.on_tab(Tab::Settings).link())
-                aria-current=current(Tab::Settings)>{text::settings()}</a>
-        </nav>
-    }
-    .into_any()
+    let tabs = [
+        (Tab::Objects, text::objects()),
+        (Tab::Lifecycle, text::lifecycle()),
+        (Tab::Events, text::panel_events()),
+        (Tab::Replication, text::replication()),
+        (Tab::Settings, text::settings()),
+    ];
+    let links = tabs.map(|(this, label)| {
+        let link = move || place.with(|place| place.on_tab(this).link());
+        let current = move || (tab.get() == this).then_some("page");
+        view! { <a href=link aria-current=current>{label}</a> }.into_any()
+    });
+    view! { <nav class="tabs bucket-tabs" aria-label=text::bucket()>{Vec::from(links)}</nav> }
+        .into_any()
 }

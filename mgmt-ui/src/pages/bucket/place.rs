@@ -13,6 +13,8 @@ pub(crate) enum Tab {
     #[default]
     Objects,
     Lifecycle,
+    Events,
+    Replication,
     Settings,
 }
 
@@ -22,6 +24,8 @@ impl Tab {
         match self {
             Self::Objects => "",
             Self::Lifecycle => "lifecycle",
+            Self::Events => "events",
+            Self::Replication => "replication",
             Self::Settings => "settings",
         }
     }
@@ -83,7 +87,9 @@ impl Place {
                 BucketName::parse(name).ok()
             })?;
             let tab = address.value("tab").unwrap_or_default();
-            let tab = [Tab::Lifecycle, Tab::Settings].into_iter().find(|it| it.parameter() == tab);
+            let tab = [Tab::Lifecycle, Tab::Events, Tab::Replication, Tab::Settings]
+                .into_iter()
+                .find(|it| it.parameter() == tab);
             let as_of = address.value("asOf").and_then(|millis| millis.parse().ok());
             Some(Self {
                 bucket,

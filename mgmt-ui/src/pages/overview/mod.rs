@@ -3,7 +3,10 @@
 mod cards;
 mod needs;
 
-use coffer_mgmt_api::{GetOverview, ListMetrics, ListNodes, Metrics, Need, Nodes, Overview, State};
+use coffer_mgmt_api::{
+    Deliveries, GetOverview, ListDeliveries, ListMetrics, ListNodes, Metrics, Need, Nodes,
+    Overview, State,
+};
 use leptos::prelude::*;
 
 use super::{metrics, storage};
@@ -16,6 +19,7 @@ use crate::{address, browser, format, live, text};
 pub(crate) struct Sources {
     traffic: RwSignal<Option<Metrics>>,
     nodes: RwSignal<Option<Nodes>>,
+    deliveries: RwSignal<Option<Deliveries>>,
     /// The alert whose dialog is open.
     help: RwSignal<Option<Need>>,
     pub(crate) cursor: Cursor,
@@ -27,7 +31,7 @@ impl Sources {
         let cursor = Cursor::new(Callback::new(move |axis| {
             go(&address::to(metrics::PATH, &[("zoom", &metrics::zoom_parameter(axis))]), false);
         }));
-        Self { traffic, nodes, help: RwSignal::new(None), cursor }
+        Self { traffic, nodes, deliveries: RwSignal::new(None), help: RwSignal::new(None), cursor }
     }
 }
 
@@ -36,7 +40,10 @@ pub(crate) fn page() -> AnyView {
     let live = live::watch::<GetOverview>();
     let traffic = Session::get().may::<ListMetrics>().then(|| live::watch::<ListMetrics>().value);
     let nodes = live::follow(|| ((), ListNodes { details: true })).value;
-    let sources @ Sources { help, .. } = Sources::new(traffic.unwrap_or_default(), nodes);
+    let deliveries = Session::get().may::<ListDeliveries>().then(live::watch::<ListDeliveries>);
+    let deliveries = deliveries.map(|it| it.value).unwrap_or_default();
+    let sources @ Sources { help, .. } =
+        Sources { deliveries, ..Sources::new(traffic.unwrap_or_default(), nodes) };
     let is_old = Memo::new(move |_| live.failed.with(Option::is_some));
     let age = move || is_old.get().then(|| parts::age(live));
     view! {

@@ -4,7 +4,7 @@ use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
 use super::Sources;
-use crate::pages::{audit, backups, keys, settings, storage};
+use crate::pages::{audit, backups, bucket, keys, settings, storage};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
@@ -15,7 +15,9 @@ pub(super) fn card(needs: Vec<Need>, sources: Sources) -> AnyView {
     let mut combined = sources.nodes.with(|nodes| storage::alert(nodes.as_ref(), &messages, link));
     let notes =
         needs.into_iter().filter_map(|need| note(need, sources.help).or_else(|| combined.take()));
-    let notes: Vec<_> = notes.collect();
+    let destinations = sources.deliveries.get().map(|it| it.destinations).unwrap_or_default();
+    let notes: Vec<_> =
+        notes.chain(destinations.iter().filter_map(bucket::delivery_alert)).collect();
     let badge = match notes.len() {
         0 => parts::badge(Mood::Good, text::nothing_needs_you()),
         1 => parts::badge(Mood::Warning, text::one_thing_needs_you()),

@@ -1,0 +1,186 @@
+//! The Events tab: notification rules, their form, and the actions on their deliveries.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use coffer_mgmt_api::{
+    ControlNotifications, DeliveryState, DeliveryStatus, GetNotifications, NotificationAction,
+    NotificationRule, Notifications, SetNotifications, TargetKind,
+};
+use coffer_types::{TargetName, Timestamp};
+use leptos::prelude::*;
+
+use super::{BucketPage, Context, RuleRow, key_filter, rules_table, status};
+use crate::pages::controls;
+use crate::parts::{self, Field, Input};
+use crate::{browser, live, text};
+
+const DEFAULT_EVENTS: [&str; 2] = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*"];
+const OTHER_EVENTS: [&str; 7] = [
+    "s3:LifecycleExpiration:*",
+    "s3:ObjectTagging:*",
+    "s3:ObjectAcl:Put",
+    "s3:ObjectRetention:Put",
+    "s3:ObjectLegalHold:Put",
+    "s3:Replication:*",
+    "coffer:PackagePublished",
+];
+
+pub(in crate::pages::bucket) fn tab(page: BucketPage) -> AnyView {
+    let (context, bucket) = (Context::new(page), page.place.get_untracked().bucket);
+    let live = live::follow(move || (bucket.clone(), GetNotifications {}));
+    context.layout(parts::loaded(live, move |Notifications { rules, revision, destinations }| {
+        let stored = Arc::new(SetNotifications { rules, revision: Some(revision) });
+        let rows = (0..stored.rules.len()).map(|index| row(context, &stored, index)).collect();
+        let table = rules_table(rows, text::panel_events(), text::notification_none());
+        let add = context.page.session.may::<SetNotifications>().then(|| {
+            context.page.action(
+                "btn",
+                text::rule_add(),
+                Arc::new(move || form(context, &stored, None)),
+            )
+        });
+        let mut cards = vec![parts::card("", text::notification_rules(), add.into_any(), table)];
+        cards.extend(destinations.iter().map(|it| status::card(it, actions(context, it))));
+        cards.into_any()
+    }))
+}
+
+fn row(context: Context, stored: &Arc<SetNotifications>, index: usize) -> RuleRow {
+    let (page, stored, mut without) = (context.page, Arc::clone(stored), (**stored).clone());
+    let rule = without.rules.remove(index);
+    let buttons = page.session.may::<SetNotifications>().then(|| {
+        let edit = Arc::new(move || form(context, &stored, Some(index)));
+        let (title, effect) = (text::delivery_delete(&rule.id), text::notification_delete_effect());
+        vec![
+            page.opener(text::change(), text::delivery_edit(&rule.id), edit),
+            page.confirm_button(text::delete(), title, effect, context.request(&without)),
+        ]
+    });
+    RuleRow {
+        id: rule.id,
+        destination: rule.target.to_string(),
+        filters: key_filter(&rule.prefix, &rule.suffix).into_iter().collect(),
+        details: rule.events.join(", "),
+        buttons: buttons.unwrap_or_default(),
+    }
+}
+
+/// Adds a rule, or edits the one at `index`.
+fn form(context: Context, stored: &SetNotifications, index: Option<usize>) -> AnyView {
+    let old = index.map(|index| &stored.rules[index]);
+    let mut prompt =
+        context.page.prompt(old.map_or_else(text::rule_add, |it| text::delivery_edit(&it.id)));
+    let target = Field::with(old.map_or("", |it| it.target.as_str()));
+    prompt.add(context.target_field(target, |kind| kind != TargetKind::S3));
+    if let Some(previous) = old.map(|it| it.target.to_string()) {
+        prompt.add(parts::anew(move || {
+            (target.value.get() != previous).then(|| text::notification_moved(&previous))
+        }));
+    }
+
+    let picked: BTreeSet<_> = old.map_or_else(
+        || DEFAULT_EVENTS.map(str::to_owned).into(),
+        |it| it.events.iter().cloned().collect(),
+    );
+    let known = [DEFAULT_EVENTS.as_slice(), OTHER_EVENTS.as_slice()].concat();
+    let custom = picked.iter().map(String::as_str).filter(|name| !known.contains(name));
+    let names = custom.chain(known.iter().copied()).map(|name| (name.to_owned(), None)).collect();
+    let events = RwSignal::new(picked);
+    prompt.add(parts::picks(text::panel_events(), names, events));
+
+    let prefix = prompt
+        .field(Input::optional("prefix", text::rule_prefix()), old.map_or("", |it| &it.prefix));
+    let suffix = prompt.field(
+        Input::optional("suffix", text::notification_suffix()),
+        old.map_or("", |it| &it.suffix),
+    );
+    let id = prompt.field(Input::optional("name", text::name()), old.map_or("", |it| &it.id));
+    let minio_names = RwSignal::new(old.is_some_and(|it| it.minio_names));
+    prompt.add(parts::checkbox(text::notification_minio_names(), minio_names));
+    let stored = stored.clone();
+    let request = move || {
+        let rule = NotificationRule {
+            id: id.trimmed(),
+            target: target.read(TargetName::parse)?,
+            events: events.get_untracked().into_iter().collect(),
+            prefix: prefix.value.get_untracked(),
+            suffix: suffix.value.get_untracked(),
+            minio_names: minio_names.get_untracked(),
+        };
+        let mut request = stored.clone();
+        match index {
+            Some(index) => request.rules[index] = rule,
+            None => request.rules.push(rule),
+        }
+        Some(context.request(&request))
+    };
+    prompt.validated(text::save(), Box::new(request))
+}
+
+/// Each button keeps its slot, so that a refresh does not give the focused one another meaning.
+fn actions(context: Context, status: &DeliveryStatus) -> Vec<AnyView> {
+    let (page, target) = (context.page, &status.target);
+    let test =
+        context.test_button(text::targets_send(), text::targets_send_one(target), target.clone());
+    if !page.session.may::<ControlNotifications>() {
+        return vec![test];
+    }
+    let request = |action| {
+        context.request(&ControlNotifications { action, target: Some(target.clone()), since: None })
+    };
+    let is_failing = status.state == DeliveryState::Failing;
+    let retry =
+        is_failing.then(|| page.send_action(text::try_again(), request(NotificationAction::Retry)));
+    let skip = (is_failing && status.backlog > 0).then(|| {
+        let request = request(NotificationAction::Skip);
+        let draw = move || {
+            let (title, effect) =
+                (text::notification_skip_title(), text::notification_skip_effect());
+            controls::confirm_request(
+                title,
+                effect,
+                text::upload_skip(),
+                request.clone(),
+                move || page.close(),
+            )
+        };
+        page.action("btn", text::upload_skip(), Arc::new(draw))
+    });
+    let acknowledge = (status.lost > 0).then(|| {
+        page.send_action(text::notification_acknowledge(), request(NotificationAction::Acknowledge))
+    });
+    let replay = status.replay_from.map(|oldest| {
+        let target = target.clone();
+        page.action(
+            "btn",
+            text::notification_replay(),
+            Arc::new(move || replay_form(context, target.clone(), oldest)),
+        )
+    });
+    [retry, skip, acknowledge, replay, Some(test)].map(IntoAny::into_any).into()
+}
+
+fn replay_form(context: Context, target: TargetName, oldest: Timestamp) -> AnyView {
+    let mut prompt = context.page.prompt(text::notification_replay_title(&target));
+    let oldest = browser::local(oldest);
+    let since = RwSignal::new(oldest.replace(' ', "T"));
+    let field = view! {
+        <p>{text::notification_replay_help(&oldest)}</p>
+        <div class="field">
+            <label for="since">{text::since()}</label>
+            <input id="since" type="datetime-local" step="1" required=true bind:value=since />
+        </div>
+    };
+    prompt.add(field.into_any());
+    let request = move || {
+        let (target, since) =
+            (Some(target.clone()), Some(browser::time_in(&since.get_untracked())?));
+        Some(context.request(&ControlNotifications {
+            action: NotificationAction::Replay,
+            target,
+            since,
+        }))
+    };
+    prompt.validated(text::notification_replay(), Box::new(request))
+}

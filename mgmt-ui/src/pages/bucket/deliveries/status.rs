@@ -1,0 +1,140 @@
+//! The state of a destination: its card on the bucket's page, and its alert on the overview.
+
+use coffer_mgmt_api::{DeliveryAttempt, DeliveryState, DeliveryStatus, ReplicationFailure};
+use leptos::prelude::*;
+
+use crate::pages::bucket::{Place, Tab};
+use crate::parts::{self, Mood};
+use crate::{browser, format, text};
+
+/// The thresholds of `docs/monitoring/alerts.yaml`.
+const LAG_ALERT_SECONDS: u64 = 15 * 60;
+const BACKLOG_ALERT_PERCENT: u64 = 10;
+
+fn destination(status: &DeliveryStatus) -> String {
+    match &status.to_bucket {
+        Some(bucket) => format!("{}/{bucket}", status.target),
+        None => status.target.to_string(),
+    }
+}
+
+fn lag(seconds: u64) -> String {
+    if seconds < 60 { text::delivery_seconds(seconds) } else { format::lasting(seconds * 1_000) }
+}
+
+pub(super) fn card(status: &DeliveryStatus, buttons: Vec<AnyView>) -> AnyView {
+    let badge = match status.state {
+        DeliveryState::Current => parts::badge(Mood::Good, text::delivery_current()),
+        DeliveryState::Sending => parts::badge(Mood::Plain, text::delivery_sending()),
+        DeliveryState::Scanning => parts::badge(Mood::Plain, text::delivery_scanning()),
+        DeliveryState::Failing => parts::badge(Mood::Bad, text::delivery_failing()),
+        DeliveryState::Paused => parts::badge(Mood::Warning, text::paused()),
+    };
+    let error = status.error.as_ref().map(|error| {
+        let why = parts::data("", format::without_bidi(error).into_any());
+        parts::note(Mood::Bad, text::delivery_error(), why, ().into_any())
+    });
+    let inside = vec![
+        parts::within("in", figures(status)),
+        error.into_any(),
+        (!status.failures.is_empty()).then(|| failures(&status.failures)).into_any(),
+        (!status.recent.is_empty()).then(|| attempts(&status.recent)).into_any(),
+    ];
+    let beside = vec![badge, parts::within("row", buttons.into_any())];
+    parts::card("", text::delivery_to(destination(status)), beside.into_any(), inside.into_any())
+}
+
+fn figures(status: &DeliveryStatus) -> AnyView {
+    let count = |label, number| parts::figure(label, format::count(number), String::new());
+    let limit = text::delivery_limit(format::count(status.backlog_limit));
+    let mut figures = vec![
+        parts::figure(text::delivery_lag(), lag(status.lag_seconds), String::new()),
+        parts::figure(text::delivery_backlog(), format::count(status.backlog), limit),
+        match status.to_bucket {
+            Some(_) => count(text::delivery_failed_keys(), status.failed),
+            None => count(text::delivery_lost(), status.lost),
+        },
+    ];
+    figures.extend(status.scanned_keys.map(|keys| count(text::delivery_scanned(), keys)));
+    figures.extend(status.retry_at.map(browser::local).map(|local| {
+        let (date, time) = local.split_once(' ').unwrap_or_default();
+        parts::figure(text::delivery_next_retry(), time.to_owned(), date.to_owned())
+    }));
+    parts::figures(figures)
+}
+
+fn failures(all: &[ReplicationFailure]) -> AnyView {
+    let row = |it: &ReplicationFailure| {
+        parts::row(vec![
+            parts::datum("wrap", format::name(&it.key)),
+            parts::datum("wrap", it.error.clone()),
+        ])
+    };
+    let columns = vec![("", text::panel_key()), ("", text::trace_error())];
+    titled(text::delivery_failed_keys(), parts::table(columns, all.iter().map(row).collect()))
+}
+
+fn attempts(all: &[DeliveryAttempt]) -> AnyView {
+    let row = |it: &DeliveryAttempt| {
+        let result = if it.succeeded {
+            parts::badge(Mood::Good, text::delivery_delivered())
+        } else {
+            parts::badge(Mood::Bad, text::failed())
+        };
+        parts::row(vec![
+            parts::cell("", vec![result, parts::narrow(browser::local(it.time))].into_any()),
+            parts::datum("wide", browser::local(it.time)),
+            parts::datum("wide", it.event.clone()),
+            parts::datum("wrap", format::name(&it.key)),
+            parts::datum("wrap", it.response.clone()),
+        ])
+    };
+    let columns = vec![
+        ("", text::state()),
+        ("wide", text::time()),
+        ("wide", text::delivery_event()),
+        ("", text::panel_key()),
+        ("", text::delivery_response()),
+    ];
+    titled(text::delivery_recent(), parts::table(columns, all.iter().map(row).collect()))
+}
+
+fn titled(title: String, table: AnyView) -> AnyView {
+    view! { <h3>{title}</h3>{table} }.into_any()
+}
+
+/// What is wrong with a destination, and where to look.
+pub(crate) fn alert(status: &DeliveryStatus) -> Option<AnyView> {
+    let DeliveryStatus { backlog, backlog_limit, lag_seconds, lost, failed, state, .. } = *status;
+    let (bucket, to) = (&status.bucket, destination(status));
+    let (tab, kind, title) = match status.to_bucket {
+        Some(_) => (Tab::Replication, "replication", text::delivery_alert_replication(bucket, to)),
+        None => (Tab::Events, "notification", text::delivery_alert_events(bucket, to)),
+    };
+    let problems = [
+        (lag_seconds > LAG_ALERT_SECONDS && state != DeliveryState::Paused)
+            .then(|| text::delivery_alert_lag(lag(lag_seconds))),
+        (backlog * 100 > backlog_limit * BACKLOG_ALERT_PERCENT).then(|| {
+            text::delivery_alert_backlog(format::count(backlog), format::count(backlog_limit))
+        }),
+        // Replication makes up for lost events with a scan.
+        (lost > 0 && tab == Tab::Events).then(|| text::delivery_alert_lost(format::count(lost))),
+        (failed > 0).then(|| text::delivery_alert_failed(format::count(failed))),
+    ];
+    let mut sentences: Vec<_> = problems.into_iter().flatten().collect();
+    if sentences.is_empty() {
+        return None;
+    }
+    // Another bucket may have the name of a deleted one.
+    let (advice, link) = if status.bucket_deleted {
+        (text::delivery_alert_deleted(kind), ().into_any())
+    } else {
+        let link = Place::root(bucket.clone()).on_tab(tab).link();
+        (
+            text::delivery_alert_command(kind, bucket),
+            parts::link_button("btn", text::delivery_show(), link),
+        )
+    };
+    sentences.push(advice);
+    Some(parts::note(Mood::Warning, title, parts::words(&sentences.join(" ")), link))
+}

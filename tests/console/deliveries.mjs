@@ -1,0 +1,68 @@
+// Notification and replication rules, and the state of their deliveries. The targets are a mock.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+
+import { ANNA, becomes, call, go, look, openAs, walk } from "./browser.mjs";
+
+walk("rules are created, and a target's response and its outage are shown", async (open) => {
+  let isUp = true;
+  // It keeps its port while it is down, so that no other test can get it.
+  const mock = createServer((request, response) => {
+    if (isUp) request.resume().on("end", () => response.end("<b>thanks</b>"));
+    else request.socket.destroy();
+  });
+  await once(mock.listen(0, "127.0.0.1").unref(), "listening");
+  const url = `http://127.0.0.1:${mock.address().port}`;
+  const page = await openAs(open, ANNA, "/buckets/logs?tab=events");
+  const dialog = page.getByRole("dialog");
+  const press = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
+  const submit = async (name) => {
+    await press(name, dialog);
+    await dialog.waitFor({ state: "detached" });
+  };
+  const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value");
+  const addTarget = (name, kind, settings) => call(page, "POST", "/api/v1/targets", { name, kind, settings });
+  await addTarget("hook", "webhook", { url });
+  await addTarget("site", "s3", { url, accessKey: "KEY", secret: "secret" });
+
+  await press("Add rule");
+  await becomes(() => dialog.getByRole("option").allTextContents(), ["hook"]);
+  await submit("Save");
+  await press("Send test");
+  await dialog.getByText(/200.*<b>thanks<\/b>/).waitFor();
+  await submit("Close");
+  await call(page, "PUT", "/s3/logs/first.txt", "text");
+  const delivered = page.getByRole("row", { name: /Delivered.*first\.txt.*<b>thanks/ });
+  await delivered.waitFor();
+  await page.getByText("Current", { exact: true }).waitFor();
+  await press("Replay");
+  await submit("Replay");
+  await becomes(() => delivered.count(), 2);
+  await page.getByText("Current", { exact: true }).waitFor();
+
+  isUp = false;
+  await call(page, "PUT", "/s3/logs/second.txt", "text");
+  await figure("Next retry").waitFor();
+  await look(page, "events");
+  await press("Skip");
+  await submit("Skip");
+  await go(page, "/");
+  await page.getByRole("link", { name: "Show deliveries" }).click();
+  await press("Acknowledge lost events");
+  await becomes(() => figure("Lost events").textContent(), "0");
+
+  await page.getByRole("link", { name: "Replication" }).click();
+  await press("Add rule", page.getByRole("region", { name: "Replication rules" }));
+  await becomes(() => dialog.getByRole("option").allTextContents(), ["site"]);
+  await dialog.getByRole("textbox", { name: "Destination bucket" }).fill("copy");
+  await submit("Save");
+  await press("Resync");
+  await submit("Resync");
+  await press("Pause rule rule-1");
+  await page.getByRole("cell", { name: "Paused" }).waitFor();
+  await look(page, "replication");
+  await press("Delete rule rule-1");
+  await submit("Delete");
+  await page.getByText("No rules yet.").waitFor();
+});
