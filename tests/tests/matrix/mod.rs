@@ -285,7 +285,10 @@ fn expected(line: &Line, caller: Caller) -> u16 {
 
 fn expected_for_other_account(line: &Line) -> u16 {
     match line.path.rsplit_once('{').map(|(_, name)| name) {
-        _ if [transfer::TARGETS, transfer::IMPORTS].iter().any(|it| line.path.starts_with(it)) => {
+        _ if [transfer::TARGETS, transfer::IMPORTS, transfer::DELIVERIES]
+            .iter()
+            .any(|it| line.path.starts_with(it)) =>
+        {
             403
         }
         // The server's state, and a bucket or repository of the root account.

@@ -1,12 +1,13 @@
-//! Valid requests about targets and imports.
+//! Valid requests about targets, imports, notifications and replication.
 
 use coffer_tests::{Server, manage};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{Line, make};
+use super::{BUCKET, Line, make};
 
 pub(super) const TARGETS: &str = "/api/v1/targets";
 pub(super) const IMPORTS: &str = "/api/v1/imports";
+pub(super) const DELIVERIES: &str = "/api/v1/deliveries";
 
 pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(String, String)> {
     let call = |method, path, body: &str| manage(server, &server.keys, method, path, body).json();
@@ -25,7 +26,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
     };
     let new = target(&format!("target-{number}"));
     Some(match line.name.as_str() {
-        "ListTargets" | "ListImports" => (String::new(), String::new()),
+        "ListTargets" | "ListImports" | "ListDeliveries" => (String::new(), String::new()),
         "CreateTarget" => (String::new(), new.to_string()),
         "GetTarget" | "TestTarget" => (shared(), String::new()),
         "UpdateTarget" => (shared(), json!({ "region": "us-east-1" }).to_string()),
@@ -35,6 +36,33 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
             call("POST", IMPORTS, &import())["id"].as_str().expect("an id").to_owned(),
             String::new(),
         ),
+        "GetNotifications" | "GetBucketReplication" => (BUCKET.to_owned(), String::new()),
+        "SetNotifications" | "SetBucketReplication" => {
+            (BUCKET.to_owned(), json!({ "rules": [] }).to_string())
+        }
+        "ControlNotifications" => {
+            let settings = json!({ "url": server.endpoint() });
+            let hook = json!({ "name": "hook", "kind": "webhook", "settings": settings });
+            call("POST", TARGETS, &hook.to_string());
+            let rule = json!({ "target": "hook", "events": ["s3:ObjectCreated:*"] });
+            retry(server, "notifications", &rule)
+        }
+        "ControlBucketReplication" => {
+            let rule = json!({ "target": shared(), "toBucket": "copy", "disabled": true });
+            retry(server, "replication", &rule)
+        }
         _ => return None,
     })
+}
+
+/// A retry in an empty bucket that has this rule.
+fn retry(server: &Server, kind: &str, rule: &Value) -> (String, String) {
+    let call = |method, path: &str, body: Value| {
+        manage(server, &server.keys, method, path, &body.to_string())
+    };
+    call("POST", "/api/v1/buckets", json!({ "name": "with-rules" }));
+    let set =
+        call("PUT", &format!("/api/v1/buckets/with-rules/{kind}"), json!({ "rules": [rule] }));
+    assert_eq!(set.status, 204, "{}", set.text());
+    ("with-rules".to_owned(), json!({ "action": "retry" }).to_string())
 }
