@@ -109,8 +109,11 @@ impl Publication {
             decode_entry(&entry.bytes).ok().filter(|it| it.topic == AuditTopic::Packages)?;
         let property =
             |name: &str| entry.after.iter().find(|it| it.0 == name).map(|it| it.1.clone());
+        let target = entry.target.strip_prefix("repository/")?;
+        // A declarative route may be authorized for more than the package that it publishes.
+        let (repository, package) = target.split_once('/').unwrap_or((target, ""));
         Some(Self {
-            path: entry.target.strip_prefix("repository/")?.to_owned(),
+            path: format!("{repository}/{}", property("package").as_deref().unwrap_or(package)),
             version: property("published")?,
             digest: property("digest").unwrap_or_default(),
             user: entry.actor.user.as_ref().map(ToString::to_string).unwrap_or_default(),

@@ -84,7 +84,19 @@ struct Prepared {
     releases: Vec<Release>,
 }
 
-/// A new version, or a new variant of one, to be announced by mail.
+impl Prepared {
+    /// Bucket notifications derive their event from these properties. An entry names one release.
+    fn audit_publication(&mut self, blobs: &[Blob]) {
+        let Some(Release { package, version }) = self.releases.first() else { return };
+        let version = cut(version, AUDITED_BYTES_MAX).to_owned();
+        self.audit.extend([("published", version), ("package", package.clone())]);
+        if let [blob] = blobs {
+            self.audit.push(("digest", blob.digest.clone()));
+        }
+    }
+}
+
+/// A new version, or a new variant of one, to be announced.
 struct Release {
     package: String,
     version: String,
@@ -163,6 +175,7 @@ impl Transaction<'_> {
             releases: changes.iter().filter_map(|change| self.release(change)).collect(),
             ..Prepared::default()
         };
+        prepared.audit_publication(&referenced);
         rules.keep_history(&mut commit, &changes, &prepared.touched).await?;
         for name in prepared.touched.iter().flatten() {
             let Some(package) = Package::new(rules.after, name) else { continue };

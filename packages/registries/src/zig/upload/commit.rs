@@ -57,7 +57,8 @@ pub(super) async fn commit(upload: Validated) -> Result<Uploaded, Failure> {
     };
     let outcome = edit.add(publication).await?;
     let version = edit.version(&number)?.clone();
-    let audit = [("published", &*number), ("file", &file), ("digest", &digest)];
+    let verb = if release.draft { "drafted" } else { "published" };
+    let audit = [(verb, &*number), ("file", &file), ("digest", &digest)];
     edit.finish_publication(outcome, &audit).await?;
     Ok(Uploaded { package, version, warnings, is_repair: outcome == Published::Same })
 }
