@@ -102,7 +102,7 @@ pub use services::{acme, audit_export, job, share, targets};
 pub use setting::{SettingField, SimpleSetting, SimpleSettings, cors, website};
 pub use store::store_key::StoreKeyReport;
 pub use store::{
-    FoundAcl, ObjectAclError, OwnUpload, Owners, RepositoryReader, RepositoryWriter, Store,
-    UploadOwners, WriteError,
+    FoundAcl, ObjectAclError, OwnUpload, Owners, REPOSITORY_MARKER, RepositoryReader,
+    RepositoryWriter, Store, UploadOwners, WriteError,
 };
 pub use temporary::{TokenError, is_jwt, is_temporary_key};

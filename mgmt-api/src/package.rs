@@ -54,6 +54,18 @@ pub struct Repository {
     /// The URL of its web pages, unless they are turned off.
     #[serde(default)]
     pub website_url: Option<String>,
+    /// Whether bucket replication writes it, so that it is read-only here.
+    #[serde(default)]
+    pub replica: bool,
+}
+
+/// Promotes a replica, or demotes a repository to one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct SetRepositoryReplica {
+    /// Whether it accepts changes from bucket replication instead of from clients.
+    pub replica: bool,
 }
 
 /// Creates a repository.

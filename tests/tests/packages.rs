@@ -65,6 +65,11 @@ fn repositories() {
 }
 
 #[test]
+fn site_replica() {
+    package_script("site_replica.py").passes(3, LIMIT);
+}
+
+#[test]
 fn deletions() {
     package_script("deletions.py").passes(6, LIMIT);
 }

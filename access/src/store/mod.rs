@@ -40,7 +40,7 @@ use crate::{DocumentStore, Server, record};
 
 pub use self::attributes::{FoundAcl, ObjectAclError};
 pub use self::owners::{Owners, UploadOwners};
-pub use self::repositories::{RepositoryReader, RepositoryWriter, WriteError};
+pub use self::repositories::{REPOSITORY_MARKER, RepositoryReader, RepositoryWriter, WriteError};
 pub use self::uploads::OwnUpload;
 
 /// The engine, for callers that can prove their permission. Cheap to clone.

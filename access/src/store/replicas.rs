@@ -1,10 +1,9 @@
 //! Versions that another store replicates to this one. Each call needs `coffer:ReceiveReplicas` on
 //! the bucket, and a permission for its key.
 
-use coffer_storage_engine::Engine;
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
 use coffer_storage_engine::bucket::BucketRef;
-use coffer_storage_engine::feed::{Placement, RemoteChange, ReplicationStatus, VersionIdentity};
+use coffer_storage_engine::feed::{Placement, RemoteChange, VersionIdentity};
 use coffer_storage_engine::import::VersionImport;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
@@ -14,15 +13,13 @@ use coffer_types::{ObjectKey, Timestamp};
 use futures::future::BoxFuture;
 
 use super::Store;
+use super::repositories::{is_replica, marker};
+use crate::Authorized;
 use crate::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, ReplicateObject};
 use crate::model::entry::properties;
-use crate::{Authorized, Repository};
 
 type Receive = Authorized<ReceiveReplicas, BucketRef>;
 type Followed<'a> = BoxFuture<'a, Result<(), ObjectError>>;
-
-/// The object that marks the prefix of a repository.
-const REPOSITORY_MARKER: &str = ".coffer/repository";
 
 impl Store {
     /// Whether this bucket itself has the reader that wants to send to it.
@@ -124,7 +121,7 @@ impl Store {
     ) -> Result<(), ObjectError> {
         for repository in self.access.glance().repositories.in_bucket(bucket.name()) {
             if key.as_str().starts_with(&repository.prefix)
-                && !is_replica(&self.engine, bucket, repository)?
+                && marker(&self.engine, bucket, repository)?.is_some_and(|it| !is_replica(&it))
             {
                 return Err(ObjectError::NotPermitted(
                     "replicas in a repository that is written at this site",
@@ -133,17 +130,4 @@ impl Store {
         }
         Ok(())
     }
-}
-
-/// Whether another store writes this repository.
-pub(super) fn is_replica(
-    engine: &Engine,
-    bucket: &BucketRef,
-    repository: &Repository,
-) -> Result<bool, ObjectError> {
-    let Ok(marker) = ObjectKey::parse([&repository.prefix, REPOSITORY_MARKER].concat()) else {
-        return Ok(false);
-    };
-    let history = engine.history(bucket, &marker)?;
-    Ok(history.first().is_none_or(|it| it.info.replication == Some(ReplicationStatus::Replica)))
 }

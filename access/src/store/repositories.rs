@@ -1,22 +1,28 @@
 //! The objects of a repository. A proof about one of its packages opens all keys below its prefix,
 //! and no others: which of them belong to the package only its format knows. Paths are keys without
 //! that prefix.
+//!
+//! A repository whose marker is a replica is written by another store, and is read-only here.
 
 use std::ops::Deref;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::changes::{Change, CommitError, Staged};
 use coffer_storage_engine::engine::ObjectRead;
+use coffer_storage_engine::feed::{Placement, ReplicationStatus, VersionIdentity};
 use coffer_storage_engine::lifecycle::LifecycleRules;
 use coffer_storage_engine::multipart::{BeginUpload, UploadRef};
 use coffer_storage_engine::object::body::Body;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListObjects, ObjectPage};
+use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
-    ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionInfo, WriteOptions,
+    ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionId, VersionInfo, WriteCondition,
+    WriteOptions,
 };
 use coffer_types::{AuditTopic, ObjectKey, Timestamp, UploadId};
 use futures::future::BoxFuture;
@@ -29,6 +35,9 @@ use crate::model::entry::{Properties, properties};
 use crate::model::repository::{PackageOf, Repository};
 use crate::model::resource::Subject;
 use crate::{Principal, Sent, record};
+
+/// Says that the objects around it are a repository, and of which format. Every commit requires it.
+pub const REPOSITORY_MARKER: &str = ".coffer/repository";
 
 /// Reads the objects of a repository.
 #[derive(Clone)]
@@ -56,6 +65,9 @@ pub enum WriteError {
     /// The repository was deleted meanwhile.
     #[error("the repository was deleted")]
     Gone,
+    /// Another store writes the repository.
+    #[error("this repository is a read-only replica: make changes at the primary site")]
+    Replica,
     /// The engine did not commit it.
     #[error(transparent)]
     Commit(#[from] CommitError),
@@ -114,6 +126,11 @@ impl RepositoryReader {
     /// A number that changes whenever one of its objects does, and with other writes too.
     pub fn log_position(&self) -> Result<u64, BucketError> {
         Ok(self.engine.moment(&self.bucket)?.position)
+    }
+
+    /// Whether another store writes it.
+    pub fn is_replica(&self) -> Result<bool, ObjectError> {
+        Ok(marker(&self.engine, &self.bucket, &self.repository)?.as_ref().is_some_and(is_replica))
     }
 
     /// The repository.
@@ -203,6 +220,53 @@ impl RepositoryWriter {
         self
     }
 
+    /// Fails if it is a replica.
+    pub fn require_primary(&self) -> Result<(), WriteError> {
+        if self.is_replica().map_err(CommitError::Failed)? {
+            Err(WriteError::Replica)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Stores its marker again with this body, as a replica or as an object of this store.
+    pub fn set_replica<'a>(
+        &'a self,
+        is_replica: bool,
+        body: Pin<&'a mut (dyn Body + '_)>,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(async move {
+            let (principal, sent, action, of) = self.allowed.as_ref().expect("it has a caller");
+            assert_eq!(*action, action::AdministerRepository.name());
+            let mut entry =
+                self.access.entry_of(AuditTopic::Packages, principal, sent, action, of.resource());
+            entry.after = properties([("replica", is_replica.to_string())]);
+            let engine = self.engine.clone().audited(record::encode_entry(&entry));
+            let old = self.head(REPOSITORY_MARKER, ReadCondition::default()).await?;
+            let put = PutObject {
+                bucket: self.bucket.clone(),
+                key: old.key,
+                length: None,
+                headers: old.headers,
+                user_metadata: Vec::new(),
+                class: 0,
+                condition: WriteCondition::default(),
+                options: WriteOptions::default(),
+            };
+            if is_replica {
+                // A replica replaces a local version only if it is newer.
+                let modified = old.modified.plus(Duration::from_millis(1));
+                let version = VersionIdentity { id: VersionId::Null, modified, etag: old.etag };
+                let placement = Placement { previous: None, is_latest: true };
+                engine.add_replica(put, version, placement).whole(body).await?;
+            } else {
+                engine.put_object(put, body).await?;
+            }
+            entry.log();
+            Ok(())
+        })
+    }
+
     /// See [`Engine::is_settled`].
     pub fn is_settled(&self) -> bool {
         self.engine.is_settled()
@@ -260,6 +324,7 @@ impl RepositoryWriter {
             if !is_new && stored.is_none_or(|it| !it.is(&self.repository)) {
                 return Err(WriteError::Gone);
             }
+            self.require_primary()?;
             engine.commit_changes(&self.bucket, changes).await?;
             entry.iter().for_each(crate::Entry::log);
             Ok(())
@@ -324,6 +389,22 @@ impl RepositoryWriter {
         let until = self.engine.moment(&self.bucket)?;
         self.engine.drop_prefix(&self.bucket, &self.repository.prefix, until).await
     }
+}
+
+/// The newest version of a repository's marker.
+pub(super) fn marker(
+    engine: &Engine,
+    bucket: &BucketRef,
+    repository: &Repository,
+) -> Result<Option<VersionInfo>, ObjectError> {
+    let Ok(key) = ObjectKey::parse([&repository.prefix, REPOSITORY_MARKER].concat()) else {
+        return Ok(None);
+    };
+    Ok(engine.history(bucket, &key)?.into_iter().next().map(|version| version.info))
+}
+
+pub(super) fn is_replica(marker: &VersionInfo) -> bool {
+    marker.replication == Some(ReplicationStatus::Replica)
 }
 
 /// The key that a change is about.

@@ -11,7 +11,8 @@ use crate::{
     FeaturePackage, ForgetPackage, GetDiscovery, GetImage, GetPackage, GetPackageDownloads,
     GetPackageRelations, GetRepositoryContents, GetRepositoryUsage, ListPackages, ListRepositories,
     Needs, Packages, PurgeRepository, PutCategory, ReindexRepository, Repositories, Repository,
-    RepositoryContents, RestorePackage, SearchPackages, VerifyRepository, YankPackage,
+    RepositoryContents, RestorePackage, SearchPackages, SetRepositoryReplica, VerifyRepository,
+    YankPackage,
 };
 
 endpoints! {
@@ -21,6 +22,8 @@ endpoints! {
         Needs::Action("coffer:AdministerRepository"), "Create a package repository";
     ChangeRepository: Put "/api/v1/repositories/{repository}", RepositoryName => 200 Repository,
         Needs::Action("coffer:AdministerRepository"), "Update a repository's visibility and limits";
+    SetRepositoryReplica: Put "/api/v1/repositories/{repository}/replica", RepositoryName => 200 Repository,
+        Needs::Action("coffer:AdministerRepository"), "Promote a read-only replica, or demote a repository to one";
     DeleteRepository: Delete "/api/v1/repositories/{repository}", RepositoryName => 204 (),
         Needs::Action("coffer:AdministerRepository"), "Delete a repository";
     GetRepositoryContents: Get "/api/v1/repositories/{repository}/contents", RepositoryName => 200 RepositoryContents,

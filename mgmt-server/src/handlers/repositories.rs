@@ -5,7 +5,7 @@ use std::sync::Arc;
 use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, GetRepositoryContents, LeftObjects,
     ListRepositories, PurgeRepository, ReindexRepository, Repositories, Repository,
-    RepositoryContents, VerifyRepository,
+    RepositoryContents, SetRepositoryReplica, VerifyRepository,
 };
 use coffer_package_registries::{
     Caller, Check, Contents, Disposal, NewRepository, NewTerms, Registries,
@@ -49,6 +49,14 @@ impl Handled for ChangeRepository {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let caller = asked.caller();
         let changed = api.registries.change(&caller, &asked.at, new_terms(asked.what)).await?;
+        Ok(Reply::new(describe(api, &caller, &changed)))
+    }
+}
+
+impl Handled for SetRepositoryReplica {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let caller = asked.caller();
+        let changed = api.registries.set_replica(&caller, &asked.at, asked.what.replica).await?;
         Ok(Reply::new(describe(api, &caller, &changed)))
     }
 }
@@ -113,6 +121,7 @@ fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Reposito
         read_policy: Registries::read_policy(repository),
         settings: api.registries.settings(caller, repository),
         website_url: Registries::website_url(repository, &api.place.s3),
+        replica: api.registries.is_replica(repository),
     }
 }
 

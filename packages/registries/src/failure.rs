@@ -259,6 +259,8 @@ impl From<WriteError> for Failure {
     fn from(error: WriteError) -> Self {
         match error {
             WriteError::Denied(denied) => denied.into(),
+            // Not a conflict, which some clients take for "already published".
+            WriteError::Replica => Self::new(Kind::Denied, error.to_string()),
             WriteError::Gone => Self::not_found(error.to_string()),
             WriteError::Commit(CommitError::Failed(error)) => error.into(),
             WriteError::Commit(CommitError::TooLarge) => Self::new(

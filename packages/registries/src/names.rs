@@ -5,13 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use coffer_access::Repository;
+use coffer_access::{Repository, RepositoryReader};
 use coffer_types::{RepositoryName, Timestamp};
 
 use crate::changes::Watchers;
+use crate::failure::Failure;
 
 /// How long a list is believed: objects may have been restored from a backup meanwhile.
 const KEPT: Duration = Duration::from_mins(5);
+/// The least time between two listings of a replica.
+const REPLICA_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The lists of the repositories that were searched lately.
 #[derive(Default)]
@@ -20,6 +23,8 @@ pub(crate) struct Names {
     pub(crate) watchers: Watchers,
     /// The latest term in which this node has searched as the leader.
     term: Mutex<u64>,
+    /// When each replica was last invalidated, and at which log position.
+    replicas: Mutex<BTreeMap<RepositoryName, (Timestamp, u64)>>,
 }
 
 /// `None` until it is read.
@@ -44,6 +49,26 @@ impl Names {
             self.watchers.invalidate_all();
             *latest = term.unwrap_or_default().max(*latest);
         }
+    }
+
+    /// Call it before a search. Replicated changes are not noted here, so a replica is listed again
+    /// when the log has moved.
+    pub(crate) fn follow_replica(
+        &self,
+        reader: &RepositoryReader,
+        now: Timestamp,
+    ) -> Result<(), Failure> {
+        if !reader.is_replica()? {
+            return Ok(());
+        }
+        let (repository, position) = (reader.repository(), reader.log_position()?);
+        let mut replicas = self.replicas.lock().unwrap_or_else(PoisonError::into_inner);
+        let (time, seen) = replicas.entry(repository.name.clone()).or_default();
+        if *seen != position && !(*time..time.plus(REPLICA_INTERVAL)).contains(&now) {
+            (*time, *seen) = (now, position);
+            self.forget(repository);
+        }
+        Ok(())
     }
 
     /// Forgets the lists that are too old.

@@ -135,6 +135,11 @@ impl Shared {
             .filter(|it| it.created == repository.created)
     }
 
+    /// Whether another store writes the repository. Whatever uses it next reports a read error.
+    pub(crate) fn is_replica(&self, repository: &Arc<Repository>) -> bool {
+        self.store.maintain_repository(repository).is_ok_and(|it| it.is_replica().unwrap_or(false))
+    }
+
     pub(crate) fn now(&self) -> Timestamp {
         self.config.world.clock.wall()
     }

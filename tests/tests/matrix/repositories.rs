@@ -44,6 +44,7 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
             assert_eq!(defined.status, 204, "{}", defined.text());
             return (format!("{name}?slug=tools"), String::new());
         }
+        "SetRepositoryReplica" => json!({ "replica": true }),
         "ChangeRepository" => json!({ "public": true }),
         "VerifyRepository" | "ReindexRepository" | "PurgeRepository" => json!({}),
         "YankPackage" => json!({ "name": "tool", "version": "1.0", "reason": "" }),

@@ -122,6 +122,18 @@ enum Command {
     Export(RepositoryExportArgs),
     /// Create a repository from an exported one
     Import(RepositoryImportArgs),
+    /// Make a replica writable, and stop accepting changes from the other site
+    Promote {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+    },
+    /// Make a repository a read-only replica, which bucket replication may overwrite
+    Demote {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+    },
     /// Verify the checksums of all artifacts; exit code 3 if problems are found
     Verify {
         /// Repository name
@@ -307,6 +319,8 @@ impl RegistryArgs {
                 self.in_session(|session| export.run(session, self.find(&export.name)?))
             }
             Command::Import(import) => self.in_session(|session| import.run(session)),
+            Command::Promote { name } => self.set_replica(name, false),
+            Command::Demote { name } => self.set_replica(name, true),
             Command::Verify { name } => self.verify(name),
             Command::Reindex { name } => self.reindex(name),
             Command::Purge { name, .. } => self.purge(name),

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, Endpoint, ListRepositories, PurgeRepository,
-    ReindexRepository, Repository, VerifyRepository,
+    ReindexRepository, Repository, SetRepositoryReplica, VerifyRepository,
 };
 use coffer_package_types::Capabilities;
 use coffer_package_types::Checked;
@@ -80,6 +80,12 @@ impl RegistryArgs {
         self.print(&changed, || facts(&changed))
     }
 
+    pub(super) fn set_replica(&self, name: &RepositoryName, replica: bool) -> Result<(), Failure> {
+        let changed = self.call(name, &SetRepositoryReplica { replica })?;
+        let role = if replica { "a read-only replica" } else { "writable at this site" };
+        self.print(&changed, || format!("Repository {name} is {role}.\n"))
+    }
+
     pub(super) fn verify(&self, name: &RepositoryName) -> Result<(), Failure> {
         self.walk(name, |sum| counted(sum, "verified"), |after| VerifyRepository { after })
     }
@@ -138,7 +144,12 @@ fn counted(sum: &Checked, verb: &str) -> String {
 }
 
 fn readers(repository: &Repository) -> &'static str {
-    if repository.public { "public" } else { "private" }
+    match (repository.public, repository.replica) {
+        (true, false) => "public",
+        (false, false) => "private",
+        (true, true) => "public, read-only replica",
+        (false, true) => "private, read-only replica",
+    }
 }
 
 /// As comments of a shell, so that all can be pasted.

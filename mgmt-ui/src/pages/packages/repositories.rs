@@ -13,7 +13,7 @@ use leptos::prelude::*;
 use super::paths;
 use crate::api::{self, Failed};
 use crate::pages::{buckets, keys};
-use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
+use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
 use crate::{address, browser, live, text};
 
 /// The name of a repository, and the lines for its clients.
@@ -63,7 +63,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
         let may = page.session.may::<CreateRepository>();
         return parts::nothing(if may { text::no_repositories() } else { text::none_for_you() });
     }
-    let row = |Repository { name, format, public, url, setup, read_policy, .. }| {
+    let row = |Repository { name, format, public, url, setup, read_policy, replica, .. }| {
         let to = paths::of_repository(&name, "");
         let name = name.to_string();
         let form = Form::SetUp((name.clone(), setup));
@@ -72,10 +72,12 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
             let form = Form::ReadKey { repository: name.clone(), policy: read_policy };
             acts.push(page.opener(text::read_key(), text::does_to(text::read_key(), &name), form));
         }
+        let reach = buckets::reach(if public { Reach::Public } else { Reach::Private });
+        let replica = replica.then(|| parts::badge(Mood::Plain, text::read_only()));
         parts::row(vec![
             parts::cell("wrap", view! { <a href=to data-server="">{name}</a> }.into_any()),
             parts::datum("", format.as_str().to_owned()),
-            parts::cell("", buckets::reach(if public { Reach::Public } else { Reach::Private })),
+            parts::cell("", (reach, " ", replica).into_any()),
             parts::datum("wrap dim mono wide", url),
             parts::cell("acts", acts.into_any()),
         ])

@@ -36,6 +36,7 @@ impl Registries {
     ) -> BoxFuture<'a, Result<Checked, Failure>> {
         Box::pin(async move {
             let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
+            writer.objects.require_primary()?;
             if !writer.objects.is_settled() {
                 let message = "the store is still checking its index: try again in a moment";
                 return Err(Failure::new(Kind::Unavailable, message));
@@ -67,6 +68,9 @@ impl Registries {
     ) -> BoxFuture<'a, Result<Checked, Failure>> {
         Box::pin(async move {
             let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
+            if check == Check::Reindex {
+                writer.objects.require_primary()?;
+            }
             if let Some(after) = after.and_then(|it| it.strip_prefix(check_documents::CURSOR)) {
                 return check_documents::verify(&writer, Some(after), Checked::default()).await;
             }

@@ -22,7 +22,7 @@ const PAGE: usize = 1_000;
 /// What becomes of the objects of a deleted repository.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disposal {
-    /// They are deleted, but only if the repository is empty.
+    /// They are deleted, but only if the repository is empty. Those of a replica stay.
     Unspecified,
     /// They stay.
     Keep {
@@ -64,7 +64,7 @@ impl Registries {
         &'a self,
         caller: &'a Caller,
         name: &'a RepositoryName,
-        disposal: Disposal,
+        mut disposal: Disposal,
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
             let asker = self.asker(caller, name)?;
@@ -74,6 +74,9 @@ impl Registries {
                 opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
             };
             if let Some(writer) = &objects {
+                if disposal == Disposal::Unspecified && writer.objects.is_replica()? {
+                    disposal = Disposal::Keep { allow_expiry: false };
+                }
                 admit(writer, disposal).await?;
             }
             // In this order, a crash leaves objects without a repository, which a new one can take over.
@@ -94,6 +97,10 @@ async fn admit(writer: &Writer, disposal: Disposal) -> Result<(), Failure> {
         Disposal::Unspecified if !is_empty(writer).await? => {
             "the repository is not empty: say what becomes of its objects, with --objects keep or \
              --objects delete"
+                .to_owned()
+        }
+        Disposal::Delete if writer.objects.is_replica()? => {
+            "the repository is a read-only replica: use --objects keep, or promote it first"
                 .to_owned()
         }
         Disposal::Keep { allow_expiry: false } => {

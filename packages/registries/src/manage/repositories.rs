@@ -193,7 +193,9 @@ impl Registries {
         let bucket = asker.claim_keys().await?;
         let writer = asker.write(AdministerRepository, None)?;
         if mark(&writer, creation.as_deref()).await? {
-            if !is_empty(&writer).await? {
+            let is_replica = writer.objects.is_replica()?;
+            let take_over = take_over || is_replica;
+            if is_replica || !is_empty(&writer).await? {
                 asker.admit_takeover(&bucket, take_over)?;
                 // The default could silently be weaker than what the old repository enforced.
                 if lacks_signatures {
@@ -213,6 +215,31 @@ impl Registries {
             creation.finish(&asker).await?;
         }
         Ok(repository)
+    }
+
+    /// Whether another store writes the repository, so that it is read-only here.
+    pub fn is_replica(&self, repository: &Arc<Repository>) -> bool {
+        self.shared.is_replica(repository)
+    }
+
+    /// Demotes a repository to a replica, or promotes one.
+    pub fn set_replica<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
+        is_replica: bool,
+    ) -> BoxFuture<'a, Result<Arc<Repository>, Failure>> {
+        Box::pin(async move {
+            let asker = self.asker(caller, name)?;
+            let (writer, format) =
+                (asker.write(AdministerRepository, None)?, asker.repository.format);
+            if writer.objects.is_replica()? != is_replica {
+                writer.set_replica(is_replica, json::bytes(&Marker::of(format)).into()).await?;
+            }
+            self.shared.names.forget(&asker.repository);
+            format_of(format).forget(&asker);
+            Ok(asker.repository)
+        })
     }
 
     /// Gives a repository other terms.

@@ -41,7 +41,9 @@ impl Registries {
             config.world.runtime.sleep(pause).await;
             self.shared.names.expire(self.shared.now());
             for repository in self.shared.access.repositories() {
-                if let Err(error) = self.round(&repository).await {
+                if !self.shared.is_replica(&repository)
+                    && let Err(error) = self.round(&repository).await
+                {
                     let repository = repository.name.as_str();
                     tracing::info!(repository, %error, "what has expired is removed later");
                 }

@@ -56,6 +56,7 @@ impl Upgrades {
         };
         if shared.access.task_term().is_some()
             && !is_postponed()
+            && !shared.is_replica(&asker.repository)
             && let Err(error) = step.await
         {
             let repository = asker.repository.name.as_str();

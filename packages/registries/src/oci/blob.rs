@@ -54,6 +54,7 @@ async fn renew(
     if asker.may(action::PublishPackage, Some(image.0))
         && let Some(twin) = reader.head(&path).await?.filter(is_old).and_then(Twin::of)
         && reader.first(&image.hold(digest, ""), 1).await?.is_empty()
+        && !reader.0.is_replica()?
     {
         let writer = asker.write(action::PublishPackage, Some(image.0))?;
         let mut commit = writer.begin();

@@ -64,6 +64,7 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     let Asker { shared, repository, .. } = caller;
     let reader = caller.read(None)?;
     shared.names.enter_term(shared.access.task_term());
+    shared.names.follow_replica(&reader.0, shared.now())?;
     let new =
         || Arc::new(Slot { changes: shared.names.watchers.watch(repository), ..Slot::default() });
     let slot = Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new));

@@ -226,6 +226,11 @@ impl Asker {
         package: Option<&str>,
     ) -> Result<Writer, Failure> {
         let objects = self.shared.store.write_repository(&self.authorize(action, package)?)?;
+        // This spares receiving a body. Administrators also read through a writer, so only their
+        // commits are rejected.
+        if action.name() != action::AdministerRepository.name() {
+            objects.require_primary()?;
+        }
         // Deleting is what makes room.
         let deletes = action.name() == action::DeletePackage.name();
         let objects = if deletes { objects.urgent() } else { objects };

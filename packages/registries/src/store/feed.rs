@@ -51,6 +51,12 @@ struct Feed<'a> {
     next: Option<(Bytes, Claim)>,
 }
 
+impl<'a> Feed<'a> {
+    fn in_memory(source: Source<'a>, wanted: Wanted) -> Self {
+        Self { source, wanted, budget: None, received: 0, most: u64::MAX, next: None }
+    }
+}
+
 impl Writer {
     /// Receives a file from a client.
     pub(crate) async fn stage(
@@ -84,8 +90,14 @@ impl Writer {
     ) -> Result<Staged, Failure> {
         let length = Some(bytes.len() as u64);
         let source = pin!(futures::stream::iter([Ok(bytes)]));
-        let feed = Feed { source, wanted, budget: None, received: 0, most: u64::MAX, next: None };
-        self.stage_feed(length, feed).await
+        self.stage_feed(length, Feed::in_memory(source, wanted)).await
+    }
+
+    /// Stores this marker as a replica, or as an object of this store.
+    pub(crate) async fn set_replica(&self, is_replica: bool, marker: Bytes) -> Result<(), Failure> {
+        let source = pin!(futures::stream::iter([Ok(marker)]));
+        let body = pin!(Feed::in_memory(source, Wanted::default()));
+        Ok(self.objects.set_replica(is_replica, body).await?)
     }
 
     /// Boxed and not generic, so that the engine's write path is compiled once for all sources.

@@ -70,6 +70,7 @@ impl Asker {
         };
         let proof = self.shared.access.authorize_anonymous_upload(&self.sent, target)?;
         let objects = self.shared.store.write_repository(&proof)?;
+        objects.require_primary()?;
         Ok(Writer::new(&self.shared, objects, Some(self.clone())))
     }
 }

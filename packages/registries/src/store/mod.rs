@@ -9,6 +9,7 @@ mod names;
 mod records;
 
 use bytes::{Bytes, BytesMut};
+pub use coffer_access::REPOSITORY_MARKER as MARKER;
 use coffer_access::RepositoryReader;
 use coffer_storage_engine::object::list::ListEntry;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, VersionInfo};
@@ -24,8 +25,6 @@ pub(crate) use self::guests::VERIFY_FIRST;
 pub(crate) use self::names::PREFIX as SUMMARIES;
 use crate::failure::{Failure, Kind};
 
-/// Says that the objects around it are a repository, and of which format. Every commit requires it.
-pub const MARKER: &str = ".coffer/repository";
 /// The most bytes of an object that is read as a whole.
 pub(crate) const WHOLE_MAX: u64 = 32 << 20;
 

@@ -121,6 +121,7 @@ impl Asker {
         let text = text.trim();
         let text = self.format().package(text).unwrap_or_else(|_| text.to_owned()).to_lowercase();
         self.shared.names.enter_term(self.shared.access.task_term());
+        self.shared.names.follow_replica(&reader.0, self.shared.now())?;
         let list = self.shared.names.of(&self.repository, self.shared.now());
         let mut list = list.lock().await;
         if list.is_none() {

@@ -64,6 +64,13 @@ async fn flush_repository(shared: &Arc<Shared>, usage: &Usage) -> Result<(), Fai
         return Ok(());
     }
     let writer = Writer::new(shared, shared.store.maintain_repository(&usage.repository)?, None);
+    if writer.objects.is_replica()? {
+        // The stored statistics are those of the primary site.
+        let memory = &mut *usage.memory();
+        memory.downloads.clear();
+        memory.queries.clear();
+        return Ok(());
+    }
     packages.sort_by_cached_key(|package| shard_of(package));
     let mut result = Ok(());
     for batch in packages.chunks(PACKAGES_PER_COMMIT) {

@@ -30,7 +30,7 @@ pub(crate) struct Generation {
 enum Validity {
     /// For this term, in which this node makes all commits.
     Term(u64),
-    /// Until the log moves past this position, since the commits come from another node.
+    /// Until the log moves past this position, since the commits come from another node or store.
     Position(u64),
 }
 
@@ -40,8 +40,8 @@ impl Generation {
             invalidations: asker.shared.state::<Caches>().generation.load(Ordering::Acquire),
             permissions: asker.shared.access.revision(),
             validity: match asker.shared.access.task_term() {
-                Some(term) => Validity::Term(term),
-                None => Validity::Position(reader.0.log_position()?),
+                Some(term) if !reader.0.is_replica()? => Validity::Term(term),
+                _ => Validity::Position(reader.0.log_position()?),
             },
         })
     }
