@@ -46,9 +46,11 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 2)))
 TEST_SEEDS           ?= 200
 TEST_DRIVE_SEEDS     ?= 80
 TEST_SCENARIO_SEEDS  ?= 48
+TEST_FEED_SEEDS      ?= 12
 TEST_CLUSTER_SEEDS   ?= 3
 SOAK_CLUSTER_SEEDS   ?= 2000
 SOAK_SCENARIO_SEEDS  ?= 1600
+SOAK_FEED_SEEDS      ?= 1000
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
@@ -238,6 +240,8 @@ test: tools build-tests
 	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
 	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	     $(call simulate,feed,--seeds 0..$(TEST_FEED_SEEDS) --scenario feed); \
+	     $(call simulate,replicas,--seeds 0..$(TEST_FEED_SEEDS) --scenario replicas); \
 	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
 	     cargo test --locked --workspace --doc || echo 'BROKEN: doc tests'; \
 	   } > $(TARGET)/seeds.log 2>&1 & \
@@ -451,6 +455,7 @@ soak-single-node: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
+	$(SOAK) --seeds 0..$(SOAK_FEED_SEEDS) --scenario feed,replicas
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 

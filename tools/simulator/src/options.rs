@@ -75,10 +75,14 @@ pub enum Scenario {
     Backups,
     /// Files are deleted, corrupted or rolled back after a clean stop.
     CleanStop,
+    /// The readers of a bucket's feed fall behind and catch up.
+    Feed,
+    /// Two buckets are written at once, and replicate to each other.
+    Replicas,
 }
 
 impl Scenario {
-    /// Every scenario.
+    /// The scenarios of `all`. Adding one changes which of them each seed runs.
     pub const ALL: [Self; 11] = [
         Self::Full,
         Self::CopyOnWrite,
@@ -107,6 +111,8 @@ impl Scenario {
             Self::Retention => "retention",
             Self::Backups => "backups",
             Self::CleanStop => "clean-stop",
+            Self::Feed => "feed",
+            Self::Replicas => "replicas",
         }
     }
 
@@ -120,8 +126,9 @@ impl FromStr for Scenario {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let names = || Self::ALL.map(Self::name).join(", ");
-        let found = Self::ALL.into_iter().find(|scenario| scenario.name() == text);
+        let known = || Self::ALL.into_iter().chain([Self::Feed, Self::Replicas]);
+        let names = || known().map(Self::name).collect::<Vec<_>>().join(", ");
+        let found = known().find(|scenario| scenario.name() == text);
         found.ok_or_else(|| format!("unknown scenario {text:?}; choose from {}", names()))
     }
 }

@@ -10,6 +10,7 @@
 
 mod backups;
 mod clean_stop;
+mod deliveries;
 mod drives;
 mod ledger;
 mod process;
@@ -19,6 +20,7 @@ mod site;
 mod space;
 mod uploads;
 
+use std::error::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 pub(crate) use self::process::describe;
@@ -34,6 +36,11 @@ pub(crate) fn wrong<T>(text: impl Into<String>) -> Checked<T> {
     Err(Failure::new(FailureKind::Wrong, text))
 }
 
+/// For sound drives with enough space, on which no request may fail.
+fn done<T>(result: Result<T, impl Error + 'static>) -> Checked<T> {
+    result.or_else(|error| wrong(format!("a request fails: {}", describe(&error))))
+}
+
 fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
     match scenario {
         Scenario::Full => space::full(rig),
@@ -47,6 +54,8 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Retention => retention::clock_jumps(rig),
         Scenario::Backups => backups::incremental(rig),
         Scenario::CleanStop => clean_stop::changes_while_stopped(rig),
+        Scenario::Feed => deliveries::feed::readers(rig),
+        Scenario::Replicas => deliveries::replicas::converge(rig),
     }
 }
 

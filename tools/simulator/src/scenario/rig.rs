@@ -44,6 +44,8 @@ pub(super) struct Rig {
     pub(super) parity: u8,
     /// Longer index files are checked in the background.
     pub(super) index_check_max: u64,
+    /// The most events that a feed keeps.
+    pub(super) feed_keep: u64,
     /// Whether the last start has reused the state of a clean stop.
     pub(super) has_resumed: bool,
     /// Whether a start may follow the advice to accept a loss.
@@ -66,6 +68,7 @@ impl Rig {
             process: None,
             parity: 0,
             index_check_max: site.limits.index_check_max,
+            feed_keep: site.limits.feed_keep,
             has_resumed: false,
             may_accept_loss: false,
             has_accepted_loss: false,
@@ -233,6 +236,7 @@ impl Rig {
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::Given(Limits {
                 index_check_max: self.index_check_max,
+                feed_keep: self.feed_keep,
                 ..self.site.limits.clone()
             }),
             accept_loss: false,

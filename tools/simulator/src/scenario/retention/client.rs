@@ -1,7 +1,6 @@
 //! The requests of the scenario, and the comparison of the store with the model.
 
 use std::cell::RefCell;
-use std::error::Error;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,8 +17,8 @@ use coffer_storage_engine::object::{ObjectError, VersionInfo, WriteCondition, Wr
 
 use super::model::{CLOCK_CREDIT, Deadline, Found, Model, Now, Version};
 use crate::failure::{Failure, FailureKind};
-use crate::scenario::process::{Process, bucket_name, describe, object_key};
-use crate::scenario::{Checked, wrong};
+use crate::scenario::process::{Process, bucket_name, object_key};
+use crate::scenario::{Checked, done, wrong};
 use crate::workload::{OWNER, body};
 
 /// Keys begin with the name of their bucket. Only this one has versions.
@@ -40,11 +39,6 @@ pub(super) struct Client<'a> {
 
 fn bucket_of(key: &str) -> BucketRef {
     bucket_name(if key.starts_with(LOCKED) { LOCKED } else { PLAIN }).into()
-}
-
-/// The drive is sound, and has space for what is requested, so no request may fail.
-fn done<T>(result: Result<T, impl Error + 'static>) -> Checked<T> {
-    result.or_else(|error| wrong(format!("a request fails: {}", describe(&error))))
 }
 
 impl<'a> Client<'a> {
