@@ -477,6 +477,7 @@ VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
 GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
 RCLONE    := $(TOOLS)/bin/rclone
+MC        := $(TOOLS)/bin/mc
 
 # They are also the sources of imports.
 test-more-clients: $(MINIO) $(GARAGE)
@@ -488,10 +489,10 @@ name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_
 bench: toolchain bench-peers
 	cargo build --locked --release --package coffer --package coffer-benches
 	$(call name_peer,VERSITYGW); $(call name_peer,MINIO); $(call name_peer,GARAGE); \
-	$(call name_peer,RCLONE); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
+	$(call name_peer,RCLONE); $(call name_peer,MC); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
 
 # If a peer cannot be installed, the goals that need it are skipped.
-bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE)
+bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC)
 
 $(MINIO) $(GARAGE):
 ifdef MICROMAMBA

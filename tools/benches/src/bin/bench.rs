@@ -36,6 +36,9 @@ struct Arguments {
     /// An rclone binary, to compare imports from MinIO with.
     #[arg(long, env = "COFFER_BENCH_RCLONE")]
     rclone: Option<PathBuf>,
+    /// An mc binary, to set up notifications and replication in MinIO.
+    #[arg(long, env = "COFFER_BENCH_MC")]
+    mc: Option<PathBuf>,
     /// A Garage binary, to compare three nodes with.
     #[arg(long, env = "COFFER_BENCH_GARAGE")]
     garage: Option<PathBuf>,
@@ -108,6 +111,7 @@ fn measure(arguments: &Arguments) -> anyhow::Result<u8> {
         before,
         versitygw,
         rclone: arguments.rclone.clone(),
+        mc: arguments.mc.clone(),
         minio: arguments.minio.as_ref().map(std::path::absolute).transpose()?,
         garage: arguments.garage.as_ref().map(std::path::absolute).transpose()?,
         growth_objects: arguments.growth_objects,

@@ -6,6 +6,7 @@
 //! (GET) of CPU for each request of 4 KiB; a reading of such a goal includes how many times as much
 //! plain hyper took here, right before it.
 
+mod backlog_section;
 mod backup_section;
 mod before_section;
 mod browser_section;
@@ -35,6 +36,7 @@ mod sessions_section;
 mod start_section;
 mod uploads_section;
 mod wait;
+mod webhook;
 
 pub use report::{Reading, Report};
 
@@ -374,6 +376,12 @@ pub const GOALS: &[Goal] = &[
         AtMost(50.0),
         "MiB",
     ),
+    goal("delivery-put-other", "PUT 4 KiB beside a bucket with a rule: CPU", AtMost(1.02), "x"),
+    goal("delivery-put-down", "PUT 4 KiB, the rule's target is down: CPU", AtMost(1.2), "x"),
+    goal("delivery-memory", "a backlog of a million events: added memory", AtMost(50.0), "MB"),
+    goal("delivery-webhook", "events to a webhook: times MinIO's rate", AtLeast(3.0), "x"),
+    goal("delivery-replicate-4k", "replicating 20,000 x 4 KiB: of MinIO's time", AtMost(0.5), "x"),
+    goal("delivery-replicate-large", "the same with 2 GiB in 32 MiB objects", AtMost(1.0), "x"),
     goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
     goal("growth-healthy", "the same until healthy", AtMost(1.5), "x"),
     goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),
@@ -393,6 +401,8 @@ pub struct Bench {
     pub minio: Option<PathBuf>,
     /// An rclone to compare imports with.
     pub rclone: Option<PathBuf>,
+    /// An mc to configure MinIO with.
+    pub mc: Option<PathBuf>,
     /// A Garage to compare it with.
     pub garage: Option<PathBuf>,
     /// Objects in the larger store of the growth goals.
@@ -466,6 +476,8 @@ impl Bench {
             ("a cluster", cluster_section::NAMES, cluster_section::measure),
             ("other servers", &peer_goals, peers_section::measure),
             ("imports", peers_section::import::NAMES, peers_section::import::measure),
+            ("backlogs", backlog_section::NAMES, backlog_section::measure),
+            ("deliveries", peers_section::delivery::NAMES, peers_section::delivery::measure),
             ("growth", growth_section::NAMES, growth_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
@@ -522,6 +534,8 @@ mod tests {
             cluster_section::NAMES,
             &peers_section::names(),
             peers_section::import::NAMES,
+            backlog_section::NAMES,
+            peers_section::delivery::NAMES,
             growth_section::NAMES,
             rebuild_section::NAMES,
         ]

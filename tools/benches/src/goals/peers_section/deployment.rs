@@ -52,7 +52,7 @@ impl Peer {
                 let drive = Drive::new(base)?;
                 vec![Node { server: drive.start_versitygw(binary)?, drive }]
             }
-            Self::Minio => minio::start(binary, base, topology)?,
+            Self::Minio => minio::start(binary, base, topology, &[])?,
             Self::Garage => garage::start(binary, base)?,
         };
         Ok(Deployment { name: self.name(), processes: Processes::Nodes(nodes) })

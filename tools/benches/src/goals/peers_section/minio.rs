@@ -10,7 +10,13 @@ use super::node::{Certificate, Node, Topology, free_addresses};
 use crate::goals::server::Drive;
 use crate::goals::wait;
 
-pub(super) fn start(binary: &Path, base: &Path, topology: Topology) -> anyhow::Result<Vec<Node>> {
+/// `settings` are further environment variables.
+pub(super) fn start(
+    binary: &Path,
+    base: &Path,
+    topology: Topology,
+    settings: &[(&str, &str)],
+) -> anyhow::Result<Vec<Node>> {
     let mut first = Drive::new(base)?;
     if topology.has_tls() {
         let certificate = Certificate::create(&first)?;
@@ -33,7 +39,7 @@ pub(super) fn start(binary: &Path, base: &Path, topology: Topology) -> anyhow::R
     }
     let mut nodes = Vec::new();
     for (drive, address) in drives.into_iter().zip(addresses) {
-        nodes.push(spawn(binary, drive, address, &volumes, &certificates, topology)?);
+        nodes.push(spawn(binary, drive, address, &volumes, &certificates, topology, settings)?);
     }
     for node in &nodes {
         node.retry(|| wait::probe(&node.server, "/minio/health/cluster"))?;
@@ -48,6 +54,7 @@ fn spawn(
     volumes: &[String],
     certificates: &Path,
     topology: Topology,
+    settings: &[(&str, &str)],
 ) -> anyhow::Result<Node> {
     let mut command = drive.command(binary)?;
     command
@@ -55,6 +62,7 @@ fn spawn(
         .arg(certificates)
         .args(volumes)
         .env_clear()
+        .envs(settings.iter().copied())
         .env("HOME", drive.store().with_file_name("home"))
         .env("MINIO_ROOT_USER", &drive.credentials().access_key)
         .env("MINIO_ROOT_PASSWORD", &drive.credentials().secret_key)

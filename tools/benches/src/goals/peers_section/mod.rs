@@ -1,6 +1,7 @@
 //! Coffer's rate against that of versitygw, MinIO and Garage, in alternating rounds of one run.
 //! `tools/benches/README.md` describes the method and each server's configuration.
 
+pub(super) mod delivery;
 mod deployment;
 mod garage;
 pub(super) mod import;
