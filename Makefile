@@ -46,9 +46,11 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 2)))
 TEST_SEEDS           ?= 200
 TEST_DRIVE_SEEDS     ?= 80
 TEST_SCENARIO_SEEDS  ?= 48
+TEST_FEED_SEEDS      ?= 12
 TEST_CLUSTER_SEEDS   ?= 3
 SOAK_CLUSTER_SEEDS   ?= 2000
 SOAK_SCENARIO_SEEDS  ?= 1600
+SOAK_FEED_SEEDS      ?= 1000
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
@@ -238,6 +240,8 @@ test: tools build-tests
 	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
 	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	     $(call simulate,feed,--seeds 0..$(TEST_FEED_SEEDS) --scenario feed); \
+	     $(call simulate,replicas,--seeds 0..$(TEST_FEED_SEEDS) --scenario replicas); \
 	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
 	     cargo test --locked --workspace --doc || echo 'BROKEN: doc tests'; \
 	   } > $(TARGET)/seeds.log 2>&1 & \
@@ -462,6 +466,7 @@ soak-single-node: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
+	$(SOAK) --seeds 0..$(SOAK_FEED_SEEDS) --scenario feed,replicas
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 
@@ -483,6 +488,7 @@ VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
 GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
 RCLONE    := $(TOOLS)/bin/rclone
+MC        := $(TOOLS)/bin/mc
 
 # They are also the sources of imports.
 test-more-clients: $(MINIO) $(GARAGE)
@@ -494,10 +500,10 @@ name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_
 bench: toolchain bench-peers
 	cargo build --locked --release --package coffer --package coffer-benches
 	$(call name_peer,VERSITYGW); $(call name_peer,MINIO); $(call name_peer,GARAGE); \
-	$(call name_peer,RCLONE); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
+	$(call name_peer,RCLONE); $(call name_peer,MC); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
 
 # If a peer cannot be installed, the goals that need it are skipped.
-bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE)
+bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC)
 
 $(MINIO) $(GARAGE):
 ifdef MICROMAMBA

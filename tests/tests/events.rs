@@ -26,3 +26,8 @@ fn replication() {
 fn ledger_under_crashes() {
     event_script("ledger.py").arg("Ledger.test_crashes_of_both_stores").passes(1, LIMIT);
 }
+
+#[test]
+fn commands() {
+    event_script("commands.py").passes(2, LIMIT);
+}
