@@ -19,7 +19,7 @@ fn notifications() {
 
 #[test]
 fn replication() {
-    event_script("replication.py").passes(13, LIMIT);
+    event_script("replication.py").passes(18, LIMIT);
 }
 
 #[test]

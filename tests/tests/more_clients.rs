@@ -376,7 +376,7 @@ fn replication_to_minio_and_garage() {
     let Some(script) = with_other_stores(coffer_tests::event_script("to_other_stores.py")) else {
         return;
     };
-    script.passes(11, 2 * LIMIT);
+    script.passes(13, 2 * LIMIT);
 }
 
 #[test]

@@ -36,9 +36,8 @@ fn of_record(kind: &str, version: u8) -> u64 {
         | (USER, ..=4) => 0,
         (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
         | (POLICY_HISTORY, 2) => TENANCY,
-        (BUCKET_RULES, 3) | (REPORT_STATUS, 1) => DELIVERIES,
+        (BUCKET_RULES, 3) | (REPORT_STATUS, 1) | (TARGET, 2) => DELIVERIES,
         (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
-        (TARGET, 2) => DELIVERIES,
         (TARGET | IMPORT_STATE | JOB, _) => IMPORTS,
         _ => SIGN_ON,
     }

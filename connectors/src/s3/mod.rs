@@ -10,8 +10,8 @@
 //! `object_store` always gets an explicit endpoint and key, so it never asks AWS or an instance
 //! metadata service on its own. Its own retries are off: they would reuse an old signature and key.
 
+mod client;
 mod error;
-mod reader;
 mod retry;
 mod route;
 #[cfg(test)]
@@ -35,8 +35,8 @@ use object_store::{ClientOptions, HeaderMap, HeaderValue, ObjectStoreExt, RetryC
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
+pub use self::client::{Read, S3Client, S3Document, Sign, Signable, Write};
 pub use self::error::{Rejection, S3Error};
-pub use self::reader::{Read, S3Document, S3Reader, Sign, Signable, Write};
 use self::retry::{Backoff, Contact};
 use self::route::Route;
 use self::transport::{Clients, Transport};

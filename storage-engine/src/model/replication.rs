@@ -1,6 +1,6 @@
 //! Versions as two stores talk about them, and the events of a bucket's feed.
 
-use coffer_types::{ObjectKey, Timestamp};
+use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 use serde::{Deserialize, Serialize};
 
 use super::attributes::{AttributeChange, Attributes};
@@ -34,10 +34,14 @@ impl VersionIdentity {
     /// The id that its first store gave it, and the one that it gets where that is taken.
     pub(crate) fn ids(&self) -> [VersionId; 2] {
         let text = self.id.to_string();
-        let original = text.strip_prefix(RENAMED).and_then(|rest| rest.split_once('.'));
-        let original = original.map_or(&*text, |(id, _)| id).parse().unwrap_or(self.id);
-        let renamed = format!("{RENAMED}{original}.{:x}", self.modified.as_millis());
-        [original, renamed.parse().ok().filter(|_| original != VersionId::Null).unwrap_or(original)]
+        let position = text.strip_prefix(RENAMED).and_then(|rest| rest.split_once('.'));
+        let position = position.and_then(|(digits, _)| u64::from_str_radix(digits, 16).ok());
+        let original = position
+            .map_or_else(|| text.parse().unwrap_or(self.id), |it| VersionId::Seq(VersionSeq(it)));
+        // Only positions collide. The new id is short enough to be stored as it is, and so can be undone.
+        let VersionId::Seq(VersionSeq(position)) = original else { return [original; 2] };
+        let renamed = format!("{RENAMED}{position:016x}.{:x}", self.modified.as_millis());
+        [original, renamed.parse().unwrap_or(original)]
     }
 
     /// A key by which all stores order concurrent versions alike. Equal for the same version.
@@ -185,4 +189,24 @@ pub struct BucketEvent {
     pub logged: Timestamp,
     /// What happened.
     pub subject: EventSubject,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_renamed_replica_leads_back_to_its_original() {
+        for number in [0, u64::MAX] {
+            let id = VersionId::Seq(VersionSeq(number));
+            let original = VersionIdentity {
+                id,
+                modified: Timestamp::from_millis(number),
+                etag: ETag::new("e"),
+            };
+            let [own, renamed] = original.ids();
+            assert!(own == id && renamed != id);
+            assert_eq!(VersionIdentity { id: renamed, ..original }.ids(), [own, renamed]);
+        }
+    }
 }

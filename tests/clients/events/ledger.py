@@ -62,7 +62,10 @@ def check_ledger(test, nodes, far_url, faults, bucket="ledger"):
     test.assertEqual(sorted(delivered, key=lambda it: it[0]), sorted(row[:2] for row in stored))
     test.assertEqual(len({it["id"] for it in hook.messages}), len(stored))
     test.assertEqual(
-        *([(row[0], *row[2:5]) for row in rows if row[2]] for rows in (versions(far, bucket), stored))
+        *(
+            [(row[0], *row[2:5]) for row in rows if row[2]]
+            for rows in (versions(far, bucket), stored)
+        )
     )
 
 

@@ -21,7 +21,11 @@ def listen(store, path, key=ROOT):
     request = AWSRequest("GET", f"{store.url}{path}events=s3%3AObjectCreated%3A%2A")
     S3SigV4Auth(Credentials(*key), "s3", "us-east-1").add_auth(request)
     connection = http.client.HTTPConnection(store.host, timeout=60)
-    connection.request("GET", request.url.removeprefix(store.url), headers={**request.headers, "Connection": "close"})
+    connection.request(
+        "GET",
+        request.url.removeprefix(store.url),
+        headers={**request.headers, "Connection": "close"},
+    )
     return connection.getresponse()
 
 
@@ -62,6 +66,7 @@ class Notifications(migration.Case):
             {"QueueArn": self.hook.arn.replace("webhook", "kafka")},
             {"QueueArn": "arn:aws:sqs:us-east-1:123456789012:queue"},
             self.hook.rule(infix="a"),
+            self.hook.rule(prefix="\x7f"),
         ]:
             with self.assertRaisesRegex(Exception, "InvalidArgument", msg=mistake):
                 notify(self.s3, self.bucket, rule | mistake)

@@ -102,7 +102,7 @@ class TwoCoffers(AnyDestination, migration.Case):
         self.assertEqual(len(versions(self.s3, bucket)), 10)
         self.relay.seen.clear()
         assert_converged()
-        self.assertEqual([line for line in self.relay.seen if f"/{bucket}/" in line], [])
+        self.assertEqual([line for line in self.relay.seen if f"POST /{bucket}/" in line], [])
         self.other.check()
 
     def test_the_way_back_restores_versions_in_their_place(self):
@@ -139,6 +139,84 @@ class TwoCoffers(AnyDestination, migration.Case):
         self.other.coffer("bucket", "quota", "set", bucket, "1MiB")
         wait("it expires", lambda: not versions(self.s3, bucket), 90)
         self.assertEqual(self.status_of("a", self.far), "REPLICA")
+
+    def test_the_destination_keeps_its_own_objects(self):
+        bucket = self.create(versioned=False)
+        self.put("a", self.far)
+        own = versions(self.far, bucket)
+        replicate(
+            self.store, bucket, "far", permanentDeletes=True, tags=[{"key": "x", "value": "y"}]
+        )
+        self.put("a")
+        self.s3.delete_object(Bucket=bucket, Key="a")
+        settled(self.store, bucket)
+        self.assertEqual(versions(self.far, bucket), own)
+        migration.set_versioning(self.far, bucket)
+        self.put("a", Tagging="x=y")
+        status_when(self.store, bucket, KIND, lambda it: not it["backlog"])
+        self.assertEqual((self.status_of("a"), versions(self.far, bucket)), ("FAILED", own))
+
+    def test_a_deletion_does_not_overtake_a_rejected_version(self):
+        bucket = self.create()
+        self.other.coffer("bucket", "quota", "set", bucket, "1KiB")
+        replicate(self.store, bucket, "far", permanentDeletes=True)
+        first = self.put("a")
+        settled(self.store, bucket)
+        self.s3.put_object(Bucket=bucket, Key="a", Body=os.urandom(5000))
+        self.s3.delete_object(Bucket=bucket, Key="a", VersionId=first)
+        status_when(self.store, bucket, KIND, lambda it: not it["backlog"])
+        self.assertEqual([it[1] for it in versions(self.far, bucket)], [first])
+
+    def test_locks_that_change_without_a_rule(self):
+        bucket = self.create(ObjectLockEnabledForBucket=True)
+        at = {"Bucket": bucket, "Key": "a", "VersionId": self.put("a")}
+        replicate(self.other, bucket, "back")
+        for with_rule, without in (None, "ON"), (None, "OFF"), ("OFF", "ON"):
+            replicate(self.store, bucket, "far")
+            if with_rule:
+                self.s3.put_object_legal_hold(**at, LegalHold={"Status": with_rule})
+            settled(self.store, bucket)
+            settled(self.other, bucket)
+            self.assert_same(bucket)
+            self.s3.delete_bucket_replication(Bucket=bucket)
+            self.s3.put_object_legal_hold(**at, LegalHold={"Status": without})
+        for s3, mode in (self.s3, "COMPLIANCE"), (self.far, "GOVERNANCE"):
+            s3.put_object_retention(
+                **at, Retention={"Mode": mode, "RetainUntilDate": migration.in_days(1)}
+            )
+        replicate(self.store, bucket, "far")
+        self.assert_same(bucket)
+        self.assertEqual(self.s3.head_object(**at)["ObjectLockLegalHoldStatus"], "ON")
+
+    def test_a_destination_that_was_replaced_unseen(self):
+        bucket = self.create(versioned=False)
+        self.put("a")
+        replicate(self.store, bucket, "far")
+        settled(self.store, bucket)
+        self.far.delete_object(Bucket=bucket, Key="a")
+        self.far.delete_bucket(Bucket=bucket)
+        self.far.create_bucket(Bucket=bucket)
+        control(self.store, bucket, KIND, "retry")
+        wait("it is sent again", lambda: versions(self.far, bucket))
+
+    def test_a_rule_reaches_neither_backups_nor_unreadable_versions(self):
+        bucket = self.create()
+        add_target(self.store, "vault", self.other.url, "--bucket", bucket)
+        for name, reads, target, status in (
+            ("a", "*", "vault", 403),
+            ("b", "", "far", 403),
+            ("c", "*", "far", 204),
+        ):
+            actions = ["coffer:UseTarget", "s3:PutReplicationConfiguration", f"s3:GetObject{reads}"]
+            policy = {"Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}
+            self.store.manage(
+                "POST", "policies", {"name": name, "text": json.dumps(policy)}
+            ).expect(201)
+            rules, key = (
+                {"rules": [{"target": target, "toBucket": bucket}]},
+                self.store.user(f"user-{name}", name),
+            )
+            self.store.manage("PUT", f"buckets/{bucket}/replication", rules, key).expect(status)
 
     def test_a_rule_that_feeds_itself_or_lacks_permission(self):
         bucket = self.create()

@@ -163,7 +163,11 @@ class AnyDestination:
         self.assert_same(bucket)
         self.far.delete_object(Bucket=bucket, Key="a", VersionId=versions(self.far, bucket)[0][1])
         tag(self.far, bucket, "b", "drifted")
+        replicate(self.store, bucket, "far", disabled=True)
         control(self.store, bucket, KIND, "resync")
+        self.put("paused")
+        status_when(self.store, bucket, KIND, lambda it: not it["backlog"])
+        replicate(self.store, bucket, "far")
         self.assert_same(bucket)
         for key, version, *_ in versions(self.far, bucket):
             self.far.delete_object(Bucket=bucket, Key=key, VersionId=version)

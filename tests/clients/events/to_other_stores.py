@@ -2,7 +2,7 @@
 
 import unittest
 
-from delivery import control, migration, replicate, settled
+from delivery import control, migration, replicate, settled, status_when
 from ledger import check_ledger, crashes, elections
 from other_stores import OtherStore
 from replication_cases import KIND, AnyDestination
@@ -15,6 +15,37 @@ class ToMinio(AnyDestination, OtherStore):
         cls.launch_minio()
         cls.far, cls.far_port = cls.old, int(cls.address.split(":")[1])
         cls.connect()
+
+    def test_keys_that_minio_treats_differently(self):
+        bucket = self.create()
+        replicate(self.store, bucket, "far", permanentDeletes=True)
+        written = [
+            self.s3.put_object(Bucket=bucket, Key=key)["VersionId"]
+            for key in ["d/", "d/", "p", "p/q"]
+        ]
+        settled(self.store, bucket)
+        nested = self.far.head_object(Bucket=bucket, Key="p/q")["VersionId"]
+        self.s3.delete_object(Bucket=bucket, Key="d/", VersionId=written[0])
+        self.s3.put_object(Bucket=bucket, Key="d/")
+        control(self.store, bucket, KIND, "resync")
+        settled(self.store, bucket)
+        self.assertEqual(self.far.head_object(Bucket=bucket, Key="p/q")["VersionId"], nested)
+        self.put("/leading")
+        migration.wait("it fails", lambda: self.status_of("/leading") == "FAILED")
+        self.assertEqual([row[0] for row in migration.versions(self.far, bucket)], ["d/", "p"])
+
+    def test_a_deleted_null_version_uncovers_the_right_one(self):
+        bucket = self.create()
+        replicate(self.store, bucket, "far", permanentDeletes=True)
+        for _ in range(3):
+            self.put("a")
+            migration.set_versioning(self.s3, bucket, "Suspended")
+            settled(self.store, bucket)
+        self.s3.delete_object(Bucket=bucket, Key="a", VersionId="null")
+        settled(self.store, bucket)
+        self.assertEqual(
+            *(s3.head_object(Bucket=bucket, Key="a")["ETag"] for s3 in (self.far, self.s3))
+        )
 
     def test_crashes(self):
         check_ledger(self, [self.store], self.url, crashes(*[self.store] * 5))
@@ -45,6 +76,9 @@ class ToGarage(OtherStore):
             }
 
         self.assertEqual(objects(self.old), objects(s3))
+        s3.put_object(Bucket="plain", Key="secret", Body=b"1", ServerSideEncryption="AES256")
+        status_when(self.store, "plain", KIND, lambda it: it["failed"])
+        self.assertNotIn("secret", objects(self.old))
 
 
 if __name__ == "__main__":

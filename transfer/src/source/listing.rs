@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
 
-use coffer_connectors::s3::{Read, S3Error, S3Reader};
+use coffer_connectors::s3::{Read, S3Client, S3Error};
 use coffer_s3_gateway::foreign;
 use coffer_storage_engine::object::{ForeignId, VersionId};
 use coffer_types::Timestamp;
@@ -60,7 +60,7 @@ struct Page {
 }
 
 pub(crate) struct Listing<'a> {
-    reader: &'a S3Reader,
+    reader: &'a S3Client,
     prefix: &'a str,
     is_versioned: bool,
     with_tags: bool,
@@ -71,7 +71,7 @@ pub(crate) struct Listing<'a> {
 }
 
 impl<'a> Listing<'a> {
-    pub(super) fn new(reader: &'a S3Reader, is_versioned: bool, with_tags: bool) -> Self {
+    pub(super) fn new(reader: &'a S3Client, is_versioned: bool, with_tags: bool) -> Self {
         let (entries, recent) = Default::default();
         Self {
             reader,

@@ -1,4 +1,4 @@
-//! Another S3 store, as far as an import reads it. Nothing here writes to it.
+//! Another S3 store, as far as imports and replication read it. Nothing here writes to it.
 
 pub(crate) mod body;
 pub(crate) mod listing;
@@ -10,7 +10,7 @@ use coffer_access::targets::Target;
 use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::guarded::{GuardedError, GuardedResponse, InvalidRoute, Outbound};
 use coffer_connectors::http::{Distrust, HttpError};
-use coffer_connectors::s3::{Read, S3Document, S3Error, S3Reader, Signable};
+use coffer_connectors::s3::{Read, S3Client, S3Document, S3Error, Signable};
 use coffer_mgmt_api::signature::{self, Signer, Unsigned};
 use coffer_storage_engine::attributes::Tag;
 use coffer_storage_engine::ports::World;
@@ -30,7 +30,7 @@ pub fn outbound(target: &Target) -> Result<Outbound, InvalidRoute> {
 }
 
 /// The store as a whole.
-pub(crate) struct Source(pub(crate) S3Reader);
+pub(crate) struct Source(pub(crate) S3Client);
 
 impl Source {
     pub(crate) fn new(target: &Target, world: &World) -> Result<Self, InvalidRoute> {
@@ -45,7 +45,7 @@ impl Source {
             };
         let endpoint = Endpoint::read(&target.url).ok_or(InvalidRoute::Url)?;
         let (region, virtual_host) = (s3.region.clone(), s3.virtual_host);
-        Ok(Self(S3Reader::new(outbound(target)?, Arc::new(sign), endpoint, region, virtual_host)))
+        Ok(Self(S3Client::new(outbound(target)?, Arc::new(sign), endpoint, region, virtual_host)))
     }
 
     /// The names of its buckets, which may not all be valid here.
@@ -112,7 +112,7 @@ pub(crate) enum Portion {
 }
 
 /// One of its buckets.
-pub(crate) struct SourceBucket(pub(crate) S3Reader);
+pub(crate) struct SourceBucket(pub(crate) S3Client);
 
 impl SourceBucket {
     pub(crate) async fn check_listing(&self, prefix: &str) -> Result<(), S3Error> {

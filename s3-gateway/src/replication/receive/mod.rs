@@ -177,7 +177,7 @@ impl Receiver<'_> {
         stored.map_err(|error| match error {
             ObjectError::PreconditionFailed("version id") => Failure::new(
                 Code::OperationAborted,
-                "The destination has a newer object of its own under this key.",
+                "The destination has its own object under this key, which is newer or protected by versioning.",
             ),
             other => other.into(),
         })

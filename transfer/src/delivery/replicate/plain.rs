@@ -180,7 +180,7 @@ impl Object<'_> {
             self.remote.stores_plaintext.store(true, Ordering::Relaxed);
             if range.is_none() {
                 let id = header(&response.headers, "x-amz-version-id");
-                self.remove(Some(id).filter(|_| self.remote.traits().is_versioned)).await?;
+                self.remove(self.remote.traits().is_versioned.then_some(id)).await?;
             }
             return Err(error);
         }

@@ -87,7 +87,7 @@ impl Side<'_> {
         ])?;
         match self.minio {
             Some((_, mc)) => {
-                add_rule(mc, &node, "event", &["arn:minio:sqs::HOOK:webhook", "--event=put"])?
+                add_rule(mc, &node, "event", &["arn:minio:sqs::HOOK:webhook", "--event=put"])?;
             }
             None => hook.subscribe(&node.server, BUCKET)?,
         }

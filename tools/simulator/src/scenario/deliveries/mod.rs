@@ -51,7 +51,7 @@ fn create(rig: &mut Rig, buckets: &[&str], is_versioned: bool, targets: &[&str])
         id: (*target).to_owned(),
         is_enabled: true,
         priority: 0,
-        target: TargetName::parse(*target).expect("a valid name"),
+        target: TargetName::parse(target).expect("a valid name"),
         bucket: bucket_name("remote"),
         written_as: String::new(),
         filter: Filter::default(),

@@ -86,8 +86,8 @@ pub struct S3Document {
     pub body: Vec<u8>,
 }
 
-/// Reads from one bucket, or from the store as a whole.
-pub struct S3Reader {
+/// Sends requests to one bucket, or to the store as a whole.
+pub struct S3Client {
     outbound: Outbound,
     sign: Sign,
     bucket: Option<BucketName>,
@@ -95,7 +95,7 @@ pub struct S3Reader {
     state: Mutex<State>,
 }
 
-impl S3Reader {
+impl S3Client {
     /// For the store as a whole.
     pub fn new(
         outbound: Outbound,
