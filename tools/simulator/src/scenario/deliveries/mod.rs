@@ -84,13 +84,17 @@ fn create(rig: &mut Rig, buckets: &[&str], is_versioned: bool, targets: &[&str])
     })
 }
 
-/// Removes all rules, after which no row of a feed may stay, and checks the store.
+/// Removes all versions and rules, after which no row of a feed may stay, and checks the store.
 fn finish(rig: &mut Rig) -> Checked {
     rig.step(async |store| {
         if let Some(problem) = done(store.engine.inspect_invariants())?.pop() {
             return wrong(problem);
         }
         for feed in done(store.engine.bucket_feeds())? {
+            // The change times of attributes stay for as long as their version.
+            if let Ok(now) = store.engine.moment(feed.bucket()) {
+                done(store.engine.drop_prefix(feed.bucket(), "", now).await)?;
+            }
             if let Some(state) = done(feed.state())? {
                 done(feed.configure(state.revision, FeedRules::default()).await)?;
             }
