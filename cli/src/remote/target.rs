@@ -128,7 +128,7 @@ pub(crate) struct Settings {
     token_file: Option<PathBuf>,
     /// The user at a broker
     #[arg(long, value_name = "NAME")]
-    username: Option<String>,
+    user: Option<String>,
     /// The Kafka topic, NATS subject or AMQP routing key
     #[arg(long, value_name = "NAME", visible_aliases = ["subject", "routing-key"])]
     topic: Option<String>,
@@ -185,7 +185,7 @@ impl Settings {
             proxy: secret(self.proxy_file, "proxy URL")?.or(self.proxy.map(Hidden::new)),
             token: secret(self.token_file, "token")?,
             topic: self.topic,
-            username: self.username,
+            username: self.user,
             sasl: self.sasl,
             jetstream: self.jetstream,
             exchange: self.exchange,

@@ -53,7 +53,7 @@ class Broker(contextlib.ExitStack):
     def arguments(self):
         """The flags of `coffer target create`."""
         where = ["--kind", self.KIND, "--url", self.url, "--target-ca", self.ca, "--topic", TOPIC]
-        return [*where, "--username", USER, "--secret-file", self.password_file]
+        return [*where, "--user", USER, "--secret-file", self.password_file]
 
     def spawn(self, command):
         with Path(self.folder, "log").open("ab") as log:

@@ -122,7 +122,7 @@ class Kafka(AnyBroker, TargetCase):
         for mechanism in ["scram-sha-256", "SCRAM-SHA-512"]:
             self.target("set", "--sasl", mechanism)
             self.assert_works(self.RESPONSE)
-        self.target("set", "--url", f"kafka://{self.broker.plain}", "--no-target-ca", "--username=")
+        self.target("set", "--url", f"kafka://{self.broker.plain}", "--no-target-ca", "--user=")
         self.assert_works(self.RESPONSE)
 
 
