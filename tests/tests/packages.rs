@@ -66,7 +66,7 @@ fn repositories() {
 
 #[test]
 fn site_replica() {
-    package_script("site_replica.py").passes(3, LIMIT);
+    package_script("site_replica.py").passes(4, LIMIT);
 }
 
 #[test]

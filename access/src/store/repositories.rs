@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::bucket::{BucketError, BucketRef};
+use coffer_storage_engine::bucket::{BucketError, BucketRef, Versioning};
 use coffer_storage_engine::changes::{Change, CommitError, Staged};
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::feed::{Placement, ReplicationStatus, VersionIdentity};
@@ -21,8 +21,8 @@ use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListObjects, ObjectPage};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
-    ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionId, VersionInfo, WriteCondition,
-    WriteOptions,
+    ForeignId, ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionId, VersionInfo,
+    WriteCondition, WriteOptions,
 };
 use coffer_types::{AuditTopic, ObjectKey, Timestamp, UploadId};
 use futures::future::BoxFuture;
@@ -256,7 +256,15 @@ impl RepositoryWriter {
             if is_replica {
                 // A replica replaces a local version only if it is newer.
                 let modified = old.modified.plus(Duration::from_millis(1));
-                let version = VersionIdentity { id: VersionId::Null, modified, etag: old.etag };
+                // With versioning it replaces none, and needs an id of its own.
+                let id = match engine.bucket(self.bucket.name()).map(|bucket| bucket.versioning) {
+                    Ok(Versioning::Enabled) => VersionId::Foreign(ForeignId::digest_of(&format!(
+                        "{} {modified:?}",
+                        old.position
+                    ))),
+                    _ => VersionId::Null,
+                };
+                let version = VersionIdentity { id, modified, etag: old.etag };
                 let placement = Placement { previous: None, is_latest: true };
                 engine.add_replica(put, version, placement).whole(body).await?;
             } else {

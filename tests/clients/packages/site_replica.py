@@ -152,6 +152,14 @@ class SiteReplica(Case):
         audit = self.other.coffer("audit", "--topic", "packages", "--json")
         self.assertEqual(audit.count('"replica"'), 4)
 
+    def test_a_repository_from_before_versioning_can_be_demoted(self):
+        s3 = self.store.s3()
+        s3.create_bucket(Bucket="late")
+        self.store.registry("create", "late", "--format", "npm", "--bucket", "late")
+        s3.put_bucket_versioning(Bucket="late", VersioningConfiguration={"Status": "Enabled"})
+        self.store.registry("demote", "late")
+        self.assertIn("read-only replica", self.store.registry("reindex", "late", code=None))
+
     def test_every_format_announces_a_publication_once(self):
         hook = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
         hook.events = []
