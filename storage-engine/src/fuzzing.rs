@@ -9,6 +9,7 @@ use coffer_types::BucketId;
 pub use crate::background::cluster::fuzzing::{maintenance_request, maintenance_response};
 use crate::drive::shards::SegmentRow;
 use crate::encryption::Sealer;
+use crate::metadata::bucket_feed::{FailureRow, HeadRow};
 use crate::metadata::command::{
     Command, Completion, CopyVersion, DropOnce, DropUpTo, ExpiryBatch, LifecycleCommand, NewPart,
     NewUpload, Write,
@@ -21,10 +22,11 @@ use crate::metadata::rows::{
     UploadRow, VersionRow,
 };
 use crate::metadata::tables;
+use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 29;
+pub const ROW_KINDS: u8 = 35;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -148,6 +150,12 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         26 => again::<ConfigurationRow>(bytes),
         27 => again::<HintRow>(bytes),
         28 => again::<PurgeRow>(bytes),
+        29 => again::<HeadRow>(bytes),
+        30 => again::<FeedState>(bytes),
+        31 => again::<BucketEvent>(bytes),
+        32 => again::<ChangeTimes>(bytes),
+        33 => again::<ReplicaRecord>(bytes),
+        34 => again::<FailureRow>(bytes),
         _ => None,
     }
 }

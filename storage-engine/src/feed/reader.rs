@@ -1,6 +1,6 @@
 //! A reader of a bucket's feed, as its worker uses it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use coffer_types::{ObjectKey, Timestamp};
 use futures::future::BoxFuture;
@@ -9,7 +9,7 @@ use super::bucket::{BucketFeed, BucketFeedError, Committed};
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{
-    DAMAGED, FailureRow, failure_key, record_key, record_prefix, shared_attributes,
+    DAMAGED, FailureRow, failure_key, id_prefix, record_key, record_prefix, shared_attributes,
 };
 use crate::metadata::command::{FeedCommand, ReaderChange};
 use crate::metadata::lifecycle::Source;
@@ -151,14 +151,14 @@ impl FeedReader {
         self.commit(ReaderChange::Peer(peer))
     }
 
-    /// Stores or removes the record of a version.
-    pub fn set_record(
-        &self,
-        key: &ObjectKey,
-        id: VersionId,
-        record: Option<ReplicaRecord>,
-    ) -> Committed<'_> {
-        self.commit(ReaderChange::Record { key: key.clone(), id, record })
+    /// Stores the record of a version.
+    pub fn set_record(&self, key: &ObjectKey, record: ReplicaRecord) -> Committed<'_> {
+        self.commit(ReaderChange::Record { key: key.clone(), record })
+    }
+
+    /// Removes the record of a version.
+    pub fn remove_record(&self, key: &ObjectKey, version: &VersionIdentity) -> Committed<'_> {
+        self.commit(ReaderChange::Forget { key: key.clone(), version: version.clone() })
     }
 
     /// Marks a key for a retry, or removes the mark.
@@ -207,18 +207,20 @@ impl FeedReader {
         let at = settings.as_ref().map(|settings| KeyView::new(&view, bucket, settings, key));
         if let (Scope::Version(id), None) = (scope, &failure) {
             let found = at.map(|at| query::version(at, id.into())).transpose()?.flatten();
-            let Some((at, found)) = at.zip(found) else {
-                let removed = Vec::from_iter(view.row(&record_key(reader, bucket, key, id))?);
-                return Ok(KeyState { removed, ..KeyState::default() });
-            };
-            let version = self.track(at, found, false)?;
-            if version.remote().is_some() {
-                return Ok(KeyState { versions: vec![version], ..KeyState::default() });
+            let found =
+                at.zip(found).map(|(at, found)| self.track(at, found, false)).transpose()?;
+            if found.as_ref().is_none_or(|version| version.remote().is_some()) {
+                let versions = Vec::from_iter(found);
+                let removed =
+                    self.removed(&view, &id_prefix(reader, bucket, key, id), &versions)?;
+                return Ok(KeyState { versions, removed, failure });
             }
         }
         let is_partial = scope == Scope::Recent && failure.is_none();
         let versions = at.map(|at| self.history(at, is_partial)).transpose()?.unwrap_or_default();
-        let removed = if is_partial { Vec::new() } else { self.removed(&view, key, &versions)? };
+        let prefix = record_prefix(reader, &version_prefix(bucket, key.as_bytes()));
+        let removed =
+            if is_partial { Vec::new() } else { self.removed(&view, &prefix, &versions)? };
         Ok(KeyState { versions, removed, failure })
     }
 
@@ -272,14 +274,15 @@ impl FeedReader {
         is_latest: bool,
     ) -> Result<TrackedVersion, MetadataError> {
         let info = query::info(at.key.clone(), seq, row, query::attributes(at, seq)?, is_latest);
+        let identity = VersionIdentity::of(&info);
         let record = at.view.row::<ReplicaRecord>(&record_key(
             self.reader.id,
             at.bucket,
             at.key,
-            info.version,
+            &identity,
         ))?;
         // The record of a null version may be that of the one that it replaced.
-        let record = record.filter(|record| record.version == VersionIdentity::of(&info));
+        let record = record.filter(|record| record.version == identity);
         Ok(TrackedVersion {
             attributes: shared_attributes(at.view, at.bucket, &info)?,
             info,
@@ -287,22 +290,32 @@ impl FeedReader {
         })
     }
 
+    /// The records below a prefix that belong to none of these versions.
     fn removed(
         &self,
         view: &IndexView,
-        key: &ObjectKey,
+        prefix: &[u8],
         versions: &[TrackedVersion],
     ) -> Result<Vec<ReplicaRecord>, MetadataError> {
-        let prefix = record_prefix(self.reader.id, &version_prefix(self.feed.id, key.as_bytes()));
-        let mut records = BTreeMap::new();
-        for row in view.below(EVENTS, &prefix, None) {
+        let key_of = |it: &TrackedVersion| {
+            record_key(self.reader.id, self.feed.id, &it.info.key, &VersionIdentity::of(&it.info))
+        };
+        let (existing, mut records): (BTreeSet<_>, _) =
+            (versions.iter().map(key_of).collect(), Vec::new());
+        for row in view.below(EVENTS, prefix, None) {
             let record = ReplicaRecord::decode(&row?.1)?;
-            records.insert(record.version.id.to_string(), record);
+            if versions.first().is_none_or(|it| {
+                !existing.contains(&record_key(
+                    self.reader.id,
+                    self.feed.id,
+                    &it.info.key,
+                    &record.version,
+                ))
+            }) {
+                records.push(record);
+            }
         }
-        for version in versions {
-            records.remove(&version.info.version.to_string());
-        }
-        Ok(records.into_values().collect())
+        Ok(records)
     }
 
     fn commit(&self, change: ReaderChange) -> Committed<'_> {

@@ -6,7 +6,7 @@
 //! | `feeds` | `s` ‖ bucket | [`FeedState`] |
 //! | `events` | `e` ‖ bucket ‖ number | [`BucketEvent`] |
 //! | `events` | `t` ‖ key of the version's alias | [`ChangeTimes`] |
-//! | `events` | `r` ‖ reader ‖ `v` ‖ key of the version's alias | [`ReplicaRecord`] |
+//! | `events` | `r` ‖ reader ‖ `v` ‖ key of the version's alias ‖ `@` ‖ its date and ETag | [`ReplicaRecord`] |
 //! | `events` | `r` ‖ reader ‖ `f` ‖ object key | [`FailureRow`] |
 
 use std::time::Duration;
@@ -96,8 +96,28 @@ pub(crate) fn record_prefix(reader: u64, rest: &[u8]) -> Vec<u8> {
     [&*reader_prefix(reader), b"v", rest].concat()
 }
 
-pub(crate) fn record_key(reader: u64, bucket: BucketId, key: &ObjectKey, id: VersionId) -> Vec<u8> {
-    record_prefix(reader, &alias_key(bucket, key.as_bytes(), id.into()))
+/// The beginning of the records of all versions that have had this id.
+pub(crate) fn id_prefix(reader: u64, bucket: BucketId, key: &ObjectKey, id: VersionId) -> Vec<u8> {
+    let mut prefix = record_prefix(reader, &alias_key(bucket, key.as_bytes(), id.into()));
+    prefix.push(b'@');
+    prefix
+}
+
+/// A replica can take the id of a version whose deletion has yet to be sent, so the id is not enough.
+/// Null versions replace each other at the destination too, and share one record.
+pub(crate) fn record_key(
+    reader: u64,
+    bucket: BucketId,
+    key: &ObjectKey,
+    version: &VersionIdentity,
+) -> Vec<u8> {
+    let mut row_key = id_prefix(reader, bucket, key, version.id);
+    if version.id != VersionId::Null {
+        row_key.extend(
+            format!("{:x}.{:.8}", version.modified.as_millis(), version.etag.as_str()).bytes(),
+        );
+    }
+    row_key
 }
 
 pub(crate) fn failure_key(reader: u64, key: &[u8]) -> Vec<u8> {
@@ -128,16 +148,17 @@ pub(crate) fn status(
     }
     let state = rows.row::<FeedState>(&state_key(bucket))?.ok_or(DAMAGED)?;
     let (attributes, mut worst) = (shared_attributes(rows, bucket, info)?, None);
+    let identity = VersionIdentity::of(info);
     for reader in &state.readers {
         let rule = state.rules.select(&reader.destination, &info.key, Some(&attributes.tags));
         if rule.is_none_or(|rule| info.is_delete_marker && !rule.markers) {
             continue;
         }
         let record =
-            rows.row::<ReplicaRecord>(&record_key(reader.id, bucket, &info.key, info.version))?;
+            rows.row::<ReplicaRecord>(&record_key(reader.id, bucket, &info.key, &identity))?;
         let is_current = |it: ReplicaRecord| {
             it.remote.is_some()
-                && it.version == VersionIdentity::of(info)
+                && it.version == identity
                 && it.attributes.as_ref() == Some(&attributes)
         };
         worst = worst.max(Some(if record.is_some_and(is_current) {

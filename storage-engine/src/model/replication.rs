@@ -31,6 +31,11 @@ impl VersionIdentity {
         Self { id: info.version, modified: info.modified, etag: info.etag.clone() }
     }
 
+    /// Whether this version, by existing, makes the deletion of `other` obsolete.
+    pub fn stands_for(&self, other: &Self) -> bool {
+        self == other || (self.id == VersionId::Null && other.id == VersionId::Null)
+    }
+
     /// The id that its first store gave it, and the one that it gets where that is taken.
     pub(crate) fn ids(&self) -> [VersionId; 2] {
         let text = self.id.to_string();

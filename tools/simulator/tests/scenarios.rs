@@ -82,3 +82,10 @@ fn backups_with_deltas_equal_their_snapshots() {
         assert_passes(Scenario::Backups, seed, "backup with deltas");
     }
 }
+
+#[test]
+fn a_deletion_is_sent_although_a_replica_has_taken_its_id() {
+    for seed in [135, 289, 363, 427] {
+        assert_passes(Scenario::Replicas, seed, "replica added");
+    }
+}

@@ -17,7 +17,6 @@ use crate::metadata::rows::VersionRow;
 use crate::metadata::tables::{EVENTS, parse_version_key, version_prefix};
 use crate::model::{
     BucketEvent, Cause, Control, EventKind, FeedRules, FeedState, Reader, ReplicaRecord, Scan,
-    VersionId,
 };
 
 /// A feed while a command changes it.
@@ -148,8 +147,10 @@ impl Feed {
                 reader.peer.clone_from(peer);
             }
             ReaderChange::Control(request) => control(reader, self.at, &self.head, request),
-            ReaderChange::Record { key, id: version, record } => {
-                return self.record(tables, id, key, *version, record.as_ref());
+            ReaderChange::Record { key, record } => return self.record(tables, id, key, record),
+            ReaderChange::Forget { key, version } => {
+                tables.remove::<ReplicaRecord>(&record_key(id, self.bucket, key, version));
+                return Ok(Outcome::Done);
             }
             ReaderChange::Failure { key, error } => {
                 let row_key = failure_key(id, key.as_bytes());
@@ -174,20 +175,14 @@ impl Feed {
         tables: &mut Tables<'_, '_>,
         reader: u64,
         key: &ObjectKey,
-        id: VersionId,
-        record: Option<&ReplicaRecord>,
+        record: &ReplicaRecord,
     ) -> Result<Outcome, MetadataError> {
         let Self { at, bucket, .. } = *self;
-        let row_key = record_key(reader, bucket, key, id);
-        let Some(record) = record else {
-            tables.remove::<ReplicaRecord>(&row_key);
-            return Ok(Outcome::Done);
-        };
-        tables.put(&row_key, record);
+        tables.put(&record_key(reader, bucket, key, &record.version), record);
         if record.attributes.is_some()
             && self.head.is_watched(at.times.log)
             && let Some(change) = Change::begin(tables, at, bucket, key)?
-            && let Some((seq, row)) = change.find(tables, id.into())?
+            && let Some((seq, row)) = change.find(tables, record.version.id.into())?
             && row.identity(seq) == record.version
         {
             Changed { bucket, key, seq, row: &row }.record(tables, at, EventKind::Replicated)?;

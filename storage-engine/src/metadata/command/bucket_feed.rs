@@ -4,7 +4,7 @@ use coffer_types::{AccountId, BucketName, ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    AttributeChange, Control, FeedRules, Placement, ReplicaRecord, Scan, VersionId, VersionIdentity,
+    AttributeChange, Control, FeedRules, Placement, ReplicaRecord, Scan, VersionIdentity,
 };
 
 /// What a feed needs if the command is its first.
@@ -39,12 +39,14 @@ pub enum ReaderChange {
     Scanned { generation: u64, scan: Option<Scan> },
     /// An operator's request.
     Control(Control),
-    /// Stores or removes the record of a version.
-    Record { key: ObjectKey, id: VersionId, record: Option<ReplicaRecord> },
+    /// Stores the record of a version.
+    Record { key: ObjectKey, record: ReplicaRecord },
     /// Marks a key for a retry, or removes the mark.
     Failure { key: ObjectKey, error: Option<String> },
     /// Names the bucket that the destination is now. If it was another, everything is compared.
     Peer(String),
+    /// Removes the record of a version.
+    Forget { key: ObjectKey, version: VersionIdentity },
 }
 
 /// What another store has done to a version.
@@ -72,8 +74,7 @@ impl FeedCommand {
             Self::Configure { .. } | Self::Listen { .. } => false,
             Self::Reader { change, .. } => !matches!(
                 change,
-                ReaderChange::Record { record: Some(_), .. }
-                    | ReaderChange::Failure { error: Some(_), .. }
+                ReaderChange::Record { .. } | ReaderChange::Failure { error: Some(_), .. }
             ),
             Self::Trim { .. } => true,
             Self::Follow { change, .. } => *change == RemoteChange::Removed,

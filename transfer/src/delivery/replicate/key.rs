@@ -132,12 +132,12 @@ impl<'a> Run<'a> {
                     && rule.covers(key)
                     && (rule.filter.tags.is_empty() || version.id != VersionId::Null)
             })
-            && state.versions.iter().all(|it| it.info.version != version.id)
+            && state.versions.iter().all(|it| !VersionIdentity::of(&it.info).stands_for(version))
             && state.removed.iter().all(|it| it.version != *version)
         {
             let record = ReplicaRecord { version: version.clone(), remote: None, attributes: None };
-            self.reader.set_record(key, version.id, Some(record.clone())).await?;
-            state.removed.retain(|it| it.version.id != version.id);
+            self.reader.set_record(key, record.clone()).await?;
+            state.removed.retain(|it| !version.stands_for(&it.version));
             state.removed.push(record);
         }
         Ok(())
@@ -337,7 +337,7 @@ impl<'a> Run<'a> {
             self.restore_current(rule, version.id).boxed().await?;
             self.note("Deletion", &remote.clone().unwrap_or_else(|| version.id.to_string()), 0);
         }
-        Ok(self.reader.set_record(key, version.id, None).await?)
+        Ok(self.reader.remove_record(key, version).await?)
     }
 
     /// Sends the newest version again if a removal has left another one current. A store may keep one
@@ -362,12 +362,10 @@ impl<'a> Run<'a> {
         remote: Option<String>,
         attributes: Option<SharedAttributes>,
     ) -> Result<()> {
-        version.record =
-            Some(ReplicaRecord { version: VersionIdentity::of(&version.info), remote, attributes });
-        Ok(self
-            .reader
-            .set_record(&self.task.key, version.info.version, version.record.clone())
-            .await?)
+        let record =
+            ReplicaRecord { version: VersionIdentity::of(&version.info), remote, attributes };
+        version.record = Some(record.clone());
+        Ok(self.reader.set_record(&self.task.key, record).await?)
     }
 
     fn note(&self, what: &str, id: &str, bytes: u64) {

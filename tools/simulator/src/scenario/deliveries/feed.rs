@@ -4,7 +4,9 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use coffer_storage_engine::feed::{EventSubject, FeedReader, ReplicaRecord, Scope};
+use coffer_storage_engine::feed::{
+    EventSubject, FeedReader, ReplicaRecord, Scope, VersionIdentity,
+};
 use coffer_storage_engine::object::{VersionId, VersionInfo};
 
 use super::{Bucket, Change};
@@ -88,14 +90,15 @@ impl Model {
         if let EventSubject::Version(change) = &first.subject
             && site.chance(1, 3)
         {
-            let record =
-                ReplicaRecord { version: change.version.clone(), remote: None, attributes: None };
+            // Null versions share one record, so each replaces the last.
+            let version = VersionIdentity { id: VersionId::Null, ..change.version.clone() };
+            let record = ReplicaRecord { version: version.clone(), remote: None, attributes: None };
             progress.record = site.chance(3, 4).then_some(record);
-            done(
-                reader
-                    .set_record(&object_key(RECORDED), VersionId::Null, progress.record.clone())
-                    .await,
-            )?;
+            let key = object_key(RECORDED);
+            done(match progress.record.clone() {
+                Some(record) => reader.set_record(&key, record).await,
+                None => reader.remove_record(&key, &version).await,
+            })?;
         } else {
             site.count(if first.number > progress.next { "feed overflowed" } else { "feed read" });
             progress.lost += first.number - progress.next;

@@ -158,13 +158,14 @@ impl<'a> Sender<'a> {
             }
             let remote = Some(info.version.to_string());
             let record = ReplicaRecord { version, remote, attributes: Some(attributes.clone()) };
-            done(self.reader.set_record(key, info.version, Some(record)).await)?;
+            done(self.reader.set_record(key, record).await)?;
         }
-        let removed =
-            removed.filter(|it| state.versions.iter().all(|other| other.info.version != it.id));
+        let removed = removed.filter(|it| {
+            state.versions.iter().all(|other| !VersionIdentity::of(&other.info).stands_for(it))
+        });
         for version in state.removed.iter().map(|record| &record.version).chain(removed) {
             self.follow(key, version, RemoteChange::Removed).await?;
-            done(self.reader.set_record(key, version.id, None).await)?;
+            done(self.reader.remove_record(key, version).await)?;
         }
         if failure != state.failure {
             done(self.reader.set_failure(key, failure).await)?;
