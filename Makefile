@@ -30,6 +30,7 @@ RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
 MINIO_VERSION      := 2025.01.20.14.49.07
 GARAGE_VERSION     := 2.2.0
+VERDACCIO_VERSION  := 6.8.0
 HELM_VERSION       := v3.19.0
 ACTIONLINT_VERSION := 1.7.12
 LLVM_COV_VERSION   := 0.8.5
@@ -489,6 +490,7 @@ MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
 GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
 RCLONE    := $(TOOLS)/bin/rclone
 MC        := $(TOOLS)/bin/mc
+VERDACCIO := $(TOOLS)/bin/verdaccio-$(VERDACCIO_VERSION)
 
 # They are also the sources of imports.
 test-more-clients: $(MINIO) $(GARAGE)
@@ -500,10 +502,17 @@ name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_
 bench: toolchain bench-peers
 	cargo build --locked --release --package coffer --package coffer-benches
 	$(call name_peer,VERSITYGW); $(call name_peer,MINIO); $(call name_peer,GARAGE); \
-	$(call name_peer,RCLONE); $(call name_peer,MC); $(TARGET)/release/coffer-bench $(BENCH_FLAGS)
+	$(call name_peer,RCLONE); $(call name_peer,MC); $(call name_peer,VERDACCIO); \
+	$(TARGET)/release/coffer-bench $(BENCH_FLAGS)
 
 # If a peer cannot be installed, the goals that need it are skipped.
-bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC)
+bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC) $(VERDACCIO)
+
+# Versions from 6.9 on need Node.js 22.
+$(VERDACCIO):
+	-npm install --prefix $(TOOLS)/$(@F) --no-audit --no-fund --ignore-scripts --loglevel=error \
+	  verdaccio@$(VERDACCIO_VERSION); \
+	mkdir -p $(@D); ln -sf ../$(@F)/node_modules/.bin/verdaccio $@
 
 $(MINIO) $(GARAGE):
 ifdef MICROMAMBA

@@ -2,9 +2,12 @@
 //!
 //! CPU time is `utime + stime` of `/proc/PID/stat`, which counts all threads, also those that
 //! have ended. Its unit is the clock tick (10 ms), so a window should hold a second of it.
+//! [`CpuTimer`] is for less.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The figures of one or several processes at one moment, added up.
@@ -53,6 +56,41 @@ impl Usage {
             resident_peak: field(&status, "VmHWM:").ok_or_else(|| unreadable("VmHWM"))? << 10,
             written,
         })
+    }
+}
+
+/// Measures the CPU time of a process with the scheduler's nanosecond counters of its threads.
+pub struct CpuTimer {
+    pid: u32,
+    coarse: Duration,
+    threads: BTreeMap<PathBuf, u64>,
+}
+
+impl CpuTimer {
+    /// Starts to measure this process.
+    pub fn start(pid: u32) -> io::Result<Self> {
+        let mut threads = BTreeMap::new();
+        for thread in fs::read_dir(format!("/proc/{pid}/task"))? {
+            let path = thread?.path().join("schedstat");
+            if let Some(nanos) = fs::read_to_string(&path).ok().and_then(|text| field(&text, "")) {
+                threads.insert(path, nanos);
+            }
+        }
+        if threads.is_empty() {
+            return Err(unreadable("schedstat"));
+        }
+        Ok(Self { pid, coarse: Usage::of_one(pid)?.cpu, threads })
+    }
+
+    /// The CPU time since the start. The counter of a thread ends with it, so the clock ticks of
+    /// the process, less their rounding error, serve as a lower bound.
+    pub fn elapsed(&self) -> io::Result<Duration> {
+        const TWO_TICKS: Duration = Duration::from_millis(20);
+        let now = Self::start(self.pid)?;
+        let each = now.threads.iter().map(|(thread, nanos)| {
+            nanos.saturating_sub(self.threads.get(thread).copied().unwrap_or(0))
+        });
+        Ok(Duration::from_nanos(each.sum()).max(now.coarse.saturating_sub(self.coarse + TWO_TICKS)))
     }
 }
 

@@ -42,6 +42,9 @@ struct Arguments {
     /// A Garage binary, to compare three nodes with.
     #[arg(long, env = "COFFER_BENCH_GARAGE")]
     garage: Option<PathBuf>,
+    /// A Verdaccio executable, to compare an npm cache with.
+    #[arg(long, env = "COFFER_BENCH_VERDACCIO")]
+    verdaccio: Option<PathBuf>,
     /// Objects in the larger store of the growth goals, which are stated for the default.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(100..))]
     growth_objects: u64,
@@ -114,6 +117,7 @@ fn measure(arguments: &Arguments) -> anyhow::Result<u8> {
         mc: arguments.mc.clone(),
         minio: arguments.minio.as_ref().map(std::path::absolute).transpose()?,
         garage: arguments.garage.as_ref().map(std::path::absolute).transpose()?,
+        verdaccio: arguments.verdaccio.as_ref().map(std::path::absolute).transpose()?,
         growth_objects: arguments.growth_objects,
         growth_size: arguments.growth_size.get(),
         program: own,

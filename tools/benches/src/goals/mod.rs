@@ -271,6 +271,10 @@ pub const GOALS: &[Goal] = &[
     goal("search-ranked", "the same: CPU of the slowest kind of search", AtMost(10.0), "ms"),
     goal("search-start", "the same: a start takes longer by", AtMost(20.0), "ms"),
     goal("search-memory", "the same: searching grows resident memory by", AtMost(150.0), "MB"),
+    goal("cache-hit", "cached file through a group: times the CPU of hosted", AtMost(1.2), "x"),
+    goal("cache-npm", "`npm install`, warm cache: of Verdaccio's server CPU", AtMost(0.1), "x"),
+    goal("cache-parallel-requests", "100 misses of 64 MiB: upstream requests", AtMost(1.0), ""),
+    goal("cache-parallel-memory", "the same: growth of resident memory", AtMost(128.0), "MiB"),
     goal("drives-put", "PUT 4 KiB, six drives: times the server CPU with one", AtMost(1.6), "x"),
     goal("drives-get", "GET 64 MiB, 4+2: times the server CPU with one drive", AtMost(1.3), "x"),
     goal("drives-degraded", "the same, two drives gone, per server CPU-second", AtLeast(1.0), "GB"),
@@ -405,6 +409,8 @@ pub struct Bench {
     pub mc: Option<PathBuf>,
     /// A Garage to compare it with.
     pub garage: Option<PathBuf>,
+    /// A Verdaccio to compare an npm cache with.
+    pub verdaccio: Option<PathBuf>,
     /// Objects in the larger store of the growth goals.
     pub growth_objects: u64,
     /// Bytes of each of them.
@@ -472,6 +478,7 @@ impl Bench {
             ("lifecycle", lifecycle_section::NAMES, lifecycle_section::measure),
             ("backups", backup_section::NAMES, backup_section::measure),
             ("packages", packages_section::NAMES, packages_section::measure),
+            ("caches", packages_section::caches::NAMES, packages_section::caches::measure),
             ("several drives", drives_section::NAMES, drives_section::measure),
             ("a cluster", cluster_section::NAMES, cluster_section::measure),
             ("other servers", &peer_goals, peers_section::measure),
@@ -530,6 +537,7 @@ mod tests {
             lifecycle_section::NAMES,
             backup_section::NAMES,
             packages_section::NAMES,
+            packages_section::caches::NAMES,
             drives_section::NAMES,
             cluster_section::NAMES,
             &peers_section::names(),

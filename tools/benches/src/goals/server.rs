@@ -1,5 +1,5 @@
 //! A `coffer` of its own: the release binary on a new drive, on free ports of loopback. Also a
-//! versitygw, to compare it with.
+//! versitygw and a Verdaccio, to compare it with.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -14,6 +14,7 @@ use anyhow::Context as _;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
+use super::wait;
 use crate::load::{Client, Credentials, Endpoint, PayloadSigning, Request, Tls};
 use crate::process::Usage;
 
@@ -180,6 +181,27 @@ impl Drive {
             .env("ROOT_ACCESS_KEY", &self.credentials.access_key)
             .env("ROOT_SECRET_KEY", &self.credentials.secret_key);
         self.launch(command, "make bench", [port, port], START_MAX)
+    }
+
+    /// Starts a Verdaccio that caches an npm registry here. No list expires during a run.
+    pub(super) fn start_verdaccio(&self, binary: &Path, upstream: &str) -> anyhow::Result<Server> {
+        let (port, _) = free_ports()?;
+        let settings = serde_json::json!({
+            "storage": "drive",
+            "web": {"enable": false},
+            "log": {"type": "stdout", "level": "warn"},
+            "uplinks": {"public": {"url": upstream, "maxage": "1h"}},
+            "packages": {"**": {"access": "$all", "proxy": "public"}},
+        });
+        let config = self.folder.path().join("config.yaml");
+        fs::write(&config, settings.to_string())?;
+        let mut command = self.command(binary)?;
+        command.arg("--config").arg(config).args(["--listen", &port.to_string()]);
+        command.env("NODE_ENV", "production");
+        let server = self.spawn(command, "make bench-peers", [port, port])?;
+        wait::retry(&server, START_MAX, || wait::probe(&server, "/-/ping"))
+            .with_context(|| self.tail_of_log())?;
+        Ok(server)
     }
 
     /// Runs a command that serves S3 and its management at these addresses, and waits until it is

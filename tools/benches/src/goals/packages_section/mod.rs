@@ -4,8 +4,10 @@
 #![expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
 
 mod bodies;
+pub(super) mod caches;
 mod corpus;
 mod declarative;
+mod origin;
 mod tools;
 mod zig;
 
