@@ -30,6 +30,7 @@ pub mod query;
 #[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod range;
 pub mod readme;
+pub mod replica;
 pub mod small_files;
 pub mod targets;
 pub mod xml;

@@ -5,7 +5,7 @@ use std::{env, process};
 
 use crate::{
     archive, backup, chunks, cluster, declarative, dump, headers, log, management_query, metadata,
-    package_search, packages, policy, query, range, readme, small_files, xml, zig,
+    package_search, packages, policy, query, range, readme, replica, small_files, xml, zig,
 };
 
 /// Checks one input, and panics if it finds a defect.
@@ -32,6 +32,7 @@ const TARGETS: &[(&str, Target)] = &[
     ("range", range::ranges),
     ("readme", |data| readme::pages(text(data))),
     ("record", log::record),
+    ("replica_message", replica::messages),
     ("row", metadata::row),
     ("schema", declarative::schemas),
     ("segment_header", small_files::segment_header),
@@ -39,6 +40,7 @@ const TARGETS: &[(&str, Target)] = &[
     ("store_key", small_files::store_key),
     ("table_key", metadata::key),
     ("template", declarative::templates),
+    ("upstream_document", coffer_package_registries::fuzzing::upstream_document),
     ("xml", xml::documents),
     ("zig_manifest", zig::manifests),
 ];
