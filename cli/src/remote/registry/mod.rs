@@ -2,6 +2,7 @@
 
 mod aliases;
 mod artifacts;
+mod cleanup;
 mod comments;
 mod connections;
 mod deletion;
@@ -9,10 +10,12 @@ mod description;
 mod events;
 mod packages;
 mod publishers;
+mod quickstart;
 mod repositories;
 mod schema;
 mod search;
 mod settings;
+mod sources;
 mod statistics;
 mod storage;
 mod token;
@@ -36,6 +39,7 @@ use self::publishers::{NamespaceCommand, OwnerCommand, TrustCommand};
 use self::schema::SchemaCommand;
 use self::search::SearchCommand;
 use self::settings::SettingsOptions;
+use self::sources::SourcesOptions;
 use self::storage::StorageCommand;
 use self::token::TokenArgs;
 use super::archive::{RepositoryExportArgs, RepositoryImportArgs};
@@ -61,12 +65,13 @@ pub(crate) struct RegistryArgs {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Create a repository, private by default
+    /// Create a hosted repository, a cache or a group, private by default
     Create {
         /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// Package format: files, cargo, npm, pypi, oci, zig or declarative
+        /// Package format: files, cargo, npm, pypi, oci, maven, go, helm, debian, rpm, zig or
+        /// declarative
         #[arg(long, required_unless_present = "from")]
         format: Option<PackageFormat>,
         /// Create a Zig repository from Zepplin's configuration file and environment variables
@@ -88,6 +93,8 @@ enum Command {
         #[command(flatten)]
         terms: RepositoryOptions,
     },
+    /// Create a hosted repository, a cache and their group for each format
+    Quickstart(quickstart::QuickstartArgs),
     /// List the repositories
     List,
     /// Show a repository and the setup commands for its clients
@@ -99,7 +106,16 @@ enum Command {
         #[arg(long)]
         client: Option<String>,
     },
-    /// Change the visibility, settings and limits of a repository
+    /// Show the upstream's health, the hit rate, blocked releases and reserved names
+    Status {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Explain which member of a group serves this package
+        #[arg(long)]
+        package: Option<String>,
+    },
+    /// Change the visibility, settings and limits of a repository; "" removes a setting
     Set {
         /// Repository name
         #[arg(value_parser = repository)]
@@ -118,7 +134,7 @@ enum Command {
         #[command(flatten)]
         confirmation: Confirmation,
     },
-    /// Write a repository of any format to a tar file, while it stays in use
+    /// Write a hosted repository of any format to a tar file, while it stays in use
     Export(RepositoryExportArgs),
     /// Create a repository from an exported one
     Import(RepositoryImportArgs),
@@ -146,6 +162,8 @@ enum Command {
         #[arg(value_parser = repository)]
         name: RepositoryName,
     },
+    /// Preview, store or run clean-up rules; flags override the stored rules, and 0 turns one off
+    Cleanup(cleanup::CleanupArgs),
     /// Permanently remove deleted versions, tags and manifests, and reclaim their space
     Purge {
         /// Repository name
@@ -178,8 +196,8 @@ enum Command {
         #[arg(long, conflicts_with = "reason")]
         undo: bool,
     },
-    /// Delete a version or a tag; unless the repository is declarative, it can be restored until
-    /// packages.keep_deleted expires
+    /// Delete a version or a tag; unless the repository is declarative or a cache, it can be
+    /// restored until packages.keep_deleted expires
     #[command(alias = "remove")]
     Unpublish(VersionArgs),
     /// Restore a deleted version, or point a tag back to an earlier manifest
@@ -201,6 +219,8 @@ enum Command {
         #[arg(long, conflicts_with = "version")]
         all: bool,
     },
+    /// Let groups request the name of a deleted package upstream again
+    ReleaseName(PackageArgs),
     /// Show downloads per day, the top packages, and the top and empty search queries
     Usage(statistics::UsageArgs),
     /// Create a token (a scoped access key) that publishes one package or reads a repository
@@ -251,12 +271,14 @@ struct RepositoryOptions {
     /// Also serve the repository at the root of this host name; repeatable; "" clears the list
     #[arg(long, value_name = "NAME")]
     host: Option<Vec<String>>,
-    /// Let a declarative repository connect to private addresses [initially: false]
+    /// Let a cache or a declarative repository connect to private addresses [initially: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true")]
     allow_private_upstream: Option<bool>,
     #[command(flatten)]
     settings: SettingsOptions,
+    #[command(flatten)]
+    sources: SourcesOptions,
 }
 
 #[derive(Args)]
@@ -301,7 +323,7 @@ impl RegistryArgs {
                     bucket: bucket.clone(),
                     prefix: prefix.clone(),
                     take_over: *take_over,
-                    terms: terms.change(),
+                    terms: terms.change()?,
                     schema: schema.as_deref().map(|file| self.valid_schema(file)).transpose()?,
                 };
                 match from {
@@ -309,8 +331,10 @@ impl RegistryArgs {
                     None => self.create(&request),
                 }
             }
+            Command::Quickstart(args) => self.quickstart(args),
             Command::List => self.list(),
             Command::Show { name, client } => self.show(name, client.as_deref()),
+            Command::Status { name, package } => self.status(name, package.clone()),
             Command::Set { name, terms } => self.set(name, terms),
             Command::Delete { name, objects, confirmation } => {
                 self.delete(name, objects.as_deref(), *confirmation)
@@ -323,6 +347,7 @@ impl RegistryArgs {
             Command::Demote { name } => self.set_replica(name, true),
             Command::Verify { name } => self.verify(name),
             Command::Reindex { name } => self.reindex(name),
+            Command::Cleanup(args) => self.cleanup(args),
             Command::Purge { name, .. } => self.purge(name),
             Command::Search(command) => self.search(command),
             Command::Image(args) => self.image(args),
@@ -333,6 +358,7 @@ impl RegistryArgs {
             Command::Unpublish(version) => self.remove(version),
             Command::Restore { version, digest } => self.restore(version, digest.clone()),
             Command::Forget { package, version, .. } => self.forget(package, version.as_deref()),
+            Command::ReleaseName(args) => self.release_name(args),
             Command::Usage(args) => self.show_usage(args),
             Command::Token(token) => self.token(token),
             Command::Owner(command) => self.owner(command),

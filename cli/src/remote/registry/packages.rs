@@ -4,7 +4,7 @@ use coffer_mgmt_api::{
     DeletePackage, ForgetPackage, GetImage, GetPackage, ListDependents, RestorePackage, YankPackage,
 };
 use coffer_package_types::Capabilities;
-use coffer_package_types::Package;
+use coffer_package_types::{Package, RepositoryKind};
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, date_time};
 use coffer_types::RepositoryName;
@@ -69,7 +69,11 @@ impl RegistryArgs {
                 "other packages may need this version ({total} in all): {names}"
             ));
         }
-        if self.is_declarative(&args.name) {
+        let found = self.find(&args.name).ok();
+        if found.as_ref().is_some_and(|it| it.kind == RepositoryKind::Cache) {
+            return self.is(args, "deleted from the cache; the next request fetches it again");
+        }
+        if found.is_some_and(|it| Capabilities::of(it.format).has_schema) {
             return self.is(args, "deleted permanently");
         }
         self.is(args, "deleted; `coffer registry restore` can undo this for a limited time")

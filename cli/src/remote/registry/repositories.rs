@@ -6,8 +6,7 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, Endpoint, ListRepositories, PurgeRepository,
     ReindexRepository, Repository, SetRepositoryReplica, VerifyRepository,
 };
-use coffer_package_types::Capabilities;
-use coffer_package_types::Checked;
+use coffer_package_types::{Capabilities, Checked, RepositoryKind};
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count};
 use coffer_types::RepositoryName;
@@ -18,16 +17,18 @@ use crate::remote::runtime;
 use crate::table::table;
 
 impl RepositoryOptions {
-    pub(super) fn change(&self) -> ChangeRepository {
+    pub(super) fn change(&self) -> Result<ChangeRepository, Failure> {
         let named = |all: &Vec<String>| all.iter().filter(|it| !it.is_empty()).cloned().collect();
-        ChangeRepository {
+        Ok(ChangeRepository {
             public: self.public,
             replace: self.replace,
             largest_file: self.largest_file.map(|bytes| bytes as u64),
             hosts: self.host.as_ref().map(named),
             allow_private_upstream: self.allow_private_upstream,
             settings: self.settings.change(),
-        }
+            sources: self.sources.change()?,
+            cleanup: None,
+        })
     }
 }
 
@@ -43,10 +44,21 @@ impl RegistryArgs {
     pub(super) fn list(&self) -> Result<(), Failure> {
         let all = self.call(&(), &ListRepositories {})?;
         let row = |repository: &Repository| {
-            let Repository { name, format, url, .. } = repository;
-            [name.as_str(), format.as_str(), readers(repository), url].map(str::to_owned)
+            let Repository { name, format, url, kind, sources, .. } = repository;
+            let members: Vec<_> = sources.members.iter().map(RepositoryName::as_str).collect();
+            let source =
+                if members.is_empty() { sources.upstream.clone() } else { members.join(",") };
+            [
+                name.as_str(),
+                format.as_str(),
+                readers(repository),
+                url,
+                kind.as_str(),
+                source.as_str(),
+            ]
+            .map(str::to_owned)
         };
-        let header = ["NAME", "FORMAT", "VISIBILITY", "URL"];
+        let header = ["NAME", "FORMAT", "VISIBILITY", "URL", "KIND", "SOURCES"];
         self.print(&all, || table(header, all.repositories.iter().map(row)))
     }
 
@@ -76,7 +88,7 @@ impl RegistryArgs {
         name: &RepositoryName,
         terms: &RepositoryOptions,
     ) -> Result<(), Failure> {
-        let changed = self.call(name, &terms.change())?;
+        let changed = self.call(name, &terms.change()?)?;
         self.print(&changed, || facts(&changed))
     }
 
@@ -166,10 +178,12 @@ fn facts(it: &Repository) -> String {
         let _ = writeln!(text, "# also at the root of {host}");
     }
     let largest = bytes(it.largest_file) + if has_schema { " or the schema's limit" } else { "" };
-    let _ = writeln!(
-        text,
-        "# objects in s3://{bucket}/{prefix}; versions {replace}; files up to {largest}"
-    );
+    if it.kind != RepositoryKind::Group {
+        let _ = writeln!(
+            text,
+            "# objects in s3://{bucket}/{prefix}; versions {replace}; files up to {largest}"
+        );
+    }
     text + &settings::comments(it)
 }
 

@@ -5,6 +5,7 @@ use coffer_mgmt_api::Repository;
 use coffer_package_types::{RepositorySettings, SettingsChange, SignaturePolicy};
 use coffer_server::units::bytes;
 
+use super::sources;
 use crate::terminal::one_line;
 
 #[derive(Args)]
@@ -97,6 +98,9 @@ pub(super) fn comments(repository: &Repository) -> String {
     }
     line("limits", &limits(settings).join(", "));
     line("notify", &settings.notify.join(", "));
+    for (label, value) in sources::fields(repository) {
+        line(label, &value);
+    }
     text
 }
 

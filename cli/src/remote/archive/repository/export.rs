@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use clap::Args;
 use coffer_mgmt_api::Repository;
 use coffer_package_registries::layout::{MARKER, is_counter, is_upload_state};
+use coffer_package_types::RepositoryKind;
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count};
 use coffer_types::{BucketName, ObjectKey, RepositoryName};
@@ -51,6 +52,13 @@ struct ExportReport<'a> {
 
 impl RepositoryExportArgs {
     pub(crate) fn run(&self, session: &Session, repository: Repository) -> Result<(), Failure> {
+        if repository.kind != RepositoryKind::Hosted {
+            return Err(Failure::usage(format!(
+                "{} is a {}, and has no packages of its own: only hosted repositories can be exported",
+                self.name,
+                repository.kind.as_str()
+            )));
+        }
         let s3 = session.s3(&self.s3)?;
         let header = header_of(repository);
         let output = Output::open(&self.file, self.overwrite)?;
@@ -68,7 +76,7 @@ impl RepositoryExportArgs {
         })?;
         let text = format!(
             "Exported repository {}: {} ({}).\nSHA-256 of the contents: {}\nNot included: users, \
-             policies, tokens, upstream secrets and unfinished uploads.\n",
+             policies, tokens, signing keys, clean-up rules, upstream secrets and unfinished uploads.\n",
             self.name,
             count(manifest.objects, "object"),
             bytes(manifest.bytes),
@@ -93,6 +101,7 @@ fn header_of(repository: Repository) -> Header {
             largest_file: repository.largest_file,
             hosts: repository.hosts,
             settings: repository.settings,
+            architectures: repository.sources.architectures,
         }),
     }
 }

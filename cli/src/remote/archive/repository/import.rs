@@ -8,7 +8,7 @@ use bytes::Bytes;
 use clap::Args;
 use coffer_mgmt_api::{ChangeRepository, CreateRepository, ListRepositories, Repository};
 use coffer_package_registries::layout::{DEFAULT_BUCKET, MARKER, check_prefix};
-use coffer_package_types::SettingsChange;
+use coffer_package_types::{SettingsChange, SourcesChange};
 use coffer_server::failure::Failure;
 use coffer_types::{BucketName, RepositoryName};
 use hyper::Method;
@@ -186,6 +186,10 @@ fn applied_terms(exported: &RepositoryHeader) -> ChangeRepository {
             anonymous_publish: None,
             registration: None,
             notify: None,
+        },
+        sources: SourcesChange {
+            architectures: Some(exported.architectures.clone()).filter(|all| !all.is_empty()),
+            ..SourcesChange::default()
         },
         ..ChangeRepository::default()
     }

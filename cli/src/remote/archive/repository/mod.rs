@@ -27,6 +27,8 @@ pub(super) struct RepositoryHeader {
     largest_file: u64,
     hosts: Vec<String>,
     settings: RepositorySettings,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    architectures: Vec<String>,
 }
 
 fn key_of(prefix: &str, path: &str) -> Result<ObjectKey, Failure> {
