@@ -3,6 +3,8 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
 
 import { ANNA, becomes, call, expect, go, heading, look, please, signIn, walk } from "./browser.mjs";
 import { archive, ask, must } from "./registry.mjs";
@@ -87,7 +89,7 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
   await lines.getByText("/r/web").first().waitFor();
   await look(page, "set-up");
   await press(lines, "Close");
-  await page.getByRole("row", { name: /^web npm Private/ }).waitFor();
+  await page.getByRole("row", { name: /^web npm hosted Private/ }).waitFor();
 
   await publish("1.0.0");
   await publish("1.1.0");
@@ -266,4 +268,71 @@ walk("a key for one package publishes that, and no other", async (open) => {
   await press(page.getByRole("dialog"), "Delete");
   await key.waitFor({ state: "detached" });
   assert.equal((await ask("GET", "/r/builds/app/1.1/app.zip", { token })).status, 401);
+});
+
+const fill = (within, name, value) => within.getByRole("textbox", { name, exact: true }).fill(value);
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+
+/** Creates a repository of files. `fillIn` completes the form. */
+async function create(page, name, kind, fillIn) {
+  await press(page, "Create repository");
+  const form = page.getByRole("dialog", { name: "Create repository" });
+  await fill(form, "Name", name);
+  await form.getByRole("combobox", { name: "Kind" }).selectOption({ index: ["hosted", "cache", "group"].indexOf(kind) });
+  await fillIn(form);
+  await press(form, "Create");
+  await press(page.getByRole("dialog", { name: `Set up ${name}` }), "Close");
+  await page.getByRole("row", { name: `${name} files ${kind}` }).waitFor();
+}
+
+walk("a group reserves a deleted name, and its cache blocks and cleans up", async (open) => {
+  const upstream = createServer((_, response) => response.setHeader("connection", "close").end("public"));
+  await once(upstream.listen(0, "127.0.0.1").unref(), "listening");
+  const page = await signedIn(open);
+  await call(page, "POST", "/api/v1/repositories", { name: "ours", format: "files" });
+  await create(page, "mirror", "cache", async (form) => {
+    await fill(form, "Upstream URL", `http://127.0.0.1:${upstream.address().port}`);
+    await form.getByRole("checkbox", { name: "Allow private addresses" }).check();
+  });
+  await create(page, "all", "group", (form) => fill(form, "Members", "ours, mirror"));
+
+  await must("PUT", "/r/ours/lib/1.0/lib.bin", { body: "private" });
+  await call(page, "POST", "/api/v1/repositories/ours/delete", { name: "lib", version: "1.0" });
+  assert.equal((await ask("GET", "/r/all/lib/2.0/lib.bin")).status, 404);
+  await go(page, "/packages/all");
+  await fill(page, "Package", "lib");
+  await press(page, "Look up");
+  await page.getByRole("status").getByText("ours").waitFor();
+  await go(page, "/packages/ours?tab=settings");
+  await press(page, "Release name: lib");
+  await press(page.getByRole("dialog"), "Release name");
+  await page.getByText("No deleted package reserves a name.").waitFor();
+  assert.equal((await must("GET", "/r/all/lib/2.0/lib.bin")).text, "public");
+
+  await go(page, "/packages/mirror?tab=upstream");
+  await region(page, "Upstream").getByText("Healthy", { exact: true }).waitFor();
+  await region(page, "Fetch log").getByRole("row", { name: "lib" }).first().waitFor();
+  await fill(page, "Block", "lib@3.*");
+  await press(page, "Save");
+  await page.getByRole("status").getByText("Saved").waitFor();
+  assert.equal((await ask("GET", "/r/all/lib/3.0/lib.bin")).status, 403);
+  await page.getByRole("checkbox", { name: "Offline" }).check();
+  await press(page, "Save");
+  await region(page, "Upstream").getByText("Offline", { exact: true }).waitFor();
+  await region(page, "Blocked releases").getByRole("row", { name: "3.0" }).waitFor();
+  await look(page, "upstream");
+
+  await go(page, "/packages/mirror/lib");
+  await page.getByText("Origin", { exact: true }).waitFor();
+  await becomes(() => region(page, "Versions").getByRole("button").allInnerTexts(), ["Files", "Delete"]);
+
+  await go(page, "/packages/mirror?tab=cleanup");
+  await press(page, "Preview");
+  await region(page, "Preview").getByText("Versions: 0").waitFor();
+  await fill(page, "Maximum size", "1");
+  await region(page, "Preview").waitFor({ state: "detached" });
+  await press(page, "Preview");
+  await region(page, "Preview").getByRole("row", { name: "lib 2.0" }).waitFor();
+  await press(page, "Delete now");
+  await region(page, "Last clean-up").getByRole("row", { name: "lib 2.0" }).waitFor();
 });

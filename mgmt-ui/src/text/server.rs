@@ -53,6 +53,11 @@ texts! {
     npm = "JavaScript (npm)";
     pypi = "Python (PyPI)";
     oci = "Container images (OCI)";
+    maven = "Java (Maven and Gradle)";
+    go_modules = "Go modules";
+    helm = "Helm charts";
+    debian = "Debian packages (apt)";
+    rpm = "RPM packages (dnf)";
     everybody_reads = "Public: allow anonymous read access";
     set_up = "Set up";
     set_up_this(name) = "Set up {name}";

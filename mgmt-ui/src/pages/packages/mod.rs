@@ -1,10 +1,13 @@
 //! Packages: one search over all repositories, and the repositories themselves.
 
+mod cache;
 mod cells;
+mod cleanup;
 mod comments;
 mod curation;
 mod declarative;
 mod download_chart;
+mod group;
 mod image;
 pub(crate) mod one;
 mod owners;

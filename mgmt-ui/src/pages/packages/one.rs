@@ -1,7 +1,7 @@
 //! One package: how it is installed, its versions, README, owners and comments.
 
 use coffer_mgmt_api::{CreateAccessKey, GetPackage, PUBLISH_RELEASE};
-use coffer_package_types::{Capabilities, Package, is_attachment_tag};
+use coffer_package_types::{Capabilities, Package, RepositoryKind, is_attachment_tag};
 use coffer_types::PackageFormat;
 use leptos::prelude::*;
 
@@ -20,15 +20,17 @@ pub(crate) fn page() -> AnyView {
         let Some((at, name)) = paths::package_in(&path.get()) else { return not_found::page() };
         repositories::with(at.clone(), move |repository| {
             let format = repository.as_ref().map(|repository| repository.format);
+            let is_cached = repository.as_ref().is_some_and(|it| it.kind == RepositoryKind::Cache);
             let website = repository.and_then(|repository| repository.website_url);
             let (at, name) = (at.clone(), name.clone());
             if format.is_some_and(|format| Capabilities::of(format).has_schema) {
                 return declarative::package::page(at, name);
             }
             // For an unknown repository, the server's error says what is wrong.
-            let is_image = format.is_some_and(|format| Capabilities::of(format).has_images);
+            let is_image =
+                !is_cached && format.is_some_and(|format| Capabilities::of(format).has_images);
             let is_zig = format == Some(PackageFormat::Zig);
-            follow(Subject { repository: at, name, is_image, is_zig }, website)
+            follow(Subject { repository: at, name, is_image, is_zig, is_cached }, website)
         })
     })
 }
@@ -59,6 +61,13 @@ fn follow(subject: Subject, website: Option<String>) -> AnyView {
     let context =
         Context { scope, page, subject: StoredValue::new(subject), package, has_versions };
     let content = move || {
+        if context.is_cached() {
+            let cards = vec![
+                context.with_package(Context::details),
+                context.with_package(Context::versions_and_readme),
+            ];
+            return parts::within("package", parts::within("column", cards.into_any()));
+        }
         let columns = [context.main_column(), context.side_column()]
             .map(|cards| parts::within("column", cards.into_any()));
         parts::within("split package", Vec::from(columns).into_any())
@@ -79,6 +88,10 @@ fn follow(subject: Subject, website: Option<String>) -> AnyView {
 }
 
 impl Context {
+    fn is_cached(self) -> bool {
+        self.subject.with_value(|subject| subject.is_cached)
+    }
+
     /// A part that is drawn again when the package changes.
     fn with_package(self, draw: fn(Self, Package) -> AnyView) -> AnyView {
         parts::anew(move || self.package.value.get().map(|package| draw(self, package)))
@@ -98,7 +111,7 @@ impl Context {
     fn head(self, package: &Package, website: Option<&str>) -> AnyView {
         let Subject { repository, is_zig, is_image, .. } = self.subject.get_value();
         let mut beside = vec![parts::age(self.package)];
-        beside.extend((!is_image).then(|| self.stars()));
+        beside.extend((!is_image && !self.is_cached()).then(|| self.stars()));
         beside.extend(website.map(|website| {
             parts::link_button(
                 "btn",
@@ -152,7 +165,7 @@ impl Context {
     }
 
     fn side_column(self) -> Vec<AnyView> {
-        let Subject { repository, name, is_image, is_zig } = self.subject.get_value();
+        let Subject { repository, name, is_image, is_zig, .. } = self.subject.get_value();
         let mut cards = vec![usage::downloads(repository, name.clone())];
         if is_image {
             cards.push(parts::within("row", self.stars()));
@@ -170,7 +183,7 @@ impl Context {
 
     fn details(self, package: Package) -> AnyView {
         let repository = self.scope.repository();
-        let key = self.scope.may::<CreateAccessKey>().then(|| {
+        let key = (!self.is_cached() && self.scope.may::<CreateAccessKey>()).then(|| {
             let form =
                 Form::Key(versions::key_description(&repository, &package.name), package.policy);
             self.page.opener(text::package_key(), text::package_key(), form)

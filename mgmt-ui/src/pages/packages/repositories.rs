@@ -6,11 +6,11 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateAccessKey, CreateRepository, ListRepositories, Reach, Repositories,
     Repository,
 };
-use coffer_package_types::{Capabilities, Setup};
+use coffer_package_types::{Capabilities, RepositoryKind, Setup};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
-use super::paths;
+use super::{group, paths};
 use crate::api::{self, Failed};
 use crate::pages::{buckets, keys};
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
@@ -48,6 +48,12 @@ pub(super) fn with(
     })
 }
 
+/// A repository, as of the last change on this page.
+pub(super) fn current(name: RepositoryName) -> Memo<Option<Repository>> {
+    let all = live::follow_on_demand(|| ((), ListRepositories {}));
+    Memo::new(move |_| all.value.get()?.repositories.into_iter().find(|it| it.name == name))
+}
+
 pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
     match form {
         Form::SetUp(lines) => set_up(lines, page),
@@ -63,7 +69,9 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
         let may = page.session.may::<CreateRepository>();
         return parts::nothing(if may { text::no_repositories() } else { text::none_for_you() });
     }
-    let row = |Repository { name, format, public, url, setup, read_policy, replica, .. }| {
+    let row = |repository| {
+        let Repository { name, format, kind, public, url, setup, read_policy, replica, .. } =
+            repository;
         let to = paths::of_repository(&name, "");
         let name = name.to_string();
         let form = Form::SetUp((name.clone(), setup));
@@ -76,7 +84,15 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
         let replica = replica.then(|| parts::badge(Mood::Plain, text::read_only()));
         parts::row(vec![
             parts::cell("wrap", view! { <a href=to data-server="">{name}</a> }.into_any()),
-            parts::datum("", format.as_str().to_owned()),
+            parts::cell(
+                "",
+                parts::data(
+                    "",
+                    vec![format.as_str().into_any(), parts::narrow(kind.as_str().to_owned())]
+                        .into_any(),
+                ),
+            ),
+            parts::datum("wide", kind.as_str().to_owned()),
             parts::cell("", (reach, " ", replica).into_any()),
             parts::datum("wrap dim mono wide", url),
             parts::cell("acts", acts.into_any()),
@@ -85,6 +101,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
     let columns = vec![
         ("", text::name()),
         ("", text::format()),
+        ("wide", text::repository_kind()),
         ("", text::access()),
         ("wide", text::repository_url()),
         ("unseen", text::set_up()),
@@ -99,6 +116,90 @@ fn set_up((name, setup): Lines, page: Page) -> AnyView {
     parts::dialog(dialog, move |_| page.form.set(None))
 }
 
+fn format_labels() -> [String; PackageFormat::ALL.len()] {
+    [
+        text::plain_files(),
+        text::cargo(),
+        text::npm(),
+        text::pypi(),
+        text::oci(),
+        text::declarative(),
+        text::zig(),
+        text::maven(),
+        text::go_modules(),
+        text::helm(),
+        text::debian(),
+        text::rpm(),
+    ]
+}
+
+/// The fields that make a new repository a cache or a group.
+#[derive(Clone, Copy)]
+struct SourceFields {
+    has_caches: Memo<bool>,
+    choice: RwSignal<usize>,
+    upstream: Field,
+    allow_private: RwSignal<bool>,
+    members: Field,
+}
+
+impl SourceFields {
+    fn new(format: RwSignal<usize>) -> Self {
+        Self {
+            has_caches: Memo::new(move |_| {
+                Capabilities::of(PackageFormat::ALL[format.get()]).has_caches
+            }),
+            choice: RwSignal::new(0),
+            upstream: Field::new(),
+            allow_private: RwSignal::new(false),
+            members: Field::new(),
+        }
+    }
+
+    fn kind(self) -> RepositoryKind {
+        let kinds = [RepositoryKind::Hosted, RepositoryKind::Cache, RepositoryKind::Group];
+        if self.has_caches.get() { kinds[self.choice.get()] } else { RepositoryKind::Hosted }
+    }
+
+    fn view(self) -> AnyView {
+        let choice = move || {
+            let labels = vec![text::kind_hosted(), text::kind_cache(), text::kind_group()];
+            self.has_caches
+                .get()
+                .then(|| parts::choose("kind", text::repository_kind(), labels, self.choice))
+        };
+        let fields = move || match self.kind() {
+            RepositoryKind::Hosted => ().into_any(),
+            RepositoryKind::Cache => {
+                let input = Input::new("upstream", text::upstream_url());
+                let url = parts::field(self.upstream, input.help(text::upstream_url_help()));
+                let private = parts::checkbox(text::upstream_allow_private(), self.allow_private);
+                vec![url, private].into_any()
+            }
+            RepositoryKind::Group => parts::field(self.members, group::members_input()),
+        };
+        vec![parts::anew(choice), parts::anew(fields)].into_any()
+    }
+
+    /// `None` if a field is invalid.
+    fn terms(self) -> Option<ChangeRepository> {
+        let mut terms = ChangeRepository::default();
+        match untrack(|| self.kind()) {
+            RepositoryKind::Hosted => {}
+            RepositoryKind::Cache => {
+                terms.sources.upstream = Some(self.upstream.read(|url| {
+                    url.contains("://").then(|| url.to_owned()).ok_or_else(text::upstream_invalid)
+                })?);
+                terms.allow_private_upstream = self.allow_private.get_untracked().then_some(true);
+            }
+            RepositoryKind::Group => {
+                terms.sources.members = Some(self.members.read(group::parse_members)?);
+            }
+        }
+        Some(terms)
+    }
+}
+
 /// The form. It leads to the new repository's setup lines, or to its page if it is declarative.
 pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
     let (name, format, public) = (Field::new(), RwSignal::new(0), RwSignal::new(false));
@@ -108,15 +209,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         first: true,
         ..Input::new("repository-name", text::name())
     };
-    let formats: [_; PackageFormat::ALL.len()] = [
-        text::plain_files(),
-        text::cargo(),
-        text::npm(),
-        text::pypi(),
-        text::oci(),
-        text::declarative(),
-        text::zig(),
-    ];
+    let source = SourceFields::new(format);
     let is_declarative = move || Capabilities::of(PackageFormat::ALL[format.get()]).has_schema;
     let schema = StoredValue::new_local(None);
     let schema_field = move || {
@@ -131,12 +224,13 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
     let inside = vec![
         parts::alert(sending.failed),
         parts::field(name, input),
-        parts::choose("repository-format", text::format(), formats.into(), format),
+        parts::choose("repository-format", text::format(), format_labels().into(), format),
+        source.view(),
         parts::anew(schema_field),
         parts::checkbox(text::everybody_reads(), public),
     ];
     let send = move || {
-        let Some(named) = name.read(RepositoryName::parse) else {
+        let (Some(named), Some(terms)) = (name.read(RepositoryName::parse), source.terms()) else {
             return;
         };
         let mut create = CreateRepository {
@@ -146,7 +240,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
             prefix: None,
             take_over: false,
             schema: None,
-            terms: ChangeRepository { public: Some(public.get_untracked()), ..Default::default() },
+            terms: ChangeRepository { public: Some(public.get_untracked()), ..terms },
         };
         let (file, go) = (schema.get_value(), go.clone());
         let answer = async move {

@@ -1,27 +1,45 @@
-//! One repository: its packages, the tabs of its format, and those that all formats have.
+//! One repository: its packages, and the tabs of its kind and format.
 
-use coffer_mgmt_api::{ChangeRepository, ListRepositories, PublishArtifact, Repository};
+use coffer_mgmt_api::{ChangeRepository, PublishArtifact, Repository};
+use coffer_package_types::{Capabilities, RepositoryKind};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
 use super::repositories::{self, Form};
 use super::section::{Link, Section};
-use super::{curation, declarative, paths, search, settings, statistics, zig};
+use super::{
+    cache, cleanup, curation, declarative, group, paths, search, settings, statistics, zig,
+};
 use crate::address::Address;
 use crate::pages::{keys, not_found};
 use crate::parts::{self, Tab};
 use crate::session::Session;
-use crate::{live, text};
+use crate::text;
 
 const PACKAGES: Section = Section::new("", Link::Readers(text::packages), |name| {
     search::card(Some(name), Box::new(|| parts::nothing(text::no_packages())))
 });
 
-const ADMINISTRATION: [Section; 3] = [
-    Section::new("discovery", Link::Administrators(text::discovery), curation::view),
-    Section::new("statistics", Link::Administrators(text::statistics), statistics::view),
-    Section::new("settings", Link::Administrators(text::settings), settings::view),
+const CLEANUP: Section =
+    Section::new("cleanup", Link::Administrators(text::cleanup), cleanup::view);
+const DISCOVERY: Section =
+    Section::new("discovery", Link::Administrators(text::discovery), curation::view);
+const STATISTICS: Section =
+    Section::new("statistics", Link::Administrators(text::statistics), statistics::view);
+const SETTINGS: Section =
+    Section::new("settings", Link::Administrators(text::settings), settings::view);
+
+const CACHE: [Section; 5] = [
+    Section::new("", Link::Readers(text::packages), |name| {
+        search::card(Some(name), Box::new(|| parts::nothing(text::cache_empty())))
+    }),
+    Section::new("upstream", Link::Administrators(text::upstream), cache::view),
+    STATISTICS,
+    CLEANUP,
+    SETTINGS,
 ];
+
+const GROUP: [Section; 2] = [Section::new("", Link::Readers(text::members), group::view), SETTINGS];
 
 /// The page.
 pub(crate) fn page() -> AnyView {
@@ -33,15 +51,14 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn view(repository: Repository) -> AnyView {
-    let Repository { name, format, url, .. } = repository.clone();
+    let Repository { name, format, kind, url, .. } = repository.clone();
     let (page, secret) = (parts::Page::new(), keys::Secret::new());
     let mut buttons = vec![client_buttons(repository, page)];
-    let mut sections = match format {
-        PackageFormat::Declarative => declarative::tabs::SECTIONS.to_vec(),
-        PackageFormat::Zig => [&[PACKAGES], &zig::SECTIONS[..]].concat(),
-        _ => vec![PACKAGES],
+    let sections = match kind {
+        RepositoryKind::Hosted => hosted_sections(format),
+        RepositoryKind::Cache => CACHE.to_vec(),
+        RepositoryKind::Group => GROUP.to_vec(),
     };
-    sections.extend(ADMINISTRATION);
     let has_form = sections.iter().any(|section| section.key == paths::PUBLISH_TAB);
     if has_form && page.session.meets(PublishArtifact::LINE.needs) {
         buttons.push(parts::link_button(
@@ -61,13 +78,22 @@ fn view(repository: Repository) -> AnyView {
     .into_any()
 }
 
+fn hosted_sections(format: PackageFormat) -> Vec<Section> {
+    let mut sections = match format {
+        PackageFormat::Declarative => declarative::tabs::SECTIONS.to_vec(),
+        PackageFormat::Zig => [&[PACKAGES], &zig::SECTIONS[..]].concat(),
+        _ => vec![PACKAGES],
+    };
+    sections.extend([DISCOVERY, STATISTICS]);
+    sections.extend((!Capabilities::of(format).has_schema).then_some(CLEANUP));
+    sections.push(SETTINGS);
+    sections
+}
+
 /// The website link and the setup lines. Both depend on settings that this page can change.
 fn client_buttons(initial: Repository, page: parts::Page<Form>) -> AnyView {
-    let all = live::follow_on_demand(|| ((), ListRepositories {}));
-    let current = Memo::new(move |_| {
-        let mut all = all.value.get().into_iter().flat_map(|all| all.repositories);
-        all.find(|each| each.name == initial.name).unwrap_or_else(|| initial.clone())
-    });
+    let current = repositories::current(initial.name.clone());
+    let current = Memo::new(move |_| current.get().unwrap_or_else(|| initial.clone()));
     let website =
         move || Some(parts::link_button("btn", text::view_website(), current.get().website_url?));
     let set_up = move || {

@@ -1,5 +1,5 @@
 //! The versions of a package, or the tags of an image, and what can be done with them. All of it
-//! can be undone.
+//! can be undone, except in a cache.
 
 use std::rc::Rc;
 
@@ -26,6 +26,8 @@ pub(super) struct Subject {
     pub(super) is_image: bool,
     /// Zig says "deprecate" for "yank".
     pub(super) is_zig: bool,
+    /// A cache only lists and deletes versions. Its images are shown like other packages.
+    pub(super) is_cached: bool,
 }
 
 /// What is open above the page.
@@ -129,7 +131,7 @@ fn buttons(of: &Subject, it: &PackageVersion, page: Page) -> AnyView {
         }
         return acts.into_any();
     }
-    if !of.is_image && session.may::<YankPackage>() {
+    if !of.is_image && !of.is_cached && session.may::<YankPackage>() {
         acts.push(match it.yanked {
             None => opener(of.yank_label(), Form::Yank(of.clone(), version.clone())),
             Some(_) if of.is_zig => sender(text::undo_deprecation(), of.yank(version, None)),
@@ -172,10 +174,17 @@ pub(super) fn open(form: Form, page: Page, scope: Scope, secret: keys::Secret) -
             let send = move || own.send(of.yank(&version, Some(reason.trimmed())));
             parts::sheet(sheet, own.sending.works, send, close)
         }
-        Form::Delete(Subject { repository, name, is_image, .. }, version) => {
-            let mut inside =
-                vec![if is_image { text::tag_goes() } else { text::package_goes() }.into_any()];
-            inside.extend((!is_image).then(|| release::dependents_warning(scope, &name, &version)));
+        Form::Delete(Subject { repository, name, is_image, is_cached, .. }, version) => {
+            let inside = if is_cached {
+                vec![text::cached_version_goes().into_any()]
+            } else if is_image {
+                vec![text::tag_goes().into_any()]
+            } else {
+                vec![
+                    text::package_goes().into_any(),
+                    release::dependents_warning(scope, &name, &version),
+                ]
+            };
             let (title, inside) = (text::delete_this(&version), inside.into_any());
             let question = Question::of(&repository, &DeletePackage { name, version });
             parts::dialog(Dialog { title, inside, does: Some(text::delete()) }, move |sure| {

@@ -2,43 +2,41 @@
 //! The others are not sent, so that another administrator's changes to them are kept.
 
 use coffer_mgmt_api::ChangeRepository;
+use coffer_package_types::WriteOnly;
+use coffer_types::quantity::parse_duration;
 use leptos::prelude::*;
 
 use crate::parts::{self, Field, Input};
-use crate::{format, size_input, text};
+use crate::{browser, format, size_input, text};
 
 /// The place of a setting in the request.
-pub(super) type Slot<T> = fn(&mut ChangeRepository) -> &mut Option<T>;
+pub(super) type Slot<T, C = ChangeRepository> = fn(&mut C) -> &mut Option<T>;
 /// Adds a control's value to the request, if it was edited.
-type Reader = Box<dyn Fn(&mut ChangeRepository) -> Result<(), Invalid>>;
+type Reader<C> = Box<dyn Fn(&mut C) -> Result<(), Invalid>>;
 
 /// A field whose text cannot be parsed.
-pub(super) struct Invalid {
-    pub(super) field: Field,
-    pub(super) id: String,
-    pub(super) message: String,
+struct Invalid {
+    field: Field,
+    id: String,
+    message: String,
 }
 
 #[derive(Default)]
-pub(super) struct Form {
-    readers: Vec<Reader>,
+pub(crate) struct Form<C = ChangeRepository> {
+    readers: Vec<Reader<C>>,
     /// The controls since the last card.
     controls: Vec<AnyView>,
 }
 
-impl Form {
-    pub(super) fn switch(&mut self, label: String, saved: bool, slot: Slot<bool>) {
+impl<C: Default + PartialEq + 'static> Form<C> {
+    pub(crate) fn switch(&mut self, label: String, saved: bool, slot: Slot<bool, C>) {
         let value = RwSignal::new(saved);
         self.custom(parts::checkbox(label, value), move |change| {
             *slot(change) = Some(value.get_untracked()).filter(|value| *value != saved);
         });
     }
 
-    pub(super) fn custom(
-        &mut self,
-        control: AnyView,
-        read: impl Fn(&mut ChangeRepository) + 'static,
-    ) {
+    pub(crate) fn custom(&mut self, control: AnyView, read: impl Fn(&mut C) + 'static) {
         self.controls.push(control);
         self.readers.push(Box::new(move |change| {
             read(change);
@@ -46,31 +44,55 @@ impl Form {
         }));
     }
 
-    pub(super) fn text(&mut self, input: Input, saved: &str, slot: Slot<String>) {
+    pub(crate) fn text(&mut self, input: Input, saved: &str, slot: Slot<String, C>) {
         self.field(input, saved.to_owned(), slot, |typed| Ok(typed.to_owned()));
     }
 
-    pub(super) fn list(&mut self, input: Input, saved: &[String], slot: Slot<Vec<String>>) {
+    pub(crate) fn list(&mut self, input: Input, saved: &[String], slot: Slot<Vec<String>, C>) {
         self.field(input, saved.join(", "), slot, |typed| Ok(format::list_items(typed)));
     }
 
-    pub(super) fn count(&mut self, input: Input, saved: u32, slot: Slot<u32>) {
+    pub(crate) fn count(&mut self, input: Input, saved: u32, slot: Slot<u32, C>) {
         self.field(input, saved.to_string(), slot, |typed| {
             typed.parse().map_err(|_| text::limit_invalid())
         });
     }
 
-    pub(super) fn size(&mut self, input: Input, saved: u64, slot: Slot<u64>) {
+    pub(crate) fn size(&mut self, input: Input, saved: u64, slot: Slot<u64, C>) {
         self.field(input, format::bytes(saved), slot, |typed| {
             size_input::parse(typed).ok_or_else(text::limit_size_invalid)
         });
     }
 
-    fn field<T: 'static>(
+    pub(crate) fn seconds(&mut self, input: Input, saved: u32, slot: Slot<u32, C>) {
+        let mut units = [(86_400, "d"), (3_600, "h"), (60, "min"), (1, "s")].into_iter();
+        let unit = units.find(|(length, _)| saved > 0 && saved.is_multiple_of(*length));
+        let shown =
+            unit.map_or("0".to_owned(), |(length, name)| format!("{} {name}", saved / length));
+        self.field(input, shown, slot, |typed| {
+            let duration = parse_duration(if typed == "0" { "0 s" } else { typed }).ok();
+            let whole = duration.filter(|it| it.subsec_nanos() == 0);
+            whole.and_then(|it| it.as_secs().try_into().ok()).ok_or_else(text::duration_invalid)
+        });
+    }
+
+    /// `shown` is the part of the saved value that the server reveals.
+    pub(crate) fn write_only(&mut self, input: Input, shown: &str, slot: Slot<WriteOnly, C>) {
+        self.field(input, shown.to_owned(), slot, |typed| Ok(WriteOnly(typed.to_owned())));
+    }
+
+    pub(crate) fn lines(&mut self, input: Input, saved: &str, slot: Slot<String, C>) {
+        let (field, saved) = (Field::with(saved), saved.trim().to_owned());
+        self.custom(parts::text_area(field, input), move |change| {
+            *slot(change) = Some(field.trimmed()).filter(|typed| *typed != saved);
+        });
+    }
+
+    pub(crate) fn field<T: 'static>(
         &mut self,
         input: Input,
         saved: String,
-        slot: Slot<T>,
+        slot: Slot<T, C>,
         parse: fn(&str) -> Result<T, String>,
     ) {
         let (field, id) = (Field::with(&saved), input.id.clone());
@@ -86,18 +108,27 @@ impl Form {
     }
 
     /// A card with the controls that were added since the last one.
-    pub(super) fn card(&mut self, title: String, note: String) -> AnyView {
+    pub(crate) fn card(&mut self, title: String, note: String) -> AnyView {
         let controls = parts::within("in form", std::mem::take(&mut self.controls).into_any());
         parts::card("", title, parts::within("sub", note.into_any()), controls)
     }
 
-    pub(super) fn change(&self) -> Result<ChangeRepository, Invalid> {
-        let mut change = ChangeRepository::default();
+    /// The edits. If a field is invalid, it says why and takes the focus.
+    pub(crate) fn validated(&self) -> Option<C> {
+        let report = |Invalid { field, id, message }| {
+            field.wrong.set(Some(message));
+            browser::focus_soon(format!("#{id}"));
+        };
+        self.change().map_err(report).ok()
+    }
+
+    fn change(&self) -> Result<C, Invalid> {
+        let mut change = C::default();
         self.readers.iter().try_for_each(|read| read(&mut change))?;
         Ok(change)
     }
 
-    pub(super) fn is_edited(&self) -> bool {
-        self.change().ok() != Some(ChangeRepository::default())
+    pub(crate) fn is_edited(&self) -> bool {
+        self.change().ok() != Some(C::default())
     }
 }

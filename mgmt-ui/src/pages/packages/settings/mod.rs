@@ -1,33 +1,72 @@
-//! The settings of a repository. Only those that its format obeys are offered.
+//! The settings of a repository. Only those that its format and kind obey are offered.
 
 mod form;
 
 use std::rc::Rc;
 
-use coffer_mgmt_api::{ForgetPackage, Repository};
-use coffer_package_types::{Capabilities, RepositorySettings, SignaturePolicy};
+use coffer_mgmt_api::{ForgetPackage, GetRepositorySources, Repository};
+use coffer_package_types::{Capabilities, RepositoryKind, RepositorySettings, SignaturePolicy};
 use coffer_types::RepositoryName;
 use leptos::ev;
 use leptos::prelude::*;
 
-use self::form::{Form, Invalid, Slot};
-use super::repositories;
+pub(super) use self::form::Form;
+use self::form::Slot;
 use super::scope::Scope;
-use crate::live::Pulse;
+use super::{group, repositories};
+use crate::live::{self, Pulse};
 use crate::parts::{self, Input, Mood, Sending};
 use crate::{api, browser, text, unsaved};
 
+/// Adds controls to a form, and returns the card that holds them.
+type Card = fn(&mut Form, &Repository) -> AnyView;
+
 pub(super) fn view(name: RepositoryName) -> AnyView {
     let scope = Scope::new(name.clone());
-    let settings = repositories::with(name, |repository| {
-        let (stored, is_saved) = (RwSignal::new(repository), RwSignal::new(false));
-        // The form starts again from each response, so it shows what the server has stored.
-        parts::anew(move || {
-            stored.get().map(|repository| untrack(|| editor(repository, stored, is_saved)))
-        })
-    });
-    let deleted = scope.may::<ForgetPackage>().then(|| deleted_versions(scope));
-    scope.view(vec![settings, deleted.into_any()])
+    scope.view(vec![repositories::with(name, move |repository| {
+        let Some(repository) = repository else { return ().into_any() };
+        let forgets = repository.kind != RepositoryKind::Group && scope.may::<ForgetPackage>();
+        vec![
+            stored_form(Some(repository.clone()), &[general, publishing, limits]),
+            forgets.then(|| deleted_versions(scope)).into_any(),
+            names_and_key(scope, repository).into_any(),
+        ]
+        .into_any()
+    })])
+}
+
+/// A form that changes a repository, for other tabs.
+pub(super) fn form(name: RepositoryName, cards: &'static [Card]) -> AnyView {
+    repositories::with(name, move |repository| stored_form(repository, cards))
+}
+
+fn stored_form(repository: Option<Repository>, cards: &'static [Card]) -> AnyView {
+    let (stored, is_saved) = (RwSignal::new(repository), RwSignal::new(false));
+    // The form starts again from each response, so it shows what the server has stored.
+    parts::anew(move || {
+        stored.get().map(|repository| untrack(|| editor(repository, cards, stored, is_saved)))
+    })
+}
+
+/// The reserved names, and the key that signs the indexes.
+fn names_and_key(scope: Scope, repository: Repository) -> Option<AnyView> {
+    let Repository { name, format, kind, url, .. } = repository;
+    if !Capabilities::of(format).has_caches || !scope.may::<GetRepositorySources>() {
+        return None;
+    }
+    let status = live::follow_on_demand(move || (name.clone(), GetRepositorySources::default()));
+    Some(parts::loaded(status, move |status| {
+        let is_hosted = kind == RepositoryKind::Hosted;
+        let names = is_hosted.then(|| group::reserved_names(scope, status.reserved_names));
+        let key = status.signing_key.map(|fingerprint| {
+            let facts = parts::facts(vec![
+                (text::fingerprint(), fingerprint),
+                (text::index_public_key(), format!("{}/key.asc", url.trim_end_matches('/'))),
+            ]);
+            parts::card("form-width", text::index_key(), ().into_any(), parts::within("in", facts))
+        });
+        vec![names.into_any(), key.into_any()].into_any()
+    }))
 }
 
 /// It is here because a package may have no page once its versions are purged.
@@ -51,28 +90,23 @@ fn deleted_versions(scope: Scope) -> AnyView {
     });
     let about = view! { {text::remembered_versions_why()}<div role="status">{forgotten}</div> };
     let about = parts::within("in sub", about.into_any());
-    parts::card("deleted-versions", text::remembered_versions(), button, about)
+    parts::card("form-width", text::remembered_versions(), button, about)
 }
 
 fn editor(
     repository: Repository,
+    cards: &[Card],
     stored: RwSignal<Option<Repository>>,
     is_saved: RwSignal<bool>,
 ) -> AnyView {
     let (sending, pulse, mut form) = (Sending::new(), expect_context::<Pulse>(), Form::default());
-    let cards = [general, publishing, limits].map(|card| card(&mut form, &repository));
+    let cards: Vec<_> = cards.iter().map(|card| card(&mut form, &repository)).collect();
     let form = Rc::new(form);
     let guarded = Rc::clone(&form);
     unsaved::guard(move || guarded.is_edited());
     let submit = move |event: ev::SubmitEvent| {
         event.prevent_default();
-        let change = match form.change() {
-            Ok(change) => change,
-            Err(Invalid { field, id, message }) => {
-                field.wrong.set(Some(message));
-                return browser::focus_soon(format!("#{id}"));
-            }
-        };
+        let Some(change) = form.validated() else { return };
         let name = repository.name.clone();
         sending.send(async move { api::call(&name, &change).await }, Vec::new(), move |changed| {
             stored.try_set(Some(changed));
@@ -86,7 +120,7 @@ fn editor(
     });
     view! {
         <form class="form repository-settings" on:submit=submit on:input=move |_| is_saved.set(false)>
-            {Vec::from(cards)}
+            {cards}
             {parts::alert(sending.failed)}
             <div class="row">{parts::submit(text::save(), sending.works)}<div role="status">{saved}</div></div>
         </form>
@@ -101,15 +135,32 @@ fn general(form: &mut Form, repository: &Repository) -> AnyView {
     let input = Input::optional("description", text::description());
     form.text(input, &settings.description, |change| &mut change.settings.description);
     form.switch(text::everybody_reads(), repository.public, |change| &mut change.public);
-    form.switch(text::serve_website(), settings.website, |change| &mut change.settings.website);
-    form.switch(text::count_usage(), settings.statistics, |change| &mut change.settings.statistics);
+    if repository.kind != RepositoryKind::Group {
+        form.switch(text::serve_website(), settings.website, |change| &mut change.settings.website);
+        form.switch(text::count_usage(), settings.statistics, |change| {
+            &mut change.settings.statistics
+        });
+    }
+    if Capabilities::of(repository.format).has_architectures
+        && repository.kind != RepositoryKind::Cache
+    {
+        let input = Input::optional("architectures", text::architectures())
+            .help(text::architectures_help());
+        form.list(input, &repository.sources.architectures, |it| &mut it.sources.architectures);
+    }
     form.card(text::settings_general(), String::new())
 }
 
 fn publishing(form: &mut Form, repository: &Repository) -> AnyView {
+    if repository.kind == RepositoryKind::Group {
+        return ().into_any();
+    }
     let settings = &repository.settings;
     let input = Input::new("largest-file", text::largest_file());
     form.size(input, repository.largest_file, |change| &mut change.largest_file);
+    if repository.kind == RepositoryKind::Cache {
+        return form.card(text::files(), String::new());
+    }
     let input = Input::optional("notify", text::notify()).help(text::notify_help());
     form.list(input, &settings.notify, |change| &mut change.settings.notify);
     let capabilities = Capabilities::of(repository.format);

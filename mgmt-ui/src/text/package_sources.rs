@@ -1,0 +1,99 @@
+//! Texts for caches, groups, reserved names and clean-up.
+
+texts! {
+    repository_kind = "Kind";
+    kind_hosted = "Hosted: holds what you publish";
+    kind_cache = "Cache: keeps what it fetches from another registry";
+    kind_group = "Group: serves several repositories at one address";
+    architectures = "Architectures";
+    architectures_help = "Comma-separated. By default, amd64 and arm64.";
+    index_key = "Index signing key";
+    index_public_key = "Public key";
+
+    // The state of a cache.
+    upstream = "Upstream";
+    upstream_url = "Upstream URL";
+    upstream_url_help = "Credentials, a proxy and rules can be added on its Upstream tab.";
+    upstream_invalid = "Enter a URL that begins with https:// or http://.";
+    upstream_offline = "Offline";
+    upstream_last_response = "Last response";
+    upstream_problem = "Last error";
+    upstream_allow_private = "Allow private addresses";
+    upstream_block_private = "Block private addresses";
+    upstream_private_effect = "This repository's administrators and its upstream can then make the \
+        server connect to your internal network.";
+    upstream_remove_secret = "Remove stored secret";
+    cache_hit_rate = "Hit rate";
+    cache_requests(hits, misses, stale) = "Hits: {hits}. Misses: {misses}. Stale: {stale}.";
+    cache_downloaded = "Downloaded";
+    cache_since_start = "Since the server started";
+    cache_blocked = "Blocked releases";
+    cache_fetches = "Fetch log";
+    cache_no_events = "None since the server started.";
+    cache_outcome = "Outcome";
+    cache_empty = "Nothing is cached yet. Packages appear when a client downloads them.";
+    cached_version_goes = "It is deleted at once, and cannot be restored. The next request fetches \
+        it again, if the upstream still has it.";
+
+    // The settings of a cache.
+    upstream_connection = "Connection";
+    upstream_offline_switch = "Offline: serve only what is stored";
+    upstream_user = "Upstream user";
+    upstream_user_help = "Without one, the secret is sent as a bearer token.";
+    upstream_secret = "New password or token";
+    upstream_secret_help = "It is never shown. Enter it again if you change the host, the proxy, \
+        the certificates or the credential origins.";
+    upstream_origins = "Credential origins";
+    upstream_origins_help = "Other servers that may receive the credentials, comma-separated.";
+    upstream_proxy = "HTTP proxy";
+    upstream_proxy_help = "As http://USER:PASSWORD@HOST:PORT. The user and password are optional, \
+        and never shown.";
+    upstream_ca = "The only certificates to trust (PEM)";
+    upstream_keys = "Upstream keys for groups (gpg --armor --export)";
+    checksum_database = "Checksum database URL";
+    list_ttl = "Revalidate lists after";
+    duration_invalid = "Enter a duration, such as 30 s, 5 min or 3 d, or 0.";
+    release_rules = "Rules for releases";
+    release_patterns = "NAME or NAME@VERSION, comma-separated. * matches any text.";
+    release_min_age = "Minimum age";
+    release_min_age_help = "Such as 3 d. Younger releases are blocked.";
+    release_exempt = "Exempt from the minimum age";
+    release_allow = "Allow only";
+    release_block = "Block";
+
+    // Groups.
+    group_resolution = "One member serves each name: the first hosted one that has or ever had it, \
+        or else, unless the name is claimed, the first cache that has it.";
+    group_members_help = "Hosted repositories and caches of this format, in order and comma-separated.";
+    group_claims = "Claimed prefixes";
+    group_claims_help = "Names that begin with one are never requested upstream. Comma-separated.";
+    group_lookup = "Which member serves a name?";
+    group_look_up = "Look up";
+    reserved_names = "Reserved names";
+    reserved_names_why = "Groups never request the name of a deleted package upstream, so that a \
+        public package cannot take its place. Clients get \"not found\" instead.";
+    no_reserved_names = "No deleted package reserves a name.";
+    name_release = "Release name";
+    name_release_effect = "Groups may then serve an upstream package of this name, whoever \
+        published it, to clients that still depend on yours.";
+
+    // Clean-up.
+    cleanup = "Clean-up";
+    cleanup_rules = "Rules";
+    cleanup_rules_help = "0 turns a rule off. Preview the rules to save or run them.";
+    cleanup_keep_last = "Releases to keep per package";
+    cleanup_unread = "Delete after days without a download";
+    cleanup_prereleases = "Delete prereleases after days";
+    cleanup_untagged = "Delete untagged images after days";
+    cleanup_max_size = "Maximum size";
+    cleanup_combined = "If both are set, only versions beyond the releases to keep are deleted.";
+    cleanup_save = "Save rules";
+    cleanup_run = "Delete now";
+    cleanup_hosted_effect = "Saved rules run once a day. Deleted versions can be restored for a \
+        limited time.";
+    cleanup_cache_effect = "Saved rules run every 10 minutes. Deleted versions cannot be restored, \
+        only fetched again.";
+    cleanup_last = "Last clean-up";
+    cleanup_counts(versions, size) = "Versions: {versions} ({size})";
+    cleanup_kept = "Kept";
+}
