@@ -1,6 +1,9 @@
 //! Repositories, and the packages in them. Package tools have their own protocols, on the S3 port.
 
-use coffer_package_types::{PackageLine, RepositorySettings, SettingsChange, Setup};
+use coffer_package_types::{
+    CleanupRules, PackageLine, RepositoryKind, RepositorySettings, SettingsChange, Setup, Sources,
+    SourcesChange,
+};
 use coffer_types::{BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +60,15 @@ pub struct Repository {
     /// Whether bucket replication writes it, so that it is read-only here.
     #[serde(default)]
     pub replica: bool,
+    /// Whether it is hosted, a cache or a group.
+    #[serde(default)]
+    pub kind: RepositoryKind,
+    /// Its upstream or its members. Only administrators see more than the members and the upstream's host.
+    #[serde(default)]
+    pub sources: Sources,
+    /// What it deletes by itself.
+    #[serde(default)]
+    pub cleanup: CleanupRules,
 }
 
 /// Promotes a replica, or demotes a repository to one.
@@ -108,13 +120,19 @@ pub struct ChangeRepository {
     pub largest_file: Option<u64>,
     /// Additional host names that serve it at their root. Only the root account can set them.
     pub hosts: Option<Vec<String>>,
-    /// Whether a declarative repository may connect to private addresses. Initially false. Only an
+    /// Whether a cache or a declarative repository may connect to private addresses. Initially false. Only an
     /// administrator of the store can turn it on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_private_upstream: Option<bool>,
     /// Changes to its presentation, publishing rules and limits.
     #[serde(skip_serializing_if = "SettingsChange::is_empty")]
     pub settings: SettingsChange,
+    /// Changes to its upstream or its members.
+    #[serde(skip_serializing_if = "SourcesChange::is_empty")]
+    pub sources: SourcesChange,
+    /// New clean-up rules, which replace all earlier ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<CleanupRules>,
 }
 
 /// Deletes a repository.

@@ -22,7 +22,7 @@ use crate::drive::drives::Drives;
 use crate::drive::port_set::DrivePorts;
 use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
-use crate::format::identity::{Identity, LEVEL_2, LEVEL_4, LEVEL_5};
+use crate::format::identity::{Identity, LEVEL_2, LEVEL_4, LEVEL_5, LEVEL_6};
 use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -152,7 +152,8 @@ impl Store {
             0 | 1 => 0,
             2 | 3 => LEVEL_2,
             4 => LEVEL_2 | LEVEL_4,
-            _ => LEVEL_2 | LEVEL_4 | LEVEL_5,
+            5 => LEVEL_2 | LEVEL_4 | LEVEL_5,
+            _ => LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6,
         };
         self.identity().incompatible | self.drives().set().features() | of_level
     }

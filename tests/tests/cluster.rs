@@ -35,7 +35,7 @@ fn a_node_that_is_cut_off_serves_nothing_and_catches_up() {
 
 #[test]
 fn everything_works_through_any_node() {
-    cluster_script("any_node.py").passes(16, LIMIT);
+    cluster_script("any_node.py").passes(17, LIMIT);
 }
 
 #[test]

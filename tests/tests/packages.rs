@@ -70,6 +70,26 @@ fn site_replica() {
 }
 
 #[test]
+fn caches() {
+    package_script("caches.py").passes(9, LIMIT);
+}
+
+#[test]
+fn groups() {
+    package_script("groups.py").passes(8, LIMIT);
+}
+
+#[test]
+fn hosted_formats() {
+    package_script("hosted_formats.py").passes(6, LIMIT);
+}
+
+#[test]
+fn cleanup() {
+    package_script("cleanup.py").passes(3, LIMIT);
+}
+
+#[test]
 fn deletions() {
     package_script("deletions.py").passes(6, LIMIT);
 }

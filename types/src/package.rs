@@ -24,16 +24,51 @@ pub enum PackageFormat {
     Declarative,
     /// Zig packages.
     Zig,
+    /// Artifacts of Maven and Gradle.
+    Maven,
+    /// Go modules.
+    Go,
+    /// Helm charts.
+    Helm,
+    /// Packages for apt.
+    Debian,
+    /// Packages for dnf and zypper.
+    Rpm,
 }
 
 impl PackageFormat {
     /// All of them.
-    pub const ALL: [Self; 7] =
-        [Self::Files, Self::Cargo, Self::Npm, Self::Pypi, Self::Oci, Self::Declarative, Self::Zig];
+    pub const ALL: [Self; 12] = [
+        Self::Files,
+        Self::Cargo,
+        Self::Npm,
+        Self::Pypi,
+        Self::Oci,
+        Self::Declarative,
+        Self::Zig,
+        Self::Maven,
+        Self::Go,
+        Self::Helm,
+        Self::Debian,
+        Self::Rpm,
+    ];
 
     /// Its name in requests and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["files", "cargo", "npm", "pypi", "oci", "declarative", "zig"][self as usize]
+        [
+            "files",
+            "cargo",
+            "npm",
+            "pypi",
+            "oci",
+            "declarative",
+            "zig",
+            "maven",
+            "go",
+            "helm",
+            "debian",
+            "rpm",
+        ][self as usize]
     }
 }
 
@@ -48,6 +83,6 @@ impl FromStr for PackageFormat {
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL.into_iter().find(|format| format.as_str() == name);
-        found.ok_or("the formats are files, cargo, npm, pypi, oci, zig and declarative")
+        found.ok_or("the formats are files, cargo, npm, pypi, oci, maven, go, helm, debian, rpm, zig and declarative")
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use coffer_package_types::{CleanupRules, RepositoryKind, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +43,12 @@ pub struct RepositoryTerms {
     pub hosts: Vec<String>,
     /// Its presentation, publishing rules and limits.
     pub settings: RepositorySettings,
+    /// Its upstream or its members. The record has them as JSON, after the other fields.
+    #[serde(skip)]
+    pub sources: Sources,
+    /// What it deletes by itself. Stored like the sources.
+    #[serde(skip)]
+    pub cleanup: CleanupRules,
 }
 
 /// A package, or a repository as a whole.
@@ -54,6 +61,11 @@ pub struct PackageOf {
 }
 
 impl Repository {
+    /// Whether it is hosted, a cache or a group.
+    pub fn kind(&self) -> RepositoryKind {
+        self.terms.sources.kind()
+    }
+
     /// The name to show to visitors.
     pub fn title(&self) -> &str {
         let title = &self.terms.settings.title;
@@ -82,8 +94,19 @@ impl Repository {
             ("hosts", self.terms.hosts.join(", ")),
         ]);
         all.extend(self.terms.settings.changed_properties(self.format));
+        all.extend(set_fields(&self.terms.sources));
+        all.extend(set_fields(&self.terms.cleanup));
         all
     }
+}
+
+/// The fields that differ from their defaults, shortened to fit into an audit entry.
+fn set_fields<T: Default + Serialize>(value: &T) -> Properties {
+    let [fields, defaults] = [value, &T::default()].map(|it| serde_json::json!(it));
+    let set = fields.as_object().into_iter().flatten().filter(|(name, it)| defaults[name] != **it);
+    properties(
+        set.map(|(name, it)| (name.as_str(), format!("{:.500}", it.to_string().trim_matches('"')))),
+    )
 }
 
 /// All repositories, to be found in each way that a request needs.

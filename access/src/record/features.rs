@@ -2,7 +2,9 @@
 //! not listed gets `SIGN_ON`; list every newer one.
 
 use coffer_storage_engine::documents::PutDocument;
-use coffer_storage_engine::format::identity::{DELIVERIES, IMPORTS, ROTATED_KEY, SIGN_ON, TENANCY};
+use coffer_storage_engine::format::identity::{
+    DELIVERIES, IMPORTS, ROTATED_KEY, SIGN_ON, SOURCES, TENANCY,
+};
 
 use crate::record::job::JOB;
 use crate::record::report_status::REPORT_STATUS;
@@ -37,6 +39,7 @@ fn of_record(kind: &str, version: u8) -> u64 {
         (BEARER_TOKEN | ENTITY_DETAILS | RATE_LIMITS | ROLE | SIGNING_KEY, 1)
         | (POLICY_HISTORY, 2) => TENANCY,
         (BUCKET_RULES, 3) | (REPORT_STATUS, 1) | (TARGET, 2) => DELIVERIES,
+        (REPOSITORY, 3) => SOURCES,
         (RETIRED_ROOT_KEY, 1) => ROTATED_KEY,
         (TARGET | IMPORT_STATE | JOB, _) => IMPORTS,
         _ => SIGN_ON,

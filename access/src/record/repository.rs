@@ -5,7 +5,11 @@
 //! Version 2 adds: title, description: text · website, statistics: bool · signatures: enum ·
 //! anonymous publish, registration: bool · package limit · four rate limits · bandwidth · notify:
 //! list of texts.
+//!
+//! Version 3 adds a text: a JSON array of the sources and the clean-up rules. It is written only for
+//! a repository that has either, or one of the formats from `maven` on.
 
+use coffer_package_types::{CleanupRules, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::Deserialize;
 use zeroize::Zeroizing;
@@ -28,19 +32,39 @@ struct RepositoryV1 {
     hosts: Vec<String>,
 }
 
+impl Repository {
+    pub(crate) fn needs_version_3(&self) -> bool {
+        self.format as u8 >= PackageFormat::Maven as u8
+            || self.terms.sources != Sources::default()
+            || self.terms.cleanup != CleanupRules::default()
+    }
+}
+
 /// Encodes a repository.
 pub(crate) fn encode_repository(repository: &Repository) -> Zeroizing<Vec<u8>> {
-    super::encode(2, repository)
+    if !repository.needs_version_3() {
+        return super::encode(2, repository);
+    }
+    let added = serde_json::json!([repository.terms.sources, repository.terms.cleanup]);
+    super::encode(3, &(repository, added.to_string()))
 }
 
 /// Decodes a repository.
 pub(crate) fn decode_repository(bytes: &[u8]) -> Result<Repository, RecordError> {
-    let old: RepositoryV1 = match super::versioned(bytes, 2)? {
+    let old: RepositoryV1 = match super::versioned(bytes, 3)? {
         (1, record) => super::parse(record)?,
-        (_, record) => return super::parse(record),
+        (2, record) => return super::parse(record),
+        (_, record) => {
+            let (mut repository, added): (Repository, &str) = super::parse(record)?;
+            (repository.terms.sources, repository.terms.cleanup) = serde_json::from_str(added)
+                .map_err(|_| RecordError::Decode(postcard::Error::DeserializeBadEncoding))?;
+            return Ok(repository);
+        }
     };
     let RepositoryV1 { name, owner, format, bucket, prefix, created, .. } = old;
     let terms = RepositoryTerms {
+        sources: Sources::default(),
+        cleanup: CleanupRules::default(),
         is_public: old.is_public,
         may_replace: old.may_replace,
         largest_file: old.largest_file,
@@ -66,6 +90,8 @@ mod tests {
             prefix: "p/".to_owned(),
             created: Timestamp::from_millis(300),
             terms: RepositoryTerms {
+                sources: Sources::default(),
+                cleanup: CleanupRules::default(),
                 is_public: true,
                 may_replace: false,
                 largest_file: 9,
@@ -99,5 +125,14 @@ mod tests {
         let golden = [b"\x02", &golden[1..], settings].concat();
         assert_eq!(*encode_repository(&repository), golden);
         assert_eq!(decode_repository(&golden).expect("decodes"), repository);
+
+        repository.terms.sources.upstream = "u".to_owned();
+        repository.terms.cleanup.keep_last = 2;
+        let golden = [b"\x03", &golden[1..], br#"![{"upstream":"u"},{"keepLast":2}]"#].concat();
+        assert_eq!(decode_repository(&golden).expect("version 3"), repository);
+        assert_eq!(
+            decode_repository(&encode_repository(&repository)).expect("decodes"),
+            repository
+        );
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Every address is checked before it is connected to: IP literals in the URL, host names in the
 //! resolver. Redirects are followed here, so each is checked too, and the credential is dropped
-//! once the origin changes. Proxy variables are ignored, because a proxy would resolve names itself.
+//! once the origin changes. Proxy variables are ignored, because a proxy resolves names itself. With a
+//! configured proxy, a name is checked only if it resolves here too.
 
 mod address;
 mod error;
@@ -36,6 +37,7 @@ const REDIRECTS_MAX: usize = 5;
 /// The most connection pools. There is one for each [`PoolKey`] in use.
 const POOLS_MAX: usize = 64;
 const IDLE_CONNECTIONS_MAX: usize = 8;
+const PROXIED_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a request waits for the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +72,8 @@ pub struct GuardedRequest {
     pub method: Method,
     /// Its URL.
     pub target: Target,
-    /// Headers that any server may receive.
+    /// Headers that any server may receive. `Accept-Encoding` may name one encoding, which the
+    /// caller then decodes.
     pub headers: HeaderMap,
     /// Its authentication.
     pub credential: Option<Credential>,
@@ -95,16 +98,29 @@ pub struct GuardedClient {
     /// Loaded for the first HTTPS request.
     trust: OnceCell<Trust>,
     pools: Mutex<HashMap<PoolKey, reqwest::Client>>,
+    proxy: Option<reqwest::Proxy>,
 }
 
 impl Default for GuardedClient {
     /// Uses the resolver and the trusted certificates of this machine.
     fn default() -> Self {
-        Self { lookup: resolver::system_lookup, trust: OnceCell::new(), pools: Mutex::default() }
+        Self {
+            lookup: resolver::system_lookup,
+            trust: OnceCell::new(),
+            pools: Mutex::default(),
+            proxy: None,
+        }
     }
 }
 
 impl GuardedClient {
+    /// One that trusts only this CA, or connects only through this proxy.
+    pub fn new(ca: Option<&str>, proxy: Option<&str>) -> Result<Self, InvalidRoute> {
+        let trust = ca.map(|ca| Trust::pem(ca).ok_or(InvalidRoute::Ca)).transpose()?;
+        let proxy = proxy.map(outbound::parse_proxy).transpose()?;
+        Ok(Self { trust: OnceCell::new_with(trust), proxy, ..Self::default() })
+    }
+
     /// Sends a request once, and follows its redirects.
     pub fn send<'a>(
         &'a self,
@@ -119,7 +135,10 @@ impl GuardedClient {
                 let mut encodings = response.headers().get_all(name).iter();
                 encodings.any(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(plain))
             };
-            if has_other(CONTENT_ENCODING, b"identity") || has_other(TRANSFER_ENCODING, b"chunked")
+            let accepted = request.headers.get(ACCEPT_ENCODING);
+            let is_unwanted = accepted.is_none_or(|it| has_other(CONTENT_ENCODING, it.as_bytes()));
+            if (is_unwanted && has_other(CONTENT_ENCODING, b"identity"))
+                || has_other(TRANSFER_ENCODING, b"chunked")
             {
                 return Err(GuardedError::Encoded);
             }
@@ -148,8 +167,16 @@ impl GuardedClient {
     async fn send_one(&self, request: &GuardedRequest) -> Result<reqwest::Response, GuardedError> {
         let GuardedRequest { method, target, headers, credential, reach, timeouts } = request;
         target.check_literal(*reach)?;
+        if self.proxy.is_some()
+            && let Some(name) = target.url().domain()
+        {
+            // A network with a proxy often has no resolver for public names, or one that hangs.
+            let found =
+                tokio::time::timeout(PROXIED_LOOKUP_TIMEOUT, (self.lookup)(name.to_owned())).await;
+            found.into_iter().flatten().flatten().try_for_each(|address| reach.check(address))?;
+        }
         let mut headers = headers.clone();
-        headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+        headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
         if let Some(Credential { name, value }) = credential {
             headers.insert(name, value.clone());
         }
@@ -160,14 +187,22 @@ impl GuardedClient {
     }
 
     async fn pool(&self, key: PoolKey) -> Result<reqwest::Client, GuardedError> {
-        let trust = if key.is_tls { Some(self.trust().await?) } else { None };
+        let trust = match (key.is_tls, &self.proxy) {
+            (true, _) => Some(self.trust().await?),
+            (false, Some(_)) => self.trust().await.ok(),
+            (false, None) => None,
+        };
         let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = pools.get(&key) {
             return Ok(client.clone());
         }
-        let client = http::builder(trust.cloned().unwrap_or_else(Trust::nobody))
-            .no_proxy()
-            .dns_resolver(GuardedResolver::new(self.lookup, key.reach))
+        let builder = http::builder(trust.cloned().unwrap_or_else(Trust::nobody)).no_proxy();
+        let (builder, reach) = match &self.proxy {
+            Some(proxy) => (builder.proxy(proxy.clone()), Reach::Private),
+            None => (builder, key.reach),
+        };
+        let client = builder
+            .dns_resolver(GuardedResolver::new(self.lookup, reach))
             .connect_timeout(key.connect_timeout)
             .pool_idle_timeout(IDLE_TIMEOUT)
             .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)

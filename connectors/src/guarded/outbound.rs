@@ -110,7 +110,7 @@ impl Outbound {
     }
 }
 
-fn parse_proxy(text: &str) -> Result<Proxy, InvalidRoute> {
+pub(super) fn parse_proxy(text: &str) -> Result<Proxy, InvalidRoute> {
     let has_scheme = text.starts_with("http://") || text.starts_with("https://");
     let is_bare = |url: &Url| url.path() == "/" && url.query().or(url.fragment()).is_none();
     let url = Url::parse(text).ok().filter(|url| has_scheme && is_bare(url));

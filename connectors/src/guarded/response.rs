@@ -8,6 +8,7 @@ use reqwest::header::HeaderMap;
 use tokio::time::{Instant, timeout};
 
 use super::error::GuardedError;
+use super::target::Target;
 use crate::http::{HttpError, Response};
 
 /// A body may keep its reader waiting for this many read timeouts in total, plus the time that its
@@ -32,6 +33,11 @@ impl GuardedResponse {
     /// Its status.
     pub fn status(&self) -> StatusCode {
         self.inner.status()
+    }
+
+    /// Its URL, after all redirects.
+    pub fn target(&self) -> Target {
+        Target(self.inner.0.url().clone())
     }
 
     /// Its headers.

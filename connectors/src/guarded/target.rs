@@ -12,7 +12,7 @@ const URL_BYTES_MAX: usize = 8 << 10;
 
 /// An HTTP or HTTPS URL without credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Target(Url);
+pub struct Target(pub(super) Url);
 
 /// Why a text is not a [`Target`]. It does not repeat the text, which may contain a password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -71,8 +71,8 @@ impl Target {
         Self::new(Url::parse(&format!("{base}{path_and_query}")).ok())
     }
 
-    /// The target of a `Location` header in a response from this URL.
-    pub(super) fn redirect(&self, location: &str) -> Result<Self, InvalidUrl> {
+    /// The target of a `Location` header, or of a link, in a response from this URL.
+    pub fn redirect(&self, location: &str) -> Result<Self, InvalidUrl> {
         let next = Self::new(self.0.join(location).ok())?;
         if self.is_tls() && !next.is_tls() { Err(InvalidUrl::Downgrade) } else { Ok(next) }
     }

@@ -209,3 +209,17 @@ async fn a_certificate_must_name_the_host_of_the_url() {
     let rejected = HttpError::Untrusted(Distrust::OtherName);
     assert_eq!(body(&client, &to("other.localhost")).await, Err(rejected.into()));
 }
+
+#[tokio::test]
+async fn a_proxy_gets_only_names_that_are_allowed_or_unknown_here() {
+    let proxy = Mock::start(|_, _| OK.to_owned()).await;
+    let url = format!("http://127.0.0.1:{}", proxy.port);
+    let with =
+        |lookup| GuardedClient { lookup, ..GuardedClient::new(None, Some(&url)).expect("valid") };
+    let public = request("http://origin.test/file", Reach::Public);
+    assert_eq!(body(&with(client().lookup), &public).await, Err(Blocked::Private.into()));
+    assert!(proxy.heads.lock().expect("not poisoned").is_empty());
+
+    let unknown: Lookup = |_| Box::pin(async { Err(std::io::ErrorKind::NotFound.into()) });
+    assert_eq!(body(&with(unknown), &public).await, Ok(b"ok".to_vec()));
+}

@@ -1,16 +1,17 @@
 //! The endpoints for package repositories.
 
 use coffer_package_types::{
-    Checked, Discovery, ImageManifest, Package, PackageDownloads, PackageRelations,
-    RepositoryUsage, SearchResults,
+    Checked, CleanupReport, Discovery, ImageManifest, Package, PackageDownloads, PackageRelations,
+    RepositoryUsage, SearchResults, SourcesStatus,
 };
 use coffer_types::RepositoryName;
 
 use crate::{
-    ChangeRepository, CreateRepository, DeleteCategory, DeletePackage, DeleteRepository,
-    FeaturePackage, ForgetPackage, GetDiscovery, GetImage, GetPackage, GetPackageDownloads,
-    GetPackageRelations, GetRepositoryContents, GetRepositoryUsage, ListPackages, ListRepositories,
-    Needs, Packages, PurgeRepository, PutCategory, ReindexRepository, Repositories, Repository,
+    ChangeRepository, CleanUpRepository, CreateRepository, DeleteCategory, DeletePackage,
+    DeleteRepository, FeaturePackage, ForgetPackage, GetDiscovery, GetImage, GetPackage,
+    GetPackageDownloads, GetPackageRelations, GetRepositoryContents, GetRepositorySources,
+    GetRepositoryUsage, ListPackages, ListRepositories, Needs, Packages, PurgeRepository,
+    PutCategory, ReindexRepository, ReleasePackageName, Repositories, Repository,
     RepositoryContents, RestorePackage, SearchPackages, SetRepositoryReplica, VerifyRepository,
     YankPackage,
 };
@@ -34,6 +35,12 @@ endpoints! {
         Needs::Action("coffer:AdministerRepository"), "Reindex the next batch of packages";
     PurgeRepository: Post "/api/v1/repositories/{repository}/purge", RepositoryName => 200 Checked,
         Needs::Action("coffer:AdministerRepository"), "Purge the next batch of deleted data";
+    GetRepositorySources: Get "/api/v1/repositories/{repository}/sources", RepositoryName => 200 SourcesStatus,
+        Needs::Action("coffer:AdministerRepository"), "Get the state of the upstream, reserved names and the last clean-up";
+    ReleasePackageName: Post "/api/v1/repositories/{repository}/release-name", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "Let groups request a deleted package's name upstream";
+    CleanUpRepository: Post "/api/v1/repositories/{repository}/cleanup", RepositoryName => 200 CleanupReport,
+        Needs::Action("coffer:AdministerRepository"), "Preview or run a clean-up";
     ListPackages: Get "/api/v1/packages", () => 200 Packages,
         Needs::Sender, "Find packages by a substring of their name";
     SearchPackages: Get "/api/v1/packages/search", () => 200 SearchResults,

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use coffer_mgmt_api::{
-    ChangeRepository, CreateRepository, DeleteRepository, GetRepositoryContents, LeftObjects,
-    ListRepositories, PurgeRepository, ReindexRepository, Repositories, Repository,
-    RepositoryContents, SetRepositoryReplica, VerifyRepository,
+    ChangeRepository, CleanUpRepository, CreateRepository, DeleteRepository, GetRepositoryContents,
+    GetRepositorySources, LeftObjects, ListRepositories, PurgeRepository, ReindexRepository,
+    ReleasePackageName, Repositories, Repository, RepositoryContents, SetRepositoryReplica,
+    VerifyRepository,
 };
 use coffer_package_registries::{
     Caller, Check, Contents, Disposal, NewRepository, NewTerms, Registries,
@@ -102,6 +103,27 @@ impl Handled for PurgeRepository {
     }
 }
 
+impl Handled for GetRepositorySources {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let (caller, name) = (asked.caller(), asked.what.name.as_deref());
+        Ok(Reply::new(api.registries.sources_status(&caller, &asked.at, name).await?))
+    }
+}
+
+impl Handled for ReleasePackageName {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        api.registries.release_name(&asked.caller(), &asked.at, &asked.what.name).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for CleanUpRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { rules, delete } = asked.what;
+        Ok(Reply::new(api.registries.clean_up(&asked.caller(), &asked.at, rules, delete).await?))
+    }
+}
+
 fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Repository>) -> Repository {
     let (url, setup) = Registries::setup(caller, repository, &api.place.s3);
     let coffer_access::Repository { name, format, bucket, prefix, created, terms, .. } =
@@ -122,12 +144,23 @@ fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Reposito
         settings: api.registries.settings(caller, repository),
         website_url: Registries::website_url(repository, &api.place.s3),
         replica: api.registries.is_replica(repository),
+        kind: repository.kind(),
+        sources: api.registries.sources(caller, repository),
+        cleanup: terms.cleanup,
     }
 }
 
 fn new_terms(change: ChangeRepository) -> NewTerms {
-    let ChangeRepository { public, replace, largest_file, hosts, allow_private_upstream, settings } =
-        change;
+    let ChangeRepository {
+        public,
+        replace,
+        largest_file,
+        hosts,
+        allow_private_upstream,
+        settings,
+        sources,
+        cleanup,
+    } = change;
     NewTerms {
         is_public: public,
         may_replace: replace,
@@ -135,5 +168,7 @@ fn new_terms(change: ChangeRepository) -> NewTerms {
         hosts,
         allow_private_upstream,
         settings,
+        sources,
+        cleanup,
     }
 }

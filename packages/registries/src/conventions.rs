@@ -2,9 +2,9 @@
 //! in [`crate::format`], above it.
 
 use coffer_access::{Principal, Repository};
-use coffer_package_types::{Capabilities, Setup};
+use coffer_package_types::{Capabilities, RepositoryKind, Setup};
 
-use crate::facts::{Detail, Download, PackageFacts, VersionFacts};
+use crate::facts::{Dependency, Detail, Download, FileFacts, PackageFacts, VersionFacts};
 use crate::failure::Failure;
 use crate::profile::Profile;
 use crate::record::{Record, Summary, Version};
@@ -49,6 +49,15 @@ pub(crate) trait Conventions: Sync {
         version.split_once('+').map_or(version, |(version, _build)| version).to_owned()
     }
 
+    /// Whether the files of a version can be replaced in any repository.
+    fn is_replaceable(&self, _version: &str) -> bool {
+        false
+    }
+
+    fn is_prerelease(&self, version: &str) -> bool {
+        semver::Version::parse(version.trim_start_matches('v')).is_ok_and(|it| !it.pre.is_empty())
+    }
+
     /// What a file is to its version. Clients take files with equal roles for the same file.
     fn file_role(&self, version: &str, path: &str) -> String {
         path.rsplit_once(version).map_or(path.to_owned(), |(start, end)| [start, end].concat())
@@ -90,14 +99,26 @@ pub(crate) trait Conventions: Sync {
     }
 
     /// The metadata that search and pages use.
-    fn facts(&self, _record: &Record) -> PackageFacts {
-        PackageFacts::default()
+    fn facts(&self, record: &Record) -> PackageFacts {
+        self.latest(record).map(|it| FileFacts::of_version(it).package).unwrap_or_default()
     }
 
     /// The same for one version.
     fn version_facts(&self, version: &Version) -> VersionFacts {
-        let downloads = version.files.iter().map(Download::from).collect();
-        VersionFacts { downloads, ..VersionFacts::default() }
+        // What is derived from a file for the index is no download.
+        let files = version.files.iter().filter(|it| {
+            !self.profile().has_index || crate::text::extension(&it.path) != "metadata"
+        });
+        let downloads = files.map(Download::from).collect();
+        let dependency = |(name, requirement): (String, String)| Dependency {
+            package: self.package(&name).ok(),
+            name,
+            requirement,
+            ..Dependency::default()
+        };
+        let dependencies =
+            FileFacts::of_version(version).dependencies.into_iter().map(dependency).collect();
+        VersionFacts { dependencies, downloads, ..VersionFacts::default() }
     }
 
     /// The archive that has the README of a version and its images.
@@ -150,6 +171,10 @@ pub(crate) struct Place<'a> {
 }
 
 impl Place<'_> {
+    pub(crate) fn is_hosted(&self) -> bool {
+        self.repository.kind() == RepositoryKind::Hosted
+    }
+
     pub(crate) fn name(&self) -> &str {
         self.repository.name.as_str()
     }
@@ -158,6 +183,14 @@ impl Place<'_> {
     pub(crate) fn url(&self) -> String {
         let mount = if Capabilities::of(self.repository.format).has_images { "v2" } else { "r" };
         format!("{}/{mount}/{}", self.origin, self.name())
+    }
+
+    /// A comment with the command that uploads a file to a path.
+    pub(crate) fn upload_hint(&self, file: &str, path: &str) -> String {
+        if self.repository.kind() == RepositoryKind::Cache {
+            return "# A cache takes no uploads.".to_owned();
+        }
+        format!("# curl --fail-with-body -u \"{KEY}:{SECRET}\" -T {file} {}/{path}", self.url())
     }
 
     /// The scheme, and the host with its port.

@@ -2,11 +2,13 @@
 //!
 //! Every text comes from a publisher. In particular, a URL may have any scheme.
 
+use std::collections::BTreeMap;
+
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::record::File;
+use crate::record::{File, Version};
 use crate::text::cut;
 
 const LIST_MAX: usize = 32;
@@ -32,6 +34,38 @@ pub(crate) struct PackageFacts {
     pub(crate) source: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) documentation: Option<String>,
+}
+
+/// The details of a file, for formats that need nothing of their own.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct FileFacts {
+    pub(crate) package: PackageFacts,
+    /// Requirements by name.
+    pub(crate) dependencies: BTreeMap<String, String>,
+    /// What the index of the repository says about the file.
+    pub(crate) entry: String,
+}
+
+impl FileFacts {
+    pub(crate) fn of(file: &File) -> Self {
+        parse_details(file.details.as_deref())
+    }
+
+    pub(crate) fn of_version(version: &Version) -> Self {
+        version.files.iter().find(|it| it.details.is_some()).map(Self::of).unwrap_or_default()
+    }
+
+    pub(crate) fn stored(mut self) -> Box<RawValue> {
+        const DEPENDENCIES_MAX: usize = 200;
+        self.package = self.package.bounded();
+        let is_short = |(name, requirement): &(String, String)| {
+            name.len() + requirement.len() <= URL_BYTES_MAX
+        };
+        self.dependencies =
+            self.dependencies.into_iter().filter(is_short).take(DEPENDENCIES_MAX).collect();
+        crate::json::raw(&self)
+    }
 }
 
 /// The metadata of one version.

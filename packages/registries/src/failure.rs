@@ -46,6 +46,8 @@ pub enum Kind {
     Unprocessable,
     /// An upstream server has failed.
     BadGateway,
+    /// An upstream server has not responded in time.
+    GatewayTimeout,
     /// Too many requests or wrong passwords.
     TooMany,
     /// An operator has to act.
@@ -75,6 +77,7 @@ impl Kind {
             Self::Range => (StatusCode::RANGE_NOT_SATISFIABLE, "range"),
             Self::Unprocessable => (StatusCode::UNPROCESSABLE_ENTITY, "unprocessable"),
             Self::BadGateway => (StatusCode::BAD_GATEWAY, "bad-gateway"),
+            Self::GatewayTimeout => (StatusCode::GATEWAY_TIMEOUT, "gateway-timeout"),
             Self::TooMany => (StatusCode::TOO_MANY_REQUESTS, "too-many"),
             Self::Internal => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
             Self::Unsupported => (StatusCode::NOT_IMPLEMENTED, "unsupported"),
@@ -123,6 +126,11 @@ impl Failure {
         Self { kind: Kind::NotFound, ..self }
     }
 
+    /// The same failure for another request that has waited for it.
+    pub(crate) fn duplicate(&self) -> Self {
+        Self { code: self.code, ..Self::new(self.kind, self.message.clone()) }
+    }
+
     pub(crate) fn no_path() -> Self {
         Self::not_found("this repository has nothing at this path: see `coffer registry show`")
     }
@@ -156,6 +164,14 @@ impl Failure {
             Kind::Unavailable,
             "another request has changed this at the same moment: try again",
         )
+    }
+}
+
+/// `None` instead of [`Kind::NotFound`].
+pub(crate) fn if_found<T>(result: Result<T, Failure>) -> Result<Option<T>, Failure> {
+    match result {
+        Err(failure) if failure.kind == Kind::NotFound => Ok(None),
+        other => other.map(Some),
     }
 }
 

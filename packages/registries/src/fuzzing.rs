@@ -26,6 +26,28 @@ pub fn published(kind: u8, bytes: &[u8]) {
     }
 }
 
+/// Reads bytes as each kind of upstream list, and as a Debian and an RPM package; none may panic.
+pub fn upstream_document(bytes: &[u8]) {
+    use crate::{cargo, debian, helm, npm, pypi, rpm};
+    let catalogs: [crate::cache::Catalog; 6] = [
+        cargo::cached::catalog,
+        npm::cached::catalog,
+        pypi::cached::catalog,
+        helm::index::catalog,
+        debian::cached::catalog,
+        rpm::cached::catalog,
+    ];
+    for catalog in catalogs {
+        drop(catalog(bytes));
+    }
+    let window = |offset| {
+        Ok(usize::try_from(offset).ok().and_then(|it| bytes.get(it..)).unwrap_or_default().to_vec())
+    };
+    let source = Source { window: &window, size: bytes.len() as u64 };
+    drop(debian::upload::control_file(&source));
+    drop(rpm::header::read(&source).map(|it| it.get_file_paths_split().map(|all| all.len())));
+}
+
 /// A README with all that a page adds. Every PNG image has the URL `/image`.
 pub fn readme_html(markdown: &str) -> String {
     let mut image_url = |url: &str| url.contains("png").then(|| "/image".to_owned());

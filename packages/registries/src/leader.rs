@@ -43,7 +43,9 @@ impl Registries {
                 method: &method,
                 path: &path,
             };
-            !format_of(repository.format).is_local_read(&read).await.unwrap_or(false)
+            !crate::dispatch::is_local_read(format_of(repository.format), &read)
+                .await
+                .unwrap_or(false)
         })
     }
 }

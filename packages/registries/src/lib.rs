@@ -5,9 +5,11 @@
 //!
 //! ```text
 //! registries, manage     entry points for the S3 port and the management API
-//! site                   web pages
-//! files, cargo, npm, pypi, oci, zig, declarative
+//! site, dispatch         web pages; the member or the cache that serves a request
+//! files, cargo, npm, pypi, oci, maven, go, helm, debian, rpm, zig, declarative
 //! format                 the traits that those formats implement
+//! index, cleanup         indexes of whole repositories; what clean-up rules select
+//! cache, group           what is fetched from upstreams; which member owns a name
 //! community, accounts    aliases, comments, trusted keys; self-registration
 //! search                 the index, and discovery
 //! package                changes to a package's record
@@ -23,12 +25,17 @@
 
 mod accounts;
 mod archive;
+mod cache;
 mod cargo;
 mod changes;
+mod checksum;
+mod cleanup;
 mod community;
 mod conventions;
+mod debian;
 mod declarative;
 mod digest;
+mod dispatch;
 mod errors;
 mod facts;
 mod failure;
@@ -36,21 +43,30 @@ mod files;
 mod format;
 #[doc(hidden)]
 pub mod fuzzing;
+mod go;
+mod group;
 mod gzip_cache;
+mod helm;
+mod index;
 mod json;
 pub mod layout;
 mod leader;
 mod mail;
 mod manage;
+mod maven;
 mod names;
 mod npm;
 mod oci;
+mod openpgp;
+mod order;
+mod outbound;
 mod package;
 mod profile;
 mod pypi;
 mod readme;
 mod record;
 mod registries;
+mod rpm;
 mod search;
 mod service;
 mod shared;
@@ -63,6 +79,7 @@ mod throttle;
 mod usage;
 mod zig;
 
+pub use cache::CacheMetrics;
 pub use declarative::manage::{
     AreaUsage, ArtifactInfo, ArtifactRef, BlobDownload, CacheUsage, ConnectionSettings,
     DeclarativeRepository, KeyInfo, KeyPage, KeyQuery, NewArtifact, PackageContents, Published,

@@ -30,6 +30,14 @@ pub(crate) struct Profile {
     pub(crate) installs_by_download: bool,
     /// Whether the format asks for a key in a way that browsers understand.
     pub(crate) prompts_browsers: bool,
+    /// Whether one [index](crate::index) lists all packages of a repository.
+    pub(crate) has_index: bool,
+    /// Whether its lists have [marks](crate::json::MARK).
+    pub(crate) has_marks: bool,
+    /// Whether its registries expect a token without `Bearer`.
+    pub(crate) sends_bare_tokens: bool,
+    /// Whether a package also owns the names below its own, as `a/b` owns `a/b/c`.
+    pub(crate) owns_subpaths: bool,
 }
 
 impl Profile {
@@ -47,5 +55,9 @@ impl Profile {
         has_short_page_paths: false,
         installs_by_download: false,
         prompts_browsers: true,
+        has_index: false,
+        has_marks: false,
+        sends_bare_tokens: false,
+        owns_subpaths: false,
     };
 }

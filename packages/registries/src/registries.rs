@@ -5,8 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use coffer_access::{
-    Access, Actor, ApiHeaders, BucketSettings, Client, Iam, RateLimits, Repositories, Repository,
-    Sent, Store,
+    Access, Actor, ApiHeaders, BucketSettings, Client, Iam, Repositories, Repository, Sent, Store,
 };
 use coffer_package_types::Capabilities;
 use coffer_types::{PackageFormat, RequestId};
@@ -26,7 +25,10 @@ use crate::service::{self, Answer, BoxError, Call, Exchange, Inbound, Mount};
 use crate::shared::{Formats, RegistriesConfig, Shared};
 use crate::store::Asker;
 use crate::throttle::callers;
-use crate::{cargo, declarative, files, mail, npm, oci, pypi, site, throttle};
+use crate::{
+    cargo, debian, declarative, dispatch, files, go, helm, mail, maven, npm, oci, pypi, rpm, site,
+    throttle,
+};
 
 /// What an answer belongs to. It is in its extensions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,6 +58,8 @@ impl Registries {
         let mut states = Extensions::new();
         crate::search::add_state(&mut states);
         crate::readme::add_state(&mut states);
+        states.insert(Arc::<crate::cache::Caches>::default());
+        states.insert(Arc::<crate::index::Indexes>::default());
         mail::add_state(&mut states);
         throttle::add_state(&mut states);
         crate::usage::add_state(&mut states);
@@ -186,9 +190,11 @@ impl Registries {
             Some(found) if is_page => Arc::clone(found),
             _ => repository(mount, head)?,
         };
-        let (format, asker) = (repository.format, Asker::new(&self.shared, repository, sender));
+        let (format, asker) =
+            (repository.format, Asker::new(&self.shared, Arc::clone(&repository), sender));
         let call = Call {
             asker,
+            addressed: &repository,
             exchange,
             path: &path,
             has_own_host: mount.has_own_host,
@@ -198,7 +204,7 @@ impl Registries {
         if is_page {
             return Box::pin(site::serve(format_of(format), &call, body)).await;
         }
-        serve_within_limits(format_of(format), &call, body).await
+        dispatch::serve(format_of(format), &call, body).await
     }
 
     /// The image repositories that are served on the host of a request.
@@ -210,25 +216,6 @@ impl Registries {
         all.retain(|it| Capabilities::of(it.format).has_images);
         all
     }
-}
-
-/// Serves a request of a package tool under the repository's rate and bandwidth limits.
-async fn serve_within_limits(
-    format: &dyn Format,
-    call: &Call<'_>,
-    body: &mut Inbound,
-) -> Result<Answer, Failure> {
-    let repository = &call.asker.repository;
-    let balance = if repository.terms.settings.rate_limits == RateLimits::default() {
-        None
-    } else {
-        throttle::admit(&call.asker, format.request_class(call))?
-    };
-    let mut result = format.serve(call, body).await;
-    if let Some(balance) = balance {
-        balance.report(&mut result);
-    }
-    result.map(|response| throttle::limit_bandwidth(call.shared, repository, response))
 }
 
 /// The headers that policies may ask for. A byte that is not ASCII must not make one count as absent.
@@ -278,5 +265,10 @@ pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {
         PackageFormat::Oci => &oci::Oci,
         PackageFormat::Declarative => &declarative::Declarative,
         PackageFormat::Zig => &crate::zig::Zig,
+        PackageFormat::Maven => &maven::Maven,
+        PackageFormat::Go => &go::Go,
+        PackageFormat::Helm => &helm::Helm,
+        PackageFormat::Debian => &debian::Debian,
+        PackageFormat::Rpm => &rpm::Rpm,
     }
 }

@@ -208,3 +208,8 @@ impl Shared {
         told.await.map_err(|_| Failure::new(Kind::Internal, format!("the {name} thread failed")))
     }
 }
+
+/// Locks state that stays valid after a panic.
+pub(crate) fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

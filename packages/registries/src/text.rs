@@ -28,3 +28,25 @@ pub(crate) fn cut(text: &str, most: usize) -> &str {
 pub(crate) fn escape_path(path: &str) -> String {
     utf8_percent_encode(path, ESCAPED).to_string()
 }
+
+/// A time in RFC 3339.
+pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
+    let millis = text.parse::<jiff::Timestamp>().ok()?.as_millisecond();
+    u64::try_from(millis).ok().map(Timestamp::from_millis)
+}
+
+pub(crate) fn without_bom(bytes: &[u8]) -> &[u8] {
+    bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes)
+}
+
+/// Whether a text has up to 200 letters, digits and these marks, and begins with none of the marks.
+pub(crate) fn is_word(text: &str, marks: &str) -> bool {
+    text.len() <= 200
+        && text.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_')
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || marks.contains(c))
+}
+
+/// What follows the last dot of a file's name.
+pub(crate) fn extension(name: &str) -> &str {
+    name.rsplit_once('.').map_or("", |(_, extension)| extension)
+}

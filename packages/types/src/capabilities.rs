@@ -25,6 +25,14 @@ pub struct Capabilities {
     pub has_search: bool,
     /// Its users call a yanked version deprecated.
     pub has_deprecation: bool,
+    /// A repository can be a cache or a group.
+    pub has_caches: bool,
+    /// Its indexes are signed with `OpenPGP`.
+    pub has_signed_indexes: bool,
+    /// It has an index for each architecture.
+    pub has_architectures: bool,
+    /// Its clients consult a checksum database.
+    pub has_checksum_database: bool,
 }
 
 impl Capabilities {
@@ -38,19 +46,32 @@ impl Capabilities {
         has_registration: false,
         has_search: false,
         has_deprecation: false,
+        has_caches: true,
+        has_signed_indexes: false,
+        has_architectures: false,
+        has_checksum_database: false,
     };
 
     /// The features of this format.
     pub const fn of(format: PackageFormat) -> Self {
         match format {
-            PackageFormat::Files | PackageFormat::Pypi => Self::BASIC,
+            PackageFormat::Files
+            | PackageFormat::Pypi
+            | PackageFormat::Maven
+            | PackageFormat::Helm => Self::BASIC,
+            PackageFormat::Go => Self { has_checksum_database: true, ..Self::BASIC },
+            PackageFormat::Debian => {
+                Self { has_signed_indexes: true, has_architectures: true, ..Self::BASIC }
+            }
+            PackageFormat::Rpm => Self { has_signed_indexes: true, ..Self::BASIC },
             PackageFormat::Cargo => Self { has_search: true, ..Self::BASIC },
             PackageFormat::Npm => Self { has_search: true, has_deprecation: true, ..Self::BASIC },
             PackageFormat::Oci => Self { has_records: false, has_images: true, ..Self::BASIC },
             PackageFormat::Declarative => {
-                Self { has_records: false, has_schema: true, ..Self::BASIC }
+                Self { has_records: false, has_schema: true, has_caches: false, ..Self::BASIC }
             }
             PackageFormat::Zig => Self {
+                has_caches: false,
                 has_namespaces: true,
                 has_aliases: true,
                 has_signatures: true,

@@ -3,14 +3,17 @@
 //! These types are not in `coffer-types`, so that changing them does not recompile the engine.
 
 mod capabilities;
+mod cleanup;
 mod community;
 mod image;
 mod package;
 mod search;
 mod settings;
+mod sources;
 mod usage;
 
 pub use capabilities::Capabilities;
+pub use cleanup::{CleanedVersion, CleanupReport, CleanupRules};
 pub use community::{
     Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
     Namespace, PackageOwners, PackageRole, Stars, TrustedKey, TrustedKeys, Vote,
@@ -24,4 +27,5 @@ pub use search::{
     SearchResults, SearchSort,
 };
 pub use settings::{RepositorySettings, SettingsChange, SignaturePolicy};
+pub use sources::{CacheEvent, RepositoryKind, Sources, SourcesChange, SourcesStatus, WriteOnly};
 pub use usage::{DailyDownloads, PackageDownloads, QueryCount, RepositoryUsage, TopPackage};

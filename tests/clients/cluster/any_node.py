@@ -17,6 +17,8 @@ from nodes import Cluster, Request, wait
 import declarative
 from archives import digest, pattern
 from formats import FORMATS, Oci
+from more_formats import Debian
+from relayed import Origin, group
 from rotation import Browser, Rotation
 from store import Store
 from zig import Zig
@@ -119,6 +121,22 @@ class AnyNode(unittest.TestCase):
         for node in self.nodes:
             node.ask("HEAD", repository.blob("app", digest(layer))).expect(200)
             self.assertEqual(node.ask("GET", repository.blob("app", digest(layer))).body, layer)
+
+    def test_all_nodes_share_one_download_and_one_signed_index(self):
+        origin = Origin(self.follower, Debian)
+        self.addCleanup(origin.stop)
+        artifact = origin.packages.published("public", "1.0", size=3 << 20)
+        both = group(Debian(self.other), origin.cache(ttl="5m"))
+        both.published("tool", "1.0")
+        self.assertEqual(both.versions("tool") + both.versions("public"), ["1.0"] * 2)
+
+        def everywhere(path):
+            return set(at_once(lambda node: node.ask("GET", path).expect(200).body, self.nodes))
+
+        self.assertEqual(len(everywhere(both.index(""))), 1)
+        for _ in range(2):
+            self.assertTrue(everywhere(both.download("public", "1.0")) == {artifact})
+        self.assertEqual(origin.requests_for(".deb"), 1)
 
     def test_declarative_responses_and_searches_are_never_stale(self):
         repository = declarative.Repository(self.any)

@@ -97,6 +97,33 @@ class WrongClocks(unittest.TestCase):
             store.registry("restore", repository.name, "tool", "1.0.0")
             repository.read("tool", "1.0.0").expect(200)
 
+    def test_clean_up_counts_only_days_that_have_passed(self):
+        store = ShiftedStore(self)
+        images = Oci(store)
+        old, pulled, _ = (digest(images.published("tool", "main", seed)) for seed in range(3))
+        for tag in ("2.0-rc1", "1.0", "1.1", "1.2"):
+            images.published("tool", tag)
+
+        def selected(**rules):
+            path = f"repositories/{images.name}/cleanup"
+            report = store.manage("POST", path, {"rules": rules}).expect(200).json()
+            return sorted(it["version"] for it in report["listed"])
+
+        # Time really passes when the monotonic clock moves too.
+        store.environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "0"
+        store.restart(0)
+        store.set_clock(5 * DAY)
+        for reference in (pulled, "1.1", "main"):
+            store.ask("HEAD", images.download("tool", reference)).expect(200)
+        self.assertEqual(selected(untaggedDays=3), [old])
+        self.assertEqual(selected(prereleaseDays=3), ["2.0-rc1"])
+        self.assertEqual(selected(unreadDays=3), ["1.0", "2.0-rc1"])
+        store.kill()
+        store.environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1"
+        store.set_clock(YEARS)
+        store.start()
+        self.assertEqual(selected(unreadDays=30, prereleaseDays=30, untaggedDays=30), [])
+
     def test_a_push_survives_jumps_while_the_server_runs(self):
         store = ShiftedStore(self, '[packages]\nkeep_deleted = "1 s"\n')
         images, files = Oci(store), Files(store)

@@ -33,7 +33,10 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
         "GetPackage" | "GetPackageRelations" | "GetPackageDownloads" => {
             return (format!("{name}?name=tool"), String::new());
         }
-        "GetRepositoryUsage" | "GetDiscovery" | "GetRepositoryContents" => {
+        "GetRepositoryUsage"
+        | "GetDiscovery"
+        | "GetRepositoryContents"
+        | "GetRepositorySources" => {
             return (name, String::new());
         }
         "FeaturePackage" => json!({ "name": "tool", "featured": true }),
@@ -46,14 +49,16 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
         }
         "SetRepositoryReplica" => json!({ "replica": true }),
         "ChangeRepository" => json!({ "public": true }),
-        "VerifyRepository" | "ReindexRepository" | "PurgeRepository" => json!({}),
+        "VerifyRepository" | "ReindexRepository" | "PurgeRepository" | "CleanUpRepository" => {
+            json!({})
+        }
         "YankPackage" => json!({ "name": "tool", "version": "1.0", "reason": "" }),
         "DeletePackage" => version,
-        "RestorePackage" | "ForgetPackage" => {
+        "RestorePackage" | "ForgetPackage" | "ReleasePackageName" => {
             let path = format!("{REPOSITORIES}/{name}/delete");
             let deleted = manage(server, &server.keys, "POST", &path, &version.to_string());
             assert_eq!(deleted.status, 204, "{}", deleted.text());
-            version
+            if line.name == "ReleasePackageName" { json!({ "name": "tool" }) } else { version }
         }
         other => panic!("{other} has no line in the matrix: add a valid request of it here"),
     };

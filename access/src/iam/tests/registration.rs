@@ -21,6 +21,8 @@ async fn open_repository(house: &House) -> Arc<Repository> {
         prefix: "zig/".to_owned(),
         created: Timestamp::default(),
         terms: RepositoryTerms {
+            sources: coffer_package_types::Sources::default(),
+            cleanup: coffer_package_types::CleanupRules::default(),
             is_public: true,
             may_replace: false,
             largest_file: 1,
@@ -31,7 +33,7 @@ async fn open_repository(house: &House) -> Arc<Repository> {
     let target = PackageOf { repository: Arc::clone(&repository), package: None };
     let proof =
         house.access.authorize(&house.root(), (&sent(), &()), action::AdministerRepository, target);
-    house.repositories.create_repository(proof.unwrap()).await.unwrap();
+    house.repositories.create_repository(proof.unwrap(), Vec::new()).await.unwrap();
     repository
 }
 

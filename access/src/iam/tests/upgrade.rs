@@ -70,6 +70,8 @@ async fn rights() -> BTreeMap<&'static str, Vec<&'static str>> {
         prefix: "tools/".to_owned(),
         created: Timestamp::default(),
         terms: RepositoryTerms {
+            sources: coffer_package_types::Sources::default(),
+            cleanup: coffer_package_types::CleanupRules::default(),
             is_public: false,
             may_replace: false,
             largest_file: 1,

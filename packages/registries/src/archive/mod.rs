@@ -14,7 +14,8 @@ mod zip;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read};
+use std::ops::Range;
 use std::sync::OnceLock;
 
 use bytes::Bytes;
@@ -91,6 +92,25 @@ impl Contents {
 
 pub(crate) fn refused(why: &str) -> Failure {
     Failure::invalid(format!("the archive is rejected: {why}"))
+}
+
+/// Decompresses gzip, xz, zstd or bzip2. Anything else passes unchanged.
+pub(crate) fn decompress<'a>(
+    packed: &'a mut dyn BufRead,
+) -> io::Result<BufReader<Box<dyn Read + 'a>>> {
+    Ok(BufReader::new(match packed.fill_buf()? {
+        [0x1f, 0x8b, ..] => Box::new(Padded::new(packed, GzDecoder::new, GzDecoder::into_inner)),
+        [0xfd, b'7', b'z', ..] => {
+            Box::new(Padded::new(packed, XzStream::new, XzStream::into_inner))
+        }
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => {
+            Box::new(Padded::new(packed, ZstdFrame::new, ZstdFrame::into_inner))
+        }
+        [b'B', b'Z', b'h', ..] => {
+            Box::new(Padded::new(packed, BzDecoder::new, BzDecoder::into_inner))
+        }
+        _ => Box::new(packed),
+    }))
 }
 
 /// Reads all of an uploaded archive.
@@ -179,12 +199,16 @@ impl Source<'_> {
         Ok(walk.contents)
     }
 
+    pub(crate) fn reader(&self, range: Range<u64>) -> impl BufRead {
+        BufReader::new(RangeReader::new(zip::Cached::new(self), range))
+    }
+
     fn unpacked_max(&self) -> u64 {
         UNPACKED_MAX.0.max(UNPACKED_MAX.1 * self.size)
     }
 
     fn run(&self, walk: &mut Walk<'_>) -> io::Result<()> {
-        let packed = || BufReader::new(RangeReader::new(zip::Cached::new(self), 0..self.size));
+        let packed = || self.reader(0..self.size);
         match walk.rules.packing {
             Packing::Tarball => {
                 let mut unpacked = Padded::new(packed(), GzDecoder::new, GzDecoder::into_inner);

@@ -39,6 +39,23 @@ impl ReaderAt for Cached<'_> {
     }
 }
 
+impl Source<'_> {
+    /// Passes the path of each entry as it is stored, with its size.
+    pub(crate) fn zip_entries(
+        &self,
+        visit: &mut dyn FnMut(&[u8], u64) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let mut buffer = vec![0; RECOMMENDED_BUFFER_SIZE];
+        let located = ZipLocator::new().locate_in_reader(Cached::new(self), &mut buffer, self.size);
+        let archive = located.map_err(|(_, error)| io::Error::other(error))?;
+        let mut entries = archive.entries(&mut buffer);
+        while let Some(entry) = entries.next_entry().map_err(io::Error::other)? {
+            visit(entry.file_path().as_bytes(), entry.uncompressed_size_hint())?;
+        }
+        Ok(())
+    }
+}
+
 pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
     let (mut buffer, mut local) = (vec![0; RECOMMENDED_BUFFER_SIZE], vec![0; 1 << 17]);
     let located = ZipLocator::new().locate_in_reader(Cached::new(source), &mut buffer, source.size);

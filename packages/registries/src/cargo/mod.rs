@@ -3,6 +3,7 @@
 //! Names that differ by case, or by `-` and `_`, are one package, which keeps the spelling of its
 //! first version.
 
+pub(crate) mod cached;
 mod facts;
 mod index;
 mod publish;
@@ -17,7 +18,8 @@ use serde_json::json;
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::facts::{Detail, PackageFacts, VersionFacts};
 use crate::failure::{Failure, quoted};
-use crate::format::{ErrorReport, Format, Management, ReadRequest};
+use crate::format::{Caching, ErrorReport, Format, Management, ReadRequest};
+use crate::group::Members;
 use crate::json;
 use crate::profile::Profile;
 use crate::record::{Record, Version, no_package};
@@ -30,6 +32,10 @@ use crate::usage;
 pub(crate) struct Cargo;
 
 impl Format for Cargo {
+    fn caching(&self) -> Option<&dyn Caching> {
+        Some(self)
+    }
+
     fn request_class(&self, call: &Call<'_>) -> RequestClass {
         match (call.method(), call.segments().as_slice()) {
             ("GET", ["crates", ..]) => RequestClass::Exempt,
@@ -67,6 +73,7 @@ impl Conventions for Cargo {
         &Profile {
             contents: "Rust crates",
             language: Some("rust"),
+            sends_bare_tokens: true,
             prompts_browsers: false,
             ..Profile::DEFAULT
         }
@@ -121,6 +128,9 @@ impl Conventions for Cargo {
     }
 
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        if !place.is_hosted() {
+            return cached::setup(place);
+        }
         let (name, variable) =
             (place.name(), format!("export CARGO_REGISTRIES_{}", place.variable()));
         let lines = [
@@ -167,7 +177,7 @@ fn config(call: &Call<'_>) -> Result<Answer, Failure> {
     let config = json!({
         "dl": format!("{}/crates/{{crate}}/{{crate}}-{{version}}.crate", call.url()),
         "api": call.url(),
-        "auth-required": !call.asker.repository.terms.is_public,
+        "auth-required": !Members::of(call.shared, call.addressed)?.are_public(),
     });
     Ok(service::json(StatusCode::OK, &config))
 }

@@ -123,7 +123,7 @@ fn code_of(kind: Kind) -> &'static str {
         Kind::TooLarge => "TOO_LARGE",
         Kind::Range => "INVALID_RANGE",
         Kind::Unprocessable => "PIPELINE_ERROR",
-        Kind::BadGateway => "UPSTREAM_ERROR",
+        Kind::BadGateway | Kind::GatewayTimeout => "UPSTREAM_ERROR",
         Kind::TooMany => "TOO_MANY_REQUESTS",
         Kind::Internal => "INTERNAL_ERROR",
         Kind::Unsupported => "NOT_IMPLEMENTED",

@@ -46,8 +46,8 @@ impl DeclarativeStats {
         Self {
             commits: read(&transactions.commits),
             conflicts: read(&transactions.conflicts),
-            upstream_requests: read(&upstreams.requests),
-            upstream_failures: read(&upstreams.failures),
+            upstream_requests: read(&upstreams.attempts.all),
+            upstream_failures: read(&upstreams.attempts.failed),
             cache_hits: read(&caches.hits),
             cache_misses: read(&caches.misses),
             cache_bytes: caches.memory(),

@@ -7,7 +7,7 @@
 //!
 //! The version `latest` stands for the highest one.
 
-mod order;
+mod cached;
 mod put;
 
 use coffer_access::action;
@@ -19,19 +19,23 @@ use serde_json::{Value, json};
 
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::failure::{Failure, quoted};
-use crate::format::{Format, Management, ReadRequest};
+use crate::format::{Caching, Format, Management, ReadRequest};
 use crate::profile::Profile;
 use crate::record::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
 use crate::throttle::RequestClass;
-use crate::usage;
+use crate::{order, usage};
 
 const LATEST: &str = "latest";
 
 pub(crate) struct Files;
 
 impl Format for Files {
+    fn caching(&self) -> Option<&dyn Caching> {
+        Some(self)
+    }
+
     fn request_class(&self, call: &Call<'_>) -> RequestClass {
         match (call.method(), call.segments().as_slice()) {
             ("GET", [_, _, .., file]) if !file.is_empty() => RequestClass::Exempt,
@@ -83,6 +87,10 @@ impl Conventions for Files {
 
     fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
         record.highest(|version| Some(order::rank(version)))
+    }
+
+    fn is_prerelease(&self, version: &str) -> bool {
+        order::is_named_prerelease(version)
     }
 
     fn revision(&self) -> u32 {

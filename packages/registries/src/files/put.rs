@@ -3,14 +3,14 @@
 use coffer_access::action;
 use coffer_http_common::conditions::Comparison;
 use coffer_storage_engine::object::TagCondition;
-use hyper::{StatusCode, header};
+use hyper::header;
 use serde_json::json;
 
 use super::{LATEST, check, set_digest};
 use crate::failure::{Failure, Kind};
-use crate::package::{Publication, Published};
+use crate::package::Publication;
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::{Reader, Wanted};
+use crate::store::Reader;
 
 /// The most bytes of a file's name, and of its type.
 const NAME_MAX: usize = 255;
@@ -30,10 +30,7 @@ pub(super) async fn put(
     }
     let path = format!("{package}/{version}/{file}");
     check_conditions(call, &writer, &path).await?;
-    service::require_whole_file(&call.head.headers, body.length())?;
-    let claimed = service::claimed_digests(&call.head.headers)?;
-    let wanted = Wanted::artifact(body.length()).expecting(claimed);
-    let staged = writer.stage(body, wanted).await?;
+    let staged = call.stage_file(&writer, body, &[]).await?;
     // curl calls all that it sends with `--data-binary` a form.
     let is_type = |it: &&str| it.len() <= NAME_MAX && !it.contains("x-www-form-urlencoded");
     let content_type = call.header(header::CONTENT_TYPE).filter(is_type);
@@ -45,10 +42,7 @@ pub(super) async fn put(
     check_conditions(call, &writer, &path).await?;
     let (name, version, files) = (package.to_owned(), version.to_owned(), vec![new]);
     let new = Publication { name, version, files, ..Publication::default() };
-    let status = match edit.publish(new).await? {
-        Published::New => StatusCode::CREATED,
-        Published::Same | Published::Replaced => StatusCode::OK,
-    };
+    let status = edit.publish(new).await?.status();
     let mut answer = service::json(status, &json!({"path": path, "size": size, "sha256": sha256}));
     service::set(&mut answer, header::ETAG, format!("\"{etag}\""));
     set_digest(&mut answer, &hex_simd::decode_to_vec(sha256).expect("it was encoded here"));

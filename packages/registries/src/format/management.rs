@@ -12,6 +12,7 @@ use hyper::HeaderMap;
 use super::check::{Checker, RecordChecker};
 use super::description::{Description, PackageQuery, visible_versions};
 use super::page::{self, Selection};
+use crate::cleanup::{self, Candidate};
 use crate::conventions::Conventions;
 use crate::failure::Failure;
 use crate::package::reservation::Forget;
@@ -92,6 +93,31 @@ pub(crate) trait Management: Conventions {
             let writer = caller.write(DeletePackage, Some(&package))?;
             writer.delete_version(&package, version).await
         })
+    }
+
+    /// What clean-up rules can select in a hosted package.
+    fn cleanup_candidates<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<Vec<Candidate>, Failure>> {
+        Box::pin(async move {
+            Ok(writer
+                .record(package)
+                .await?
+                .map(|(record, _)| cleanup::candidates(writer.format(), &record))
+                .unwrap_or_default())
+        })
+    }
+
+    /// Deletes one of those. Returns false if it has changed meanwhile.
+    fn clean_up<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+        selected: &'a Candidate,
+    ) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(cleanup::delete(writer, package, selected))
     }
 
     /// Restores a deleted version.

@@ -2,6 +2,8 @@
 //! [`crate::registries::format_of`], and one in [`coffer_package_types::Capabilities::of`]. No other
 //! code compares formats, which `cargo xtask tidy` enforces.
 
+pub(crate) mod cached_package;
+mod caching;
 pub(crate) mod check;
 pub(crate) mod description;
 mod management;
@@ -15,6 +17,7 @@ use futures::future::BoxFuture;
 use hyper::http::Extensions;
 use hyper::{Method, StatusCode};
 
+pub(crate) use self::caching::{Caching, Route, download};
 pub use self::description::PackageQuery;
 pub use self::management::StoredRelease;
 pub(crate) use self::management::{Initializer, Management};
@@ -34,11 +37,24 @@ pub(crate) trait Format: Management {
     ) -> BoxFuture<'a, Result<Answer, Failure>>;
 
     /// Whether any node of a cluster can serve a read: it needs only objects, and no lock.
-    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>>;
+    fn is_local_read<'a>(&self, read: &'a ReadRequest<'a>) -> BoxFuture<'a, Result<bool, Failure>> {
+        // The parts of an index fit together only if one node generates them.
+        let route = self.caching().and_then(|it| it.route(&read.segments()));
+        Box::pin(futures::future::ok(!matches!(route, Some(Route::Index))))
+    }
+
+    /// `None` if its repositories can only be hosted.
+    fn caching(&self) -> Option<&dyn Caching> {
+        None
+    }
 
     /// Which of the repository's rate limits a request counts against.
-    fn request_class(&self, _call: &Call<'_>) -> RequestClass {
-        RequestClass::Exempt
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), self.caching().map(|it| it.route(&call.segments()))) {
+            (_, None) | ("GET", Some(Some(Route::File(_)))) => RequestClass::Exempt,
+            ("PUT" | "POST", _) => RequestClass::Upload,
+            _ => RequestClass::Api,
+        }
     }
 
     /// The code of an error, in responses and logs.

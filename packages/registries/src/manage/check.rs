@@ -1,7 +1,7 @@
 //! Verifying a repository, rendering it again and purging it, in steps that each take a moment.
 
 use coffer_access::action::AdministerRepository;
-use coffer_package_types::Checked;
+use coffer_package_types::{Checked, RepositoryKind};
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
@@ -74,7 +74,8 @@ impl Registries {
             if let Some(after) = after.and_then(|it| it.strip_prefix(check_documents::CURSOR)) {
                 return check_documents::verify(&writer, Some(after), Checked::default()).await;
             }
-            let has_records = writer.capabilities().has_records;
+            let is_cache = writer.repository().kind() == RepositoryKind::Cache;
+            let has_records = writer.capabilities().has_records && !is_cache;
             let prefix = if has_records { RECORDS } else { "" };
             let page = writer.list((prefix, ""), after, STEP_MAX.0).await?;
             let mut done = Checked { next: page.next, ..Checked::default() };
@@ -91,6 +92,10 @@ impl Registries {
             for path in page.paths {
                 done.packages += u64::from(has_records || path.starts_with(SUMMARIES));
                 let result = match check {
+                    Check::Verify if is_cache => {
+                        crate::cache::contents::verify(&writer, &path, &mut done).await
+                    }
+                    Check::Reindex if is_cache => Ok(()),
                     Check::Verify => verify(&writer, &*checker, &path, &mut done).await,
                     Check::Reindex => checker.reindex(&writer, &path, &mut done).await,
                 };

@@ -3,6 +3,7 @@
 
 mod check;
 mod check_documents;
+mod cleanup;
 mod community;
 mod declarative;
 mod deletion;
@@ -11,6 +12,8 @@ mod release;
 mod repositories;
 mod search;
 mod settings;
+mod source_settings;
+mod sources;
 mod upkeep;
 mod usage;
 

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use coffer_access::action::PublishPackage;
-use coffer_package_types::{ImageManifest, Package, PackageLine};
+use coffer_access::action::{AdministerRepository, DeletePackage, PublishPackage};
+use coffer_package_types::{ImageManifest, Package, PackageLine, RepositoryKind};
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
 use super::Caller;
+use crate::cache::contents;
 use crate::conventions::add_session_token;
 use crate::failure::{Failure, quoted};
-use crate::format::PackageQuery;
+use crate::format::{PackageQuery, cached_package};
 use crate::package::reservation::Forget;
-use crate::record::Summary;
+use crate::record::{Summary, no_version};
 use crate::registries::{Registries, format_of};
 use crate::store::{Asker, Writer};
 
@@ -75,7 +76,10 @@ impl Registries {
     ) -> BoxFuture<'a, Result<Package, Failure>> {
         Box::pin(async move {
             let asker = self.asker(caller, query.repository)?;
-            let mut shown = format_of(asker.repository.format).describe(&asker, query).await?;
+            let mut shown = match asker.repository.kind() {
+                RepositoryKind::Cache => cached_package::describe(&asker, query).await?,
+                _ => format_of(asker.repository.format).describe(&asker, query).await?,
+            };
             add_session_token(&mut shown.install, &caller.principal);
             Ok(shown)
         })
@@ -114,6 +118,9 @@ impl Registries {
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
             let asker = self.asker(caller, repository)?;
+            if asker.repository.kind() == RepositoryKind::Cache {
+                return evict(&asker, name, version).await;
+            }
             format_of(asker.repository.format).remove(&asker, name, version).await
         })
     }
@@ -141,7 +148,17 @@ impl Registries {
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
             let (asker, forget) = (self.asker(caller, repository)?, Forget { package, version });
-            if format_of(asker.repository.format).forget_versions(&asker, forget).await? {
+            let was_remembered = if asker.repository.kind() == RepositoryKind::Cache {
+                let package = &asker.format().package(package)?;
+                contents::unpin(
+                    &asker.write(AdministerRepository, None)?,
+                    Forget { package, version },
+                )
+                .await?
+            } else {
+                format_of(asker.repository.format).forget_versions(&asker, forget).await?
+            };
+            if was_remembered {
                 return Ok(());
             }
             let version = version.map(|it| format!(" {}", quoted(it))).unwrap_or_default();
@@ -163,4 +180,16 @@ impl Registries {
         let package = asker.format().package(name)?;
         Ok((asker.write(PublishPackage, Some(&package))?, package))
     }
+}
+
+/// Deletes a version from a cache.
+async fn evict(caller: &Asker, name: &str, version: &str) -> Result<(), Failure> {
+    let package = caller.format().package(name)?;
+    let objects =
+        caller.shared.store.write_repository(&caller.authorize(DeletePackage, Some(&package))?)?;
+    let writer = Writer::new(&caller.shared, objects.urgent(), Some(caller.clone()));
+    contents::evict(&writer, &package, &[version])
+        .await?
+        .then_some(())
+        .ok_or_else(|| no_version(&package, version))
 }

@@ -7,7 +7,9 @@ use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{
     Denied, NewBucket, Repository, RepositorySettings, RepositoryTerms, RulesError,
 };
-use coffer_package_types::{Capabilities, SettingsChange, Setup};
+use coffer_package_types::{
+    Capabilities, CleanupRules, RepositoryKind, SettingsChange, Setup, Sources, SourcesChange,
+};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
@@ -16,6 +18,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::Caller;
+use super::source_settings::{self, check_private, require_upstreams};
 use crate::conventions::{Place, add_session_token};
 use crate::declarative::upstream::settings;
 use crate::failure::{Failure, Kind, quoted};
@@ -31,7 +34,6 @@ pub const DEFAULT_BUCKET: &str = "packages";
 /// The longest paths of images still fit behind it.
 const PREFIX_MAX: usize = 200;
 const HOSTS_MAX: usize = 16;
-const PRIVATE_UPSTREAMS: &str = "the setting for private upstreams";
 
 /// A repository to create.
 #[derive(Debug)]
@@ -60,9 +62,11 @@ pub struct NewTerms {
     pub may_replace: Option<bool>,
     pub largest_file: Option<u64>,
     pub hosts: Option<Vec<String>>,
-    /// Whether a declarative repository may connect to private addresses.
+    /// Whether a cache or a declarative repository may connect to private addresses.
     pub allow_private_upstream: Option<bool>,
     pub settings: SettingsChange,
+    pub sources: SourcesChange,
+    pub cleanup: Option<CleanupRules>,
 }
 
 /// What is at [`MARKER`].
@@ -70,11 +74,14 @@ pub struct NewTerms {
 struct Marker {
     format: PackageFormat,
     layout: u32,
+    /// Keeps a hosted repository from taking over the objects of a cache, and the reverse.
+    #[serde(default, skip_serializing_if = "json::is_default")]
+    kind: RepositoryKind,
 }
 
 impl Marker {
-    fn of(format: PackageFormat) -> Self {
-        Self { format, layout: 1 }
+    fn of(repository: &Repository) -> Self {
+        Self { format: repository.format, layout: 1, kind: repository.kind() }
     }
 }
 
@@ -88,12 +95,16 @@ impl NewTerms {
             hosts,
             allow_private_upstream: _,
             settings,
+            sources,
+            cleanup,
         } = self;
         is_public.is_some()
             || may_replace.is_some()
             || largest_file.is_some()
             || hosts.is_some()
             || !settings.is_empty()
+            || !sources.is_empty()
+            || cleanup.is_some()
     }
 }
 
@@ -102,7 +113,7 @@ pub(super) async fn put_marker(
     writer: &Writer,
     creation: Option<&dyn Initializer>,
 ) -> Result<(), Failure> {
-    let (mut commit, marker) = (writer.begin_anew(), Marker::of(writer.repository().format));
+    let (mut commit, marker) = (writer.begin_anew(), Marker::of(writer.repository()));
     commit.put_bytes(Stored::json(MARKER), json::bytes(&marker)).await?;
     if let Some(creation) = creation {
         creation.put_initial(&mut commit).await?;
@@ -141,7 +152,7 @@ impl Registries {
 
     /// The policy that narrows an access key to reading all packages of a repository.
     pub fn read_policy(repository: &Repository) -> String {
-        policy::read_all(&repository.name)
+        policy::read_all(repository)
     }
 
     /// The policy that narrows an access key to reading and publishing one package.
@@ -168,25 +179,19 @@ impl Registries {
             Capabilities::of(format).has_signatures && terms.settings.signatures.is_none();
         let allows_private = terms.allow_private_upstream;
         require_schema(format, schema.is_some(), "a schema")?;
-        require_schema(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
         let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
         let bucket =
             bucket.unwrap_or_else(|| BucketName::parse(DEFAULT_BUCKET).expect("a valid name"));
         let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
-        let profile = format_of(format).profile();
-        let usual = RepositoryTerms {
-            is_public: false,
-            may_replace: profile.may_replace,
-            largest_file: profile.largest_file,
-            hosts: Vec::new(),
-            settings: RepositorySettings::initial(format),
-        };
-        let (terms, created) = (self.terms(caller, &usual, terms)?, self.shared.now());
+        let (usual, sources) = (initial_terms(format, &terms.sources), terms.sources.clone());
+        let (terms, created) = (self.terms(caller, format, &usual, terms)?, self.shared.now());
         let repository =
             Arc::new(Repository { name, owner, format, bucket, prefix, created, terms });
         let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
         let create = asker.authorize(AdministerRepository, None)?;
         super::settings::check(&asker, &usual.settings, &repository.terms)?;
+        check_private(&asker, &repository.terms, allows_private)?;
+        let secrets = source_settings::prepare(&asker, &usual, &repository.terms, sources).await?;
         let mut creation =
             format_of(format).begin_creation(&asker, schema, allows_private == Some(true)).await?;
         self.shared.repositories.check_new_repository(&create)?;
@@ -209,7 +214,10 @@ impl Registries {
                 creation.adopt(&asker, &writer, take_over).await?;
             }
         }
-        self.shared.repositories.create_repository(create).await?;
+        self.shared.repositories.create_repository(create, secrets).await?;
+        if repository.kind() == RepositoryKind::Cache && allows_private == Some(true) {
+            settings::set_private(&asker, true).await?;
+        }
         self.shared.names.forget(&repository);
         if let Some(creation) = creation {
             creation.finish(&asker).await?;
@@ -234,7 +242,9 @@ impl Registries {
             let (writer, format) =
                 (asker.write(AdministerRepository, None)?, asker.repository.format);
             if writer.objects.is_replica()? != is_replica {
-                writer.set_replica(is_replica, json::bytes(&Marker::of(format)).into()).await?;
+                writer
+                    .set_replica(is_replica, json::bytes(&Marker::of(&asker.repository)).into())
+                    .await?;
             }
             self.shared.names.forget(&asker.repository);
             format_of(format).forget(&asker);
@@ -254,24 +264,29 @@ impl Registries {
             let (format, private) = (asker.repository.format, new.allow_private_upstream);
             // An administrator of the store decides this alone, also for another account's repository.
             if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
-                require_schema(format, true, PRIVATE_UPSTREAMS)?;
+                require_upstreams(&asker.repository)?;
                 settings::set_private(&asker, is_allowed).await?;
                 return Ok(asker.repository);
             }
             let change = asker.authorize(AdministerRepository, None)?;
-            require_schema(format, private.is_some(), PRIVATE_UPSTREAMS)?;
-            let terms = self.terms(caller, &asker.repository.terms, new)?;
+            let (old, sources) = (&asker.repository.terms, new.sources.clone());
+            let terms = self.terms(caller, format, old, new)?;
+            if private.is_some() || terms.sources.upstream != old.sources.upstream {
+                check_private(&asker, &terms, private)?;
+            }
+            let secrets = source_settings::prepare(&asker, old, &terms, sources).await?;
             super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
             if let Some(is_allowed) = private {
                 settings::set_private(&asker, is_allowed).await?;
             }
-            Ok(self.shared.repositories.change_repository(change, terms).await?)
+            Ok(self.shared.repositories.change_repository(change, terms, secrets).await?)
         })
     }
 
     fn terms(
         &self,
         caller: &Caller,
+        format: PackageFormat,
         old: &RepositoryTerms,
         new: NewTerms,
     ) -> Result<RepositoryTerms, Failure> {
@@ -293,6 +308,8 @@ impl Registries {
             largest_file: new.largest_file.unwrap_or(old.largest_file),
             hosts,
             settings: super::settings::apply(old.settings.clone(), new.settings),
+            sources: source_settings::apply(format_of(format), &old.sources, &new.sources)?,
+            cleanup: new.cleanup.unwrap_or(old.cleanup),
         })
     }
 
@@ -319,6 +336,23 @@ impl Registries {
             return Ok(name);
         };
         Err(Failure::invalid(format!("{} {why}", quoted(host))))
+    }
+}
+
+fn initial_terms(format: PackageFormat, sources: &SourcesChange) -> RepositoryTerms {
+    let (profile, mut settings) =
+        (format_of(format).profile(), RepositorySettings::initial(format));
+    if sources.members.as_ref().is_some_and(|it| !it.is_empty()) {
+        (settings.website, settings.statistics) = (false, false);
+    }
+    RepositoryTerms {
+        is_public: false,
+        may_replace: profile.may_replace,
+        largest_file: profile.largest_file,
+        hosts: Vec::new(),
+        settings,
+        sources: Sources::default(),
+        cleanup: CleanupRules::default(),
     }
 }
 
@@ -439,7 +473,10 @@ impl Asker {
 async fn mark(writer: &Writer, creation: Option<&dyn Initializer>) -> Result<bool, Failure> {
     let Repository { format, bucket, prefix, .. } = writer.repository();
     let what = match writer.json::<Marker>(MARKER).await? {
-        Some((found, _)) if found == Marker::of(*format) => return Ok(true),
+        Some((found, _)) if found == Marker::of(writer.repository()) => return Ok(true),
+        Some((found, _)) if found.format == *format => {
+            format!("the objects of a {} repository", found.kind.as_str())
+        }
         Some((found, _)) => format!("the objects of a repository of the format {}", found.format),
         None if writer.first("", 1).await?.is_empty() => {
             return put_marker(writer, creation).await.map(|()| false);

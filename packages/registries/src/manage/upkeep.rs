@@ -26,6 +26,7 @@ impl Registries {
             futures::future::join_all([
                 store.while_leading(|| self.expire()).boxed(),
                 store.while_leading(|| tasks::supervise(&self.shared)).boxed(),
+                store.while_leading(|| self.clean_up_periodically()).boxed(),
                 search::keep_up(&self.shared).boxed(),
                 usage::flush_periodically(&self.shared).boxed(),
             ])
@@ -33,12 +34,18 @@ impl Registries {
         })
     }
 
+    /// The time between two rounds.
+    pub(super) fn pause(&self) -> Duration {
+        let config = &self.shared.config;
+        (config.keep_deleted.min(config.keep_unused) / 4).clamp(PAUSE.0, PAUSE.1)
+    }
+
     /// Removes what is due, again and again.
     async fn expire(&self) {
-        let config = &self.shared.config;
-        let pause = (config.keep_deleted.min(config.keep_unused) / 4).clamp(PAUSE.0, PAUSE.1);
+        let world = &self.shared.config.world;
         loop {
-            config.world.runtime.sleep(pause).await;
+            world.runtime.sleep(self.pause()).await;
+            self.shared.state::<crate::index::Indexes>().expire(world.clock.monotonic());
             self.shared.names.expire(self.shared.now());
             for repository in self.shared.access.repositories() {
                 if !self.shared.is_replica(&repository)

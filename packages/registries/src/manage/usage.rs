@@ -2,11 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
-use coffer_package_types::{PackageDownloads, RepositoryUsage};
+use coffer_package_types::{PackageDownloads, RepositoryKind, RepositoryUsage};
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
 use super::Caller;
+use crate::cache::{CacheMetrics, Caches};
 use crate::failure::Failure;
 use crate::format::description::visible_versions;
 use crate::record::{RECORDS, no_package};
@@ -34,6 +35,8 @@ pub struct RegistryMetrics {
     pub indexed_packages: u64,
     /// The estimated size of those indexes.
     pub index_bytes: u64,
+    /// The caches of other registries.
+    pub caches: CacheMetrics,
 }
 
 impl Registries {
@@ -66,6 +69,7 @@ impl Registries {
             let reader = caller.read(Some(&package))?;
             // Images have no record, and no summary without a tag, so only other formats can tell.
             if caller.capabilities().has_records
+                && caller.repository.kind() == RepositoryKind::Hosted
                 && !reader.has(&[RECORDS, &package].concat()).await?
             {
                 return Err(no_package(&package));
@@ -80,9 +84,10 @@ impl Registries {
         })
     }
 
-    /// Stores the counts that are still in memory. Call it after the last request.
-    pub fn flush_statistics(&self) -> BoxFuture<'_, ()> {
+    /// Ends the downloads of caches, and stores the counts that are still in memory. Call it after the last request.
+    pub fn finish(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
+            self.shared.state::<Caches>().stop();
             usage::flush(&self.shared).await;
         })
     }
@@ -100,6 +105,7 @@ impl Registries {
             mail_failed: counters.mail_failed.load(Ordering::Relaxed),
             indexed_packages: index.packages,
             index_bytes: index.bytes,
+            caches: self.shared.state::<Caches>().metrics(),
         }
     }
 }

@@ -79,8 +79,8 @@ pub(super) async fn serve(
         ("POST", ["v1", "login", id]) => logins.log_in(call.is("NpmLogin"), body, id).await,
         ("GET", ["v1", "done", secret]) => Ok(logins.fetch(call.is("NpmLogin"), secret)),
         ("PUT", ["user", user, ..]) if user.starts_with(COUCH) => {
-            let (asker, login) = (&call.is("NpmLogin").asker, read_login(call, body).await?);
-            let token = token(asker, &login.name, &login).await?;
+            let login = read_login(call.is("NpmLogin"), body).await?;
+            let token = token(call, &login.name, &login).await?;
             Ok(service::json(StatusCode::CREATED, &json!({"ok": true, "token": token.expose()})))
         }
         ("GET", ["user", user]) => find_user(call.is("NpmUser"), user.trim_start_matches(COUCH)),
@@ -89,7 +89,7 @@ pub(super) async fn serve(
         ("POST", ["npm", "v1", "tokens"]) => {
             let name = known(call.is("NpmCreateToken"))?.name();
             let login = read_login(call, body).await?;
-            let (token, created) = (token(&call.asker, &name, &login).await?, call.asker.sent.time);
+            let (token, created) = (token(call, &name, &login).await?, call.asker.sent.time);
             let (token, key) = (token.expose(), token.expose().split(':').next());
             let created = iso(created, true);
             answer(
@@ -142,7 +142,7 @@ impl Logins {
         let login =
             json::parse(&login, "").map_err(|_| Failure::invalid("the password is missing"))?;
         let name = fields.get("name").map_or("", |name| name);
-        let (token, now) = (token(&call.asker, name, &login).await?, call.asker.sent.time);
+        let (token, now) = (token(call, name, &login).await?, call.asker.sent.time);
         let mut waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         waiting.retain(|_, (until, _)| now < *until);
         if waiting.len() >= WAITS.1 {
@@ -167,7 +167,8 @@ impl Logins {
 }
 
 /// The token for a name and a password. An access key with its secret is its own.
-async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failure> {
+async fn token(call: &Call<'_>, name: &str, login: &Login) -> Result<Secret, Failure> {
+    let asker = &call.asker;
     let lists = [&login.cidr_whitelist, &login.packages, &login.scopes];
     if lists.into_iter().flatten().any(|list| !list.is_empty()) {
         let message = "tokens for some packages or networks are made by `coffer registry token`, or \
@@ -180,7 +181,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
     let Principal::User(user) = &principal else {
         return Ok(Secret::new(format!("{}:{}", name.trim(), login.password)));
     };
-    let repository = &asker.repository.name;
+    let repository = &call.addressed.name;
     let actions = ["coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage"];
     // The user's path can change while the key lives.
     let own = ["/", "/*/"]
@@ -189,7 +190,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
         {
             "Effect": "Allow",
             "Action": actions[..if login.readonly { 1 } else { 3 }],
-            "Resource": format!("arn:aws:coffer:::{repository}/*"),
+            "Resource": crate::package::policy::all_packages(call.addressed),
         },
         {"Effect": "Allow", "Action": "iam:ListAccessKeys", "Resource": own},
     ]});

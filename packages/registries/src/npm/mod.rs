@@ -2,6 +2,7 @@
 
 mod account;
 mod attachment;
+pub(crate) mod cached;
 mod change;
 mod facts;
 mod hosted;
@@ -27,7 +28,7 @@ use self::upgrade::Upgrades;
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format, ReadRequest};
+use crate::format::{Caching, ErrorReport, Format, ReadRequest};
 use crate::json;
 use crate::package::{DESCRIPTION_MAX, is_current};
 use crate::profile::Profile;
@@ -51,6 +52,10 @@ pub(crate) struct State {
 }
 
 impl Format for Npm {
+    fn caching(&self) -> Option<&dyn Caching> {
+        Some(self)
+    }
+
     fn request_class(&self, call: &Call<'_>) -> RequestClass {
         match (call.method(), call.segments().as_slice()) {
             ("GET", ["-", "v1", "search", ..]) => RequestClass::Search,
@@ -91,6 +96,7 @@ impl Conventions for Npm {
         &Profile {
             contents: "npm packages",
             language: Some("javascript"),
+            has_marks: true,
             has_capitals: true,
             // npm writes `@scope%2fname`.
             has_encoded_slashes: true,
@@ -180,6 +186,9 @@ impl Conventions for Npm {
     }
 
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        if !place.is_hosted() {
+            return cached::setup(place);
+        }
         let (name, (_, host)) = (place.name(), place.split());
         let lines = [
             format!("npm config set @{name}:registry {}/", place.url()),

@@ -15,7 +15,7 @@ use crate::text::iso;
 pub(super) const ABBREVIATED: &str = "application/vnd.npm.install-v1+json";
 
 /// The fields of a manifest that an installation needs.
-const NEEDED: [&str; 18] = [
+pub(super) const NEEDED: [&str; 18] = [
     "name",
     "version",
     "dependencies",

@@ -125,7 +125,15 @@ impl Image<'_> {
     pub(crate) async fn delete(self, writer: &Writer, reference: &str) -> Result<(), Failure> {
         let parsed = Reference::parse(reference)?;
         let _turn = writer.shared.turn(writer.repository(), self.0).await;
-        let tag = match parsed {
+        self.delete_in_turn(writer, parsed).await
+    }
+
+    pub(super) async fn delete_in_turn(
+        self,
+        writer: &Writer,
+        reference: Reference<'_>,
+    ) -> Result<(), Failure> {
+        let tag = match reference {
             Reference::Digest(digest) => return self.delete_manifest(writer, &digest).await,
             Reference::Tag(tag) => tag,
         };

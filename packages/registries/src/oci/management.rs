@@ -8,6 +8,7 @@ use futures::future::{BoxFuture, err, ok};
 
 use super::inspect::inspect;
 use super::{Image, Oci};
+use crate::cleanup::Candidate;
 use crate::facts::Detail;
 use crate::failure::Failure;
 use crate::format::check::Checker;
@@ -73,6 +74,23 @@ impl Management for Oci {
             let image = Image::parse(name)?;
             image.delete(&caller.write(DeletePackage, Some(name))?, version).await
         })
+    }
+
+    fn cleanup_candidates<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<Vec<Candidate>, Failure>> {
+        Box::pin(Image(package).candidates(writer))
+    }
+
+    fn clean_up<'a>(
+        &self,
+        writer: &'a Writer,
+        package: &'a str,
+        selected: &'a Candidate,
+    ) -> BoxFuture<'a, Result<bool, Failure>> {
+        Box::pin(Image(package).clean_up(writer, selected))
     }
 
     fn restore<'a>(

@@ -8,8 +8,10 @@
 //! | `tags/list`, `referrers/DIGEST` | GET |
 
 mod blob;
+mod cached;
 pub(crate) mod catalog;
 mod check;
+mod cleanup;
 mod image;
 mod inspect;
 mod layout;
@@ -32,7 +34,7 @@ pub(crate) use self::manifest::Manifest;
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format, ReadRequest};
+use crate::format::{Caching, ErrorReport, Format, ReadRequest};
 use crate::profile::Profile;
 use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
 use crate::store::{content_type, noted};
@@ -47,6 +49,10 @@ const TAG_PLACEHOLDER: &str = "TAG";
 pub(crate) struct Oci;
 
 impl Format for Oci {
+    fn caching(&self) -> Option<&dyn Caching> {
+        Some(self)
+    }
+
     fn request_class(&self, call: &Call<'_>) -> RequestClass {
         match (call.method(), call.segments().as_slice()) {
             ("PUT", [.., "manifests", _]) => RequestClass::Upload,
@@ -99,6 +105,10 @@ impl Conventions for Oci {
 
     fn package(&self, name: &str) -> Result<String, Failure> {
         Image::parse(name).map(|_| name.to_owned())
+    }
+
+    fn is_prerelease(&self, version: &str) -> bool {
+        crate::order::is_named_prerelease(version)
     }
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
@@ -160,7 +170,7 @@ fn code_of(kind: Kind) -> &'static str {
         Kind::TooLarge | Kind::Range => "SIZE_INVALID",
         Kind::TooMany => "TOOMANYREQUESTS",
         Kind::Internal => "UNKNOWN",
-        Kind::Unavailable | Kind::BadGateway => "UNAVAILABLE",
+        Kind::Unavailable | Kind::BadGateway | Kind::GatewayTimeout => "UNAVAILABLE",
         Kind::Invalid
         | Kind::Unprocessable
         | Kind::WrongMethod
@@ -227,7 +237,7 @@ fn location(call: &Call<'_>, path: &str) -> String {
     if call.has_own_host {
         format!("/v2/{path}")
     } else {
-        format!("/v2/{}/{path}", call.asker.repository.name)
+        format!("/v2/{}/{path}", call.addressed.name)
     }
 }
 
@@ -252,6 +262,7 @@ async fn get_manifest(
     let found = call.artifact(&reader, &image.manifest(reference), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| image.no_manifest(reference))?;
     service::set(&mut answer, "docker-content-digest", noted(&info, "digest").unwrap_or(reference));
+    usage::note_read(call.shared, &call.asker.repository, image.0, reference);
     // A client that gets an index goes on to one of its manifests, which is the same pull.
     if !matches!(content_type(&info), manifest::INDEX | manifest::DOCKER_INDEX) {
         usage::count_download(call, &mut answer, image.0, reference);

@@ -48,6 +48,12 @@ pub(crate) enum Published {
     Replaced,
 }
 
+impl Published {
+    pub(crate) fn status(self) -> hyper::StatusCode {
+        if self == Self::New { hyper::StatusCode::CREATED } else { hyper::StatusCode::OK }
+    }
+}
+
 impl Writer {
     /// Looks for bytes to share. That may take long, so it comes before the package's turn.
     pub(crate) async fn new_file(&self, path: String, content_type: &str, body: Staged) -> NewFile {
@@ -67,7 +73,9 @@ impl Edit<'_> {
         let same_path = old.and_then(|it| it.files.iter().find(|file| file.path == artifact.path));
         let published = match same_path {
             Some(old) if old.sha256 == artifact.digest.hex => Published::Same,
-            Some(_) if writer.may_replace() => Published::Replaced,
+            Some(_) if writer.may_replace() || self.format().is_replaceable(&version) => {
+                Published::Replaced
+            }
             Some(old) => return Err(exists(&name, &version, old.name())),
             None if old.is_some_and(|it| it.files.len() + files.len() > FILES_MAX) => {
                 return Err(Failure::invalid(format!("a version has at most {FILES_MAX} files")));

@@ -11,8 +11,6 @@ use crate::failure::{Failure, Kind, quoted};
 use crate::store::{Commit, Writer};
 
 pub(crate) const RESERVATIONS: &str = ".coffer/community/reservations/";
-/// How many reservations are deleted in one commit.
-const BATCH: usize = 250;
 
 /// The place of one file in a package. All its spellings must give the same slot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,7 +85,7 @@ impl Slot {
     pub(crate) async fn forget(&self, writer: &Writer) -> Result<bool, Failure> {
         let version = format!("{}/{}", self.version, self.file);
         let forget = Forget { package: &self.package, version: Some(&version) };
-        forget.delete_below(writer, &self.path()).await
+        writer.delete_below(&self.path(), &forget.audit()).await
     }
 }
 
@@ -100,24 +98,12 @@ impl Forget<'_> {
     /// Deletes the reservations, without reading them. Returns whether there were any.
     pub(crate) async fn delete_reservations(self, writer: &Writer) -> Result<bool, Failure> {
         let version = self.version.map(hashed).unwrap_or_default();
-        self.delete_below(writer, &format!("{RESERVATIONS}{}/{version}", hashed(self.package)))
+        writer
+            .delete_below(
+                &format!("{RESERVATIONS}{}/{version}", hashed(self.package)),
+                &self.audit(),
+            )
             .await
-    }
-
-    async fn delete_below(self, writer: &Writer, prefix: &str) -> Result<bool, Failure> {
-        let mut found = false;
-        loop {
-            let names = writer.first(prefix, BATCH).await?;
-            if names.is_empty() {
-                return Ok(found);
-            }
-            let mut commit = writer.begin();
-            for name in names {
-                commit.delete(&[prefix, &name].concat())?;
-            }
-            commit.finish(&self.audit()).await?;
-            found = true;
-        }
     }
 }
 

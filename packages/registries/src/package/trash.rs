@@ -73,7 +73,7 @@ impl Edit<'_> {
         path: &str,
         digest: &Digest,
     ) -> Result<(), Failure> {
-        if self.writer().may_replace() {
+        if self.writer().may_replace() || self.format().is_replaceable(version) {
             return Ok(());
         }
         let (format, slot) = (self.format(), self.slot(version, path));

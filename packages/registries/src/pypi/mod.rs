@@ -1,6 +1,7 @@
 //! Python packages: the "Simple repository API" of the packaging specifications, and the upload that
 //! twine and uv speak.
 
+pub(crate) mod cached;
 mod facts;
 mod file_name;
 mod pages;
@@ -16,7 +17,7 @@ use hyper::{StatusCode, header};
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET, SECRET_IN_URL};
 use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{ErrorReport, Format, Management, ReadRequest, plain_text};
+use crate::format::{Caching, ErrorReport, Format, Management, ReadRequest, plain_text};
 use crate::profile::Profile;
 use crate::record::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
@@ -28,6 +29,10 @@ use crate::usage;
 pub(crate) struct Pypi;
 
 impl Format for Pypi {
+    fn caching(&self) -> Option<&dyn Caching> {
+        Some(self)
+    }
+
     fn request_class(&self, call: &Call<'_>) -> RequestClass {
         match (call.method(), call.segments().as_slice()) {
             ("GET", ["packages", ..]) => RequestClass::Exempt,
@@ -88,6 +93,10 @@ impl Conventions for Pypi {
         Ok(words.join("-").to_ascii_lowercase())
     }
 
+    fn is_prerelease(&self, version: &str) -> bool {
+        pep440_rs::Version::from_str(version).is_ok_and(|it| it.any_prerelease())
+    }
+
     fn render(&self, record: &Record) -> Vec<Rendering> {
         let package = self.package(&record.name).unwrap_or_default();
         vec![pages::json(&package, record), pages::html(&package, record)]
@@ -124,6 +133,9 @@ impl Conventions for Pypi {
     }
 
     fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        if !place.is_hosted() {
+            return cached::setup(place);
+        }
         let (name, url, (scheme, host)) = (place.name(), place.url(), place.split());
         let index = format!("export UV_INDEX_{}", place.variable());
         let pip = [

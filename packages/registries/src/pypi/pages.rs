@@ -10,7 +10,7 @@ use crate::record::{File, Record, Version};
 use crate::service::{Answer, Call};
 use crate::text::iso;
 
-const JSON: &str = "application/vnd.pypi.simple.v1+json";
+pub(super) const JSON: &str = "application/vnd.pypi.simple.v1+json";
 const HTML: &str = "text/html; charset=utf-8";
 const VERSIONED_HTML: &str = "application/vnd.pypi.simple.v1+html";
 const LATEST_JSON: &str = "application/vnd.pypi.simple.latest+json";
@@ -96,7 +96,7 @@ pub(super) fn json(package: &str, record: &Record) -> Rendering {
 
 /// `coffer registry verify` compares stored pages with new ones, so a change to these bytes, line
 /// breaks included, needs a new [revision](crate::conventions::Conventions::revision).
-fn document(title: &str, links: &Markup) -> Vec<u8> {
+pub(super) fn document(title: &str, links: &Markup) -> Vec<u8> {
     let page = html! {
         (DOCTYPE) "\n"
         html {

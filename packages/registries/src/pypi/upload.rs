@@ -11,9 +11,9 @@ use coffer_access::action;
 use coffer_storage_engine::changes::Staged;
 use coffer_types::ChecksumAlgorithm;
 use futures::{Stream, TryStreamExt, stream};
-use hyper::{StatusCode, header};
+use hyper::StatusCode;
 use pep440_rs::Version;
-use s3s_multipart::{Boundary, Multipart, Part};
+use s3s_multipart::{Multipart, Part};
 
 use super::facts::StoredFacts;
 use super::file_name::{self, FileName, Release, selection_tags};
@@ -51,9 +51,7 @@ struct Received {
 
 pub(super) async fn upload(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     call.asker.admit_publisher()?;
-    let content_type = call.header(header::CONTENT_TYPE).unwrap_or_default();
-    let boundary = content_type.split(';').find_map(|it| it.trim().strip_prefix("boundary="));
-    let boundary = boundary.and_then(|it| Boundary::new(it.trim_matches('"').as_bytes()).ok());
+    let boundary = service::form::boundary(call);
     let boundary = boundary.ok_or_else(|| Failure::invalid("an upload is multipart/form-data"))?;
     let pieces = (&mut *body).map_err(s3s_multipart::Error::stream_read_failed);
     let mut form = Multipart::new(pieces, &boundary, 8 << 10);

@@ -8,7 +8,7 @@ mod highlight;
 mod html_block;
 mod images;
 mod packed;
-mod raw_html;
+pub(crate) mod raw_html;
 mod render;
 
 use std::sync::Arc;

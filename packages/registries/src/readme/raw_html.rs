@@ -5,16 +5,16 @@ use pulldown_cmark::{Event, Parser};
 
 /// What is between the angle brackets of a tag.
 #[derive(Clone, Copy)]
-pub(super) struct RawTag<'t>(&'t str);
+pub(crate) struct RawTag<'t>(&'t str);
 
-pub(super) enum Token<'t> {
+pub(crate) enum Token<'t> {
     /// With its character references. See [`unescape`].
     Text(&'t str),
     Tag(RawTag<'t>),
 }
 
 /// The tokens outside comments. As in a browser, a tag or comment that does not end hides the rest.
-pub(super) fn tokens(mut html: &str) -> impl Iterator<Item = Token<'_>> {
+pub(crate) fn tokens(mut html: &str) -> impl Iterator<Item = Token<'_>> {
     std::iter::from_fn(move || {
         while let Some(comment) = html.strip_prefix("<!--") {
             html = comment.split_once("-->")?.1;
@@ -50,7 +50,7 @@ fn tag_end(html: &str) -> Option<usize> {
 }
 
 /// Resolves character references. Markdown has the same ones, and its parser has their table.
-pub(super) fn unescape(html: &str) -> String {
+pub(crate) fn unescape(html: &str) -> String {
     let mut parts = html.split('&');
     let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -69,20 +69,20 @@ pub(super) fn unescape(html: &str) -> String {
 
 impl<'t> RawTag<'t> {
     /// In lower case, and without the slash of an end tag.
-    pub(super) fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         let mut words = self.0.split(|c: char| c.is_whitespace() || c == '/');
         words.find(|word| !word.is_empty()).unwrap_or_default().to_ascii_lowercase()
     }
 
-    pub(super) fn is_end(self) -> bool {
+    pub(crate) fn is_end(self) -> bool {
         self.0.starts_with('/')
     }
 
-    pub(super) fn to_html(self) -> String {
+    pub(crate) fn to_html(self) -> String {
         format!("<{}>", self.0)
     }
 
-    pub(super) fn attribute(self, name: &str) -> Option<&'t str> {
+    pub(crate) fn attribute(self, name: &str) -> Option<&'t str> {
         let mut rest = self.0;
         loop {
             let (before, after) = rest.split_once('=')?;

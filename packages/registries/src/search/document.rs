@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hasher};
 
 use coffer_package_search::{Document, Field, Label, Listing, Metrics, slug};
-use coffer_package_types::Capabilities;
+use coffer_package_types::{Capabilities, RepositoryKind};
 use coffer_storage_engine::object::ETag;
 use coffer_types::PackageFormat;
 
@@ -37,9 +37,16 @@ pub(super) struct Loaded {
     pub(super) document: Option<Document>,
 }
 
-/// Where the object of each package is. Images and declarative packages have only a summary.
+/// Where the object of each package is. Images, cached and declarative packages have only a summary.
 pub(super) fn prefix(reader: &Reader) -> &'static str {
-    if Capabilities::of(reader.0.repository().format).has_records { RECORDS } else { SUMMARIES }
+    let repository = reader.0.repository();
+    if Capabilities::of(repository.format).has_records
+        && repository.kind() == RepositoryKind::Hosted
+    {
+        RECORDS
+    } else {
+        SUMMARIES
+    }
 }
 
 /// The label of a dependency on one version, or on a range.

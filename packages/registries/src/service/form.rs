@@ -2,11 +2,18 @@
 
 use bytes::Bytes;
 use futures::Stream;
-use s3s_multipart::{Part, parse_content_disposition};
+use s3s_multipart::{Boundary, Part, parse_content_disposition};
 
 use crate::failure::Failure;
 
 pub(crate) type Piece = Result<Bytes, s3s_multipart::Error>;
+
+/// `None` if the body is no multipart form.
+pub(crate) fn boundary(request: &super::Exchange<'_>) -> Option<Boundary> {
+    let content_type = request.header(hyper::header::CONTENT_TYPE)?;
+    let boundary = content_type.split(';').find_map(|it| it.trim().strip_prefix("boundary="))?;
+    Boundary::new(boundary.trim_matches('"').as_bytes()).ok()
+}
 
 /// The name of a part, and that of its file.
 pub(crate) async fn disposition(

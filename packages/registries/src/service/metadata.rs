@@ -42,6 +42,10 @@ impl Rendered {
     pub(crate) fn info(&self) -> &VersionInfo {
         &self.0.info
     }
+
+    pub(crate) async fn bytes(self) -> Result<Bytes, Failure> {
+        Ok(self.0.body.map_ok(Vec::from).try_concat().await?.into())
+    }
 }
 
 impl Reader {

@@ -16,6 +16,8 @@ use std::error::Error;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
+use coffer_access::Repository;
+use coffer_package_types::RepositoryKind;
 use hyper::Method;
 use hyper::header::AsHeaderName;
 use hyper::http::request::Parts;
@@ -28,7 +30,7 @@ pub(crate) use self::answer::{
 };
 pub(crate) use self::inbound::Inbound;
 pub(crate) use self::link::{LINK_LIFETIME, LINK_MARKER, link_expiry, link_issuer, signed_query};
-pub(crate) use self::metadata::vary;
+pub(crate) use self::metadata::{Rendered, vary};
 pub use self::streamed::StreamedRequest;
 pub(crate) use self::upload::{claimed_digests, require_whole_file};
 pub(crate) use self::who::{Credentials, identify, pass};
@@ -49,6 +51,8 @@ pub(crate) struct Exchange<'r> {
 /// A request to a repository.
 pub(crate) struct Call<'r> {
     pub(crate) asker: Asker,
+    /// The repository in the URL. For a group, the caller above is at one of its members.
+    pub(crate) addressed: &'r Arc<Repository>,
     pub(crate) exchange: Exchange<'r>,
     /// The decoded segments of its path below the repository.
     pub(crate) path: &'r [String],
@@ -67,6 +71,18 @@ impl<'r> Deref for Call<'r> {
 }
 
 impl Call<'_> {
+    /// The same request for a member of a group.
+    pub(crate) fn at(&self, member: &Arc<Repository>) -> Self {
+        Self { asker: self.asker.at(Arc::clone(member)), ..*self }
+    }
+
+    /// A group that is not public serves only its own account, whatever its members allow.
+    pub(crate) fn require_group_access(&self) -> Result<(), Failure> {
+        let is_closed =
+            self.addressed.kind() == RepositoryKind::Group && !self.addressed.terms.is_public;
+        if is_closed { self.asker.require_owner_account() } else { Ok(()) }
+    }
+
     /// Names the operation, for logs and metrics.
     pub(crate) fn is(&self, operation: &'static str) -> &Self {
         let _ = self.operation.set(operation);
@@ -85,7 +101,7 @@ impl Call<'_> {
 
     /// The URL of the repository as this client reaches it, without a slash at the end.
     pub(crate) fn url(&self) -> String {
-        address::url(self.origin, &self.asker.repository, self.has_own_host)
+        address::url(self.origin, self.addressed, self.has_own_host)
     }
 }
 

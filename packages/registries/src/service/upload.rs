@@ -1,10 +1,29 @@
 //! What the headers of a request say about the file in its body.
 
+use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::object::body::ExpectedDigests;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use hyper::{HeaderMap, header};
 
+use super::{Call, Inbound};
 use crate::failure::Failure;
+use crate::store::{Wanted, Writer};
+
+impl Call<'_> {
+    /// Receives a body that is one file. It gets these checksums besides its SHA-256.
+    pub(crate) async fn stage_file(
+        &self,
+        writer: &Writer,
+        body: &mut Inbound,
+        algorithms: &[ChecksumAlgorithm],
+    ) -> Result<Staged, Failure> {
+        require_whole_file(&self.head.headers, body.length())?;
+        let mut wanted =
+            Wanted::artifact(body.length()).expecting(claimed_digests(&self.head.headers)?);
+        wanted.algorithms.extend(algorithms);
+        writer.stage(body, wanted).await
+    }
+}
 
 /// Rejects a `PUT` of part of a file, which would be stored as the whole (RFC 9110, section 14.5).
 /// `length` is that of the body.

@@ -8,7 +8,7 @@ use coffer_access::{
     ApiHeaders, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter,
     Sent, Subject,
 };
-use coffer_package_types::Capabilities;
+use coffer_package_types::{Capabilities, RepositoryKind};
 use coffer_types::UserId;
 
 use super::Reader;
@@ -192,6 +192,16 @@ impl Asker {
         self.authorize(action::ReadPackage, None).map(drop)
     }
 
+    /// Opens the repository to receive a file whose contents name its package. The commit needs
+    /// [`Self::write`] for that package.
+    pub(crate) fn staging(&self) -> Result<Writer, Failure> {
+        self.admit_publisher()?;
+        self.require_hosted()?;
+        let objects = self.shared.store.maintain_repository(&self.repository)?;
+        objects.require_primary()?;
+        Ok(Writer::new(&self.shared, objects, None))
+    }
+
     /// Rejects anonymous callers and other accounts, even if the repository is public.
     pub(crate) fn require_owner_account(&self) -> Result<(), Failure> {
         match self.principal.account() {
@@ -230,11 +240,23 @@ impl Asker {
         // commits are rejected.
         if action.name() != action::AdministerRepository.name() {
             objects.require_primary()?;
+            self.require_hosted()?;
         }
         // Deleting is what makes room.
         let deletes = action.name() == action::DeletePackage.name();
         let objects = if deletes { objects.urgent() } else { objects };
         Ok(Writer::new(&self.shared, objects, Some(self.clone())))
+    }
+
+    fn require_hosted(&self) -> Result<(), Failure> {
+        match self.repository.kind() {
+            RepositoryKind::Hosted => Ok(()),
+            kind => Err(Failure::invalid(format!(
+                "{} is a {}: only a hosted repository accepts this",
+                self.repository.name,
+                kind.as_str()
+            ))),
+        }
     }
 
     /// For changes that free space, and so may use the reserve of a full drive.

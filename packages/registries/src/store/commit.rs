@@ -167,6 +167,28 @@ impl Writer {
         }
     }
 
+    /// Deletes all objects with a prefix, in several commits. Returns whether there were any.
+    pub(crate) async fn delete_below(
+        &self,
+        prefix: &str,
+        audit: &[(&str, &str)],
+    ) -> Result<bool, Failure> {
+        const BATCH: usize = 250;
+        let mut found = false;
+        loop {
+            let names = self.first(prefix, BATCH).await?;
+            if names.is_empty() {
+                return Ok(found);
+            }
+            let mut commit = self.begin();
+            for name in names {
+                commit.delete(&[prefix, &name].concat())?;
+            }
+            commit.finish(audit).await?;
+            found = true;
+        }
+    }
+
     pub(crate) fn key(&self, path: &str) -> Result<ObjectKey, Failure> {
         let too_long = || Failure::invalid(format!("the path {} is too long", quoted(path)));
         self.objects.key(path).ok_or_else(too_long)

@@ -22,7 +22,7 @@ pub(crate) use self::commit::{Commit, Due, Expect, Stored};
 pub(crate) use self::dedup::Twin;
 pub(crate) use self::feed::{Wanted, too_large};
 pub(crate) use self::guests::VERIFY_FIRST;
-pub(crate) use self::names::PREFIX as SUMMARIES;
+pub(crate) use self::names::{FORMER, PREFIX as SUMMARIES};
 use crate::failure::{Failure, Kind};
 
 /// The most bytes of an object that is read as a whole.

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use coffer_access::{Headers, action};
+use coffer_package_types::RepositoryKind;
 
 use super::{Asker, Commit, Page, Reader, Stored};
 use crate::failure::Failure;
@@ -14,6 +15,8 @@ use crate::json;
 use crate::record::Summary;
 
 pub(crate) const PREFIX: &str = ".coffer/names/";
+/// Has an empty object for each name that has lost its last version. Groups keep treating it as ours.
+pub(crate) const FORMER: &str = ".coffer/community/reservations/names/";
 /// Hits are counted up to this number: for each, the policies are asked.
 const HITS_MAX: usize = 1_000;
 /// How long decisions may keep their thread.
@@ -46,6 +49,11 @@ impl Commit<'_> {
             shared.names.note(self.writer.repository(), package, true).await;
         } else {
             self.delete(&path)?;
+            let can_be_member = self.writer.capabilities().has_caches
+                && self.writer.repository().kind() == RepositoryKind::Hosted;
+            if can_be_member && self.writer.has(&path).await? {
+                self.put_empty(&[FORMER, package].concat()).await?;
+            }
         }
         if let Some(changes) = shared.names.watchers.of(self.writer.repository()) {
             changes.committing(package, shared.now());

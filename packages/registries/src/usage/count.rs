@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use coffer_access::Repository;
+use coffer_package_types::RepositoryKind;
 use coffer_types::printable::is_unprintable;
 use http_body_util::BodyExt;
 use hyper::body::Body;
@@ -15,7 +16,7 @@ use super::tally::{Counts, add};
 use crate::service::{Answer, Call};
 use crate::shared::Shared;
 use crate::store::Asker;
-use crate::text::cut;
+use crate::text::{cut, extension};
 
 /// Bounds memory while the store rejects writes.
 const UNFLUSHED_PACKAGES_MAX: usize = 50_000;
@@ -27,6 +28,39 @@ const VERSION_BYTES_MAX: usize = 256;
 pub(crate) fn count_download(call: &Call<'_>, response: &mut Answer, package: &str, version: &str) {
     if call.head.method == Method::GET {
         count_download_by(&call.asker, response, package, version);
+    }
+}
+
+/// Counts a file of a version as a download, or only as a read if it merely describes the version.
+pub(crate) fn count_file(call: &Call<'_>, response: &mut Answer, package: &str, version: &str) {
+    let name = call.path.last().map_or("", String::as_str);
+    let is_description =
+        matches!(extension(name), "pom" | "module" | "mod" | "info" | "metadata" | "asc" | "prov");
+    let is_whole = response.status() == StatusCode::OK && call.head.method == Method::GET;
+    if is_whole && !is_description {
+        count_download_by(&call.asker, response, package, version);
+    } else {
+        note_read(call.shared, &call.asker.repository, package, version);
+    }
+}
+
+/// Notes for clean-up rules that a version is in use. A cache does so even without statistics.
+pub(crate) fn note_read(
+    shared: &Shared,
+    repository: &Arc<Repository>,
+    package: &str,
+    version: &str,
+) {
+    if !repository.terms.settings.statistics && repository.kind() != RepositoryKind::Cache {
+        return;
+    }
+    let usage = Usage::of(shared, repository);
+    let downloads = &mut usage.memory().downloads;
+    if downloads.len() < UNFLUSHED_PACKAGES_MAX || downloads.contains_key(package) {
+        downloads
+            .entry(package.to_owned())
+            .or_default()
+            .touch(Day::of(shared.now()), cut(version, VERSION_BYTES_MAX));
     }
 }
 
@@ -70,7 +104,7 @@ fn streamed_length(response: &Answer) -> Option<u64> {
 fn record_download(shared: &Shared, repository: &Arc<Repository>, package: &str, version: &str) {
     counters(shared).downloads.fetch_add(1, Ordering::Relaxed);
     if !repository.terms.settings.statistics {
-        return;
+        return note_read(shared, repository, package, version);
     }
     let today = Day::of(shared.now());
     let usage = Usage::of(shared, repository);

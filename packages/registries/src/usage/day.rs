@@ -19,6 +19,10 @@ impl Day {
         Self(u32::try_from(time.as_millis() / DAY_MILLIS).unwrap_or(u32::MAX))
     }
 
+    pub(super) fn end(self) -> Timestamp {
+        Timestamp::from_millis((u64::from(self.0) + 1) * DAY_MILLIS)
+    }
+
     pub(super) fn minus(self, days: u32) -> Self {
         Self(self.0.saturating_sub(days))
     }

@@ -51,7 +51,7 @@ pub(super) struct Loaded<T> {
     pub(super) counts: T,
     path: String,
     expect: Expect,
-    is_damaged: bool,
+    pub(super) is_damaged: bool,
 }
 
 impl<T: Default + Serialize + DeserializeOwned> Loaded<T> {

@@ -39,7 +39,12 @@ pub(crate) async fn package_downloads(
     Ok(PackageDownloads {
         total: tally.total,
         days: period.into_iter().map(daily).collect(),
-        versions: tally.versions.into_iter().map(|(version, it)| (version, it.total)).collect(),
+        versions: tally
+            .versions
+            .into_iter()
+            .filter(|(_, it)| it.total > 0)
+            .map(|(version, it)| (version, it.total))
+            .collect(),
     })
 }
 

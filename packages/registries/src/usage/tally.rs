@@ -56,6 +56,24 @@ impl PackageTally {
         }
     }
 
+    /// Notes a read that is no download.
+    pub(super) fn touch(&mut self, today: Day, version: &str) {
+        if self.versions.len() < VERSIONS_MAX || self.versions.contains_key(version) {
+            self.versions.entry(version.to_owned()).or_default().last = today;
+        }
+    }
+
+    /// The last day on which each version was read, and the last on which any other can have been.
+    pub(super) fn last_reads(self) -> (BTreeMap<String, Day>, Option<Day>) {
+        let dropped = self
+            .versions
+            .values()
+            .map(|it| it.last)
+            .min()
+            .filter(|_| self.versions.len() >= VERSIONS_MAX);
+        (self.versions.into_iter().map(|(version, it)| (version, it.last)).collect(), dropped)
+    }
+
     pub(super) fn merge(&mut self, other: &Self) {
         add(&mut self.total, other.total);
         for (version, added) in &other.versions {

@@ -37,7 +37,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("types", &[]),
     ("storage-engine", &["types"]),
     ("runtime", &["storage-engine", "types"]),
-    ("access", &["storage-engine", "types"]),
+    ("access", &["packages/types", "storage-engine", "types"]),
     ("http-common", &["storage-engine", "types"]),
     ("sigv4", &["types"]),
     // The runtime is only for the gateway's tests.

@@ -4,9 +4,10 @@
 use coffer_access::{ApprovedVariable, Repository, RepositoryConnections, Secret};
 use coffer_connectors::guarded::{Credential, Target};
 use coffer_repo_schema::{SecretSource, Upstream, UpstreamAuth};
-use hyper::header::{AUTHORIZATION, HeaderName};
+use hyper::header::HeaderName;
 
 use crate::failure::{Failure, quoted};
+use crate::outbound::{authorization, basic};
 use crate::shared::Shared;
 
 /// Why an upstream cannot be authenticated to.
@@ -43,10 +44,7 @@ impl Secrets<'_> {
         let credential = match auth {
             UpstreamAuth::None => return Ok(None),
             UpstreamAuth::Basic { username, password } => {
-                let pair =
-                    Secret::new([username, ":", self.read(password, origin)?.expose()].concat());
-                let encoded = Secret::new(base64_simd::STANDARD.encode_to_string(pair.expose()));
-                authorization("Basic", &encoded)
+                basic(username, &self.read(password, origin)?)
             }
             UpstreamAuth::BearerToken { token } => {
                 authorization("Bearer", &self.read(token, origin)?)
@@ -80,12 +78,6 @@ impl Secrets<'_> {
             }
         }
     }
-}
-
-/// An `Authorization` header; `None` if the secret cannot be sent in one.
-pub(super) fn authorization(scheme: &str, secret: &Secret) -> Option<Credential> {
-    let value = Secret::new([scheme, " ", secret.expose()].concat());
-    Credential::new(AUTHORIZATION, value.expose())
 }
 
 pub(super) fn base_url(upstream: &Upstream) -> Result<Target, Failure> {

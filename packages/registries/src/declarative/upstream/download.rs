@@ -10,8 +10,9 @@ use std::sync::Arc;
 use coffer_access::Repository;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use super::fetch::{Fetch, hops};
+use super::fetch::Fetch;
 use super::state::{DownloadKey, RepositoryState};
+use crate::outbound::hops;
 use crate::shared::Shared;
 
 const LEADS_MAX: u8 = 2;

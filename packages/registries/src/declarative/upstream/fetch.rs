@@ -5,7 +5,6 @@
 
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,21 +13,16 @@ use coffer_connectors::guarded::{GuardedRequest, GuardedResponse};
 use coffer_repo_schema::{Retry, Schema, UpstreamId, is_forbidden_header};
 use futures::future::{self, Either};
 use futures::stream::{self, BoxStream};
-use hyper::header::HeaderName;
 use hyper::{HeaderMap, Method, StatusCode};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::credentials::Secrets;
-use super::request::{self, Peer};
+use super::request;
 use super::state::{OPEN_RESPONSES_MAX, RepositoryState, Upstreams};
 use crate::failure::{Failure, Kind};
+use crate::outbound::{HOPS, Peer, Sender, hops, next_hop};
 use crate::shared::Shared;
 
-/// Counts the proxy routes that a request has passed, so that repositories that are each other's
-/// upstream do not call each other without end.
-const HOPS: HeaderName = HeaderName::from_static("coffer-hops");
-const HOPS_MAX: u32 = 3;
-const BACKOFF_MAX: Duration = Duration::from_secs(10);
 /// A follower repeats the whole round instead.
 const NO_RETRY: Retry = Retry { max_attempts: 1, backoff: Duration::ZERO, exponential: false };
 
@@ -73,18 +67,13 @@ pub(crate) async fn fetch(
     require_proxy(schema)?;
     let upstream = &schema[fetch.upstream];
     let peer = Peer::upstream(upstream);
-    let hops = hops(fetch.request_headers);
-    if hops >= HOPS_MAX {
-        // Not a 502, which each proxy before this one would retry.
-        let message = format!("the request has passed {HOPS_MAX} proxy routes: look for a loop");
-        return Err(Failure::new(Kind::Unprocessable, message).coded("UPSTREAM_LOOP"));
-    }
+    let hops = next_hop(hops(fetch.request_headers))?;
     let slot = slot(shared, repository, upstream.connect_timeout + upstream.read_timeout).await?;
     let connections = shared.access.connections(repository);
     let secrets = Secrets { connections: &connections, environment: shared.config.environment };
     let mut request = request::to_upstream(&secrets, upstream, fetch.path)?;
     request.method = fetch.method;
-    request.headers.insert(HOPS, (hops + 1).into());
+    request.headers.insert(HOPS, hops.into());
     let response = send(shared, &request, upstream.retry, &peer).await?;
     Ok(Fetched::new(response, peer, Some(slot)))
 }
@@ -102,10 +91,6 @@ pub(crate) async fn fetch_source(
     Ok(Fetched::new(response, peer, None))
 }
 
-pub(super) fn hops(headers: &HeaderMap) -> u32 {
-    headers.get(HOPS).and_then(|hops| hops.to_str().ok()?.parse().ok()).unwrap_or(0)
-}
-
 async fn slot(
     shared: &Shared,
     repository: &Repository,
@@ -120,38 +105,16 @@ async fn slot(
     Err(Failure::new(Kind::Unavailable, message).coded("UPSTREAM_BUSY"))
 }
 
-/// The last response is returned whatever its status, because the pipeline decides what it means.
 async fn send(
     shared: &Shared,
     request: &GuardedRequest,
     retry: Retry,
     peer: &Peer,
 ) -> Result<GuardedResponse, Failure> {
-    let upstreams = shared.state::<Upstreams>();
-    let mut attempts = 0;
-    loop {
-        attempts += 1;
-        upstreams.requests.fetch_add(1, Ordering::Relaxed);
-        let result = upstreams.client.send(request).await;
-        let is_transient = match &result {
-            Ok(response) => matches!(response.status().as_u16(), 408 | 429 | 500 | 502..=504),
-            Err(error) => error.is_transient(),
-        };
-        if is_transient || result.is_err() {
-            upstreams.failures.fetch_add(1, Ordering::Relaxed);
-        }
-        if !is_transient || attempts >= retry.max_attempts {
-            return result.map_err(|error| peer.request_failure(&error, attempts));
-        }
-        drop(result);
-        shared.config.world.runtime.sleep(backoff(retry, attempts)).await;
-    }
-}
-
-/// The pause after this many attempts.
-fn backoff(retry: Retry, attempts: u32) -> Duration {
-    let factor = if retry.exponential { 2_u32.saturating_pow(attempts - 1) } else { 1 };
-    retry.backoff.saturating_mul(factor).min(BACKOFF_MAX)
+    let Upstreams { client, attempts, .. } = shared.state();
+    Sender { shared, client, attempts, peer, timeout_kind: Kind::BadGateway }
+        .send(request, retry)
+        .await
 }
 
 /// A body that is being read. It keeps its slot until it ends or is dropped.
@@ -172,20 +135,5 @@ impl Fetched {
             Ok(chunk.map(|chunk| (chunk, open)))
         });
         Self { status, headers, length, body: Box::pin(body) }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_backoff_doubles_up_to_its_limit() {
-        let pauses = |exponential| {
-            let retry = Retry { max_attempts: 5, backoff: Duration::from_secs(2), exponential };
-            [1, 2, 3, 4].map(|attempts| backoff(retry, attempts).as_secs())
-        };
-        assert_eq!(pauses(true), [2, 4, 8, 10]);
-        assert_eq!(pauses(false), [2; 4]);
     }
 }

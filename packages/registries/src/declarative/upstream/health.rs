@@ -9,11 +9,12 @@ use coffer_connectors::guarded::{GuardedClient, GuardedRequest};
 use coffer_repo_schema::UpstreamId;
 
 use super::credentials::Secrets;
-use super::request::{self, Peer};
-use super::state::{Check, Checks, Health, RepositoryState, Upstreams, lock};
+use super::request;
+use super::state::{Check, Checks, Health, RepositoryState, Upstreams};
 use crate::declarative::loaded::Loaded;
 use crate::failure::Failure;
-use crate::shared::Shared;
+use crate::outbound::Peer;
+use crate::shared::{Shared, lock};
 
 /// Starts the checks that are due, and returns at once. Nothing is checked while the schema disables
 /// proxying.

@@ -1,22 +1,18 @@
 //! Builds the requests to upstreams and sources, and the failures that callers see.
 
-use std::fmt::Display;
 use std::time::Duration;
 
 use coffer_access::{Follow, RepositoryConnections};
-use coffer_connectors::guarded::{Blocked, GuardedError, GuardedRequest, Reach, Target, Timeouts};
+use coffer_connectors::guarded::{GuardedRequest, Target, Timeouts};
 use coffer_repo_schema::Upstream;
 use hyper::{HeaderMap, Method};
 
-use super::credentials::{SecretError, Secrets, authorization, base_url};
-use crate::failure::{Failure, Kind, quoted};
+use super::credentials::{SecretError, Secrets, base_url};
+use crate::failure::{Failure, quoted};
+use crate::outbound::{Peer, authorization, reach};
 
 const SOURCE_TIMEOUTS: Timeouts =
     Timeouts { connect: Duration::from_secs(5), read: Duration::from_secs(30) };
-
-/// The other server, as error messages name it.
-#[derive(Clone)]
-pub(super) struct Peer(String);
 
 impl Peer {
     pub(super) fn upstream(upstream: &Upstream) -> Self {
@@ -25,45 +21,6 @@ impl Peer {
 
     pub(super) fn source() -> Self {
         Self("the source repository".to_owned())
-    }
-
-    /// It has no `cause`, which would be logged as an error of this server.
-    pub(super) fn failure(&self, reason: impl Display) -> Failure {
-        Failure::new(Kind::BadGateway, format!("{} failed: {reason}", self.0))
-    }
-
-    pub(super) fn request_failure(&self, error: &GuardedError, attempts: u32) -> Failure {
-        match error {
-            GuardedError::Blocked(blocked) => self.blocked(*blocked),
-            _ if attempts > 1 => self.failure(format_args!("{error} ({attempts} attempts)")),
-            _ => self.failure(error),
-        }
-    }
-
-    fn blocked(&self, blocked: Blocked) -> Failure {
-        let remedy = match blocked {
-            Blocked::Private => {
-                "; an administrator of the store can allow that with --allow-private-upstream"
-            }
-            Blocked::Reserved => "",
-        };
-        let message = format!("{} or its redirect is blocked: {blocked}{remedy}", self.0);
-        Failure::new(Kind::BadGateway, message).coded("UPSTREAM_BLOCKED")
-    }
-
-    fn unauthenticated(&self, error: &SecretError) -> Failure {
-        let message = format!("{} cannot be used: {error}", self.0);
-        Failure::new(Kind::BadGateway, message).coded("UPSTREAM_SECRET_MISSING")
-    }
-
-    fn append(&self, base: &Target, path: &str) -> Result<Target, Failure> {
-        base.append(path).map_err(|error| {
-            Failure::invalid(format!(
-                "{} cannot be requested from {}: {error}",
-                quoted(path),
-                self.0
-            ))
-        })
     }
 }
 
@@ -105,8 +62,4 @@ pub(super) fn to_source(
         reach: reach(connections),
         timeouts: SOURCE_TIMEOUTS,
     })
-}
-
-fn reach(connections: &RepositoryConnections) -> Reach {
-    if connections.allow_private { Reach::Private } else { Reach::Public }
 }

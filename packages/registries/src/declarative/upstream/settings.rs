@@ -116,7 +116,7 @@ fn checked_follow(Follow { url, token }: Follow) -> Result<Follow, Failure> {
     Ok(Follow { url: target.to_string().trim_end_matches('/').to_owned(), token })
 }
 
-fn check_secret(secret: &Secret) -> Result<(), Failure> {
+pub(crate) fn check_secret(secret: &Secret) -> Result<(), Failure> {
     let (text, most) = (secret.expose(), RepositoryConnections::SECRET_BYTES_MAX);
     if (1..=most).contains(&text.len()) && !text.contains(char::is_control) {
         return Ok(());
@@ -154,7 +154,7 @@ fn approve_private(asker: &Asker) -> Result<ApprovalProof, Failure> {
     authorize_approval(asker, "allow private upstreams")
 }
 
-fn authorize_approval(asker: &Asker, what: &str) -> Result<ApprovalProof, Failure> {
+pub(crate) fn authorize_approval(asker: &Asker, what: &str) -> Result<ApprovalProof, Failure> {
     let from = (&asker.sent, &asker.headers as &dyn Headers);
     asker.shared.access.authorize(&asker.principal, from, ApproveUpstream, Server).map_err(|_| {
         let needs = "it needs coffer:ApproveUpstream in the root account";

@@ -2,8 +2,7 @@
 //! its request slots, its downloads and the results of its health checks.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use coffer_access::{Repository, RepositoryConnections};
@@ -13,7 +12,8 @@ use coffer_storage_engine::object::ETag;
 use coffer_types::{RepositoryName, Timestamp};
 use tokio::sync::Semaphore;
 
-use crate::shared::Shared;
+use crate::outbound::Attempts;
+use crate::shared::{Shared, lock};
 
 /// The most upstream responses that a repository may have open. Each takes a socket.
 pub(super) const OPEN_RESPONSES_MAX: usize = 64;
@@ -21,9 +21,7 @@ pub(super) const OPEN_RESPONSES_MAX: usize = 64;
 #[derive(Default)]
 pub(crate) struct Upstreams {
     /// Attempts by pipelines and followers. Health checks are not counted.
-    pub(crate) requests: AtomicU64,
-    /// Attempts that ended without a response, or with a status that is retried.
-    pub(crate) failures: AtomicU64,
+    pub(crate) attempts: Attempts,
     pub(super) client: Arc<GuardedClient>,
     repositories: Mutex<BTreeMap<RepositoryName, Arc<RepositoryState>>>,
 }
@@ -105,8 +103,4 @@ impl Downloads {
             download
         })
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -6,6 +6,7 @@ mod overview;
 mod sidebar;
 mod view;
 
+use coffer_package_types::RepositoryKind;
 use maud::{Markup, html};
 
 use self::view::{Tab, View};
@@ -16,6 +17,7 @@ use super::paging::{PAGE_SIZE, Paging};
 use super::urls::Urls;
 use crate::failure::{Failure, if_readable, quoted};
 use crate::format::Format;
+use crate::format::cached_package;
 use crate::format::page::{Release, Selection};
 use crate::service::Call;
 use crate::{community, search, usage};
@@ -34,7 +36,10 @@ pub(super) async fn page(
     let version = call.parameter("version");
     let selection = Selection { version: version.as_deref(), lists_all: tab == Tab::Versions };
     let key = format.package(name).map_err(Failure::into_not_found)?;
-    let package = format.load_page(caller, key, selection).await?;
+    let package = match caller.repository.kind() {
+        RepositoryKind::Cache => cached_package::load_page(caller, key).await?,
+        _ => format.load_page(caller, key, selection).await?,
+    };
     let untagged = Release::default();
     let release = package.release(selection.version)?.unwrap_or(&untagged);
     let downloads = if caller.repository.terms.settings.statistics {

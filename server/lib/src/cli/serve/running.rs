@@ -132,7 +132,7 @@ impl Running {
     /// Writes what is only in memory. Call it before the engine closes.
     pub(super) async fn finish(self) {
         let gateway = &self.store.gateway;
-        futures::future::join(gateway.logs.finish(), gateway.registries.flush_statistics()).await;
+        futures::future::join(gateway.logs.finish(), gateway.registries.finish()).await;
         self.maintenance.finish().await;
         if let Some(audit_file) = self.audit_file {
             audit_file.finish().await;

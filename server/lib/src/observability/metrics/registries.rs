@@ -20,6 +20,28 @@ impl MetricWriter<'_, '_> {
             "result",
             &[("sent", values.mail_sent), ("failed", values.mail_failed)],
         )?;
+        let caches = values.caches;
+        self.counters(
+            "registry_cache_requests",
+            "Requests to caches of other registries",
+            "result",
+            &[
+                ("hit", caches.hits),
+                ("miss", caches.misses),
+                ("stale", caches.stale),
+                ("blocked", caches.blocked),
+            ],
+        )?;
+        self.counter(
+            "registry_cache_upstream_requests",
+            "Requests of caches to their upstreams",
+            caches.upstream_requests,
+        )?;
+        self.counter(
+            "registry_cache_failed_fetches",
+            "Fetches from upstreams that failed or had wrong contents",
+            caches.failed_fetches,
+        )?;
         let help = "Packages in the search indexes that are in memory";
         self.gauge("registry_search_index_packages", help, values.indexed_packages)?;
         let help = "Estimated memory of the search indexes";

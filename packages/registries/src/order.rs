@@ -1,4 +1,4 @@
-//! The order of versions of plain files, which follow no particular scheme.
+//! The order of versions that follow no particular scheme.
 //!
 //! Runs of digits compare as numbers, so `1.10` is above `1.9` and `build-10` above `build-9`. A
 //! pre-release ranks below every release, and a version that starts with a word below every one that
@@ -10,7 +10,7 @@ const PRE_RELEASE: [&str; 8] =
 
 /// A sort key; the order of the fields is the order of comparison.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Rank {
+pub(crate) struct Rank {
     is_numbered: bool,
     is_release: bool,
     /// The leading numbers with dots between them, without trailing zeros.
@@ -45,7 +45,12 @@ fn tokens(text: &str) -> Vec<Token> {
     runs.filter(|run| run[0].is_ascii_alphanumeric()).map(token).collect()
 }
 
-pub(super) fn rank(version: &str) -> Rank {
+/// Whether a word says that this is a prerelease. Other suffixes, as in `1.2.0-alpine`, may be variants.
+pub(crate) fn is_named_prerelease(version: &str) -> bool {
+    tokens(version).iter().any(|it| matches!(it, Token::Word(it) if PRE_RELEASE.contains(&&**it)))
+}
+
+pub(crate) fn rank(version: &str) -> Rank {
     let (version, build) = version.split_once('+').unwrap_or((version, ""));
     let starts_with_digit = |text: &&str| text.starts_with(|c: char| c.is_ascii_digit());
     let version = version.strip_prefix(['v', 'V']).filter(starts_with_digit).unwrap_or(version);

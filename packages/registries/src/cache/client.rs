@@ -1,0 +1,173 @@
+//! Requests to a cache's upstream, with its credentials and the token exchange of image registries.
+
+use std::time::Duration;
+
+use coffer_access::Secret;
+use coffer_connectors::guarded::{Credential, GuardedRequest, GuardedResponse, Target, Timeouts};
+use coffer_repo_schema::Retry;
+use hyper::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use hyper::{HeaderMap, Method, StatusCode};
+use serde::Deserialize;
+
+use super::Cache;
+use super::item::Item;
+use super::state::{Caches, UPSTREAM_SECRET};
+use crate::failure::{Failure, Kind};
+use crate::outbound::{Sender, authorization, basic, reach};
+use crate::shared::lock;
+
+/// Together below the 30 seconds after which many clients give up.
+const TIMEOUTS: Timeouts =
+    Timeouts { connect: Duration::from_secs(5), read: Duration::from_secs(20) };
+const RETRY: Retry =
+    Retry { max_attempts: 2, backoff: Duration::from_millis(200), exponential: false };
+const TOKEN_BYTES_MAX: usize = 64 << 10;
+
+/// A parameter of a response's `Bearer` challenge.
+fn challenge<'r>(response: &'r GuardedResponse, name: &str) -> Option<&'r str> {
+    let all = response
+        .headers()
+        .get_all(WWW_AUTHENTICATE)
+        .iter()
+        .filter_map(|it| it.to_str().ok()?.split_once(' '));
+    let (_, parameters) =
+        all.into_iter().find(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))?;
+    let value = parameters.split_once(&format!("{name}="))?.1;
+    value
+        .strip_prefix('"')
+        .map_or_else(|| value.split(',').next(), |quoted| quoted.split('"').next())
+}
+
+impl Cache {
+    pub(super) fn sender(&self) -> Sender<'_> {
+        let (shared, state) = (&*self.shared, &self.state);
+        let attempts = &shared.state::<Caches>().attempts;
+        Sender {
+            shared,
+            client: &state.client,
+            attempts,
+            peer: &state.peer,
+            timeout_kind: Kind::GatewayTimeout,
+        }
+    }
+
+    /// The stored credential, if it was stored for the origin of this URL.
+    fn credential(&self, target: &Target) -> Option<Credential> {
+        let (secret, origin) =
+            (self.state.connections.secrets.get(UPSTREAM_SECRET)?, target.origin());
+        secret.origin.split(' ').find(|it| *it == origin)?;
+        match &*self.sources().upstream_user {
+            "" if self.format().profile().sends_bare_tokens => {
+                Credential::new(AUTHORIZATION, secret.value.expose())
+            }
+            "" => authorization("Bearer", &secret.value),
+            user => basic(user, &secret.value),
+        }
+    }
+
+    fn request(&self, target: Target, headers: HeaderMap) -> GuardedRequest {
+        let (credential, reach) = (self.credential(&target), reach(&self.state.connections));
+        GuardedRequest {
+            method: Method::GET,
+            target,
+            headers,
+            credential,
+            reach,
+            timeouts: TIMEOUTS,
+        }
+    }
+
+    /// A response with the status 200 or 304.
+    pub(super) async fn get(
+        &self,
+        item: &Item,
+        target: &Target,
+        headers: &HeaderMap,
+    ) -> Result<GuardedResponse, Failure> {
+        let result =
+            self.authenticated(&item.package, self.request(target.clone(), headers.clone())).await;
+        let is_up = result.as_ref().is_ok_and(|it| !matches!(it.status().as_u16(), 429 | 500..));
+        *lock(&self.state.down_since) = (!is_up).then(|| self.uptime());
+        let response = result?;
+        let advice = match response.status().as_u16() {
+            200 | 304 => return Ok(response),
+            404 | 410 => return Err(self.missing(item)),
+            // Image registries do not tell a missing image from a private one.
+            401 if challenge(&response, "error") == Some("insufficient_scope") => {
+                return Err(self.missing(item));
+            }
+            401 | 403 => ": check the cache's credentials",
+            422 => ": look for a loop of caches",
+            _ => "",
+        };
+        Err(self.failure(format_args!(
+            "{} responded with {} for {}{advice}",
+            response.target().origin(),
+            response.status(),
+            item.label()
+        )))
+    }
+
+    async fn authenticated(
+        &self,
+        package: &str,
+        mut request: GuardedRequest,
+    ) -> Result<GuardedResponse, Failure> {
+        let is_own = |target: &Target| target.origin() == self.state.base.origin();
+        if is_own(&request.target)
+            && let Some(token) = lock(&self.state.tokens).get(package)
+        {
+            request.credential = Some(token.clone());
+        }
+        let response = self.sender().send(&request, RETRY).await?;
+        let is_challenge = response.status() == StatusCode::UNAUTHORIZED
+            && is_own(&request.target)
+            && is_own(&response.target());
+        let Some(realm) =
+            challenge(&response, "realm").filter(|it| is_challenge && it.starts_with("http"))
+        else {
+            return Ok(response);
+        };
+        let parameters = ["service", "scope"]
+            .into_iter()
+            .filter_map(|name| Some((name, challenge(&response, name)?)));
+        let query =
+            form_urlencoded::Serializer::new(String::new()).extend_pairs(parameters).finish();
+        let url = format!("{realm}{}{query}", if realm.contains('?') { '&' } else { '?' });
+        let token = self.exchange(self.link(&request.target, &url)?).await?;
+        lock(&self.state.tokens).put(package.to_owned(), token.clone());
+        request.credential = Some(token);
+        self.sender().send(&request, RETRY).await
+    }
+
+    async fn exchange(&self, service: Target) -> Result<Credential, Failure> {
+        #[derive(Deserialize)]
+        struct Granted {
+            token: Option<String>,
+            access_token: Option<String>,
+        }
+        let (origin, request) = (service.origin(), self.request(service, HeaderMap::new()));
+        // An anonymous token would hide private images, and silently have lower rate limits.
+        if request.credential.is_none()
+            && self.state.connections.secrets.contains_key(UPSTREAM_SECRET)
+        {
+            return Err(self.failure(format_args!(
+                "its token service is {origin}: allow that with --credential-origins"
+            )));
+        }
+        let mut response = self.sender().send(&request, RETRY).await?;
+        let body = response
+            .bytes(TOKEN_BYTES_MAX)
+            .await
+            .map_err(|error| self.sender().failure(&error, 1))?;
+        let token = serde_json::from_slice::<Granted>(&body)
+            .ok()
+            .and_then(|it| it.token.or(it.access_token));
+        token.and_then(|it| authorization("Bearer", &Secret::new(it))).ok_or_else(|| {
+            self.failure(format_args!(
+                "its token service {origin} responded with {} and no token",
+                response.status()
+            ))
+        })
+    }
+}

@@ -1,0 +1,176 @@
+//! What is made from a stored list: the form that clients get, and a table of its files. Both are
+//! stored beside it, and made again when it or the rules change.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use coffer_storage_engine::object::VersionInfo;
+use coffer_types::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::item::{Fetch, Item};
+use super::lookup::{List, evicted};
+use super::{Cache, DOCUMENT_MAX, Rules};
+use crate::checksum::Checksum;
+use crate::failure::Failure;
+use crate::json::{self, MARK};
+use crate::service::Rendered;
+use crate::store::{Stored, noted};
+use crate::text::without_bom;
+
+/// Rises when a format derives something differently.
+const REVISION: u32 = 1;
+/// A list that lacks a requested file is revalidated if it is older than this.
+const RECHECK_AFTER: Duration = Duration::from_secs(5);
+
+/// A file that a list names.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Listed {
+    /// What the format looks it up by. It must stay the first field.
+    pub(crate) key: String,
+    /// Relative to the list.
+    pub(crate) url: String,
+    pub(crate) checksum: Option<Checksum>,
+    pub(crate) published: Option<Timestamp>,
+}
+
+/// Reads the files of a list; `None` if it is not valid.
+pub(crate) type Catalog = fn(&[u8]) -> Option<Vec<Listed>>;
+
+impl Cache {
+    /// The bytes of a list. If it was requested by checksum, they have that checksum.
+    pub(crate) async fn bytes(&self, list: &List) -> Result<Bytes, Failure> {
+        let bytes = self.open_list(list).await?.bytes().await?;
+        if list.fetch.checksum.as_ref().is_some_and(|it| !it.matches(&bytes)) {
+            Err(evicted())
+        } else {
+            Ok(bytes)
+        }
+    }
+
+    async fn open_list(&self, list: &List) -> Result<Rendered, Failure> {
+        let stored = self.reader.rendered(&list.fetch.item.path()).await?.ok_or_else(evicted)?;
+        if stored.info().size > DOCUMENT_MAX {
+            return Err(self.failure(format_args!(
+                "{} is larger than {DOCUMENT_MAX} bytes",
+                list.fetch.item.label()
+            )));
+        }
+        Ok(stored)
+    }
+
+    fn stamp(&self, list: &VersionInfo) -> String {
+        format!("{REVISION} {} {}", self.state.fingerprint, list.etag)
+    }
+
+    /// The result of `make` for a list, which may have [marks](MARK). Its type also names it.
+    pub(crate) async fn derive(
+        &self,
+        list: &List,
+        content_type: &str,
+        make: impl FnOnce(&[u8], &mut Rules) -> Option<Vec<u8>> + Send + 'static,
+    ) -> Result<Rendered, Failure> {
+        let path = [&list.fetch.item.path(), "@", content_type].concat();
+        match self.current(list, &path).await? {
+            Some(current) => Ok(current),
+            None => {
+                Box::pin(self.derive_again(list, Stored::at(&path, content_type), Box::new(make)))
+                    .await
+            }
+        }
+    }
+
+    async fn current(&self, list: &List, path: &str) -> Result<Option<Rendered>, Failure> {
+        let is_current = |it: &Rendered| {
+            let until = noted(it.info(), "until")
+                .and_then(|it| it.parse().ok())
+                .map(Timestamp::from_millis);
+            noted(it.info(), "stamp") == Some(&self.stamp(&list.info))
+                && until.is_none_or(|until| self.shared.now() < until)
+        };
+        if self.reader.0.is_damaged(path) {
+            return Ok(None);
+        }
+        Ok(self.reader.rendered(path).await?.filter(is_current))
+    }
+
+    async fn derive_again(
+        &self,
+        list: &List,
+        stored: Stored<'_>,
+        make: Make,
+    ) -> Result<Rendered, Failure> {
+        let (path, repository) = (stored.path, Arc::clone(&self.state.repository));
+        let _turn = self.shared.turn(&repository, path).await;
+        if let Some(current) = self.current(list, path).await? {
+            return Ok(current);
+        }
+        let (source, mut rules) = (self.open_list(list).await?, self.rules());
+        let stored = stored.noting("stamp", self.stamp(source.info()));
+        let work = move |bytes: Bytes| (make(without_bom(&bytes), &mut rules), rules.changes_at);
+        let (bytes, until) = self.parse(source.bytes(), work).await?;
+        let bytes = bytes.ok_or_else(|| {
+            self.failure(format_args!("{} is not valid", list.fetch.item.label()))
+        })?;
+        let marks = if self.format().profile().has_marks {
+            memchr::memchr_iter(MARK, &bytes).count()
+        } else {
+            0
+        };
+        let mut stored = stored.noting("marks", marks.to_string());
+        stored.notes.extend(until.map(|it| ("until", it.as_millis().to_string())));
+        let writer = self.writer()?;
+        let mut commit = writer.begin();
+        commit.put_bytes(stored, bytes).await?;
+        commit.finish(&[]).await?;
+        self.reader.rendered(path).await?.ok_or_else(evicted)
+    }
+
+    /// Looks a file up in a list. The table has a line of JSON for each, so only that one is parsed.
+    pub(crate) async fn find(
+        &self,
+        list: &List,
+        catalog: Catalog,
+        key: &str,
+    ) -> Result<Option<Listed>, Failure> {
+        let lines = move |bytes: &[u8], _: &mut Rules| {
+            Some(catalog(bytes)?.iter().map(json::bytes).collect::<Vec<_>>().join(&b'\n'))
+        };
+        let table = self.derive(list, "application/jsonl", lines).await?;
+        let start = format!(r#"{{"key":{},"#, json::raw(&key));
+        let search = move |table: Bytes| {
+            let line = &table[memchr::memmem::find(&table, start.as_bytes())?..];
+            serde_json::Deserializer::from_slice(line).into_iter().next()?.ok()
+        };
+        self.parse(table.bytes(), search).await
+    }
+
+    /// How to fetch a file that a list names.
+    pub(crate) async fn locate(
+        &self,
+        item: &Item,
+        list: Fetch,
+        catalog: Catalog,
+        key: &str,
+    ) -> Result<Fetch, Failure> {
+        // A lock file can name a release that is newer than the stored list.
+        for max_age in [Duration::MAX, RECHECK_AFTER] {
+            let list = self.list_within(list.clone(), max_age).await?;
+            if let Some(Listed { url, checksum, published, .. }) =
+                self.find(&list, catalog, key).await?
+            {
+                let document =
+                    self.link(&list.fetch.target, noted(&list.info, "moved").unwrap_or_default())?;
+                return Ok(Fetch {
+                    checksum,
+                    published,
+                    ..Fetch::new(item.clone(), self.link(&document, &url)?)
+                });
+            }
+        }
+        Err(self.unlisted(item))
+    }
+}
+
+type Make = Box<dyn FnOnce(&[u8], &mut Rules) -> Option<Vec<u8>> + Send>;

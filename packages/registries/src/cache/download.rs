@@ -1,0 +1,288 @@
+//! Fetches one item, verifies it and stores it. It runs as a task, so that it outlives a client that
+//! gives up, and the client's retry finds it.
+
+use std::io::Write;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
+use coffer_connectors::guarded::GuardedResponse;
+use coffer_storage_engine::changes::Staged;
+use coffer_storage_engine::object::{ETag, VersionInfo};
+use flate2::write::GzDecoder;
+use futures::{FutureExt, StreamExt, TryStreamExt, future, stream};
+use hyper::header::{self, HeaderValue};
+use hyper::{HeaderMap, StatusCode};
+use tokio::sync::watch;
+
+use super::arrival::{Arrival, content_type, sha256_of, text};
+use super::flight::{Flight, Progress};
+use super::item::{Fetch, PINS};
+use super::state::{Caches, Check};
+use super::{Cache, DOCUMENT_MAX, shape};
+use crate::checksum::{Checksum, Summer};
+use crate::failure::{Failure, Kind};
+use crate::outbound::{HOPS, next_hop};
+use crate::shared::lock;
+use crate::store::{Wanted, Writer, noted};
+use crate::text::without_bom;
+
+/// The most downloads of a cache, including those that wait for a slot.
+const FLIGHTS_MAX: usize = 4_096;
+
+struct Download {
+    cache: Cache,
+    fetch: Fetch,
+    /// Its place among the cache's flights.
+    key: String,
+    hops: u32,
+    progress: watch::Sender<Progress>,
+}
+
+struct Finished {
+    etag: ETag,
+    /// `None` if the stored copy is current.
+    bytes: Option<u64>,
+}
+
+impl Cache {
+    /// Joins the download of an item, or starts it.
+    pub(super) fn join(&self, fetch: &Fetch) -> Result<Flight, Failure> {
+        let hops = next_hop(self.hops)?;
+        // A request that comes back in a loop must not wait for itself.
+        let key = format!("{hops} {} {}", fetch.identity(), fetch.item.path());
+        let mut flights = lock(&self.state.flights);
+        if let Some(flight) = flights.get(&key) {
+            return Ok(flight.clone());
+        }
+        if flights.len() >= FLIGHTS_MAX {
+            return Err(Failure::new(
+                Kind::Unavailable,
+                format!(
+                    "{FLIGHTS_MAX} downloads from {} are waiting: try again",
+                    self.state.peer.0
+                ),
+            ));
+        }
+        let (progress, receiver) = watch::channel(Progress::default());
+        flights.insert(key.clone(), Flight(receiver.clone()));
+        drop(flights);
+        let download = Download { cache: self.clone(), fetch: fetch.clone(), key, hops, progress };
+        let mut is_stopped = self.shared.state::<Caches>().is_stopped.subscribe();
+        let task = async move {
+            let stopped = async { is_stopped.wait_for(|it| *it).await.is_ok() };
+            future::select(pin!(stopped), download.run().boxed()).await;
+        };
+        self.shared.config.world.runtime.spawn("download", Box::pin(task));
+        Ok(Flight(receiver))
+    }
+}
+
+impl Drop for Download {
+    fn drop(&mut self) {
+        lock(&self.cache.state.flights).remove(&self.key);
+    }
+}
+
+impl Download {
+    async fn run(self) {
+        let Self { cache, fetch, .. } = &self;
+        let result = self.transfer().await.map_err(Arc::new);
+        let failure = result.as_ref().err().cloned();
+        cache.state.activity.fetched(
+            cache.shared.now(),
+            fetch.item.label(),
+            result.as_ref().map(|it| it.bytes).map_err(|it| &**it),
+        );
+        let is_conclusive = failure.as_ref().is_none_or(|it| it.kind == Kind::NotFound);
+        if let Some(error) = failure.as_ref().filter(|_| !is_conclusive) {
+            cache.shared.state::<Caches>().failed.fetch_add(1, Ordering::Relaxed);
+            tracing::info!(repository = cache.state.repository.name.as_str(), %error, "a fetch from an upstream failed");
+        }
+        // Clients that were reading along have seen only a broken connection. Their retry gets the reason.
+        let has_begun = !self.progress.borrow().content_type.is_empty();
+        if is_conclusive || has_begun {
+            let check = Check { at: cache.uptime(), identity: fetch.identity(), failure };
+            lock(&cache.state.checks).put(fetch.item.path(), check);
+        }
+        // It leaves the flights first, so that a client's next request starts a new one.
+        let progress = self.progress.clone();
+        drop(self);
+        progress.send_modify(|it| it.finish(result.map(|it| it.etag)));
+    }
+
+    async fn transfer(&self) -> Result<Finished, Failure> {
+        let Self { cache, fetch, .. } = self;
+        let _slot = cache.state.slots.acquire().await;
+        let (writer, item) = (cache.writer()?, &fetch.item);
+        writer.objects.require_primary()?;
+        writer.key(&item.below(PINS))?;
+        let old = cache.stored(item).await?;
+        // Another download may have ended since the caller looked.
+        if let Some(old) = old.as_ref().filter(|_| !item.is_moving) {
+            return Ok(Finished { etag: old.etag.clone(), bytes: None });
+        }
+        let old = old.filter(|it| noted(it, "identity") == Some(&fetch.identity()));
+        let headers = self.headers(old.as_ref());
+        let mut response = match (cache.get(item, &fetch.target, &headers).await, &fetch.fallback) {
+            (Err(failure), Some(fallback)) if failure.kind != Kind::GatewayTimeout => {
+                cache.get(item, fallback, &headers).await?
+            }
+            (result, _) => result?,
+        };
+        if response.status() == StatusCode::NOT_MODIFIED {
+            let old =
+                old.ok_or_else(|| self.rejected("has the status 304, but was never fetched"))?;
+            return Ok(Finished { etag: old.etag, bytes: None });
+        }
+        let staged = self.receive(&writer, &mut response).await?;
+        let finished = Finished { etag: staged.etag(), bytes: Some(staged.size()) };
+        Arrival { cache, fetch, response: &response }.store(&writer, staged, old.as_ref()).await?;
+        Ok(finished)
+    }
+
+    fn headers(&self, old: Option<&VersionInfo>) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        headers.insert(HOPS, self.hops.into());
+        headers.insert(header::ACCEPT, HeaderValue::from_static(self.fetch.accept));
+        if self.fetch.validate.is_some() {
+            headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+        let validators = [(header::IF_NONE_MATCH, "etag"), (header::IF_MODIFIED_SINCE, "modified")];
+        headers.extend(
+            validators
+                .into_iter()
+                .find_map(|(name, note)| Some((name, noted(old?, note)?.parse().ok()?))),
+        );
+        headers
+    }
+
+    fn rejected(&self, reason: &str) -> Failure {
+        self.cache.failure(format_args!("{} {reason}", self.fetch.item.label()))
+    }
+
+    /// Stages the body, and fails unless it is what was requested.
+    async fn receive(
+        &self,
+        writer: &Writer,
+        response: &mut GuardedResponse,
+    ) -> Result<Staged, Failure> {
+        let Self { cache, fetch, progress, .. } = self;
+        let expected = fetch
+            .checksum
+            .clone()
+            .or_else(|| Checksum::parse(text(response, "docker-content-digest")?));
+        let is_gzip = text(response, header::CONTENT_ENCODING)
+            .is_some_and(|it| it.eq_ignore_ascii_case("gzip"));
+        let length = response.length().filter(|_| !is_gzip);
+        let most = if fetch.validate.is_some() {
+            DOCUMENT_MAX
+        } else {
+            writer.repository().terms.largest_file
+        };
+        let too_large = || self.rejected(&format!("is larger than the limit of {most} bytes"));
+        if length > Some(most) {
+            return Err(too_large());
+        }
+        let content_type = content_type(response).to_owned();
+        progress.send_modify(|it| (it.length, it.content_type) = (length, content_type));
+        // The engine computes the SHA-256 anyway.
+        let mut summer = expected
+            .as_ref()
+            .filter(|it| it.algorithm != "sha256")
+            .and_then(|it| Summer::new(&it.algorithm));
+        let body = Body {
+            cache,
+            response,
+            decoder: is_gzip.then(|| GzDecoder::new(Vec::new())),
+            rest: Bytes::new(),
+        };
+        let pieces = stream::try_unfold(body, |mut body| async {
+            Ok(body.next().await?.map(|piece| (piece, body)))
+        });
+        let pieces =
+            pieces.try_filter(|piece| future::ready(!piece.is_empty())).inspect_ok(|piece| {
+                if let Some(summer) = &mut summer {
+                    summer.update(piece);
+                }
+                if fetch.validate.is_none() {
+                    progress.send_modify(|it| {
+                        it.push(piece, &cache.shared.state::<Caches>().window_bytes);
+                    });
+                }
+            });
+        let staged = writer.stage_up_to(most, pieces.boxed(), Wanted::artifact(length)).await;
+        let staged =
+            staged.map_err(|it| if it.kind == Kind::TooLarge { too_large() } else { it })?;
+        let found = summer.map_or_else(|| sha256_of(&staged), Summer::finish);
+        self.verify(&staged, expected, &found).await?;
+        Ok(staged)
+    }
+
+    async fn verify(
+        &self,
+        staged: &Staged,
+        expected: Option<Checksum>,
+        found: &str,
+    ) -> Result<(), Failure> {
+        let Self { cache, fetch, progress, .. } = self;
+        if let Some(Checksum { algorithm, hex }) = expected.as_ref().filter(|it| it.hex != found) {
+            return Err(
+                self.rejected(&format!("has the {algorithm} {found}, but is listed with {hex}"))
+            );
+        }
+        if let Some(validate) = fetch.validate {
+            let bytes = shape::read(staged, 0, DOCUMENT_MAX);
+            if !cache.parse(bytes, move |bytes| validate(without_bom(&bytes))).await? {
+                return Err(self.rejected(&format!(
+                    "is not a valid document of this format, but {}",
+                    progress.borrow().content_type
+                )));
+            }
+        } else if expected.is_none()
+            && let Some(reason) = shape::objection(&fetch.item.name, staged).await?
+        {
+            return Err(self.rejected(reason));
+        }
+        Ok(())
+    }
+}
+
+/// A response's body without its content encoding.
+struct Body<'a> {
+    cache: &'a Cache,
+    response: &'a mut GuardedResponse,
+    decoder: Option<GzDecoder<Vec<u8>>>,
+    /// Received, but not decoded yet.
+    rest: Bytes,
+}
+
+impl Body<'_> {
+    async fn next(&mut self) -> Result<Option<Bytes>, Failure> {
+        /// So much expands to at most 4 MiB.
+        const STEP: usize = 4 << 10;
+        let invalid =
+            |error| self.cache.failure(format_args!("its gzip encoding is not valid: {error}"));
+        if self.rest.is_empty() {
+            let chunk = self
+                .response
+                .chunk()
+                .await
+                .map_err(|error| self.cache.sender().failure(&error, 1))?;
+            let Some(chunk) = chunk else {
+                return self
+                    .decoder
+                    .take()
+                    .map(|it| it.finish().map(Bytes::from).map_err(invalid))
+                    .transpose();
+            };
+            self.rest = chunk;
+        }
+        let Some(decoder) = &mut self.decoder else {
+            return Ok(Some(std::mem::take(&mut self.rest)));
+        };
+        decoder.write_all(&self.rest.split_to(STEP.min(self.rest.len()))).map_err(invalid)?;
+        Ok(Some(std::mem::take(decoder.get_mut()).into()))
+    }
+}

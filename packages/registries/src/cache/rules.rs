@@ -1,0 +1,146 @@
+//! Which upstream releases a cache serves: its allow and block lists, and the minimum age.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_types::Timestamp;
+
+use super::item::{INDEX, Item, LISTS, is_release};
+use super::state::CacheState;
+use crate::conventions::Conventions;
+use crate::failure::{Failure, Kind};
+use crate::text::iso;
+
+/// The rules of a cache at one moment.
+pub(crate) struct Rules {
+    pub(super) state: Arc<CacheState>,
+    pub(super) format: &'static dyn Conventions,
+    pub(super) now: Timestamp,
+    /// When the first release that was too young is old enough.
+    pub(crate) changes_at: Option<Timestamp>,
+}
+
+/// The name and the version of `NAME[@VERSION]`. An npm name can begin with `@`.
+pub(crate) fn split_pattern(pattern: &str) -> (&str, Option<&str>) {
+    let split = pattern.rsplit_once('@').filter(|(name, _)| !name.is_empty());
+    split.map_or((pattern, None), |(name, version)| (name, Some(version)))
+}
+
+/// Whether a text matches a pattern in which `*` stands for anything.
+fn is_like(pattern: &str, text: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let (Some(first), Some(last)) = (parts.next(), parts.next_back()) else {
+        return pattern == text;
+    };
+    let middle = text.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
+    middle
+        .and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1)))
+        .is_some()
+}
+
+impl Rules {
+    fn matches(&self, pattern: &str, package: &str, version: &str) -> bool {
+        let (name, wanted) = split_pattern(pattern);
+        let is_version = |wanted: &str| {
+            let [wanted, version] = [wanted, version].map(|it| it.trim_start_matches('v'));
+            is_like(wanted, version)
+                || self.format.canonical_version(wanted) == self.format.canonical_version(version)
+        };
+        is_like(name, package) && wanted.is_none_or(|it| version != LISTS && is_version(it))
+    }
+
+    /// Whether the release must have a minimum age.
+    pub(crate) fn needs_age(&self, package: &str, version: &str) -> bool {
+        let sources = self.state.sources();
+        sources.min_age_seconds > 0
+            && version != LISTS
+            && !self.is_listed(&sources.min_age_exempt, package, version)
+    }
+
+    /// Lists and digests can belong to any version, so only their name must be among the exceptions.
+    fn is_listed(&self, exceptions: &[String], package: &str, version: &str) -> bool {
+        exceptions.iter().any(|it| {
+            self.matches(
+                if is_release(version) { it } else { split_pattern(it).0 },
+                package,
+                version,
+            )
+        })
+    }
+
+    pub(crate) fn allows(&self, package: &str, version: &str) -> bool {
+        let allow = &self.state.sources().allow;
+        allow.is_empty() || self.is_listed(allow, package, version)
+    }
+
+    fn objection(
+        &mut self,
+        package: &str,
+        version: &str,
+        published: Option<Timestamp>,
+    ) -> Option<String> {
+        let sources = self.state.sources();
+        if let Some(pattern) = sources.block.iter().find(|it| self.matches(it, package, version)) {
+            return Some(format!("it matches {pattern} on the block list"));
+        }
+        if !self.allows(package, version) {
+            return Some("it is not on the allow list".to_owned());
+        }
+        let ready = published
+            .filter(|_| self.needs_age(package, version))?
+            .plus(Duration::from_secs(sources.min_age_seconds.into()));
+        (ready > self.now).then(|| {
+            self.changes_at = Some(self.changes_at.map_or(ready, |earlier| earlier.min(ready)));
+            format!("it is below the minimum age until {}", iso(ready, false))
+        })
+    }
+
+    /// Fails if a rule rejects the release. Without a date, its age is not checked.
+    pub(crate) fn check(
+        &mut self,
+        package: &str,
+        version: &str,
+        published: Option<Timestamp>,
+    ) -> Result<(), Failure> {
+        let Some(reason) = self.objection(package, version, published).filter(|_| package != INDEX)
+        else {
+            return Ok(());
+        };
+        let subject = Item::file(package, version, LISTS).label();
+        let message =
+            format!("the cache {} blocks {subject}: {reason}", self.state.repository.name);
+        self.state.activity.blocked(self.now, subject, reason);
+        Err(Failure::new(Kind::Denied, message))
+    }
+
+    /// Whether a release stays in lists.
+    pub(crate) fn keeps(
+        &mut self,
+        package: &str,
+        version: &str,
+        published: Option<Timestamp>,
+    ) -> bool {
+        self.check(package, version, published).is_ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wildcards_match_any_text_without_overlapping() {
+        for (pattern, text) in [("*", ""), ("a*", "ab"), ("a*b*c", "a-b-b-c"), ("a", "a")] {
+            assert!(is_like(pattern, text), "{pattern} {text}");
+        }
+        for (pattern, text) in [("a", "ab"), ("ab*ba", "aba"), ("a*c*c", "ac"), ("*a", "ab")] {
+            assert!(!is_like(pattern, text), "{pattern} {text}");
+        }
+    }
+
+    #[test]
+    fn a_scope_is_no_version() {
+        assert_eq!(split_pattern("@a/b"), ("@a/b", None));
+        assert_eq!(split_pattern("@a/b@1.*"), ("@a/b", Some("1.*")));
+    }
+}

@@ -1,0 +1,39 @@
+//! Recognizes an error page or a truncated archive, where the upstream gives no checksum.
+
+use coffer_storage_engine::changes::Staged;
+use futures::TryStreamExt;
+
+use crate::failure::Failure;
+use crate::text::{extension, without_bom};
+
+/// A zip's last record, with the longest comment.
+const ZIP_END_MAX: u64 = 22 + 0xffff;
+
+pub(super) async fn read(staged: &Staged, first: u64, len: u64) -> Result<Vec<u8>, Failure> {
+    Ok(staged.read(first, len).await?.try_collect::<Vec<_>>().await?.concat())
+}
+
+/// Why the bytes cannot be a file with this name, if they cannot.
+pub(super) async fn objection(
+    name: &str,
+    staged: &Staged,
+) -> Result<Option<&'static str>, Failure> {
+    let start = read(staged, 0, 512).await?;
+    let text = without_bom(&start).trim_ascii_start().to_ascii_lowercase();
+    let is_page = ["<!doctype html", "<html", "<head", "<body"]
+        .iter()
+        .any(|it| text.starts_with(it.as_bytes()));
+    let is_archive = match extension(name) {
+        "html" | "htm" => true,
+        _ if is_page && !name.ends_with('/') => return Ok(Some("is an HTML page")),
+        "zip" | "jar" | "war" | "aar" | "whl" => {
+            let end = read(staged, staged.size().saturating_sub(ZIP_END_MAX), ZIP_END_MAX).await?;
+            memchr::memmem::rfind(&end, b"PK\x05\x06").is_some_and(|at| at + 22 <= end.len())
+        }
+        "tgz" | "gz" | "crate" => start.starts_with(b"\x1f\x8b"),
+        "deb" | "udeb" => start.starts_with(b"!<arch>"),
+        "rpm" => start.starts_with(b"\xed\xab\xee\xdb"),
+        _ => true,
+    };
+    Ok((!is_archive).then_some("is not a complete archive"))
+}

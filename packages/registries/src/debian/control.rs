@@ -1,0 +1,126 @@
+//! Stanzas of control data: a package's own, the `Packages` lists, and `Release`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead, Read};
+
+use deb822_fast::borrowed::{BorrowedField, BorrowedParagraph, parse_borrowed};
+
+use crate::archive;
+use crate::checksum::Checksum;
+use crate::failure::quoted;
+use crate::index::UNPACKED_MAX;
+use crate::text::{is_word, without_bom};
+
+/// `Release` is one stanza, with a line for each index.
+const STANZA_MAX: u64 = 8 << 20;
+
+pub(super) struct Stanza<'a>(BorrowedParagraph<'a>);
+
+impl<'a> Stanza<'a> {
+    /// Rejects what apt could read differently: a second stanza, a repeated field, or an odd name.
+    pub(super) fn parse(text: &'a str) -> io::Result<Self> {
+        let paragraphs = parse_borrowed(text)
+            .map_err(|error| io::Error::other(format!("{:.200}", error.to_string())))?;
+        let mut names = BTreeSet::new();
+        let is_plain = |line: &str| {
+            !line.trim().is_empty()
+                && !line.contains(['\r', '\0'])
+                && (line.starts_with([' ', '\t'])
+                    || line.split_once(':').is_some_and(|(name, _)| {
+                        is_word(name, "-_.+") && names.insert(name.to_ascii_lowercase())
+                    }))
+        };
+        match <[_; 1]>::try_from(paragraphs) {
+            Ok([paragraph]) if text.lines().all(is_plain) => Ok(Self(paragraph)),
+            _ => Err(io::Error::other(format!(
+                "{} is not one stanza with distinct fields",
+                quoted(text)
+            ))),
+        }
+    }
+
+    pub(super) fn lines(&self, name: &str) -> Option<&[&'a str]> {
+        self.0.iter().find(|it| it.name().eq_ignore_ascii_case(name)).map(BorrowedField::lines)
+    }
+
+    /// A field of one line; empty if it is missing or has more.
+    pub(super) fn get(&self, name: &str) -> &'a str {
+        if let Some([line]) = self.lines(name) { line.trim() } else { "" }
+    }
+}
+
+/// Passes each stanza of a list, which may be compressed, with its text.
+pub(super) fn each_stanza(
+    mut packed: &[u8],
+    visit: &mut dyn FnMut(&Stanza<'_>, &str),
+) -> io::Result<()> {
+    let (mut reader, mut bytes, mut total) = (archive::decompress(&mut packed)?, Vec::new(), 0);
+    loop {
+        let start = bytes.len();
+        let read = reader.by_ref().take(STANZA_MAX).read_until(b'\n', &mut bytes)?;
+        total += read as u64;
+        if bytes.len() as u64 >= STANZA_MAX || total > UNPACKED_MAX {
+            return Err(io::Error::other("it is too large"));
+        }
+        if bytes[start..].trim_ascii().is_empty() {
+            let text = normalize(&bytes);
+            if start > 0 {
+                visit(&Stanza::parse(&text)?, &text);
+            }
+            bytes.clear();
+        }
+        if read == 0 {
+            return Ok(());
+        }
+    }
+}
+
+/// With Unix line ends, and one of them at its end.
+pub(super) fn normalize(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(without_bom(bytes).trim_ascii()).replace("\r\n", "\n") + "\n"
+}
+
+pub(super) struct Release {
+    /// Those of one line.
+    fields: BTreeMap<String, String>,
+    /// By their paths below the directory of `Release`.
+    pub(super) files: BTreeMap<String, Checksum>,
+}
+
+impl Release {
+    /// Reads `Release`, or `InRelease` without verifying it.
+    pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
+        let mut text = normalize(bytes);
+        if text.starts_with("-----BEGIN PGP SIGNED MESSAGE-----") {
+            text = normalize(
+                text.split_once("\n\n")?
+                    .1
+                    .split_once("-----BEGIN PGP SIGNATURE-----")?
+                    .0
+                    .as_bytes(),
+            );
+        }
+        let stanza = Stanza::parse(&text).ok()?;
+        let file = |line: &&str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+            [digits, _size, path] => Some((
+                path.to_owned(),
+                Checksum::new("sha256", digits).or_else(|| Checksum::new("sha512", digits))?,
+            )),
+            _ => None,
+        };
+        let files = stanza
+            .lines("SHA256")
+            .or_else(|| stanza.lines("SHA512"))?
+            .iter()
+            .filter_map(file)
+            .collect();
+        let fields = stanza.0.iter().filter_map(|it| {
+            Some((it.name().to_ascii_lowercase(), it.as_single_line()?.trim().to_owned()))
+        });
+        Some(Self { fields: fields.collect(), files })
+    }
+
+    pub(super) fn get(&self, name: &str) -> &str {
+        self.fields.get(&name.to_ascii_lowercase()).map_or("", String::as_str)
+    }
+}

@@ -1,0 +1,119 @@
+//! Uploads of binary packages, as deb(5) describes them.
+
+use std::io::{self, Read};
+
+use coffer_access::action::PublishPackage;
+
+use super::Debian;
+use super::control::{Stanza, normalize};
+use crate::archive::{self, Source};
+use crate::conventions::Conventions;
+use crate::facts::{FileFacts, PackageFacts};
+use crate::failure::Failure;
+use crate::package::Publication;
+use crate::service::{self, Answer, Call, Inbound};
+use crate::text::{extension, is_word};
+
+const CONTROL_MAX: u64 = 256 << 10;
+const CONTROL_ARCHIVE_MAX: u64 = 64 << 20;
+/// A package that had these could redirect its own entry in the index.
+const INDEX_FIELDS: [&str; 6] = ["Filename", "Size", "MD5sum", "SHA1", "SHA256", "SHA512"];
+
+pub(super) async fn upload(
+    call: &Call<'_>,
+    body: &mut Inbound,
+    suite: &str,
+    component: &str,
+) -> Result<Answer, Failure> {
+    let staging = call.asker.staging()?;
+    if [suite, component].iter().any(|it| !is_word(it, "._-") || extension(it) == "deb") {
+        return Err(Failure::invalid(super::UPLOAD_PATH));
+    }
+    let staged = call.stage_file(&staging, body, &[]).await?;
+    let (staged, text) = archive::read_staged(call.shared, staged, control_file).await?;
+    let control = Stanza::parse(&text)
+        .map_err(|error| archive::refused(&format!("its control file is not valid: {error}")))?;
+    let (name, version, architecture) = (
+        Debian.package(control.get("Package"))?,
+        control.get("Version"),
+        control.get("Architecture"),
+    );
+    if !is_word(version, ".+~:-") || !is_word(architecture, "-") {
+        return Err(archive::refused("its control file has no valid Version and Architecture"));
+    }
+    if let Some(field) = INDEX_FIELDS.iter().find(|it| control.lines(it).is_some()) {
+        return Err(archive::refused(&format!(
+            "its control file has {field}, which only an index may have"
+        )));
+    }
+    let writer = call.asker.write(PublishPackage, Some(&name))?;
+    let path = format!("pool/{suite}/{component}/{name}_{version}_{architecture}.deb");
+    let mut file =
+        writer.new_file(path.clone(), "application/vnd.debian.binary-package", staged).await;
+    file.details = Some(FileFacts { entry: text.clone(), ..facts(&control) }.stored());
+    let description = control
+        .lines("Description")
+        .and_then(|it| it.first().copied())
+        .unwrap_or_default()
+        .to_owned();
+    let edit = writer.edit(&name).await?;
+    let new = Publication {
+        name,
+        version: version.to_owned(),
+        description,
+        files: vec![file],
+        ..Publication::default()
+    };
+    Ok(service::json(edit.publish(new).await?.status(), &serde_json::json!({"path": path})))
+}
+
+fn facts(control: &Stanza<'_>) -> FileFacts {
+    let depends = control.lines("Depends").unwrap_or_default().join(" ");
+    let dependencies = depends.split(',').map(str::trim).filter(|it| !it.is_empty()).map(|it| {
+        let (name, requirement) = it.split_at(it.find([' ', '(', ':', '|']).unwrap_or(it.len()));
+        (name.to_owned(), requirement.trim().to_owned())
+    });
+    let [maintainer, section, homepage] =
+        ["Maintainer", "Section", "Homepage"].map(|it| control.get(it).to_owned());
+    let package = PackageFacts {
+        authors: vec![maintainer],
+        categories: vec![section],
+        homepage: Some(homepage),
+        ..PackageFacts::default()
+    };
+    FileFacts { package, dependencies: dependencies.collect(), entry: String::new() }
+}
+
+/// Checks that the three members of the `ar` archive are complete, and returns the control file.
+pub(crate) fn control_file(source: &Source<'_>) -> io::Result<String> {
+    let incomplete = || io::Error::other("it is not a complete Debian package");
+    let (mut magic, mut header, mut members) = ([0; 8], [0; 60], Vec::new());
+    source.reader(0..source.size).read_exact(&mut magic).map_err(|_| incomplete())?;
+    let mut offset = 8;
+    for name in ["debian-binary", "control.tar", "data.tar"] {
+        source
+            .reader(offset.min(source.size)..source.size)
+            .read_exact(&mut header)
+            .map_err(|_| incomplete())?;
+        let size: u64 =
+            String::from_utf8_lossy(&header[48..58]).trim().parse().map_err(|_| incomplete())?;
+        let end = offset + 60 + size;
+        if magic != *b"!<arch>\n" || !header.starts_with(name.as_bytes()) || end > source.size {
+            return Err(incomplete());
+        }
+        members.push(offset + 60..end);
+        offset = end.next_multiple_of(2);
+    }
+    let mut packed = source.reader(members.swap_remove(1));
+    for entry in
+        tar::Archive::new(archive::decompress(&mut packed)?.take(CONTROL_ARCHIVE_MAX)).entries()?
+    {
+        let (mut entry, mut bytes) = (entry?, Vec::new());
+        if matches!(&*entry.path_bytes(), b"control" | b"./control") && entry.size() <= CONTROL_MAX
+        {
+            entry.read_to_end(&mut bytes)?;
+            return Ok(normalize(&bytes));
+        }
+    }
+    Err(io::Error::other("it has no control file of at most 256 KiB"))
+}

@@ -1,0 +1,76 @@
+//! A package of a cache, as the management API and the site show it. It has no record.
+
+use std::cmp::Reverse;
+
+use coffer_package_types::{Package, PackageDetail, PackageVersion};
+
+use super::description::{Description, PackageQuery};
+use super::page::{self, Release, ReleaseFile};
+use crate::cache::{LISTS, contents, is_release};
+use crate::facts::Detail;
+use crate::failure::Failure;
+use crate::record::no_package;
+use crate::store::{Asker, Reader};
+
+const SHOWN_MAX: usize = 500;
+const ORIGIN: &str = "Origin";
+
+/// The most recently stored versions, each "by" its origin, and the number of the others.
+async fn versions(reader: &Reader, package: &str) -> Result<(Vec<PackageVersion>, usize), Failure> {
+    let (mut all, mut shown) = (contents::versions(reader, Some(package)).await?, Vec::new());
+    all.retain(|it| it.version != LISTS);
+    all.sort_by_key(|it| Reverse((is_release(&it.version), it.stored)));
+    for version in all.iter().take(SHOWN_MAX) {
+        let files = contents::files(reader, version).await?;
+        let Some(first) = files.first() else { continue };
+        shown.push(PackageVersion {
+            version: version.version.clone(),
+            published: first.file.published,
+            by: first.origin.clone(),
+            yanked: None,
+            kept_until: None,
+            files: files.into_iter().map(|it| it.file).collect(),
+            notes: String::new(),
+            draft: false,
+        });
+    }
+    Ok((shown, all.len().saturating_sub(SHOWN_MAX)))
+}
+
+pub(crate) async fn describe(caller: &Asker, query: PackageQuery<'_>) -> Result<Package, Failure> {
+    let description = Description::load(caller, query).await?;
+    let (versions, omitted) = versions(&description.reader, &description.package).await?;
+    let origin =
+        versions.first().map(|it| PackageDetail { label: ORIGIN.to_owned(), value: it.by.clone() });
+    Ok(Package { details: Vec::from_iter(origin), ..description.finish(versions, omitted).await? })
+}
+
+pub(crate) async fn load_page(caller: &Asker, key: String) -> Result<page::Package, Failure> {
+    let reader = caller.read(Some(&key))?;
+    let summary = reader.summary(&key).await?.ok_or_else(|| no_package(&key))?;
+    let (versions, omitted) = versions(&reader, &key).await?;
+    let release = |version: PackageVersion| {
+        let files = version.files.into_iter().map(|it| ReleaseFile {
+            name: it.path.rsplit('/').next().unwrap_or_default().to_owned(),
+            path: None,
+            size: it.size,
+            digest: it.digest,
+        });
+        Release {
+            version: version.version,
+            published: Some(version.published),
+            details: vec![Detail { label: ORIGIN, value: version.by }],
+            files: files.collect(),
+            ..Release::default()
+        }
+    };
+    let releases = versions.into_iter().map(release).collect();
+    Ok(page::Package {
+        key,
+        name: summary.name,
+        latest: summary.latest,
+        releases,
+        is_truncated: omitted > 0,
+        ..page::Package::default()
+    })
+}

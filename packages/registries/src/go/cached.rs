@@ -1,0 +1,165 @@
+//! Caches of a module proxy, and of the checksum database.
+
+use bytes::Bytes;
+use coffer_connectors::guarded::Target;
+use coffer_types::Timestamp;
+use futures::future::BoxFuture;
+use hyper::StatusCode;
+use serde::Deserialize;
+
+use super::{Go, module};
+use crate::cache::{Cache, Fetch, Item};
+use crate::conventions::Conventions;
+use crate::failure::{Failure, if_found};
+use crate::format::{Caching, Route};
+use crate::json;
+use crate::service::{self, Answer, Call};
+use crate::text::{parse_time, without_bom};
+
+/// How many of the newest versions are asked for their date, to hide those that are too young.
+const DATED_MAX: usize = 20;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Info {
+    version: String,
+    time: Option<String>,
+}
+
+impl Caching for Go {
+    fn route(&self, path: &[&str]) -> Option<Route> {
+        let package = |escaped: &str| self.package(&module::unescape(escaped)?).ok();
+        Some(match path {
+            // As the package's own document, a lookup of a hosted module never reaches a cache.
+            ["sumdb", _, "lookup", rest @ ..] => {
+                Route::Package(package(rest.join("/").split_once('@')?.0)?)
+            }
+            ["sumdb", _, "supported" | "latest"] | ["sumdb", _, "tile", ..] => Route::Index,
+            [name @ .., "@latest"] | [name @ .., "@v", "list"] => {
+                Route::Package(package(&name.join("/"))?)
+            }
+            [name @ .., "@v", file] => {
+                let (package, (version, kind)) =
+                    (package(&name.join("/"))?, file.rsplit_once('.')?);
+                let version = module::unescape(version)?;
+                match (kind, module::parse_version(&version)) {
+                    ("mod" | "zip", Some(_)) => Route::File(Item::file(package, &version, file)),
+                    ("info", _) => Route::Package(package),
+                    _ => return None,
+                }
+            }
+            _ => return None,
+        })
+    }
+
+    fn versions(
+        &self,
+        cache: &Cache,
+        _: &Call<'_>,
+        package: &str,
+    ) -> Option<Result<Fetch, Failure>> {
+        Some(versions(cache, package))
+    }
+
+    fn serve_list<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(async move {
+            match &call.segments()[..] {
+                ["sumdb", _, rest @ ..] => checksum_database(cache, call, package, rest).await,
+                [.., "list"] => {
+                    call.listing("text/plain; charset=utf-8", listed(cache, package).await?).await
+                }
+                _ => {
+                    let (bytes, version, published) =
+                        info(cache, package, &call.path.join("/")).await?;
+                    cache.rules().check(package, &version, published)?;
+                    call.listing("application/json", bytes).await
+                }
+            }
+        })
+    }
+
+    fn locate<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        item: &'a Item,
+    ) -> BoxFuture<'a, Result<Fetch, Failure>> {
+        Box::pin(async move {
+            let fetch = cache.fetch(item.clone(), &call.path.join("/"))?;
+            Ok(Fetch { published: date(cache, &item.package, &item.version).await?, ..fetch })
+        })
+    }
+}
+
+fn versions(cache: &Cache, package: &str) -> Result<Fetch, Failure> {
+    let fetch = cache
+        .fetch(Item::list(package, "list"), &format!("{}/@v/list", module::escape(package)))?;
+    Ok(fetch.validated(|bytes| {
+        str::from_utf8(bytes)
+            .is_ok_and(|text| text.lines().all(|it| it.is_empty() || it.starts_with('v')))
+    }))
+}
+
+/// The document at a path, with the version and the date that it states.
+async fn info(
+    cache: &Cache,
+    package: &str,
+    path: &str,
+) -> Result<(Bytes, String, Option<Timestamp>), Failure> {
+    let fetch =
+        cache.fetch(Item::list(package, path.rsplit('/').next().unwrap_or_default()), path)?;
+    let list =
+        cache.list(fetch.validated(|bytes| serde_json::from_slice::<Info>(bytes).is_ok())).await?;
+    let bytes = cache.bytes(&list).await?;
+    let Info { version, time } = json::parse(without_bom(&bytes), "a stored list")?;
+    Ok((bytes, version, time.as_deref().and_then(parse_time)))
+}
+
+/// The date of a version, if a rule needs it.
+async fn date(cache: &Cache, package: &str, version: &str) -> Result<Option<Timestamp>, Failure> {
+    if !cache.rules().needs_age(package, version) {
+        return Ok(None);
+    }
+    let found = if_found(
+        info(cache, package, &module::escape(&format!("{package}/@v/{version}.info"))).await,
+    )?;
+    Ok(found.and_then(|(.., published)| published))
+}
+
+async fn listed(cache: &Cache, package: &str) -> Result<String, Failure> {
+    let bytes = cache.bytes(&cache.list(versions(cache, package)?).await?).await?;
+    let (text, mut rules) = (String::from_utf8_lossy(without_bom(&bytes)), cache.rules());
+    let mut all: Vec<_> = text.lines().filter_map(|it| it.split(' ').next()).collect();
+    all.retain(|it| module::parse_version(it).is_some() && rules.keeps(package, it, None));
+    // Go selects the highest release, so that one must be old enough.
+    all.sort_by_cached_key(|it| module::parse_version(it).map(|it| (it.pre.is_empty(), it)));
+    for _ in 0..DATED_MAX {
+        let Some(highest) = all.last() else { break };
+        if rules.keeps(package, highest, date(cache, package, highest).await?) {
+            break;
+        }
+        all.pop();
+    }
+    Ok(all.into_iter().flat_map(|it| [it, "\n"]).collect())
+}
+
+/// Clients verify these responses against the database's signature.
+async fn checksum_database(
+    cache: &Cache,
+    call: &Call<'_>,
+    package: &str,
+    rest: &[&str],
+) -> Result<Answer, Failure> {
+    let path = call.path.join("/");
+    let target = match Target::base(&cache.sources().checksum_database) {
+        Ok(_) if rest == ["supported"] => return Ok(service::empty(StatusCode::OK)),
+        Ok(database) => cache.url(Some(&database), &rest.join("/"))?,
+        Err(_) => cache.url(None, &path)?,
+    };
+    cache.respond(call, Fetch::new(Item::list(package, &path), target)).await
+}

@@ -1,0 +1,174 @@
+//! Uploads of module zips. The `go` command would reject a zip that breaks these rules, but only after
+//! its version had become immutable.
+
+use std::collections::HashMap;
+use std::io;
+
+use coffer_access::action::PublishPackage;
+
+use super::module;
+use crate::archive::{self, Keep, Packing, Source};
+use crate::facts::FileFacts;
+use crate::failure::{Failure, quoted};
+use crate::package::Publication;
+use crate::readme::{README_MAX, Readme};
+use crate::service::{self, Answer, Call, Inbound};
+use crate::store::Wanted;
+use crate::text::without_bom;
+
+const ZIP_MAX: u64 = 500 << 20;
+const LICENSE_MAX: u64 = 16 << 20;
+/// The most bytes of all paths, which are kept to find collisions.
+const PATHS_MAX: usize = 32 << 20;
+
+struct Module {
+    path: String,
+    version: String,
+    manifest: Vec<u8>,
+    readme: Readme,
+}
+
+pub(super) async fn upload(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+    let staged = call.stage_file(&call.asker.staging()?, body, &[]).await?;
+    let (staged, Module { path, version, manifest, readme }) =
+        archive::read_staged(call.shared, staged, inspect).await?;
+    let writer = call.asker.write(PublishPackage, Some(&path))?;
+    let stem = module::escape(&format!("{path}/@v/{version}"));
+    let mut zip = writer.new_file(format!("{stem}.zip"), "application/zip", staged).await;
+    let dependencies = directives(&manifest, "require")
+        .into_iter()
+        .filter_map(|it| Some((it.first()?.clone(), it.get(1)?.clone())))
+        .collect();
+    zip.details = Some(FileFacts { dependencies, ..FileFacts::default() }.stored());
+    let manifest = writer.stage_bytes(manifest.into(), Wanted::artifact(None)).await?;
+    let files = vec![
+        zip,
+        writer.new_file(format!("{stem}.mod"), "text/plain; charset=utf-8", manifest).await,
+    ];
+    let shown = serde_json::json!({"module": path, "version": version});
+    let edit = writer.edit(&path).await?;
+    let published = edit
+        .publish(Publication { name: path, version, readme, files, ..Publication::default() })
+        .await?;
+    Ok(service::json(published.status(), &shown))
+}
+
+/// The arguments of each directive with this verb in a `go.mod`.
+fn directives(manifest: &[u8], verb: &str) -> Vec<Vec<String>> {
+    let (text, mut found, mut block) =
+        (String::from_utf8_lossy(manifest).replace('(', " ( "), Vec::new(), None);
+    for line in text.lines() {
+        let words = line
+            .split("//")
+            .next()
+            .unwrap_or_default()
+            .split_whitespace()
+            .map(|it| it.trim_matches(['"', '`']));
+        match block.into_iter().chain(words).collect::<Vec<_>>()[..] {
+            [own, "("] => block = Some(own),
+            [.., ")"] => block = None,
+            [own, ref arguments @ ..] if own == verb && !arguments.is_empty() => {
+                found.push(arguments.iter().map(|it| (*it).to_owned()).collect());
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+/// Splits `MODULE@VERSION/FILE`.
+fn split(entry: &str) -> Option<(&str, &str)> {
+    let at = entry.find('@')?;
+    let (prefix, file) = entry.split_at(at + entry[at..].find('/')?);
+    Some((prefix, &file[1..]))
+}
+
+fn inspect(source: &Source<'_>) -> io::Result<Module> {
+    let reject = |why: String| Err(io::Error::other(why));
+    let prefix = check_entries(source)?;
+    let (path, version) = prefix.split_once('@').unwrap_or_default();
+    let Some(parsed) = module::parse_version(version).filter(|_| module::is_path(path)) else {
+        return reject(format!("{} is no module path with a canonical version", quoted(&prefix)));
+    };
+    if !module::fits(path, &parsed) {
+        return reject(format!("the major version of {version} does not match the path {path}"));
+    }
+    let keep = |entry: &str| match split(entry) {
+        Some((_, "go.mod")) => Keep::Whole,
+        Some((_, "README.md")) => Keep::Start(README_MAX as u64),
+        _ => Keep::Nothing,
+    };
+    let mut kept =
+        source.walk(archive::Rules { packing: Packing::Zip, is_lenient: false, keep })?.kept;
+    let manifest = match kept.remove(&format!("{prefix}/go.mod")) {
+        Some(_) if !parsed.build.is_empty() => {
+            return reject("an +incompatible version has no go.mod".to_owned());
+        }
+        Some(bytes) if without_bom(&bytes).len() < bytes.len() => {
+            return reject(
+                "go.mod begins with a byte order mark, which Go does not accept".to_owned(),
+            );
+        }
+        Some(bytes) if directives(&bytes, "module") != [[path]] => {
+            return reject(format!("its go.mod does not declare the module {path}"));
+        }
+        manifest => manifest.unwrap_or_else(|| format!("module {path}\n").into_bytes()),
+    };
+    let readme = kept
+        .pop_first()
+        .map(|(_, bytes)| Readme::decode("README.md".to_owned(), &bytes))
+        .unwrap_or_default();
+    Ok(Module { path: path.to_owned(), version: version.to_owned(), manifest, readme })
+}
+
+/// Returns the `MODULE@VERSION` that all entries are in.
+fn check_entries(source: &Source<'_>) -> io::Result<String> {
+    let (mut prefix, mut total, mut path_bytes) = (None, 0_u64, 0);
+    // Files and directories by their folded paths. A directory has a slash at its end.
+    let mut seen = HashMap::new();
+    source.zip_entries(&mut |raw, size| {
+        let entry = String::from_utf8_lossy(raw);
+        let reject = |why: &str| Err(io::Error::other(format!("{} {why}", quoted(&entry))));
+        let Some((_, file)) =
+            split(&entry).filter(|(own, _)| own == prefix.get_or_insert_with(|| (*own).to_owned()))
+        else {
+            return reject("is not in the directory MODULE@VERSION/; with zip, add -D");
+        };
+        total = total.saturating_add(size);
+        if total.max(source.size) > ZIP_MAX || (file == "LICENSE" && size > LICENSE_MAX) {
+            return reject("exceeds Go's limits: 500 MiB for a module, and 16 MiB for its licence");
+        }
+        if file != "go.mod"
+            && file.rsplit('/').next().is_some_and(|it| it.eq_ignore_ascii_case("go.mod"))
+        {
+            return reject("is not the go.mod of the root: leave other modules out");
+        }
+        let mut path = String::new();
+        for part in file.split_inclusive('/') {
+            let element = part.trim_end_matches('/');
+            let is_allowed = |c: char| {
+                c.is_alphabetic() || c.is_ascii_digit() || "!#$%&()+,-.=@[]^_{}~ ".contains(c)
+            };
+            if element.is_empty()
+                || element.ends_with('.')
+                || module::is_reserved(element)
+                || !element.chars().all(is_allowed)
+            {
+                return reject("is not a file name that Go accepts");
+            }
+            path.push_str(part);
+            match seen.insert(path.trim_end_matches('/').to_lowercase(), path.clone()) {
+                Some(other) if other != path || part == element => {
+                    return reject("collides with another path, at least if case is ignored");
+                }
+                Some(_) => {}
+                None => path_bytes += path.len() + 64,
+            }
+            if path_bytes > PATHS_MAX {
+                return reject("is one of too many paths");
+            }
+        }
+        Ok(())
+    })?;
+    prefix.ok_or_else(|| io::Error::other("it is empty"))
+}

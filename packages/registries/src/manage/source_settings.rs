@@ -1,0 +1,357 @@
+//! Validates changes to the settings of caches and groups, and derives the secrets that go with them.
+
+use std::collections::BTreeSet;
+
+use coffer_access::action::DeletePackage;
+use coffer_access::{BoundSecret, ConnectionChange, Repository, RepositoryTerms, Secret};
+use coffer_connectors::guarded::{GuardedClient, Reach, Target};
+use coffer_package_types::{CleanupRules, RepositoryKind, Sources, SourcesChange};
+
+use crate::cache::{PROXY_SECRET, UPSTREAM_SECRET, split_pattern};
+use crate::conventions::Conventions;
+use crate::declarative::upstream::settings::{admit_private, authorize_approval, check_secret};
+use crate::failure::{Failure, quoted};
+use crate::json;
+use crate::openpgp;
+use crate::store::{Asker, Writer};
+use crate::text::is_word;
+
+const MEMBERS_MAX: usize = 16;
+const PATTERNS_MAX: usize = 1_000;
+/// The record of a repository must fit into one command.
+const BYTES_MAX: usize = 192 << 10;
+
+/// The settings after a change, in their canonical spelling.
+pub(super) fn apply(
+    format: &dyn Conventions,
+    old: &Sources,
+    change: &SourcesChange,
+) -> Result<Sources, Failure> {
+    let text = |new: Option<&String>, old: &String| new.unwrap_or(old).trim().to_owned();
+    let list = |new: Option<&Vec<String>>,
+                old: &Vec<String>,
+                spell: &dyn Fn(&str) -> Result<String, Failure>| match new {
+        None => Ok(old.clone()),
+        Some(new) if new.len() > PATTERNS_MAX => {
+            Err(Failure::invalid(format!("a list has at most {PATTERNS_MAX} entries")))
+        }
+        Some(new) => {
+            new.iter().map(|it| it.trim()).filter(|it| !it.is_empty()).map(spell).collect()
+        }
+    };
+    let url = |new: Option<&String>, old: &String| match &*text(new, old) {
+        "" => Ok(String::new()),
+        url => base(url.trim_start_matches("sparse+"))
+            .map(|it| it.to_string().trim_end_matches('/').to_owned()),
+    };
+    let pattern = |text: &str| pattern(format, text);
+    let architecture = |text: &str| {
+        is_word(text, "-")
+            .then(|| text.to_owned())
+            .ok_or_else(|| Failure::invalid(format!("{} is not an architecture", quoted(text))))
+    };
+    let upstream = url(change.upstream.as_ref(), &old.upstream)?;
+    let is_new_cache = old.upstream.is_empty() && !upstream.is_empty();
+    Ok(Sources {
+        upstream,
+        upstream_user: text(change.upstream_user.as_ref(), &old.upstream_user),
+        credential_origins: list(
+            change.credential_origins.as_ref(),
+            &old.credential_origins,
+            &|it| Ok(base(it)?.origin()),
+        )?,
+        upstream_ca: text(change.upstream_ca.as_ref(), &old.upstream_ca),
+        upstream_keys: text(change.upstream_keys.as_ref(), &old.upstream_keys),
+        proxy: change
+            .proxy
+            .as_ref()
+            .map_or_else(|| old.proxy.clone(), |it| without_user(it.0.trim())),
+        checksum_database: url(change.checksum_database.as_ref(), &old.checksum_database)?,
+        list_seconds: change.list_seconds.unwrap_or(if is_new_cache {
+            Sources::LIST_SECONDS
+        } else {
+            old.list_seconds
+        }),
+        offline: change.offline.unwrap_or(old.offline),
+        min_age_seconds: change.min_age_seconds.unwrap_or(old.min_age_seconds),
+        min_age_exempt: list(change.min_age_exempt.as_ref(), &old.min_age_exempt, &pattern)?,
+        allow: list(change.allow.as_ref(), &old.allow, &pattern)?,
+        block: list(change.block.as_ref(), &old.block, &pattern)?,
+        members: change.members.as_ref().unwrap_or(&old.members).clone(),
+        claims: list(change.claims.as_ref(), &old.claims, &|it| claim(format, it))?,
+        architectures: list(change.architectures.as_ref(), &old.architectures, &architecture)?,
+    })
+}
+
+fn base(url: &str) -> Result<Target, Failure> {
+    let invalid =
+        |why: String| Failure::invalid(format!("a URL of the upstream is not valid: {why}"));
+    let target = Target::base(url).map_err(|error| invalid(error.to_string()))?;
+    target.check_literal(Reach::Private).map_err(|error| invalid(error.to_string()))?;
+    Ok(target)
+}
+
+fn without_user(url: &str) -> String {
+    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + 3));
+    [scheme, rest.rsplit('@').next().unwrap_or_default()].concat()
+}
+
+/// A pattern whose name is spelled like canonical names. One that no name could match is rejected.
+fn pattern(format: &dyn Conventions, text: &str) -> Result<String, Failure> {
+    let (name, version) = split_pattern(text);
+    // A wildcard may have to stand for a separator that every name has, as in `GROUP:ARTIFACT`.
+    let spell = |first: &str| {
+        Ok::<_, Failure>(
+            format
+                .package(&name.replacen('*', first, 1).replace('*', "x0x"))?
+                .replacen(first, "*", 1)
+                .replace("x0x", "*"),
+        )
+    };
+    let spelled = if name.contains('*') {
+        ["x0x", "x0:x", "x0/x", "x0.x", "@x0x"].into_iter().find_map(|it| spell(it).ok())
+    } else {
+        Some(format.package(name)?)
+    };
+    match (spelled, version) {
+        (Some(name), None) => Ok(name),
+        (Some(name), Some(version)) if is_word(&version.replace('*', "x"), "._+~^:!-") => {
+            Ok(format!("{name}@{version}"))
+        }
+        _ => Err(Failure::invalid(format!(
+            "{} is not NAME or NAME@VERSION, with * as the only wildcard",
+            quoted(text)
+        ))),
+    }
+}
+
+fn claim(format: &dyn Conventions, text: &str) -> Result<String, Failure> {
+    let spelled = pattern(format, &format!("{}*", text.trim_end_matches('*'))).unwrap_or_default();
+    let prefix = spelled
+        .strip_suffix('*')
+        .filter(|it| !it.is_empty() && !it.contains('*') && split_pattern(it).1.is_none());
+    prefix.map(str::to_owned).ok_or_else(|| {
+        Failure::invalid(format!("the claim {} is not the beginning of a name", quoted(text)))
+    })
+}
+
+/// Rejects what the repository would not obey.
+pub(super) fn check(
+    caller: &Asker,
+    old: &RepositoryTerms,
+    new: &RepositoryTerms,
+) -> Result<(), Failure> {
+    let (sources, kind, capabilities) = (&new.sources, new.sources.kind(), caller.capabilities());
+    let (is_cache, is_group) = (kind == RepositoryKind::Cache, kind == RepositoryKind::Group);
+    let of_cache = Sources {
+        members: Vec::new(),
+        claims: Vec::new(),
+        architectures: Vec::new(),
+        ..sources.clone()
+    };
+    let distinct: BTreeSet<_> = sources.members.iter().collect();
+    #[rustfmt::skip]
+    let problems = [
+        (kind != caller.repository.kind(),
+            "a repository stays hosted, a cache or a group: create another one"),
+        (kind != RepositoryKind::Hosted && !capabilities.has_caches,
+            "this format has no caches or groups"),
+        (is_cache && !sources.members.is_empty(),
+            "a repository has either an upstream or members"),
+        (!is_cache && of_cache != Sources::default(),
+            "the settings of an upstream, and the rules for its releases, belong to a cache"),
+        (!is_group && !sources.claims.is_empty(),
+            "only a group has claims"),
+        (distinct.contains(&caller.repository.name),
+            "a group cannot contain itself"),
+        (distinct.len() < sources.members.len() || distinct.len() > MEMBERS_MAX,
+            "a group has at most 16 members, and each only once"),
+        (!sources.architectures.is_empty() && (is_cache || !capabilities.has_architectures),
+            "only hosted Debian repositories and their groups have architectures"),
+        (!sources.checksum_database.is_empty() && !capabilities.has_checksum_database,
+            "only a Go cache has a checksum database"),
+        (!sources.upstream_keys.is_empty() && !capabilities.has_signed_indexes,
+            "only Debian and RPM caches have upstream keys"),
+        (json::bytes(sources).len() > BYTES_MAX,
+            "certificates, keys and lists have at most 192 KiB together"),
+        (sources.upstream_ca.contains("PRIVATE KEY"),
+            "the CA must not contain a private key"),
+        (sources.upstream_user.contains(|c: char| c == ':' || c.is_control()),
+            "the user of an upstream is one line without a colon"),
+        (kind != RepositoryKind::Hosted && (new.may_replace != old.may_replace || !new.settings.notify.is_empty()),
+            "only a hosted repository replaces versions or sends mail"),
+        (is_group && (new.settings.website || new.settings.statistics || new.largest_file != old.largest_file),
+            "pages, statistics and size limits are those of a group's members"),
+    ];
+    problems
+        .into_iter()
+        .find(|(is_wrong, _)| *is_wrong)
+        .map_or(Ok(()), |(_, message)| Err(Failure::invalid(message)))
+}
+
+/// Checks what needs other repositories or permissions. Returns the changes to the secrets.
+pub(super) async fn prepare(
+    caller: &Asker,
+    old: &RepositoryTerms,
+    new: &RepositoryTerms,
+    change: SourcesChange,
+) -> Result<Vec<ConnectionChange>, Failure> {
+    check(caller, old, new)?;
+    super::cleanup::check(caller, new, new.cleanup)?;
+    if new.cleanup != old.cleanup && new.cleanup != CleanupRules::default() {
+        caller.require_on_all(DeletePackage)?;
+    }
+    let (old, new) = (&old.sources, &new.sources);
+    if new.upstream_keys != old.upstream_keys
+        && !new.upstream_keys.is_empty()
+        && openpgp::Keyring::parse(&new.upstream_keys).is_none()
+    {
+        return Err(Failure::invalid(
+            "the upstream keys must be public keys from `gpg --armor --export`",
+        ));
+    }
+    let [proxy, password, key] = [change.proxy, change.upstream_secret, change.signing_key]
+        .map(|it| it.map(|it| Secret::new(it.0.trim())));
+    let filled = |text| Some(text).filter(|it: &&str| !it.is_empty());
+    let proxy_url = proxy.as_ref().and_then(|it| filled(it.expose()));
+    if proxy_url.is_some() {
+        authorize_approval(caller, "choose a proxy")?;
+    }
+    GuardedClient::new(filled(&new.upstream_ca), proxy_url)
+        .map_err(|error| Failure::invalid(error.to_string()))?;
+    let secrets = [
+        proxy.map(|it| stored(PROXY_SECRET, new.proxy.clone(), it)),
+        upstream_secret(caller, old, new, password)?,
+        signing_key(caller, key)?,
+    ];
+    for name in &new.members {
+        let member = caller.shared.access.repository(name.as_str());
+        // The commit rejects other members.
+        let Some(member) = member.filter(|it| {
+            (it.owner, it.format) == (caller.repository.owner, caller.repository.format)
+                && !old.members.contains(name)
+        }) else {
+            continue;
+        };
+        match member.kind() {
+            RepositoryKind::Hosted => {
+                crate::group::reserve_earlier_names(&Writer::new(
+                    &caller.shared,
+                    caller.shared.store.maintain_repository(&member)?,
+                    None,
+                ))
+                .await?;
+            }
+            RepositoryKind::Cache
+                if caller.capabilities().has_signed_indexes
+                    && member.terms.sources.upstream_keys.is_empty() =>
+            {
+                return Err(Failure::invalid(format!(
+                    "a group signs only what it has verified: give {name} its --upstream-keys first"
+                )));
+            }
+            _ => {}
+        }
+    }
+    Ok(secrets.into_iter().flatten().collect())
+}
+
+pub(super) fn require_upstreams(repository: &Repository) -> Result<(), Failure> {
+    if repository.kind() == RepositoryKind::Cache
+        || coffer_package_types::Capabilities::of(repository.format).has_schema
+    {
+        return Ok(());
+    }
+    Err(Failure::invalid(
+        "besides caches, only a declarative repository has the setting for private upstreams",
+    ))
+}
+
+/// Checks a new upstream, or a change of the permission for private addresses.
+pub(super) fn check_private(
+    caller: &Asker,
+    new: &RepositoryTerms,
+    given: Option<bool>,
+) -> Result<(), Failure> {
+    if given.is_some() {
+        require_upstreams(&caller.repository)?;
+    }
+    let Ok(upstream) = Target::base(&new.sources.upstream) else { return Ok(()) };
+    let was_allowed = caller.shared.access.connections(&caller.repository).allow_private;
+    let has_moved = !Target::base(&caller.repository.terms.sources.upstream)
+        .is_ok_and(|old| old.origin() == upstream.origin());
+    if !given.unwrap_or(was_allowed) {
+        return upstream.check_literal(Reach::Public).map_err(|blocked| {
+            Failure::invalid(format!(
+                "the upstream is not allowed: {blocked}; add --allow-private-upstream"
+            ))
+        });
+    }
+    // The permission was given for one server, not for the whole network.
+    if has_moved || !was_allowed { admit_private(caller) } else { Ok(()) }
+}
+
+fn stored(name: &str, origin: String, value: Secret) -> ConnectionChange {
+    if value.expose().is_empty() {
+        return ConnectionChange::RemoveSecret(name.to_owned());
+    }
+    ConnectionChange::SetSecret { name: name.to_owned(), secret: BoundSecret { origin, value } }
+}
+
+/// Whoever does not know the secret must not be able to redirect or intercept it.
+fn upstream_secret(
+    caller: &Asker,
+    old: &Sources,
+    new: &Sources,
+    given: Option<Secret>,
+) -> Result<Option<ConnectionChange>, Failure> {
+    if new.upstream.is_empty() {
+        return given.map_or(Ok(None), |_| {
+            Err(Failure::invalid("only a cache has a secret for its upstream"))
+        });
+    }
+    let origins =
+        [vec![base(&new.upstream)?.origin()], new.credential_origins.clone()].concat().join(" ");
+    let connections = caller.shared.access.connections(&caller.repository);
+    match (&given, connections.secrets.get(UPSTREAM_SECRET)) {
+        (Some(secret), _) if !secret.expose().is_empty() => check_secret(secret)?,
+        (None, Some(kept))
+            if kept.origin != origins
+                || (&old.proxy, &old.upstream_ca) != (&new.proxy, &new.upstream_ca) =>
+        {
+            return Err(Failure::invalid(
+                "this changes where the upstream's secret goes: give the secret again, or an empty one",
+            ));
+        }
+        (Some(_), _) | (None, None) if !new.upstream_user.is_empty() => {
+            return Err(Failure::invalid("the user of an upstream needs a secret"));
+        }
+        _ => {}
+    }
+    Ok(given.map(|it| stored(UPSTREAM_SECRET, origins, it)))
+}
+
+fn signing_key(caller: &Asker, given: Option<Secret>) -> Result<Option<ConnectionChange>, Failure> {
+    let Asker { shared, repository, .. } = caller;
+    let signs =
+        caller.capabilities().has_signed_indexes && repository.kind() != RepositoryKind::Cache;
+    let key = match given {
+        Some(_) if !signs => {
+            return Err(Failure::invalid(
+                "only hosted Debian and RPM repositories and their groups have a signing key",
+            ));
+        }
+        Some(key) => openpgp::Signer::parse(shared, &key).map(|_| key)?,
+        None if signs
+            && !shared
+                .access
+                .connections(repository)
+                .secrets
+                .contains_key(openpgp::SIGNING_SECRET) =>
+        {
+            openpgp::generate(shared, repository)?
+        }
+        None => return Ok(None),
+    };
+    Ok(Some(stored(openpgp::SIGNING_SECRET, "its indexes".to_owned(), key)))
+}

@@ -1,0 +1,116 @@
+//! Shows the sources of a repository and their state, and releases reserved names.
+
+use std::sync::Arc;
+
+use coffer_access::Repository;
+use coffer_access::action::AdministerRepository;
+use coffer_connectors::guarded::Target;
+use coffer_package_types::{RepositoryKind, Sources, SourcesStatus};
+use coffer_types::RepositoryName;
+use futures::future::BoxFuture;
+
+use super::Caller;
+use crate::cache::{Caches, UPSTREAM_SECRET};
+use crate::failure::{Failure, Kind};
+use crate::group::Members;
+use crate::openpgp;
+use crate::registries::Registries;
+use crate::store::Expect;
+use crate::store::{Asker, FORMER, SUMMARIES};
+
+const NAMES_MAX: usize = 1_000;
+
+impl Registries {
+    /// The sources of a repository. The path of an upstream can contain a token, so only
+    /// administrators see it.
+    pub fn sources(&self, caller: &Caller, repository: &Arc<Repository>) -> Sources {
+        let sources = &repository.terms.sources;
+        if Asker::new(&self.shared, Arc::clone(repository), caller.sender())
+            .may(AdministerRepository, None)
+        {
+            return sources.clone();
+        }
+        let upstream = Target::base(&sources.upstream).map(|it| it.origin()).unwrap_or_default();
+        Sources { upstream, members: sources.members.clone(), ..Sources::default() }
+    }
+
+    /// Their state. With a package, also how a group serves it.
+    pub fn sources_status<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
+        package: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<SourcesStatus, Failure>> {
+        Box::pin(async move {
+            let caller = self.asker(caller, name)?;
+            let (writer, repository) =
+                (caller.write(AdministerRepository, None)?, &caller.repository);
+            let connections = self.shared.access.connections(repository);
+            let mut status = SourcesStatus {
+                has_secret: connections.secrets.contains_key(UPSTREAM_SECRET),
+                allow_private_upstream: connections.allow_private,
+                signing_key: openpgp::Signer::of(&self.shared, repository)
+                    .ok()
+                    .map(|it| it.fingerprint()),
+                ..self.shared.state::<Caches>().status(repository)
+            };
+            status.last_cleanup = super::cleanup::last_report(&writer).await?;
+            for name in writer.first(FORMER, NAMES_MAX).await? {
+                if writer.summary(&name).await?.is_none() {
+                    status.reserved_names.push(name);
+                }
+            }
+            if let Some(package) = package {
+                status.resolution =
+                    Some(resolve(&caller, &caller.format().package(package)?).await?);
+            }
+            Ok(status)
+        })
+    }
+
+    /// Lets groups request the name of a deleted package from their caches.
+    pub fn release_name<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
+            if writer.repository().kind() != RepositoryKind::Hosted {
+                return Err(Failure::invalid(
+                    "a name is reserved in the hosted repository that had the package",
+                ));
+            }
+            let package = writer.format().package(package)?;
+            // Otherwise joining a group later would reserve it again.
+            crate::group::reserve_earlier_names(&writer).await?;
+            let mut commit = writer.begin();
+            commit.require(&[SUMMARIES, &package].concat(), Expect::Nothing)?;
+            commit.delete_if(&[FORMER, &package].concat(), Expect::Something)?;
+            if writer.has(&[FORMER, &package].concat()).await?
+                && commit.try_finish(&[("released name", &package)]).await?
+            {
+                return Ok(());
+            }
+            Err(Failure::new(
+                Kind::Conflict,
+                format!("{package} still has versions in {name}, or is not reserved there"),
+            ))
+        })
+    }
+}
+
+async fn resolve(caller: &Asker, package: &str) -> Result<String, Failure> {
+    let members = Members::of(&caller.shared, &caller.repository)?;
+    if let Some(owner) = members.owner(package).await? {
+        return Ok(owner.explain(package));
+    }
+    if let Some(cache) = members.holder(package).await? {
+        return Ok(format!("{package} comes from the cache {}", cache.name));
+    }
+    Ok(match &members.caches.iter().map(|it| it.name.as_str()).collect::<Vec<_>>()[..] {
+        [] => format!("{package} is not published, and there is no cache to ask"),
+        caches => format!("{package} would be requested through {}", caches.join(", then ")),
+    })
+}

@@ -1,0 +1,110 @@
+//! Caches of a Maven repository. A file is verified with the `.sha1` beside it, if there is one.
+
+use futures::future::BoxFuture;
+
+use super::metadata::XML;
+use super::path::{Path, Subject};
+use super::{Maven, checksum_of, parse_checksum, respond_metadata};
+use crate::cache::Rules;
+use crate::cache::{Cache, Fetch, Item};
+use crate::failure::{Failure, if_found};
+use crate::format::{Caching, Route};
+use crate::service::{Answer, Call};
+
+impl Caching for Maven {
+    fn route(&self, path: &[&str]) -> Option<Route> {
+        Some(match Path::parse(path)? {
+            Path { checksum: None, subject: Subject::File(item), .. } => Route::File(item),
+            other => other.package().map_or(Route::Index, |it| Route::Package(it.to_owned())),
+        })
+    }
+
+    fn versions(
+        &self,
+        cache: &Cache,
+        _: &Call<'_>,
+        package: &str,
+    ) -> Option<Result<Fetch, Failure>> {
+        let (group, artifact) = package.split_once(':')?;
+        Some(metadata(
+            cache,
+            package,
+            &format!("{}/{artifact}/maven-metadata.xml", group.replace('.', "/")),
+        ))
+    }
+
+    fn serve_list<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(async move {
+            let path = Path::parse(&call.segments()).ok_or_else(Failure::no_path)?;
+            if let (Subject::File(item), Some(algorithm)) = (&path.subject, &path.checksum) {
+                if item.is_moving || !cache.reader.has(&item.path()).await? {
+                    cache.list(locate(cache, item, &path.text).await?).await?;
+                }
+                return call
+                    .listing(
+                        "text/plain",
+                        checksum_of(&cache.reader, &item.path(), algorithm).await?,
+                    )
+                    .await;
+            }
+            let (list, name) =
+                (cache.list(metadata(cache, package, &path.text)?).await?, package.to_owned());
+            let view = cache
+                .derive(&list, XML, move |bytes, rules| Some(filter(bytes, &name, rules)))
+                .await?;
+            respond_metadata(call, &path, view.bytes().await?).await
+        })
+    }
+
+    fn locate<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        item: &'a Item,
+    ) -> BoxFuture<'a, Result<Fetch, Failure>> {
+        Box::pin(async move { locate(cache, item, &call.path.join("/")).await })
+    }
+}
+
+fn metadata(cache: &Cache, package: &str, path: &str) -> Result<Fetch, Failure> {
+    let is_complete = |bytes: &[u8]| {
+        ["</metadata>", "</archetype-catalog>"]
+            .iter()
+            .any(|end| memchr::memmem::rfind(bytes, end.as_bytes()).is_some())
+    };
+    Ok(cache.fetch(Item::list(package, path), path)?.validated(is_complete))
+}
+
+async fn locate(cache: &Cache, item: &Item, path: &str) -> Result<Fetch, Failure> {
+    let mut fetch = cache.fetch(item.clone(), path)?;
+    let sha1 = format!("{path}.sha1");
+    if !item.is_moving
+        && let Some(list) =
+            if_found(cache.list(cache.fetch(Item::list(&item.package, &sha1), &sha1)?).await)?
+    {
+        fetch.checksum = parse_checksum("sha1", &cache.bytes(&list).await?);
+    }
+    Ok(fetch)
+}
+
+/// Removes the elements that name a blocked version, and leaves all other bytes as they are.
+fn filter(bytes: &[u8], package: &str, rules: &mut Rules) -> Vec<u8> {
+    let (mut parts, mut kept) = (bytes.split(|it| *it == b'<'), Vec::new());
+    while let Some(part) = parts.next() {
+        let element = str::from_utf8(part).ok().and_then(|it| it.split_once('>'));
+        match element {
+            Some(("version" | "latest" | "release", version))
+                if !rules.keeps(package, version.trim(), None) =>
+            {
+                _ = parts.next();
+            }
+            _ => kept.push(part),
+        }
+    }
+    kept.join(&b'<')
+}

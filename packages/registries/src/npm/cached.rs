@@ -1,0 +1,235 @@
+//! Caches of an npm registry. The full packument is fetched, because only that has release dates.
+
+use std::collections::BTreeMap;
+
+use coffer_package_types::Setup;
+use coffer_types::Timestamp;
+use futures::future::BoxFuture;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::packument::{ABBREVIATED, NEEDED};
+use super::{LATEST, Npm, split, tarball};
+use crate::cache::Rules;
+use crate::cache::{Cache, Fetch, Item, Listed};
+use crate::checksum::Checksum;
+use crate::conventions::{self, KEY, Place, SECRET};
+use crate::failure::Failure;
+use crate::format::{Caching, Route};
+use crate::json;
+use crate::json::Marked;
+use crate::order::rank;
+use crate::service::{self, Answer, Call};
+use crate::text::hex;
+use crate::text::{is_word, parse_time};
+
+const FULL: &str = "application/json";
+
+/// The fields of an object, unparsed: a packument can have tens of megabytes.
+type Object<'a> = BTreeMap<String, &'a RawValue>;
+
+fn field<'a, T: Deserialize<'a>>(object: &Object<'a>, name: &str) -> Option<T> {
+    serde_json::from_str(object.get(name)?.get()).ok()
+}
+
+struct Packument<'a> {
+    top: Object<'a>,
+    versions: Object<'a>,
+    times: Object<'a>,
+}
+
+impl<'a> Packument<'a> {
+    fn parse(bytes: &'a [u8]) -> Option<Self> {
+        let top: Object<'_> = serde_json::from_slice(bytes).ok()?;
+        let times: Object<'_> = field(&top, "time").unwrap_or_default();
+        let mut versions = field(&top, "versions")
+            .or_else(|| times.contains_key("unpublished").then(Object::new))?;
+        versions
+            .retain(|version, manifest| is_word(version, ".+-") && manifest.get().starts_with('{'));
+        Some(Self { top, versions, times })
+    }
+
+    fn published(&self, version: &str) -> Option<Timestamp> {
+        parse_time(field(&self.times, version)?)
+    }
+}
+
+impl Caching for Npm {
+    fn route(&self, path: &[&str]) -> Option<Route> {
+        let (package, rest) = match path.strip_suffix(&[""]).unwrap_or(path) {
+            ["-", "package", name @ .., "dist-tags"] => {
+                return Some(Route::Package(split(name).ok()?.0));
+            }
+            [] | ["-", ..] => return Some(Route::Service),
+            path => split(path).ok()?,
+        };
+        match rest {
+            [] | [_] => Some(Route::Package(package)),
+            ["-", file] | ["-", _, file] => {
+                let version = file
+                    .strip_prefix(package.rsplit('/').next()?)?
+                    .strip_prefix('-')?
+                    .strip_suffix(".tgz")?;
+                is_word(version, ".+-").then(|| Route::File(Item::file(package, version, file)))
+            }
+            _ => None,
+        }
+    }
+
+    fn versions(
+        &self,
+        cache: &Cache,
+        _: &Call<'_>,
+        package: &str,
+    ) -> Option<Result<Fetch, Failure>> {
+        Some(packument(cache, package))
+    }
+
+    fn serve_list<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        package: &'a str,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(async move {
+            let part = call.path[1 + usize::from(package.starts_with('@'))..]
+                .iter()
+                .rfind(|it| !it.is_empty());
+            let media_type =
+                if part.is_some() { FULL } else { call.preferred(&[FULL, ABBREVIATED]) };
+            let (list, name) = (cache.list(packument(cache, package)?).await?, package.to_owned());
+            let view = cache
+                .derive(&list, media_type, move |bytes, rules| {
+                    render(bytes, &name, media_type == FULL, rules)
+                })
+                .await?;
+            let Some(part) = part else {
+                let mut response = call.rendering(view).await?;
+                service::vary(&mut response, "accept");
+                return Ok(response);
+            };
+            let found = extract(&view.bytes().await?, part)
+                .ok_or_else(|| cache.unlisted(&Item::list(package, part)))?;
+            call.listing(FULL, json::unmark(found.as_bytes(), &call.url())).await
+        })
+    }
+
+    fn locate<'a>(
+        &self,
+        cache: &'a Cache,
+        _call: &'a Call<'a>,
+        item: &'a Item,
+    ) -> BoxFuture<'a, Result<Fetch, Failure>> {
+        Box::pin(async move {
+            cache.locate(item, packument(cache, &item.package)?, catalog, &item.version).await
+        })
+    }
+}
+
+fn packument(cache: &Cache, package: &str) -> Result<Fetch, Failure> {
+    let target = cache.link(&cache.url(None, "")?, &package.replace('/', "%2f"))?;
+    let fetch = Fetch { accept: FULL, ..Fetch::new(Item::list(package, "packument"), target) };
+    Ok(fetch.validated(|bytes| Packument::parse(bytes).is_some()))
+}
+
+/// The tags, or the manifest that a tag or a version names.
+fn extract(packument: &[u8], part: &str) -> Option<String> {
+    let Packument { top, versions, .. } = Packument::parse(packument)?;
+    let version = field(&field(&top, "dist-tags")?, part).unwrap_or(part);
+    Some(if part == "dist-tags" { top.get(part) } else { versions.get(version) }?.get().to_owned())
+}
+
+pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {
+    let packument = Packument::parse(bytes)?;
+    let listed = |version: &String| {
+        let dist: Object<'_> = field(&field(&packument.versions, version)?, "dist")?;
+        let integrity = field::<String>(&dist, "integrity").unwrap_or_default();
+        let checksums = integrity.split(' ').filter_map(|it| {
+            let (algorithm, encoded) = it.split_once('-')?;
+            Checksum::new(algorithm, &hex(&base64_simd::STANDARD.decode_to_vec(encoded).ok()?))
+        });
+        let checksum = checksums
+            .max_by_key(|it| it.hex.len())
+            .or_else(|| Checksum::new("sha1", field(&dist, "shasum")?));
+        Some(Listed {
+            key: version.clone(),
+            url: field(&dist, "tarball")?,
+            checksum,
+            published: packument.published(version),
+        })
+    };
+    Some(packument.versions.keys().filter_map(listed).collect())
+}
+
+/// The packument without blocked versions, and with tarballs at this repository.
+fn render(bytes: &[u8], package: &str, is_full: bool, rules: &mut Rules) -> Option<Vec<u8>> {
+    let mut packument = Packument::parse(bytes)?;
+    let mut versions = std::mem::take(&mut packument.versions);
+    versions.retain(|version, _| rules.keeps(package, version, packument.published(version)));
+    let mut out = Marked::default();
+    out.text("{").field("name", &package).field("dist-tags", &tags(&packument.top, &versions));
+    if is_full {
+        copy(&mut out, &packument.top, |name| !["name", "dist-tags", "versions"].contains(&name));
+    } else {
+        copy(&mut out, &packument.times, |name| name == "modified");
+    }
+    out.name("versions").text("{");
+    for version in versions.keys() {
+        let manifest: Object<'_> = field(&versions, version)?;
+        out.name(version).text("{");
+        copy(&mut out, &manifest, |name| {
+            name != "dist"
+                && (is_full
+                    || NEEDED.contains(&name)
+                    || ["deprecated", "bundledDependencies"].contains(&name))
+        });
+        let scripts: Object<'_> = field(&manifest, "scripts").unwrap_or_default();
+        if !is_full
+            && !manifest.contains_key("hasInstallScript")
+            && ["preinstall", "install", "postinstall"].iter().any(|it| scripts.contains_key(*it))
+        {
+            out.field("hasInstallScript", &true);
+        }
+        out.name("dist").text("{");
+        copy(&mut out, &field(&manifest, "dist").unwrap_or_default(), |name| name != "tarball");
+        out.name("tarball")
+            .url(&tarball(package, &format!("{}-{version}.tgz", package.rsplit('/').next()?)))
+            .text("}}");
+    }
+    out.text("}}");
+    Some(out.finish())
+}
+
+fn copy(out: &mut Marked, object: &Object<'_>, is_wanted: impl Fn(&str) -> bool) {
+    for (name, value) in object.iter().filter(|(name, _)| is_wanted(name)) {
+        out.name(name).text(value.get());
+    }
+}
+
+/// The tags of the remaining versions. `latest` falls back to the highest release below it.
+fn tags(top: &Object<'_>, versions: &Object<'_>) -> BTreeMap<String, String> {
+    let mut tags: BTreeMap<String, String> = field(top, "dist-tags").unwrap_or_default();
+    if let Some(latest) = tags.get_mut(LATEST).filter(|it| !versions.contains_key(*it)) {
+        let ceiling = rank(latest);
+        *latest = versions
+            .keys()
+            .filter(|it| rank(it) <= ceiling)
+            .max_by_key(|it| rank(it))
+            .cloned()
+            .unwrap_or_default();
+    }
+    tags.retain(|_, version| versions.contains_key(version));
+    tags
+}
+
+pub(super) fn setup(place: &Place<'_>) -> Vec<Setup> {
+    let lines = [
+        format!("npm config set registry {}/", place.url()),
+        format!(
+            "npm config set //{}/r/{}/:_authToken \"{KEY}:{SECRET}\"",
+            place.split().1,
+            place.name()
+        ),
+    ];
+    vec![conventions::setup("npm", &lines)]
+}

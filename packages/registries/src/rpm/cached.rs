@@ -1,0 +1,122 @@
+//! Caches of RPM repositories. Everything passes unchanged. A list is stored under its type, so that
+//! the copies with changing hashes in their names do not pile up.
+
+use futures::future::BoxFuture;
+
+use super::Rpm;
+use super::repodata::{Entry, Repomd, each_package};
+use crate::cache::{Cache, Fetch, INDEX, Item, Listed};
+use crate::conventions::Conventions;
+use crate::failure::{Failure, if_found};
+use crate::format::{Caching, Route};
+use crate::openpgp;
+use crate::service::{Answer, Call};
+use crate::text::is_word;
+
+pub(super) const REPOMD: &str = "repodata/repomd.xml";
+
+impl Caching for Rpm {
+    fn route(&self, path: &[&str]) -> Option<Route> {
+        let Some(stem) = path.last().filter(|it| !it.is_empty())?.strip_suffix(".rpm") else {
+            return Some(Route::Index);
+        };
+        // The usual name is `NAME-VERSION-RELEASE.ARCHITECTURE.rpm`, but nothing requires that.
+        let stem = stem.rsplit_once('.').map_or(stem, |(stem, _)| stem);
+        let (name, version) = stem
+            .rmatch_indices('-')
+            .nth(1)
+            .map_or((stem, "unknown"), |(at, _)| (&stem[..at], &stem[at + 1..]));
+        Some(Route::File(Item::file(
+            self.package(name).ok()?,
+            is_word(version, "._+~^:-").then_some(version)?,
+            &path.join("/"),
+        )))
+    }
+
+    fn serve_list<'a>(
+        &self,
+        cache: &'a Cache,
+        call: &'a Call<'a>,
+        _package: &'a str,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(async move {
+            let path = call.path.join("/");
+            let (directory, name) = path.split_at(path.rfind("repodata/").unwrap_or(0));
+            let fetch = if name == REPOMD {
+                repomd(cache, directory)?
+            } else if name.strip_suffix(".asc") == Some(REPOMD) {
+                openpgp::signature_of(cache, &cache.list(repomd(cache, directory)?).await?, &path)?
+            } else if let Some(stored) = stored_repomd(cache, directory).await?
+                && let Some(entry) = stored.data.iter().find(|it| it.location.href == name)
+            {
+                data_file(cache, directory, entry)?
+            } else {
+                cache.fetch(Item::list(INDEX, &path), &path)?
+            };
+            cache.respond(call, fetch).await
+        })
+    }
+
+    fn locate<'a>(
+        &self,
+        cache: &'a Cache,
+        _call: &'a Call<'a>,
+        item: &'a Item,
+    ) -> BoxFuture<'a, Result<Fetch, Failure>> {
+        Box::pin(async move {
+            let fetch = cache.fetch(item.clone(), &item.name)?;
+            let ends: Vec<_> =
+                item.name.rmatch_indices('/').map(|(at, _)| at + 1).chain([0]).collect();
+            for end in ends {
+                let (directory, href) = item.name.split_at(end);
+                if let Some(stored) = stored_repomd(cache, directory).await?
+                    && let Some(primary) = stored.get("primary")
+                    && let Some(list) =
+                        if_found(cache.list(data_file(cache, directory, primary)?).await)?
+                    && let Some(Listed { checksum, published, .. }) =
+                        cache.find(&list, catalog, href).await?
+                {
+                    return Ok(Fetch { checksum, published, ..fetch });
+                }
+            }
+            Ok(fetch)
+        })
+    }
+}
+
+pub(super) fn repomd(cache: &Cache, directory: &str) -> Result<Fetch, Failure> {
+    let path = [directory, REPOMD].concat();
+    Ok(cache
+        .fetch(Item::list(INDEX, &path), &path)?
+        .validated(|bytes| Repomd::parse(bytes).is_some()))
+}
+
+async fn stored_repomd(cache: &Cache, directory: &str) -> Result<Option<Repomd>, Failure> {
+    let Some(list) = cache.peek(repomd(cache, directory)?).await? else { return Ok(None) };
+    Ok(Repomd::parse(&cache.bytes(&list).await?))
+}
+
+/// A file that `repomd.xml` lists.
+pub(super) fn data_file(cache: &Cache, directory: &str, entry: &Entry) -> Result<Fetch, Failure> {
+    let checksum =
+        entry.sum().ok_or_else(|| cache.failure("its repomd.xml lacks a known checksum"))?;
+    let item = Item::list(INDEX, &format!("{directory}{REPOMD}/{}", entry.kind));
+    Ok(Fetch {
+        checksum: Some(checksum),
+        ..cache.fetch(item, &[directory, &entry.location.href].concat())?
+    })
+}
+
+pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {
+    let mut all = Vec::new();
+    each_package(bytes, &mut |it, _| {
+        all.push(Listed {
+            checksum: it.sum(),
+            published: it.published(),
+            key: it.location.href,
+            url: String::new(),
+        });
+    })
+    .ok()?;
+    Some(all)
+}

@@ -1,0 +1,118 @@
+//! Reads an upstream's `repomd.xml`, and its lists one package at a time.
+
+use std::io::{self, Read};
+
+use coffer_types::Timestamp;
+use quick_xml::events::Event;
+use serde::Deserialize;
+
+use crate::archive;
+use crate::checksum::Checksum;
+use crate::index::UNPACKED_MAX;
+use crate::text::without_bom;
+
+const ELEMENT_MAX: u64 = 64 << 20;
+
+#[derive(Deserialize)]
+pub(super) struct Repomd {
+    pub(super) data: Vec<Entry>,
+}
+
+/// A `data` element of `repomd.xml`, or a `package` of either list.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Entry {
+    #[serde(rename = "@type")]
+    pub(super) kind: String,
+    #[serde(rename = "@pkgid")]
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) checksum: Element,
+    pub(super) location: Element,
+    version: Element,
+    time: Element,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Element {
+    #[serde(rename = "$text")]
+    pub(super) text: String,
+    #[serde(rename = "@href")]
+    pub(super) href: String,
+    #[serde(rename = "@type")]
+    kind: String,
+    #[serde(rename = "@ver")]
+    version: String,
+    #[serde(rename = "@rel")]
+    release: String,
+    #[serde(rename = "@file")]
+    seconds: String,
+}
+
+impl Repomd {
+    pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
+        let parsed: Self =
+            quick_xml::de::from_str(str::from_utf8(without_bom(bytes)).ok()?).ok()?;
+        parsed.get("primary").is_some().then_some(parsed)
+    }
+
+    pub(super) fn get(&self, kind: &str) -> Option<&Entry> {
+        self.data.iter().find(|it| it.kind == kind)
+    }
+}
+
+impl Entry {
+    pub(super) fn sum(&self) -> Option<Checksum> {
+        let Element { kind, text, .. } = &self.checksum;
+        Checksum::new(if kind == "sha" { "sha1" } else { kind }, text.trim())
+    }
+
+    pub(super) fn version(&self) -> String {
+        format!("{}-{}", self.version.version, self.version.release)
+    }
+
+    pub(super) fn published(&self) -> Option<Timestamp> {
+        self.time.seconds.parse::<u64>().ok()?.checked_mul(1_000).map(Timestamp::from_millis)
+    }
+}
+
+/// Passes each package of a list, which may be compressed, with its XML.
+pub(super) fn each_package(
+    mut packed: &[u8],
+    visit: &mut dyn FnMut(Entry, &str),
+) -> io::Result<()> {
+    let mut reader =
+        quick_xml::Reader::from_reader(archive::decompress(&mut packed)?.take(ELEMENT_MAX));
+    let (mut buffer, mut element, mut depth) = (Vec::new(), Vec::new(), 0);
+    while reader.buffer_position() < UNPACKED_MAX {
+        buffer.clear();
+        let event = reader.read_event_into(&mut buffer).map_err(io::Error::other)?;
+        let before = depth;
+        match &event {
+            // A client would take a nested one for a package whose name was never checked.
+            Event::Start(it) | Event::Empty(it)
+                if (it.name().0 == "package") != (depth == 1)
+                    || (it.name().0 == "name" && depth != 2) =>
+            {
+                break;
+            }
+            Event::Start(_) => depth += 1,
+            Event::End(_) if depth == 1 => return Ok(()),
+            Event::Empty(_) if depth == 0 => return Ok(()),
+            Event::End(_) => depth -= 1,
+            Event::Eof => break,
+            _ => {}
+        }
+        if before.max(depth) > 1 {
+            quick_xml::Writer::new(&mut element).write_event(event)?;
+        }
+        if (before, depth) == (2, 1) {
+            let text = str::from_utf8(&element).map_err(io::Error::other)?;
+            visit(quick_xml::de::from_str(text).map_err(io::Error::other)?, text);
+            element.clear();
+            reader.get_mut().set_limit(ELEMENT_MAX);
+        }
+    }
+    Err(io::Error::other("it is truncated, too large, or has unexpected elements"))
+}

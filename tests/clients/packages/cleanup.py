@@ -1,0 +1,59 @@
+"""Clean-up rules: previews, runs and the schedule."""
+
+import unittest
+
+from formats import Files, Npm
+from more_formats import CACHEABLE, Debian
+from relayed import OriginCase, for_each
+from store import until
+
+
+def clean(repository, delete=False, **rules):
+    body = {"rules": rules, "delete": delete}
+    return repository.store.manage("POST", f"repositories/{repository.name}/cleanup", body)
+
+
+class Cleanup(OriginCase):
+    SETTINGS = '[packages]\nkeep_unused = "1s"\n'
+
+    @for_each(CACHEABLE)
+    def test_a_run_deletes_what_its_preview_shows(self, origin, package):
+        repository, versions = origin.packages, ["1.0.0", "1.1.0", "1.2.0"]
+        for version in versions:
+            repository.published(package, version)
+        self.assertEqual(clean(repository, delete=True).expect(200).json()["versions"], 0)
+        self.assertEqual(clean(repository, unreadDays=1).json()["versions"], 0)
+        preview = clean(repository, keepLast=2).json()["listed"]
+        self.assertEqual(repository.versions(package), versions)
+        self.assertEqual(clean(repository, delete=True, keepLast=2).json()["listed"], preview)
+        self.assertEqual(repository.versions(package), versions[1:])
+        self.store.registry("restore", repository.name, package, preview[0]["version"])
+        self.assertEqual(repository.versions(package), versions)
+
+    def test_tagged_versions_and_the_newest_of_each_suite_stay(self):
+        npm, debian = Npm(self.store), Debian(self.store)
+        old = debian.artifact("tool", "0.1", b"")
+        self.store.ask("PUT", f"{debian.base}/upload/old/main/", old).expect(201)
+        npm.published("tool", "0.1.0")
+        self.store.ask("PUT", f"{npm.base}/-/package/tool/dist-tags/lts", b'"0.1.0"')
+        for repository in (npm, debian):
+            for version in ("1.0.0", "1.1.0"):
+                repository.published("tool", version)
+            listed = clean(repository, keepLast=1).json()["listed"]
+            self.assertEqual([it["version"] for it in listed], ["1.0.0"])
+            clean(repository, maxBytes=1).expect(400)
+
+    def test_saved_rules_keep_a_cache_within_its_size(self):
+        origin = self.origin(Files)
+        cache = origin.cache()
+        for name in ("a", "b", "c"):
+            origin.packages.published(name, "1")
+            cache.read(name, "1").expect(200)
+        self.store.registry("cleanup", cache.name, "--max-size", "2500", "--save", "--yes")
+        until("one is evicted", lambda: len(self.store.objects(f"{cache.name}/cache/")) == 2)
+        outcomes = [cache.read(name, "1").headers["Coffer-Cache"] for name in ("a", "b", "c")]
+        self.assertEqual(outcomes, ["miss", "hit", "hit"])
+
+
+if __name__ == "__main__":
+    unittest.main()
