@@ -279,7 +279,7 @@ test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litest
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
                    $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed $(TOOLS)/oidc/.installed \
                    $(TOOLS)/octokit/.installed $(TOOLS)/kafka/.installed $(TOOLS)/consumers/.installed \
-                   $(if $(MICROMAMBA),$(TOOLS)/bin/rabbitmq-server) \
+                   $(TOOLS)/bin/helm $(if $(MICROMAMBA),$(TOOLS)/bin/rabbitmq-server $(TOOLS)/bin/gradle) \
                    $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
 	@$(call nextest,--test more_clients $(ONLY)) $(SUMMARY)
 
@@ -391,6 +391,10 @@ $(TOOLS)/consumers/.installed: tests/clients/events/requirements.txt | $(VENV)/.
 	rm -rf $(@D)
 	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --target $(@D) --requirement $<
 	touch $@
+
+# It uses the machine's JDK.
+$(TOOLS)/bin/gradle:
+	$(call prebuilt,--no-deps gradle=9.2.0,gradle)
 
 $(TOOLS)/bin/rabbitmq-server:
 	$(call prebuilt,rabbitmq-server=4.2.5,rabbitmq-server)

@@ -160,6 +160,80 @@ fn yarn() {
     script.env("NPM", &installed("npm/node_modules/.bin")).passes(YARN_TESTS, LIMIT);
 }
 
+/// Runs a class of a script whose first program is its client, unless a program is missing.
+fn with_programs(script: &str, class: &str, programs: &[&str], tests: usize) {
+    let find = |path: &&str| client_if_any(path.rsplit('/').next()?, path);
+    let Some(found) = programs.iter().map(find).collect::<Option<Vec<_>>>() else { return };
+    package_script(script).env("CLIENT", &found[0]).arg(class).passes(tests, 3 * LIMIT);
+}
+
+fn with_public_origin(class: &str, program: &str, variables: &[&str], tests: usize) {
+    match variables.iter().find(|name| std::env::var_os(name).is_none_or(|it| it.is_empty())) {
+        Some(name) => skip(&format!("{name} is not set; see with_public_origins.py")),
+        None => with_programs("with_public_origins.py", class, &[program], tests),
+    }
+}
+
+#[test]
+fn cargo_with_a_public_origin() {
+    with_public_origin("Cargo", "bin/cargo", &["ORIGIN_CARGO"], 1);
+}
+
+#[test]
+fn npm_with_a_public_origin() {
+    with_public_origin("Npm", "bin/npm", &["ORIGIN_NPM"], 1);
+}
+
+#[test]
+fn pip_with_a_public_origin() {
+    with_public_origin("Pip", "pypi/bin/pip", &["ORIGIN_PYPI"], 1);
+}
+
+#[test]
+fn uv_with_a_public_origin() {
+    with_public_origin("Uv", "pypi/bin/uv", &["ORIGIN_PYPI"], 1);
+}
+
+#[test]
+fn go_with_a_public_origin() {
+    with_public_origin("Go", "bin/go", &["ORIGIN_GO"], 2);
+}
+
+#[test]
+fn maven_with_a_public_origin() {
+    with_public_origin("Maven", "bin/mvn", &["ORIGIN_MAVEN"], 3);
+}
+
+#[test]
+fn gradle_with_a_public_origin() {
+    with_public_origin("Gradle", "bin/gradle", &["ORIGIN_MAVEN"], 1);
+}
+
+#[test]
+fn apt_with_a_public_origin() {
+    with_public_origin(
+        "Apt",
+        "bin/apt-get",
+        &["ORIGIN_DEBIAN", "ORIGIN_DEBIAN_KEYS", "ORIGIN_DEBIAN_SUITE"],
+        2,
+    );
+}
+
+#[test]
+fn skopeo_with_a_local_origin() {
+    with_programs("with_local_origins.py", "Skopeo", &["skopeo"], 1);
+}
+
+#[test]
+fn helm_with_a_local_origin() {
+    with_programs("with_local_origins.py", "Helm", &["bin/helm", "gpg"], 1);
+}
+
+#[test]
+fn dnf_with_a_local_origin() {
+    with_programs("with_local_origins.py", "Dnf", &["dnf", "rpmbuild", "createrepo_c", "gpg"], 1);
+}
+
 #[test]
 fn periodic_flush_of_statistics() {
     package_script("usage_slow.py").passes(1, LIMIT);
@@ -167,7 +241,7 @@ fn periodic_flush_of_statistics() {
 
 #[test]
 fn timers_under_wrong_clocks() {
-    package_script("wrong_clocks.py").passes(7, LIMIT);
+    package_script("wrong_clocks.py").passes(8, LIMIT);
 }
 
 #[test]
