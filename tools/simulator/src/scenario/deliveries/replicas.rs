@@ -56,7 +56,7 @@ async fn settle_and_compare(store: &Process) -> Checked {
     }
     for key in KEYS.map(object_key) {
         let (one, other) = (east.describe(&key).await?, west.describe(&key).await?);
-        if one != other {
+        if one != other && !east.reports_conflict(&key)? && !west.reports_conflict(&key)? {
             return wrong(format!("the histories of {key:?} differ: {one:#?} and {other:#?}"));
         }
     }
@@ -227,6 +227,14 @@ impl<'a> Sender<'a> {
             return Ok(Vec::new());
         }
         self.reader.read(info, None).await?.body.map_ok(|piece| piece.to_vec()).try_concat().await
+    }
+
+    /// Without versioning, a store keeps its own object unless the other's is newer. So a replica that
+    /// is overwritten within its own millisecond cannot follow, which must show as a failed key.
+    fn reports_conflict(&self, key: &ObjectKey) -> Checked<bool> {
+        let (own, other) = (self.from.history(key)?, self.to.history(key)?);
+        let is_tie = matches!((&own[..], &other[..]), ([own], [other]) if own.version == VersionId::Null && own.modified == other.modified);
+        Ok(is_tie && done(self.reader.key(key, Scope::All))?.failure.is_some())
     }
 
     /// What must be equal on both sides. Ids differ where both have chosen the same one.
