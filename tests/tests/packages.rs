@@ -71,12 +71,12 @@ fn site_replica() {
 
 #[test]
 fn caches() {
-    package_script("caches.py").passes(9, LIMIT);
+    package_script("caches.py").passes(12, LIMIT);
 }
 
 #[test]
 fn groups() {
-    package_script("groups.py").passes(8, LIMIT);
+    package_script("groups.py").passes(11, LIMIT);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn hosted_formats() {
 
 #[test]
 fn cleanup() {
-    package_script("cleanup.py").passes(3, LIMIT);
+    package_script("cleanup.py").passes(4, LIMIT);
 }
 
 #[test]

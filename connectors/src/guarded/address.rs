@@ -65,18 +65,18 @@ fn restriction(address: IpAddr) -> Option<Blocked> {
 
 fn ipv4_restriction(address: Ipv4Addr) -> Option<Blocked> {
     match address.octets() {
-        // "This network", multicast and above, link-local, protocol assignments, documentation.
-        [0 | 224..=255, ..]
-        | [169, 254, ..]
-        | [192, 0, 0 | 2, _]
-        | [198, 51, 100, _]
-        | [203, 0, 113, _] => Some(Blocked::Reserved),
-        // RFC 1918, loopback, carrier-grade NAT, benchmarking.
+        // "This network", multicast and above, link-local, protocol assignments.
+        [0 | 224..=255, ..] | [169, 254, ..] | [192, 0, 0, _] => Some(Blocked::Reserved),
+        // RFC 1918, loopback, carrier-grade NAT, benchmarking; and documentation, which networks
+        // with a transparent proxy use for its address.
         [10 | 127, ..]
         | [172, 16..=31, ..]
         | [192, 168, ..]
         | [100, 64..=127, ..]
-        | [198, 18 | 19, ..] => Some(Blocked::Private),
+        | [198, 18 | 19, ..]
+        | [192, 0, 2, _]
+        | [198, 51, 100, _]
+        | [203, 0, 113, _] => Some(Blocked::Private),
         _ => None,
     }
 }
@@ -130,14 +130,14 @@ mod tests {
     fn private_addresses_need_the_permission() {
         let addresses = "127.0.0.1 127.255.255.254 10.0.0.0 172.16.0.0 172.31.255.255 192.168.0.1
             100.64.0.0 100.127.255.255 198.19.0.1 ::1 fc00::1 fdff::1 fec0::1 ::ffff:127.0.0.1
-            ::ffff:10.0.0.1 64:ff9b::10.0.0.1 2002:7f00:1::";
+            ::ffff:10.0.0.1 64:ff9b::10.0.0.1 2002:7f00:1:: 192.0.2.1";
         assert_all(addresses, Err(Blocked::Private), Ok(()));
     }
 
     #[test]
     fn link_local_metadata_and_reserved_addresses_are_never_allowed() {
         let addresses = "0.0.0.0 0.1.2.3 169.254.0.1 169.254.169.254 100.100.100.200 168.63.129.16
-            192.0.0.192 192.0.2.1 224.0.0.1 255.255.255.255 :: fe80::1 febf::1 ff02::1
+            192.0.0.192 224.0.0.1 255.255.255.255 :: fe80::1 febf::1 ff02::1
             fd00:ec2::254 fd20:ce::254 ::ffff:169.254.169.254 ::ffff:100.100.100.200
             64:ff9b::169.254.169.254 64:ff9b:1::1 2002:a9fe:a9fe:: ::127.0.0.1 ::ffff:0:7f00:1
             2001::1 2001:db8::1";

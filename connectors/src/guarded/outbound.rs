@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn reserved_literals_are_rejected_in_any_spelling() {
-        for url in ["http://192.0.2.1", "http://0xc0000201", "http://[::ffff:192.0.2.1]:80"] {
+        for url in ["http://240.0.0.1", "http://0xf0000001", "http://[::ffff:240.0.0.1]:80"] {
             assert!(matches!(Outbound::new(url, None, None), Err(InvalidRoute::Blocked(_))));
             assert!(matches!(parse_proxy(url), Err(InvalidRoute::ProxyBlocked(_))));
         }

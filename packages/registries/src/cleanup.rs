@@ -17,6 +17,8 @@ use crate::store::Writer;
 pub(crate) struct Candidate {
     pub(crate) version: String,
     pub(crate) class: Class,
+    /// Versions count among the newest only within their series.
+    pub(crate) series: String,
     pub(crate) bytes: u64,
     pub(crate) stored: Timestamp,
     /// Other versions whose reads count as its own.
@@ -60,7 +62,7 @@ pub(crate) fn judge(
         days > 0 && clock.has_elapsed(since, Duration::from_hours(24 * u64::from(days)))
     };
     candidates.sort_by_key(|it| it.stored);
-    let mut newer = [0; 4];
+    let mut counts = BTreeMap::<_, u32>::new();
     let verdict = |candidate: Candidate| {
         let class = candidate.class;
         let used = candidate
@@ -69,8 +71,9 @@ pub(crate) fn judge(
             .chain([&candidate.version])
             .map(|it| last_read(it))
             .fold(candidate.stored, Timestamp::max);
-        let is_surplus = newer[class as usize] >= keep_last;
-        newer[class as usize] += 1;
+        let count = counts.entry((class as u8, candidate.series.clone())).or_default();
+        *count += 1;
+        let is_surplus = *count > keep_last;
         let unread =
             has_passed(unread_days, used).then(|| format!("not read for {unread_days} days"));
         let reason = match class {
@@ -113,12 +116,19 @@ pub(crate) fn candidates(format: &dyn Conventions, record: &Record) -> Vec<Candi
         .map(|it| Candidate {
             version: it.version.clone(),
             class: Class::of(format, &it.version),
+            series: series(format, it),
             bytes: it.files.iter().map(|file| file.size).sum(),
             stored: it.files.iter().map(|file| file.published).fold(it.published, Timestamp::max),
             aliases: Vec::new(),
             is_protected: protected.contains(&it.version),
         })
         .collect()
+}
+
+/// Yanked versions do not displace usable ones, nor one snapshot's builds those of another.
+fn series(format: &dyn Conventions, version: &Version) -> String {
+    let snapshot = format.built_from(&version.version).filter(|it| format.is_replaceable(it));
+    version.yanked.as_ref().map(|_| "yanked".to_owned()).or(snapshot).unwrap_or_default()
 }
 
 /// Deletes a version, unless it has changed since it was selected.

@@ -54,6 +54,11 @@ pub(crate) trait Conventions: Sync {
         false
     }
 
+    /// The version of which this is one of several builds, as `1.0-2` is of `1.0` in Debian.
+    fn built_from(&self, _version: &str) -> Option<String> {
+        None
+    }
+
     fn is_prerelease(&self, version: &str) -> bool {
         semver::Version::parse(version.trim_start_matches('v')).is_ok_and(|it| !it.pre.is_empty())
     }

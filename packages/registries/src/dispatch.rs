@@ -27,7 +27,7 @@ pub(crate) async fn serve(
         if call.method() == "GET" { caching.route(&call.segments()) } else { Some(Route::Service) };
     let request = Request { format, caching, call, route: route.ok_or_else(Failure::no_path)? };
     if kind == RepositoryKind::Cache {
-        return request.serve_at(call, body).await;
+        return Box::pin(request.serve_at(call, body)).await;
     }
     within_limits(format, call, Box::pin(request.serve_group(body))).await
 }
@@ -109,7 +109,12 @@ impl Request<'_> {
                 if item.is_moving { None } else { cache.respond_stored(call, item).await? };
             let mut response = match stored {
                 Some(response) => response,
-                None => cache.respond(call, self.caching.locate(cache, call, item).await?).await?,
+                None => {
+                    let fetch = async {
+                        cache.respond(call, self.caching.locate(cache, call, item).await?).await
+                    };
+                    cache.excuse(item, Box::pin(fetch).await).await?
+                }
             };
             self.caching.describe_file(item, &mut response);
             Ok(response)
@@ -123,6 +128,9 @@ impl Request<'_> {
         let first = members.hosted.first().or(members.caches.first()).expect("it has members");
         // Signing in is a service too, and needs no key.
         if matches!(route, Route::Service) {
+            if matches!(format.request_class(call), throttle::RequestClass::Search) {
+                call.require_group_access()?;
+            }
             return self.serve_at(&call.at(first), body).await;
         }
         let has_index = format.profile().has_index;
@@ -181,24 +189,21 @@ impl Request<'_> {
         })
     }
 
-    /// The cache that has served a package before, or else the first whose upstream lists it. If none
-    /// does, they are all candidates, because a plain web server can have files without lists.
+    /// The first cache that holds or lists a package. If none does, they are all candidates, because a
+    /// plain web server can have files without lists.
     async fn caches_for<'m>(
         &self,
         members: &'m Members<'_>,
         package: &str,
     ) -> Result<Vec<&'m Arc<Repository>>, Failure> {
-        if let Some(holder) = members.holder(package).await? {
-            // An index decides for each suite or directory, so there only this very file counts.
-            let is_decided = match &self.route {
-                Route::File(item) if self.format.profile().has_index => {
-                    members.open(holder)?.has(&item.path()).await?
-                }
-                _ => true,
-            };
-            if is_decided {
-                return Ok(vec![holder]);
-            }
+        let mut holder = members.holder(package).await?;
+        // A signed index decides for each suite or directory, so there only this very file counts.
+        if self.call.asker.capabilities().has_signed_indexes
+            && let Route::File(item) = &self.route
+            && let Some(cache) = holder.take()
+            && members.open(cache)?.has(&item.path()).await?
+        {
+            return Ok(vec![cache]);
         }
         let (last, others) = members.caches.split_last().expect("there are several");
         let may_read =
@@ -213,14 +218,28 @@ impl Request<'_> {
             if !cache.rules().allows(package, LISTS) {
                 continue;
             }
-            if let Some(list) = self.caching.versions(&cache, self.call, package)
-                && if_found(cache.list(list?).await)?.is_some()
-            {
+            if holder == Some(member) {
                 return Ok(vec![member]);
+            }
+            if let Some(list) = self.caching.versions(&cache, self.call, package).transpose()? {
+                // A later cache may hold the name because someone used it directly, so in an outage it
+                // counts only if this upstream has denied having it.
+                match if_found(cache.list(list.clone()).await) {
+                    Ok(Some(_)) => return Ok(vec![member]),
+                    Ok(None) => cache.note_absence(&list.item).await.unwrap_or_default(),
+                    Err(failure)
+                        if failure.kind != Kind::Denied
+                            && holder.is_some()
+                            && cache.was_absent(&list.item).await? =>
+                    {
+                        continue;
+                    }
+                    Err(failure) => return Err(failure),
+                }
             }
             candidates.extend(may_read(member).then_some(member));
         }
         candidates.push(last);
-        Ok(candidates)
+        Ok(holder.filter(|it| *it == last).map_or(candidates, |it| vec![it]))
     }
 }

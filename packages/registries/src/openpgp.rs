@@ -33,6 +33,11 @@ fn random(shared: &Shared) -> ChaCha20Rng {
     ChaCha20Rng::from_seed(seed)
 }
 
+/// Armor that was copied from a terminal has spaces around its lines.
+fn trim_lines(text: &str) -> String {
+    text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
+}
+
 fn internal(error: pgp::errors::Error) -> Failure {
     Failure::new(Kind::Internal, "the signing key cannot be used").caused_by(error)
 }
@@ -54,7 +59,9 @@ pub(crate) fn generate(shared: &Shared, repository: &Repository) -> Result<Secre
 impl Signer {
     /// RSA keys are rejected because the library's use of their secret half is not constant in time.
     pub(crate) fn parse(shared: &Shared, armored: &Secret) -> Result<Self, Failure> {
-        let key = SignedSecretKey::from_string(armored.expose()).ok().map(|(key, _)| key);
+        let key = SignedSecretKey::from_string(Secret::new(trim_lines(armored.expose())).expose())
+            .ok()
+            .map(|(key, _)| key);
         let is_usable = |key: &SignedSecretKey| {
             key.algorithm() == PublicKeyAlgorithm::EdDSALegacy
                 && !key.primary_key.secret_params().is_encrypted()
@@ -123,7 +130,7 @@ impl Keyring {
     /// `None` unless the text is one or more armored blocks of keys.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut keys = Vec::new();
-        for block in text.split(PUBLIC_KEY_START).skip(1) {
+        for block in trim_lines(text).split(PUBLIC_KEY_START).skip(1) {
             for key in
                 SignedPublicKey::from_string_many(&[PUBLIC_KEY_START, block].concat()).ok()?.0
             {

@@ -50,6 +50,11 @@ pub(crate) fn is_named_prerelease(version: &str) -> bool {
     tokens(version).iter().any(|it| matches!(it, Token::Word(it) if PRE_RELEASE.contains(&&**it)))
 }
 
+/// A sort key of the leading numbers alone, for versions whose suffix may name a variant.
+pub(crate) fn numbers(version: &str) -> impl Ord + use<> {
+    rank(version).numbers
+}
+
 pub(crate) fn rank(version: &str) -> Rank {
     let (version, build) = version.split_once('+').unwrap_or((version, ""));
     let starts_with_digit = |text: &&str| text.starts_with(|c: char| c.is_ascii_digit());

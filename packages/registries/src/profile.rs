@@ -38,6 +38,10 @@ pub(crate) struct Profile {
     pub(crate) sends_bare_tokens: bool,
     /// Whether a package also owns the names below its own, as `a/b` owns `a/b/c`.
     pub(crate) owns_subpaths: bool,
+    /// Whether its clients try paths that need not exist, and go on only after a 404.
+    pub(crate) probes: bool,
+    /// Whether its clients send `.` segments, which are then dropped.
+    pub(crate) has_dot_segments: bool,
 }
 
 impl Profile {
@@ -59,5 +63,7 @@ impl Profile {
         has_marks: false,
         sends_bare_tokens: false,
         owns_subpaths: false,
+        probes: false,
+        has_dot_segments: false,
     };
 }

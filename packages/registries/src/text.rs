@@ -50,3 +50,9 @@ pub(crate) fn is_word(text: &str, marks: &str) -> bool {
 pub(crate) fn extension(name: &str) -> &str {
     name.rsplit_once('.').map_or("", |(_, extension)| extension)
 }
+
+/// Splits `NAME-1.0-REST` before the first part that begins with a digit.
+pub(crate) fn split_at_version(text: &str) -> Option<(&str, &str)> {
+    let at = text.as_bytes().windows(2).position(|it| it[0] == b'-' && it[1].is_ascii_digit())?;
+    Some((&text[..at], &text[at + 1..]))
+}

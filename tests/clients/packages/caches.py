@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from archives import as_json, b64, digest, pattern
 from formats import Cargo, Files, Npm, Oci, Pypi
 from mock_upstream import hang, redirect, reply
-from more_formats import CACHEABLE, Debian, Helm, Maven, Rpm
+from more_formats import CACHEABLE, Debian, Go, Helm, Maven, Rpm
 from relayed import OriginCase, change, delete, for_each
 from store import Request
 
@@ -151,6 +151,38 @@ class Caches(OriginCase):
         cache = self.cache_of(mock, "--public=true")
         change(cache, upstream=self.store.url + cache.base).expect(200)
         self.assert_blames(self.store, cache.read("tool", "1"))
+
+    def test_without_a_digest_pages_and_truncated_packages_are_recognized(self):
+        mock = self.mock(reply(200, b"<!-- x -->\n<html>Sign in</html>"))
+        self.assert_blames(mock, self.cache_of(mock).read("tool", "1"))
+        cache = self.cache_of(mock, "--list-ttl", "0", kind=Debian)
+        whole, path = cache.artifact("tool", "1", b""), f"{cache.base}/./tool-1-all.deb"
+        for body, status in ((whole[:-9], 502), (whole, 200)):
+            mock.behavior = reply(200, body)
+            self.store.ask("GET", path).expect(status)
+        change(cache, block=["tool@2:1"]).expect(200)
+        self.store.ask("GET", path).expect(403)
+
+    def test_what_clients_request_next_also_works_in_an_outage(self):
+        go, maven, images = origins = [self.origin(kind) for kind in (Go, Maven, Oci)]
+        caches = {origin: origin.cache() for origin in origins}
+        for origin, cache in caches.items():
+            artifact = origin.packages.published(origin.kind.PACKAGE, "1.0.0")
+            cache.read(origin.kind.PACKAGE, "1.0.0").expect(200)
+        optional = caches[maven].download(Maven.PACKAGE, "1.0.0").replace(".jar", ".module")
+        for is_offline in (False, True):
+            for cache in caches.values():
+                change(cache, offline=is_offline).expect(200)
+            self.store.ask("GET", caches[go].index(f"{Go.PACKAGE}/inner")).expect(404)
+            self.store.ask("GET", optional).expect(404)
+        self.store.ask("GET", caches[go].index(f"{Go.PACKAGE}/unknown")).expect(502)
+        caches[images].read("tool", digest(artifact)).expect(200)
+
+    def test_nulls_in_a_chart_index_are_skipped(self):
+        chart = {"name": "tool", "version": "1.0.0", "urls": ["a.tgz"], "sources": [None]}
+        index = {"apiVersion": "v1", "entries": {"none": None, "tool": [None, {}, chart]}}
+        cache = self.cache_of(self.mock(reply(200, as_json(index))), kind=Helm)
+        self.assertEqual(cache.versions("tool"), ["1.0.0"])
 
 
 if __name__ == "__main__":

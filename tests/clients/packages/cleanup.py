@@ -2,8 +2,8 @@
 
 import unittest
 
-from formats import Files, Npm
-from more_formats import CACHEABLE, Debian
+from formats import Files, Npm, Oci
+from more_formats import CACHEABLE, Debian, Helm, Maven
 from relayed import OriginCase, for_each
 from store import until
 
@@ -49,10 +49,24 @@ class Cleanup(OriginCase):
         for name in ("a", "b", "c"):
             origin.packages.published(name, "1")
             cache.read(name, "1").expect(200)
+        origin.packages.published("large", "1", size=5000)
+        cache.read("large", "1").expect(200)
         self.store.registry("cleanup", cache.name, "--max-size", "2500", "--save", "--yes")
-        until("one is evicted", lambda: len(self.store.objects(f"{cache.name}/cache/")) == 2)
+        until("two are evicted", lambda: len(self.store.objects(f"{cache.name}/cache/")) == 2)
         outcomes = [cache.read(name, "1").headers["Coffer-Cache"] for name in ("a", "b", "c")]
         self.assertEqual(outcomes, ["miss", "hit", "hit"])
+
+    def test_the_highest_release_stays_whatever_was_stored_after_it(self):
+        for kind, versions in (
+            (Maven, ["2.0.0-jre", "1.0.0", "2.1-M1", "1.0.1"]),
+            (Helm, ["2.0", "1.0.0", "1.0.1"]),
+            (Oci, ["2.0", "1.0.0", "1.0.1"]),
+        ):
+            repository = kind(self.store)
+            for version in versions:
+                repository.published(kind.PACKAGE, version)
+            listed = clean(repository, keepLast=1).json()["listed"]
+            self.assertEqual([it["version"] for it in listed], ["1.0.0"], kind)
 
 
 if __name__ == "__main__":

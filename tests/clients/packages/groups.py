@@ -116,6 +116,37 @@ class Groups(OriginCase):
         self.store.ask("PUT", "/r/files/own/1/file", b"x").expect(201)
         self.assertIn("files-hosted", self.store.registry("status", "files", "--package", "own"))
 
+    def test_using_a_later_cache_directly_does_not_give_it_the_name(self):
+        first, second = self.origin(Npm), self.origin(Npm)
+        first.packages.published("tool", "1.0.0")
+        second.packages.published("tool", "2.0.0")
+        caches = first.cache(), second.cache()
+        caches[1].read("tool", "2.0.0").expect(200)
+        both, first.behavior = group(*caches), reply(503)
+        self.assert_blames(first, both.read("tool", "2.0.0"))
+        first.behavior = first.relay
+        self.assertEqual(both.versions("tool"), ["1.0.0"])
+
+    @for_each([Debian, Rpm])
+    def test_the_last_index_stays_while_an_upstream_is_half_updated(self, origin, package):
+        both = group(origin.cache())
+        origin.packages.published(package, "1.0.0")
+        self.assertEqual(both.versions(package), ["1.0.0"])
+        origin.packages.published(package, "1.1.0")
+        top = origin.packages.index(package)
+        origin.behavior = lambda it: (origin.relay if it.path == top else reply(404))(it)
+        self.assertEqual(both.versions(package), ["1.0.0"])
+
+    def test_an_rpm_that_obsoletes_ours_or_is_blocked_by_version_is_left_out(self):
+        origin = self.origin(Rpm)
+        both = group(Rpm(self.store), origin.cache("--block", "bad@0:1.0"))
+        origin.packages.published("bad", "1.0")
+        artifact = both.artifact("other", "1.0", b"", obsoletes="tool")
+        self.store.send(origin.packages.upload("", "", artifact)).expect(201)
+        self.assertEqual([both.versions("bad"), both.versions("other")], [[], ["1.0"]])
+        both.published("tool", "1.0")
+        self.assertEqual(both.versions("other"), [])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -54,7 +54,7 @@ class Hosted(Case):
 
     def test_go_enforces_the_rules_of_module_zips(self):
         go = Go(self.store)
-        names = ["FILLING", "filling/a", "inner/go.mod", "aux.go", "a:b", "../a", "go.mod"]
+        names = ["FILLING", "filling/a", "inner/go.mod", "aux.go", "a:b", "../a", "a/", "go.mod"]
         wrong = [go.artifact(Go.PACKAGE, "1.0.0", b"", (it, "module a.test/b")) for it in names]
         wrong += [go.artifact(Go.PACKAGE, it, b"") for it in ("1.0", "2.0.0", "2.0.0+incompatible")]
         for artifact in wrong:
@@ -62,9 +62,10 @@ class Hosted(Case):
         artifact = go.published("example.test/Tool/v2", "2.0.0")
         self.assertEqual(go.read("example.test/%21tool/v2", "2.0.0").body, artifact)
 
-    def test_a_control_file_cannot_add_to_the_index(self):
+    def test_a_control_file_cannot_add_to_or_break_the_index(self):
         debian = Debian(self.store)
-        for more in ("\nPackage: other\n", "package: other\n", "filename: x\n", " \nA: b\n"):
+        fields = ["\nPackage: other\n", "package: other\n", "filename: x\n", " \nA: b\n"]
+        for more in (*fields, "Depends: a >= 1\n", "Breaks: a (>= 1\n"):
             artifact = debian.artifact("tool", "1", b"", more)
             self.store.send(debian.upload("", "", artifact)).expect(400)
 

@@ -109,17 +109,20 @@ class Rpm(Repository):
     FORMAT = "rpm"
 
     @staticmethod
-    def header(kind, values):
+    def header(*entries):
+        """Each has a tag, a type and the bytes of one value."""
         index, data = b"", b""
-        for tag, value in values.items():
+        for tag, kind, value in entries:
             index, data = index + struct.pack(">4I", tag, kind, len(data), 1), data + value
-        return b"\x8e\xad\xe8\x01" + struct.pack(">3I", 0, len(values), len(data)) + index + data
+        return b"\x8e\xad\xe8\x01" + struct.pack(">3I", 0, len(entries), len(data)) + index + data
 
-    def artifact(self, package, version, filling):
+    def artifact(self, package, version, filling, obsoletes="nothing"):
         texts = {1000: package, 1001: version, 1002: "1", 1022: "noarch", 1044: "a.src.rpm"}
-        rest = self.header(6, {tag: f"{text}\0".encode() for tag, text in texts.items()}) + filling
+        entries = [(1114, 4, bytes(4)), (1090, 8, f"{obsoletes}\0".encode()), (1115, 8, b"\0")]
+        entries += [(tag, 6, f"{text}\0".encode()) for tag, text in texts.items()]
+        rest = self.header(*entries) + filling
         lead = struct.pack(">4s2B2H66s2H16x", b"\xed\xab\xee\xdb", 3, 0, 0, 0, b"", 1, 5)
-        return lead + self.header(4, {1000: struct.pack(">I", len(rest))}) + bytes(4) + rest
+        return lead + self.header((1000, 4, struct.pack(">I", len(rest)))) + bytes(4) + rest
 
     def upload(self, package, version, artifact):
         return Request("PUT", f"{self.base}/upload/", artifact)

@@ -153,6 +153,7 @@ class Go(Public):
         author.write("sub/sub.go", "package sub\n")
         author.sh("git init; git add .")
         author.sh("git archive --prefix=example.com/ours@v1.2.0/ -o it.zip $(git write-tree)")
+        author.sh("zip -d it.zip '*/'")
         self.upload(author, "it.zip", "go/upload")
         self.survives_an_outage(install, "golang.org/x/text/@v/list")
 

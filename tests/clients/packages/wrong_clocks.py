@@ -115,9 +115,14 @@ class WrongClocks(unittest.TestCase):
         store.set_clock(5 * DAY)
         for reference in (pulled, "1.1", "main"):
             store.ask("HEAD", images.download("tool", reference)).expect(200)
+        images.published("tool", "main", seed=9)
         self.assertEqual(selected(untaggedDays=3), [old])
         self.assertEqual(selected(prereleaseDays=3), ["2.0-rc1"])
         self.assertEqual(selected(unreadDays=3), ["1.0", "2.0-rc1"])
+        for is_on in (False, True):
+            change = {"settings": {"statistics": is_on}}
+            store.manage("PUT", f"repositories/{images.name}", change).expect(200)
+        self.assertEqual(selected(unreadDays=3), [])
         store.kill()
         store.environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1"
         store.set_clock(YEARS)

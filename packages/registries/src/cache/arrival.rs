@@ -17,6 +17,8 @@ use crate::store::{Commit, Expect, Stored, Writer, noted};
 
 /// Longer headers are ignored.
 const HEADER_MAX: usize = 300;
+/// 1990. Reproducible builds give their files earlier dates.
+const PLACEHOLDER_DATES_END: u64 = 631_152_000;
 
 pub(super) fn text(response: &GuardedResponse, name: impl AsHeaderName) -> Option<&str> {
     response.headers().get(name)?.to_str().ok().filter(|it| (1..=HEADER_MAX).contains(&it.len()))
@@ -62,6 +64,11 @@ impl Arrival<'_> {
             stored.notes.extend(self.revalidation_notes());
         }
         commit.put(stored, staged)?;
+        if let Some(path) = self.cache.absence_path(item)
+            && writer.has(&path).await?
+        {
+            commit.delete(&path)?;
+        }
         if item.version == LISTS {
             return commit.finish(&[]).await;
         }
@@ -100,7 +107,9 @@ impl Arrival<'_> {
     fn published(&self) -> Option<Timestamp> {
         self.fetch.published.or_else(|| {
             let modified = httpdate::parse_http_date(text(self.response, header::LAST_MODIFIED)?);
-            Some(Timestamp::default().plus(modified.ok()?.duration_since(UNIX_EPOCH).ok()?))
+            let since_epoch = modified.ok()?.duration_since(UNIX_EPOCH).ok()?;
+            (since_epoch.as_secs() > PLACEHOLDER_DATES_END)
+                .then(|| Timestamp::default().plus(since_epoch))
         })
     }
 

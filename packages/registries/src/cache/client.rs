@@ -96,6 +96,15 @@ impl Cache {
             401 if challenge(&response, "error") == Some("insufficient_scope") => {
                 return Err(self.missing(item));
             }
+            // S3 says this for a missing key if its bucket cannot be listed.
+            403 if response
+                .headers()
+                .get(hyper::header::CONTENT_TYPE)
+                .is_some_and(|it| it == "application/xml")
+                && !self.state.connections.secrets.contains_key(UPSTREAM_SECRET) =>
+            {
+                return Err(self.missing(item));
+            }
             401 | 403 => ": check the cache's credentials",
             422 => ": look for a loop of caches",
             _ => "",

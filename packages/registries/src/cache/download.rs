@@ -90,6 +90,12 @@ impl Download {
         let Self { cache, fetch, .. } = &self;
         let result = self.transfer().await.map_err(Arc::new);
         let failure = result.as_ref().err().cloned();
+        if failure.as_ref().is_some_and(|it| it.kind == Kind::NotFound)
+            && cache.format().profile().probes
+        {
+            // Without this note, only a later outage is felt more.
+            let _ = cache.note_absence(&fetch.item).await;
+        }
         cache.state.activity.fetched(
             cache.shared.now(),
             fetch.item.label(),
@@ -114,7 +120,7 @@ impl Download {
 
     async fn transfer(&self) -> Result<Finished, Failure> {
         let Self { cache, fetch, .. } = self;
-        let _slot = cache.state.slots.acquire().await;
+        let _slot = cache.state.slots[usize::from(fetch.item.is_moving)].acquire().await;
         let (writer, item) = (cache.writer()?, &fetch.item);
         writer.objects.require_primary()?;
         writer.key(&item.below(PINS))?;
@@ -236,7 +242,7 @@ impl Download {
             let bytes = shape::read(staged, 0, DOCUMENT_MAX);
             if !cache.parse(bytes, move |bytes| validate(without_bom(&bytes))).await? {
                 return Err(self.rejected(&format!(
-                    "is not a valid document of this format, but {}",
+                    "is not a valid document of this format (it was sent as {})",
                     progress.borrow().content_type
                 )));
             }

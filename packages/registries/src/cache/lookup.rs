@@ -14,7 +14,7 @@ use super::item::{Fetch, Item, is_release, release_time};
 use crate::failure::{Failure, Kind};
 use crate::service::{Answer, Call, Lifetime};
 use crate::shared::lock;
-use crate::store::noted;
+use crate::store::{Stored, Wanted, content_type, noted};
 use crate::usage;
 
 /// How long a client waits for a list of which there is an old copy.
@@ -61,13 +61,16 @@ impl Cache {
         max_age: Duration,
     ) -> BoxFuture<'_, Result<List, Failure>> {
         Box::pin(async move {
-            let info = match self.begin(&fetch, max_age.min(self.state.list_lifetime())).await? {
-                Either::Left(info) => info,
-                Either::Right(mut flight) => {
-                    flight.finished().await?;
-                    self.stored(&fetch.item).await?.ok_or_else(evicted)?
+            let obtain = async {
+                match self.begin(&fetch, max_age.min(self.state.list_lifetime())).await? {
+                    Either::Left(info) => Ok(info),
+                    Either::Right(mut flight) => {
+                        flight.finished().await?;
+                        self.stored(&fetch.item).await?.ok_or_else(evicted)
+                    }
                 }
             };
+            let info = self.excuse(&fetch.item, obtain.await).await?;
             usage::note_read(
                 &self.shared,
                 &self.state.repository,
@@ -76,6 +79,25 @@ impl Cache {
             );
             Ok(List { fetch, info })
         })
+    }
+
+    /// Stores verified bytes under a second name, unless they are there.
+    pub(crate) async fn keep(
+        &self,
+        item: &Item,
+        original: &List,
+        bytes: bytes::Bytes,
+    ) -> Result<(), Failure> {
+        usage::note_read(&self.shared, &self.state.repository, &item.package, &item.version);
+        if self.stored(item).await?.is_some() {
+            return Ok(());
+        }
+        let (writer, path) = (self.writer()?, item.path());
+        let stored = Stored::at(&path, content_type(&original.info))
+            .noting("origin", original.fetch.target.origin());
+        let mut commit = writer.begin();
+        commit.put(stored, writer.stage_bytes(bytes, Wanted::artifact(None)).await?)?;
+        commit.finish(&[]).await
     }
 
     /// The copy to use, or else the download to wait for.

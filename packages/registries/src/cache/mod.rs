@@ -15,6 +15,7 @@ mod download;
 mod flight;
 mod item;
 mod lookup;
+mod probes;
 mod rules;
 mod shape;
 mod state;
@@ -148,6 +149,16 @@ impl Cache {
         all.served[outcome as usize].fetch_add(1, Ordering::Relaxed);
         self.state.activity.served(outcome);
         result
+    }
+
+    /// Shows that a group serves an older index because of this failure.
+    pub(crate) fn note_unusable(&self, failure: &Failure) {
+        self.note(Outcome::Stale);
+        self.state.activity.fetched(
+            self.shared.now(),
+            "the index of a group".to_owned(),
+            Err(failure),
+        );
     }
 
     fn note(&self, outcome: Outcome) {

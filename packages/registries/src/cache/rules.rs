@@ -38,13 +38,26 @@ fn is_like(pattern: &str, text: &str) -> bool {
         .is_some()
 }
 
+/// File names have none.
+fn without_epoch(version: &str) -> &str {
+    version
+        .split_once(':')
+        .filter(|(epoch, _)| epoch.parse::<u32>().is_ok())
+        .map_or(version, |(_, rest)| rest)
+}
+
 impl Rules {
     fn matches(&self, pattern: &str, package: &str, version: &str) -> bool {
         let (name, wanted) = split_pattern(pattern);
         let is_version = |wanted: &str| {
-            let [wanted, version] = [wanted, version].map(|it| it.trim_start_matches('v'));
+            let [wanted, version] =
+                [wanted, version].map(|it| without_epoch(it).trim_start_matches('v'));
+            let is_same = |it: &str| {
+                self.format.canonical_version(it) == self.format.canonical_version(version)
+            };
             is_like(wanted, version)
-                || self.format.canonical_version(wanted) == self.format.canonical_version(version)
+                || is_same(wanted.strip_suffix(".*").unwrap_or(wanted))
+                || self.format.built_from(version).is_some_and(|it| is_like(wanted, &it))
         };
         is_like(name, package) && wanted.is_none_or(|it| version != LISTS && is_version(it))
     }
@@ -110,7 +123,9 @@ impl Rules {
         let message =
             format!("the cache {} blocks {subject}: {reason}", self.state.repository.name);
         self.state.activity.blocked(self.now, subject, reason);
-        Err(Failure::new(Kind::Denied, message))
+        let is_probe =
+            self.format.profile().probes && version == LISTS && !self.allows(package, version);
+        Err(Failure::new(if is_probe { Kind::NotFound } else { Kind::Denied }, message))
     }
 
     /// Whether a release stays in lists.

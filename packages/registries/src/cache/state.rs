@@ -24,7 +24,7 @@ use crate::shared::{Shared, lock};
 pub(crate) const UPSTREAM_SECRET: &str = "upstream";
 pub(crate) const PROXY_SECRET: &str = "proxy";
 
-/// The most open responses of one upstream.
+/// The most open responses of one upstream, of each kind.
 const DOWNLOADS_MAX: usize = 64;
 /// Bytes that all downloads together keep for clients that read along.
 const WINDOW_BYTES: usize = 32 << 20;
@@ -80,7 +80,8 @@ pub(super) struct CacheState {
     pub(super) peer: Peer,
     pub(super) client: GuardedClient,
     pub(super) activity: Arc<Activity>,
-    pub(super) slots: Semaphore,
+    /// For files and for lists, so that slow files hold up no list.
+    pub(super) slots: [Semaphore; 2],
     pub(super) flights: Mutex<BTreeMap<String, Flight>>,
     /// By path.
     pub(super) checks: Mutex<LruCache<String, Check>>,
@@ -154,7 +155,7 @@ impl CacheState {
             connections,
             base,
             peer,
-            slots: Semaphore::new(DOWNLOADS_MAX),
+            slots: [DOWNLOADS_MAX; 2].map(Semaphore::new),
             flights: Mutex::default(),
             checks: Mutex::new(LruCache::sparse(CHECKS_MAX)),
             tokens: Mutex::new(LruCache::new(TOKENS_MAX)),

@@ -128,7 +128,10 @@ fn template(config: &[u8]) -> Option<String> {
 
 fn lines(bytes: &[u8]) -> Option<Vec<(&str, Line)>> {
     let lines = str::from_utf8(bytes).ok()?.lines().filter(|it| !it.is_empty());
-    lines.map(|text| Some((text, serde_json::from_str(text).ok()?))).collect()
+    // Like cargo, this skips a line that it cannot read.
+    let valid: Vec<_> =
+        lines.filter_map(|text| Some((text, serde_json::from_str(text).ok()?))).collect();
+    (!valid.is_empty()).then_some(valid)
 }
 
 pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {

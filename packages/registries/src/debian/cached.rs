@@ -3,10 +3,12 @@
 //! An index is fetched with the checksum that the stored `Release` has for it, so the two always match,
 //! and only one copy of it is kept. A package is verified with the stored `Packages` that lists it.
 
+use std::collections::BTreeSet;
+
 use futures::future::BoxFuture;
 
 use super::Debian;
-use super::control::{Release, each_stanza};
+use super::control::{Release, Stanza, each_stanza};
 use crate::cache::{Cache, Fetch, INDEX, Item, List, Listed};
 use crate::checksum::Checksum;
 use crate::conventions::Conventions;
@@ -14,7 +16,7 @@ use crate::failure::Failure;
 use crate::format::{Caching, Route};
 use crate::openpgp;
 use crate::service::{Answer, Call};
-use crate::text::{extension, is_word};
+use crate::text::{extension, is_word, split_at_version};
 
 const RELEASES: [&str; 2] = ["InRelease", "Release"];
 
@@ -26,15 +28,16 @@ impl Caching for Debian {
             return Some(Route::Index);
         }
         // The usual name is `PACKAGE_VERSION_ARCHITECTURE.deb`, but nothing requires that.
-        let mut parts = name.rsplit_once('.')?.0.split('_');
+        let stem = name.rsplit_once('.')?.0;
+        let (package, rest) =
+            stem.split_once('_').or_else(|| split_at_version(stem)).unwrap_or((stem, ""));
         let package = self
             .package(
-                &parts
-                    .next()?
-                    .replace(|c: char| !c.is_ascii_alphanumeric() && !".+".contains(c), "-"),
+                &package.replace(|c: char| !c.is_ascii_alphanumeric() && !".+".contains(c), "-"),
             )
             .ok()?;
-        let version = parts.next().filter(|it| is_word(it, ".+~:%-")).unwrap_or("unknown");
+        let version =
+            rest.split('_').next().filter(|it| is_word(it, ".+~:%-")).unwrap_or("unknown");
         Some(Route::File(Item::file(package, version, &path.join("/"))))
     }
 
@@ -84,19 +87,26 @@ impl Caching for Debian {
         item: &'a Item,
     ) -> BoxFuture<'a, Result<Fetch, Failure>> {
         Box::pin(async move {
-            let mut fetch = cache.fetch(item.clone(), &item.name)?;
+            let fetch = cache.fetch(item.clone(), &item.name)?;
             for path in cache.reader.first(&Item::list(INDEX, "").path(), 10_000).await? {
                 let (directory, name) = path.split_at(path.rfind('/').map_or(0, |at| at + 1));
-                if LISTS_OF_PACKAGES.contains(&name)
-                    && let Some(list) =
-                        cache.peek(cache.fetch(Item::list(INDEX, &path), &path)?).await?
-                    && let Some(key) = item.name.strip_prefix(
-                        directory.split_once("dists/").map_or(directory, |(root, _)| root),
-                    )
-                    && let Some(listed) = cache.find(&list, catalog, key).await?
-                {
-                    fetch.checksum = listed.checksum;
-                    break;
+                if !LISTS_OF_PACKAGES.contains(&name) {
+                    continue;
+                }
+                let Some(list) = cache.peek(cache.fetch(Item::list(INDEX, &path), &path)?).await?
+                else {
+                    continue;
+                };
+                // The paths of a flat repository begin either at its own directory or at the root.
+                let root = directory.split_once("dists/").map_or(directory, |(root, _)| root);
+                let keys = BTreeSet::from([
+                    item.name.strip_prefix(root).unwrap_or(&item.name),
+                    &item.name,
+                ]);
+                for key in keys {
+                    if let Some(Listed { checksum, .. }) = cache.find(&list, catalog, key).await? {
+                        return Ok(Fetch { checksum, ..fetch });
+                    }
                 }
             }
             Ok(fetch)
@@ -172,14 +182,16 @@ pub(super) fn index_file(
 
 pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {
     let mut all = Vec::new();
-    each_stanza(bytes, &mut |stanza, _| {
-        let key = stanza.get("Filename").trim_start_matches("./").to_owned();
-        all.push(Listed {
-            key,
-            checksum: Checksum::new("sha256", stanza.get("SHA256")),
-            ..Listed::default()
-        });
-    })
-    .ok()?;
+    let mut add = |text: &str| {
+        // One odd stanza must not keep the other packages from being verified.
+        if let Ok(stanza) = Stanza::parse(text)
+            && let checksum @ Some(_) = Checksum::new("sha256", stanza.get("SHA256"))
+        {
+            let key = stanza.get("Filename").trim_start_matches("./");
+            all.push(Listed { key: format!("{key:.1024}"), checksum, ..Listed::default() });
+        }
+        Ok(())
+    };
+    each_stanza(bytes, &mut add).ok()?;
     Some(all)
 }

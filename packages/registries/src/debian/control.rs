@@ -8,7 +8,7 @@ use deb822_fast::borrowed::{BorrowedField, BorrowedParagraph, parse_borrowed};
 use crate::archive;
 use crate::checksum::Checksum;
 use crate::failure::quoted;
-use crate::index::UNPACKED_MAX;
+use crate::index::{PACKAGES_MAX, UNPACKED_MAX};
 use crate::text::{is_word, without_bom};
 
 /// `Release` is one stanza, with a line for each index.
@@ -49,23 +49,25 @@ impl<'a> Stanza<'a> {
     }
 }
 
-/// Passes each stanza of a list, which may be compressed, with its text.
+/// Passes each stanza of a list, which may be compressed.
 pub(super) fn each_stanza(
     mut packed: &[u8],
-    visit: &mut dyn FnMut(&Stanza<'_>, &str),
+    visit: &mut dyn FnMut(&str) -> io::Result<()>,
 ) -> io::Result<()> {
     let (mut reader, mut bytes, mut total) = (archive::decompress(&mut packed)?, Vec::new(), 0);
+    let mut count = 0;
     loop {
         let start = bytes.len();
         let read = reader.by_ref().take(STANZA_MAX).read_until(b'\n', &mut bytes)?;
         total += read as u64;
-        if bytes.len() as u64 >= STANZA_MAX || total > UNPACKED_MAX {
+        if bytes.len() as u64 >= STANZA_MAX || total > UNPACKED_MAX || count > PACKAGES_MAX {
             return Err(io::Error::other("it is too large"));
         }
         if bytes[start..].trim_ascii().is_empty() {
             let text = normalize(&bytes);
             if start > 0 {
-                visit(&Stanza::parse(&text)?, &text);
+                visit(&text)?;
+                count += 1;
             }
             bytes.clear();
         }
@@ -108,9 +110,10 @@ impl Release {
             )),
             _ => None,
         };
+        // apt requests an index by its strongest hash.
         let files = stanza
-            .lines("SHA256")
-            .or_else(|| stanza.lines("SHA512"))?
+            .lines("SHA512")
+            .or_else(|| stanza.lines("SHA256"))?
             .iter()
             .filter_map(file)
             .collect();

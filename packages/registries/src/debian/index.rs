@@ -20,8 +20,10 @@ use crate::text::is_word;
 
 /// apt rejects a `Release` from the future, and its clock may be behind ours.
 const CLOCK_MARGIN: Duration = Duration::from_mins(10);
-/// What apt must still enforce for an upstream's packages.
-const INHERITED: [&str; 3] = ["Valid-Until", "NotAutomatic", "ButAutomaticUpgrades"];
+/// Taken from the first upstream, because pinning and unattended upgrades select by them.
+const INHERITED: [&str; 6] =
+    ["Origin", "Label", "Suite", "Codename", "NotAutomatic", "ButAutomaticUpgrades"];
+const VALID_UNTIL: &str = "Valid-Until";
 
 /// A cache that has the suite.
 struct Upstream {
@@ -146,9 +148,7 @@ impl Suite {
         let release = Release::parse(&signed).filter(is_this_suite).ok_or_else(|| {
             cache.failure(format_args!("its signed Release is not that of {}", self.name))
         })?;
-        for name in INHERITED.into_iter().filter(|it| !release.get(it).is_empty()) {
-            self.fields.entry(name).or_insert_with(|| release.get(name).to_owned());
-        }
+        self.inherit(&release);
         let mut directories = BTreeMap::new();
         for (component, rest) in release.files.keys().filter_map(|path| path.split_once("/binary-"))
         {
@@ -193,6 +193,23 @@ impl Suite {
             });
         }
         Ok(())
+    }
+
+    fn inherit(&mut self, release: &Release) {
+        let date = |text: &str| jiff::fmt::rfc2822::parse(&text.replace("UTC", "+0000")).ok();
+        let ends_earlier = self
+            .fields
+            .get(VALID_UNTIL)
+            .is_none_or(|own| date(release.get(VALID_UNTIL)) < date(own));
+        let names = INHERITED
+            .into_iter()
+            .filter(|_| self.parts.is_empty())
+            .chain(ends_earlier.then_some(VALID_UNTIL));
+        self.fields.extend(
+            names
+                .map(|name| (name, release.get(name).to_owned()))
+                .filter(|(_, value)| !value.is_empty()),
+        );
     }
 
     fn build(
@@ -253,15 +270,14 @@ impl Suite {
             );
         }
         for part in &self.parts {
-            let mut visit = |stanza: &Stanza<'_>, text: &str| {
-                // Rules know the versions in file names, which have no epoch.
-                let version = stanza.get("Version").rsplit(':').next().unwrap_or_default();
-                if Debian
-                    .package(stanza.get("Package"))
-                    .is_ok_and(|name| selector.admits(part.member, &name, version, None))
-                {
+            let mut visit = |text: &str| {
+                let stanza = Stanza::parse(text)?;
+                if Debian.package(stanza.get("Package")).is_ok_and(|name| {
+                    selector.admits(part.member, &name, stanza.get("Version"), None)
+                }) {
                     push(&part.component, &part.architecture, &[text, "\n"].concat());
                 }
+                Ok(())
             };
             each_stanza(&part.bytes, &mut visit).map_err(|error| {
                 part.cache

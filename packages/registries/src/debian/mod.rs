@@ -43,7 +43,12 @@ impl Management for Debian {}
 
 impl Conventions for Debian {
     fn profile(&self) -> &'static Profile {
-        &Profile { contents: "Debian packages", has_index: true, ..Profile::DEFAULT }
+        &Profile {
+            contents: "Debian packages",
+            has_index: true,
+            has_dot_segments: true,
+            ..Profile::DEFAULT
+        }
     }
 
     fn package(&self, name: &str) -> Result<String, Failure> {
@@ -57,6 +62,10 @@ impl Conventions for Debian {
 
     fn canonical_version(&self, version: &str) -> String {
         version.to_owned()
+    }
+
+    fn built_from(&self, version: &str) -> Option<String> {
+        Some(version.rsplit_once('-')?.0.to_owned())
     }
 
     fn is_prerelease(&self, version: &str) -> bool {

@@ -19,6 +19,40 @@ const CONTROL_ARCHIVE_MAX: u64 = 64 << 20;
 /// A package that had these could redirect its own entry in the index.
 const INDEX_FIELDS: [&str; 6] = ["Filename", "Size", "MD5sum", "SHA1", "SHA256", "SHA512"];
 
+/// If apt cannot parse one of these, it rejects the whole index.
+const RELATIONS: [&str; 9] = [
+    "Depends",
+    "Pre-Depends",
+    "Recommends",
+    "Suggests",
+    "Enhances",
+    "Breaks",
+    "Conflicts",
+    "Replaces",
+    "Provides",
+];
+/// Those that need no setting. Each one that is used multiplies the indexes.
+const ARCHITECTURES: &str =
+    "all amd64 arm64 armel armhf i386 loong64 mips64el ppc64el riscv64 s390x";
+
+fn is_version(text: &str) -> bool {
+    let (epoch, rest) = text.split_once(':').unwrap_or(("0", text));
+    is_word(text, ".+~:-")
+        && epoch.parse::<u32>().is_ok()
+        && rest.starts_with(|c: char| c.is_ascii_digit())
+        && !rest.ends_with('-')
+        && !rest.contains('_')
+}
+
+/// `NAME[:ARCHITECTURE] [(OPERATOR VERSION)]`
+fn is_relation(text: &str) -> bool {
+    let (name, condition) = text.split_once('(').unwrap_or((text, "= 0)"));
+    let version = ["<<", "<=", ">=", ">>", "=", "<", ">"]
+        .iter()
+        .find_map(|it| condition.trim().strip_prefix(it)?.strip_suffix(')'));
+    is_word(name.trim(), ".+-:_") && version.is_some_and(|it| is_word(it.trim(), ".+~:-"))
+}
+
 pub(super) async fn upload(
     call: &Call<'_>,
     body: &mut Inbound,
@@ -38,12 +72,35 @@ pub(super) async fn upload(
         control.get("Version"),
         control.get("Architecture"),
     );
-    if !is_word(version, ".+~:-") || !is_word(architecture, "-") {
+    if !is_version(version) || !is_word(architecture, "-") {
         return Err(archive::refused("its control file has no valid Version and Architecture"));
     }
     if let Some(field) = INDEX_FIELDS.iter().find(|it| control.lines(it).is_some()) {
         return Err(archive::refused(&format!(
             "its control file has {field}, which only an index may have"
+        )));
+    }
+    let is_valid = |field: &&str| {
+        control
+            .lines(field)
+            .unwrap_or_default()
+            .join(" ")
+            .trim()
+            .split_terminator([',', '|'])
+            .all(is_relation)
+    };
+    if let Some(field) = RELATIONS.iter().find(|it| !is_valid(it)) {
+        return Err(archive::refused(&format!(
+            "its {field} is not a list of NAME or NAME (>= VERSION)"
+        )));
+    }
+    if !ARCHITECTURES
+        .split(' ')
+        .chain(call.asker.repository.terms.sources.architectures.iter().map(String::as_str))
+        .any(|it| it == architecture)
+    {
+        return Err(Failure::invalid(format!(
+            "the architecture {architecture} is unknown: add it to --architectures"
         )));
     }
     let writer = call.asker.write(PublishPackage, Some(&name))?;

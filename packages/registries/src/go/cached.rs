@@ -120,11 +120,8 @@ async fn info(
     Ok((bytes, version, time.as_deref().and_then(parse_time)))
 }
 
-/// The date of a version, if a rule needs it.
+/// The date of a version, if the upstream has one.
 async fn date(cache: &Cache, package: &str, version: &str) -> Result<Option<Timestamp>, Failure> {
-    if !cache.rules().needs_age(package, version) {
-        return Ok(None);
-    }
     let found = if_found(
         info(cache, package, &module::escape(&format!("{package}/@v/{version}.info"))).await,
     )?;
@@ -140,7 +137,10 @@ async fn listed(cache: &Cache, package: &str) -> Result<String, Failure> {
     all.sort_by_cached_key(|it| module::parse_version(it).map(|it| (it.pre.is_empty(), it)));
     for _ in 0..DATED_MAX {
         let Some(highest) = all.last() else { break };
-        if rules.keeps(package, highest, date(cache, package, highest).await?) {
+        // In an outage, a version of unknown age is left out.
+        if !rules.needs_age(package, highest)
+            || date(cache, package, highest).await.is_ok_and(|it| rules.keeps(package, highest, it))
+        {
             break;
         }
         all.pop();

@@ -39,6 +39,7 @@ impl Conventions for Go {
             contents: "Go modules",
             largest_file: 500 << 20,
             has_capitals: true,
+            probes: true,
             // Go prefers the module with the longest path that has a package.
             owns_subpaths: true,
             ..Profile::DEFAULT

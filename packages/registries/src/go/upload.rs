@@ -134,6 +134,11 @@ fn check_entries(source: &Source<'_>) -> io::Result<String> {
         else {
             return reject("is not in the directory MODULE@VERSION/; with zip, add -D");
         };
+        if entry.ends_with('/') {
+            return reject(
+                "is a directory, with which `go mod verify` fails: run zip -d FILE '*/'",
+            );
+        }
         total = total.saturating_add(size);
         if total.max(source.size) > ZIP_MAX || (file == "LICENSE" && size > LICENSE_MAX) {
             return reject("exceeds Go's limits: 500 MiB for a module, and 16 MiB for its licence");

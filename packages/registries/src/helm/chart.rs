@@ -10,6 +10,9 @@ use crate::facts::{FileFacts, PackageFacts};
 use crate::json;
 use crate::text::{is_word, parse_time};
 
+/// Bounds the memory of an index. A chart takes about 70.
+const NODES_MAX: usize = 4_000_000;
+
 /// Its fields have types, so that `appVersion: 1.10` stays a text.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -37,17 +40,17 @@ pub(super) struct Chart {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) deprecated: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) keywords: Option<Vec<String>>,
+    pub(super) keywords: Option<Vec<Option<String>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) sources: Option<Vec<String>>,
+    pub(super) sources: Option<Vec<Option<String>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) urls: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) annotations: Option<BTreeMap<String, Option<String>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) maintainers: Option<Vec<Named>>,
+    pub(super) maintainers: Option<Vec<Option<Named>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) dependencies: Option<Vec<Named>>,
+    pub(super) dependencies: Option<Vec<Option<Named>>>,
 }
 
 /// A maintainer or a dependency.
@@ -76,7 +79,9 @@ pub(super) fn parse_yaml<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String>
     options.with_snippet = false;
     if let Some(budget) = &mut options.budget {
         let most = 4 * text.len() + 1_000;
-        (budget.max_events, budget.max_nodes, budget.max_total_scalar_bytes) = (most, most, most);
+        (budget.max_events, budget.max_nodes, budget.max_total_scalar_bytes) =
+            (most, most.min(NODES_MAX), most);
+        budget.enforce_alias_anchor_ratio = false;
     }
     serde_saphyr::from_str_with_options(&text, options)
         .map_err(|error| format!("{:.200}", error.to_string()))
@@ -103,15 +108,22 @@ impl Chart {
     pub(super) fn facts(self) -> FileFacts {
         let entry = json::raw(&self).to_string();
         let package = PackageFacts {
-            keywords: self.keywords.unwrap_or_default(),
-            authors: self.maintainers.into_iter().flatten().filter_map(|it| it.name).collect(),
+            keywords: self.keywords.into_iter().flatten().flatten().collect(),
+            authors: self
+                .maintainers
+                .into_iter()
+                .flatten()
+                .flatten()
+                .filter_map(|it| it.name)
+                .collect(),
             homepage: self.home,
-            source: self.sources.into_iter().flatten().next(),
+            source: self.sources.into_iter().flatten().flatten().next(),
             ..PackageFacts::default()
         };
         let dependencies = self
             .dependencies
             .into_iter()
+            .flatten()
             .flatten()
             .filter_map(|it| Some((it.name?, it.version.unwrap_or_default())));
         FileFacts { package, dependencies: dependencies.collect(), entry }

@@ -19,19 +19,25 @@ pub(super) const NAME: &str = "index.yaml";
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Index {
+struct Index<T> {
     api_version: String,
-    #[serde(default)]
-    entries: Option<BTreeMap<String, Vec<Chart>>>,
+    entries: Option<BTreeMap<String, T>>,
 }
 
-/// The charts of an upstream's index that can be installed.
+/// A chart if it can be installed. The others are dropped at once, so that they take no memory.
+#[derive(Deserialize)]
+#[serde(from = "Option<Chart>")]
+struct Usable(Option<Box<Chart>>);
+
+impl From<Option<Chart>> for Usable {
+    fn from(chart: Option<Chart>) -> Self {
+        Self(chart.filter(|it| it.has_valid_names() && it.urls.is_some()).map(Box::new))
+    }
+}
+
 fn parse(bytes: &[u8]) -> Option<Vec<Chart>> {
-    let entries = parse_yaml::<Index>(bytes).ok()?.entries.into_iter().flatten();
-    let charts = entries.flat_map(|(name, charts)| {
-        charts.into_iter().map(move |chart| Chart { name: name.clone(), ..chart })
-    });
-    Some(charts.filter(Chart::has_valid_names).collect())
+    let entries = parse_yaml::<Index<Option<Vec<Usable>>>>(bytes).ok()?.entries.unwrap_or_default();
+    Some(entries.into_values().flatten().flatten().filter_map(|it| Some(*it.0?)).collect())
 }
 
 pub(super) fn upstream(cache: &Cache) -> Result<Fetch, Failure> {

@@ -14,7 +14,7 @@ use crate::failure::{Failure, quoted};
 use crate::format::{Caching, ErrorReport, Format, Management, Route, download};
 use crate::index::Inputs;
 use crate::profile::Profile;
-use crate::record::Version;
+use crate::record::{Record, Version};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::source_archive::SourceArchive;
 use crate::text::is_word;
@@ -104,6 +104,10 @@ impl Conventions for Helm {
                 quoted(name)
             ))
         })
+    }
+
+    fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
+        record.highest(|version| Some(crate::order::rank(version)))
     }
 
     fn source_archive<'v>(&self, version: &'v Version) -> Option<SourceArchive<'v>> {

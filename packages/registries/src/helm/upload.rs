@@ -40,10 +40,11 @@ pub(super) async fn upload(call: &Call<'_>, body: &mut Inbound) -> Result<Answer
         .ok_or_else(|| archive::refused("it has no Chart.yaml of at most 256 KiB"))?;
     let chart: Chart = parse_yaml(manifest)
         .map_err(|error| archive::refused(&format!("its Chart.yaml is not valid: {error}")))?;
-    // Helm also takes `v1.2`.
-    let is_version = ["", ".0", ".0.0"].iter().any(|end| {
-        semver::Version::parse(&[chart.version.trim_start_matches('v'), end].concat()).is_ok()
-    });
+    // Helm also takes `v1.2` and `2027.01.05`.
+    let text = chart.version.trim_start_matches('v');
+    let (numbers, suffix) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
+    let is_version = numbers.splitn(3, '.').all(|it| it.parse::<u64>().is_ok())
+        && semver::Version::parse(&format!("0.0.0{suffix}")).is_ok();
     if !chart.has_valid_names() || !is_version {
         return Err(archive::refused(
             "a chart needs a name of A-Z a-z 0-9 . _ - and a semantic version",

@@ -45,8 +45,10 @@ pub(super) struct Key {
 
 pub(super) struct Generation {
     pub(super) key: Key,
-    /// A hash of all that it was made from.
+    /// A hash of the settings and the hosted packages that it was made from.
     pub(super) stamp: Vec<u8>,
+    /// The upstreams' lists.
+    pub(super) lists: Vec<coffer_storage_engine::object::ETag>,
     /// When a hidden release is old enough to appear.
     pub(super) until: Option<Timestamp>,
     pub(super) files: Files,

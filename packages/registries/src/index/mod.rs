@@ -4,18 +4,16 @@
 //! lists with those of the last generation, and generates a new one if they differ. So any number of
 //! publications costs one generation, and a read-only replica needs nothing special.
 
+mod compressed;
 mod memory;
 
 use std::collections::{BTreeMap, HashMap};
-use std::io::Write;
 use std::sync::Arc;
 
 use coffer_access::Repository;
 use coffer_access::action::ReadPackage;
 use coffer_package_types::RepositoryKind;
 use coffer_types::Timestamp;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use sha2::{Digest, Sha256};
@@ -24,17 +22,20 @@ use self::memory::{Generation, Key};
 use crate::cache::Rules;
 use crate::cache::{Cache, LISTS, List};
 use crate::changes::RepositoryKey;
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::group::Members;
 use crate::json;
 use crate::record::{RECORDS, Record};
 use crate::service::{self, Answer, Call};
 use crate::store::{FORMER, Reader, SUMMARIES};
 
+pub(crate) use self::compressed::{Compressed, Gzipped};
 pub(crate) use self::memory::{Files, IndexFile, Indexes};
 
 /// The most bytes to which an upstream's index may decompress.
 pub(crate) const UNPACKED_MAX: u64 = 2 << 30;
+/// The most packages in one of its lists.
+pub(crate) const PACKAGES_MAX: usize = 500_000;
 
 /// A package of a hosted member, without its yanked versions.
 pub(crate) struct Hosted {
@@ -59,6 +60,11 @@ pub(crate) struct Selector {
 }
 
 impl Selector {
+    pub(crate) fn is_ours(&self, name: &str) -> bool {
+        self.owners.get(name) == Some(&None)
+            || self.claims.iter().any(|prefix| name.starts_with(prefix))
+    }
+
     /// Offer the caches in their order: the first that has a name keeps it.
     pub(crate) fn admits(
         &mut self,
@@ -68,7 +74,7 @@ impl Selector {
         published: Option<Timestamp>,
     ) -> bool {
         self.rules[cache].allows(name, LISTS)
-            && !self.claims.iter().any(|prefix| name.starts_with(prefix))
+            && !self.is_ours(name)
             && *self.owners.entry(name.to_owned()).or_insert(Some(cache)) == Some(cache)
             && self.rules[cache].keeps(name, version, published)
     }
@@ -118,34 +124,51 @@ impl<'a> Inputs<'a> {
     ) -> Result<Answer, Failure> {
         let shared = Arc::clone(self.call.shared);
         let guard = shared.state::<Indexes>().lock_of(&self.key).lock_owned().await;
-        let (stamp, names) = self.survey(&lists).await?;
-        let newest =
-            shared.state::<Indexes>().newest(&self.key, shared.config.world.clock.monotonic());
-        let generation = if let Some(current) = newest
-            .filter(|it| it.stamp == stamp && it.until.is_none_or(|until| shared.now() < until))
+        let (stamp, names) = self.survey().await?;
+        let lists: Vec<_> = lists.into_iter().map(|it| it.info.etag.clone()).collect();
+        let newest = shared
+            .state::<Indexes>()
+            .newest(&self.key, shared.config.world.clock.monotonic())
+            .filter(|it| it.stamp == stamp);
+        if let Some(current) = &newest
+            && current.lists == lists
+            && current.until.is_none_or(|until| shared.now() < until)
         {
             drop(guard);
-            current
-        } else {
-            let build = prepare(self.records(&names).await?).await?;
-            let mut selector = Selector {
-                owners: names.into_keys().map(|name| (name, None)).collect(),
-                claims: self.call.asker.repository.terms.sources.claims.clone(),
-                rules: self.caches.iter().map(Cache::rules).collect(),
-            };
-            let key = self.key.clone();
-            // The thread keeps its result even if the client has given up by then.
-            let work = move || {
-                let (files, _guard) = (build(&mut selector)?, guard);
-                let until = selector.rules.iter().filter_map(|it| it.changes_at).min();
-                let generation = Arc::new(Generation { key, stamp, until, files });
-                shared
-                    .state::<Indexes>()
-                    .insert(Arc::clone(&generation), shared.config.world.clock.monotonic());
-                Ok::<_, Failure>(generation)
-            };
-            self.call.shared.blocking(work).await??
+            return self.respond_from(current).await;
+        }
+        let build = match (prepare(self.records(&names).await?).await, newest) {
+            // An upstream that is halfway through an update has a new list without the files that it names.
+            (Err(failure), Some(last))
+                if matches!(failure.kind, Kind::BadGateway | Kind::GatewayTimeout) =>
+            {
+                for cache in &self.caches {
+                    cache.note_unusable(&failure);
+                }
+                return self.respond_from(&last).await;
+            }
+            (build, _) => build?,
         };
+        let mut selector = Selector {
+            owners: names.into_keys().map(|name| (name, None)).collect(),
+            claims: self.call.asker.repository.terms.sources.claims.clone(),
+            rules: self.caches.iter().map(Cache::rules).collect(),
+        };
+        let key = self.key.clone();
+        // The thread keeps its result even if the client has given up by then.
+        let work = move || {
+            let (files, _guard) = (build(&mut selector)?, guard);
+            let until = selector.rules.iter().filter_map(|it| it.changes_at).min();
+            let generation = Arc::new(Generation { key, stamp, lists, until, files });
+            shared
+                .state::<Indexes>()
+                .insert(Arc::clone(&generation), shared.config.world.clock.monotonic());
+            Ok::<_, Failure>(generation)
+        };
+        self.respond_from(&*self.call.shared.blocking(work).await??).await
+    }
+
+    async fn respond_from(&self, generation: &Generation) -> Result<Answer, Failure> {
         let file = generation.files.get(&self.call.path.join("/")).ok_or_else(Failure::no_path)?;
         let response = self.send(file.clone()).await;
         if self.call.asker.repository.kind() == RepositoryKind::Cache {
@@ -164,8 +187,8 @@ impl<'a> Inputs<'a> {
         Ok(service::with_type(StatusCode::OK, "application/octet-stream", file.bytes))
     }
 
-    /// The stamp of all inputs, and the hosted member that owns each name.
-    async fn survey(&self, lists: &[&List]) -> Result<(Vec<u8>, BTreeMap<String, usize>), Failure> {
+    /// The stamp of the settings and the hosted packages, and the hosted member that owns each name.
+    async fn survey(&self) -> Result<(Vec<u8>, BTreeMap<String, usize>), Failure> {
         let (own, mut stamp, mut names) =
             (&self.call.asker.repository, Sha256::new(), BTreeMap::new());
         for sources in self.caches.iter().map(Cache::sources).chain([&own.terms.sources]) {
@@ -174,9 +197,7 @@ impl<'a> Inputs<'a> {
         for secret in self.call.shared.access.connections(own).secrets.values() {
             stamp.update(secret.value.expose());
         }
-        for list in lists {
-            stamp.update(list.info.etag.as_str());
-        }
+
         for (member, reader) in self.hosted.iter().enumerate() {
             for prefix in [RECORDS, SUMMARIES, FORMER] {
                 let mut after = None;
@@ -218,44 +239,5 @@ impl<'a> Inputs<'a> {
             coffer_http_common::yield_now().await;
         }
         Ok(all)
-    }
-}
-
-/// A file of an index while it is compressed.
-pub(crate) struct Compressed {
-    encoder: GzEncoder<Vec<u8>>,
-    hasher: Sha256,
-    size: usize,
-}
-
-pub(crate) struct Gzipped {
-    pub(crate) file: IndexFile,
-    pub(crate) plain_sha256: String,
-    pub(crate) plain_size: usize,
-}
-
-impl Default for Compressed {
-    fn default() -> Self {
-        Self {
-            encoder: GzEncoder::new(Vec::new(), Compression::new(2)),
-            hasher: Sha256::new(),
-            size: 0,
-        }
-    }
-}
-
-impl Compressed {
-    pub(crate) fn push(&mut self, text: &str) {
-        self.encoder.write_all(text.as_bytes()).expect("in memory");
-        self.hasher.update(text);
-        self.size += text.len();
-    }
-
-    pub(crate) fn finish(self) -> Gzipped {
-        Gzipped {
-            file: IndexFile::new(self.encoder.finish().expect("in memory")),
-            plain_sha256: crate::text::hex(&self.hasher.finalize()),
-            plain_size: self.size,
-        }
     }
 }

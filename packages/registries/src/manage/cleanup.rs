@@ -280,10 +280,11 @@ impl Run<'_> {
         });
         let mut total = 0;
         for verdict in kept {
-            total += verdict.candidate.bytes;
-            verdict.reason = (1..total)
-                .contains(&self.rules.max_bytes)
-                .then(|| "above the size limit".to_owned());
+            if (1..total + verdict.candidate.bytes).contains(&self.rules.max_bytes) {
+                verdict.reason = Some("above the size limit".to_owned());
+            } else {
+                total += verdict.candidate.bytes;
+            }
         }
         for (package, all) in verdicts {
             let doomed: Vec<_> = all

@@ -77,6 +77,11 @@ impl Registries {
         Box::pin(async move {
             let asker = self.asker(caller, query.repository)?;
             let mut shown = match asker.repository.kind() {
+                RepositoryKind::Group => {
+                    return Err(Failure::invalid(
+                        "a group holds no packages: name one of its members",
+                    ));
+                }
                 RepositoryKind::Cache => cached_package::describe(&asker, query).await?,
                 _ => format_of(asker.repository.format).describe(&asker, query).await?,
             };

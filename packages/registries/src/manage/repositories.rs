@@ -271,13 +271,21 @@ impl Registries {
             let change = asker.authorize(AdministerRepository, None)?;
             let (old, sources) = (&asker.repository.terms, new.sources.clone());
             let terms = self.terms(caller, format, old, new)?;
-            if private.is_some() || terms.sources.upstream != old.sources.upstream {
+            let servers = |it: &Sources| [it.upstream.clone(), it.checksum_database.clone()];
+            if private.is_some() || servers(&terms.sources) != servers(&old.sources) {
                 check_private(&asker, &terms, private)?;
             }
             let secrets = source_settings::prepare(&asker, old, &terms, sources).await?;
             super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
             if let Some(is_allowed) = private {
                 settings::set_private(&asker, is_allowed).await?;
+            }
+            if terms.settings.statistics
+                && !old.settings.statistics
+                && !self.is_replica(&asker.repository)
+            {
+                // Clean-up rules count unread days from the marker's date.
+                put_marker(&asker.write_urgently(AdministerRepository, None)?, None).await?;
             }
             Ok(self.shared.repositories.change_repository(change, terms, secrets).await?)
         })

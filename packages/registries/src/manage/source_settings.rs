@@ -116,7 +116,10 @@ fn pattern(format: &dyn Conventions, text: &str) -> Result<String, Failure> {
     match (spelled, version) {
         (Some(name), None) => Ok(name),
         (Some(name), Some(version)) if is_word(&version.replace('*', "x"), "._+~^:!-") => {
-            Ok(format!("{name}@{version}"))
+            // npm's spelling of a range.
+            let range =
+                version.strip_suffix(".x").map(|it| format!("{}.*", it.trim_end_matches(".x")));
+            Ok(format!("{name}@{}", range.as_deref().unwrap_or(version)))
         }
         _ => Err(Failure::invalid(format!(
             "{} is not NAME or NAME@VERSION, with * as the only wildcard",
@@ -160,6 +163,8 @@ pub(super) fn check(
             "a repository has either an upstream or members"),
         (!is_cache && of_cache != Sources::default(),
             "the settings of an upstream, and the rules for its releases, belong to a cache"),
+        (sources.allow.iter().chain(&sources.min_age_exempt).any(|it| it.contains("@sha256:")),
+            "only the block list can name a digest"),
         (!is_group && !sources.claims.is_empty(),
             "only a group has claims"),
         (distinct.contains(&caller.repository.name),
@@ -288,6 +293,8 @@ pub(super) fn check_private(
         });
     }
     // The permission was given for one server, not for the whole network.
+    let has_moved = has_moved
+        || new.sources.checksum_database != caller.repository.terms.sources.checksum_database;
     if has_moved || !was_allowed { admit_private(caller) } else { Ok(()) }
 }
 

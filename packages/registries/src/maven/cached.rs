@@ -73,7 +73,7 @@ impl Caching for Maven {
 
 fn metadata(cache: &Cache, package: &str, path: &str) -> Result<Fetch, Failure> {
     let is_complete = |bytes: &[u8]| {
-        ["</metadata>", "</archetype-catalog>"]
+        ["</metadata>", "<archetype-catalog"]
             .iter()
             .any(|end| memchr::memmem::rfind(bytes, end.as_bytes()).is_some())
     };

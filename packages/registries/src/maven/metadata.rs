@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use coffer_types::Timestamp;
 use maud::{Markup, html};
 
+use super::Maven;
 use super::path::{SNAPSHOT, SnapshotBuild, directory};
-use crate::order::rank;
+use crate::conventions::Conventions;
+use crate::order::{numbers, rank};
 use crate::record::{Record, Version};
 use crate::text::iso;
 
@@ -38,7 +40,7 @@ pub(super) fn render(record: &Record, snapshot: Option<&str>) -> Option<String> 
 
 fn versions(mut all: Vec<&str>) -> Markup {
     // By their numbers first: `2.0-SNAPSHOT` follows `1.0`.
-    all.sort_by_cached_key(|it| (rank(it.split('-').next().unwrap_or_default()), rank(it), *it));
+    all.sort_by_cached_key(|it| (numbers(it), !Maven.is_prerelease(it), rank(it), *it));
     all.dedup();
     html! {
         @if let Some(version) = all.last() { latest { (version) } }

@@ -18,7 +18,7 @@ use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::facts::Detail;
 use crate::failure::{Failure, quoted};
 use crate::format::{Caching, ErrorReport, Format, Management, download, plain_text};
-use crate::order::rank;
+use crate::order::{numbers, rank};
 use crate::profile::Profile;
 use crate::record::{Record, Version};
 use crate::service::{self, Answer, Call, Inbound};
@@ -53,6 +53,7 @@ impl Conventions for Maven {
             contents: "Maven artifacts",
             language: Some("java"),
             has_capitals: true,
+            probes: true,
             ..Profile::DEFAULT
         }
     }
@@ -77,12 +78,24 @@ impl Conventions for Maven {
         version.ends_with(SNAPSHOT)
     }
 
+    fn built_from(&self, version: &str) -> Option<String> {
+        Some([version.rsplit_once(SnapshotBuild::parse(version)?.timestamp)?.0, SNAPSHOT].concat())
+    }
+
     fn is_prerelease(&self, version: &str) -> bool {
-        crate::order::is_named_prerelease(version) || SnapshotBuild::parse(version).is_some()
+        let is_milestone = |part: &str| {
+            let word = part.trim_end_matches(|c: char| c.is_ascii_digit());
+            matches!(word, "milestone" | "cr") || (word == "m" && word != part)
+        };
+        version.to_ascii_lowercase().split(['.', '-']).any(is_milestone)
+            || crate::order::is_named_prerelease(version)
+            || SnapshotBuild::parse(version).is_some()
     }
 
     fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
-        record.highest(|version| Some((!self.is_prerelease(version), rank(version))))
+        record.highest(|version| {
+            Some((!self.is_prerelease(version), numbers(version), rank(version)))
+        })
     }
 
     fn snippet(&self, _: &Place<'_>, record: &Record, version: &Version) -> Option<Detail> {

@@ -5,7 +5,7 @@ use coffer_types::Timestamp;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use hyper::header;
-use serde_json::Value;
+use serde::Deserialize;
 
 use super::layout::Reference;
 use super::manifest::MANIFEST_MAX;
@@ -17,6 +17,7 @@ use crate::digest::{Algorithm, Digest};
 use crate::failure::{Failure, Kind};
 use crate::format::{Caching, Route};
 use crate::json;
+use crate::json::Fields;
 use crate::service::{self, Answer, Call};
 use crate::store::content_type;
 use crate::store::noted;
@@ -77,8 +78,10 @@ impl Caching for Oci {
                 )?)
                 .await?;
             let (mut document, mut rules) = (read(cache, &list).await?, cache.rules());
-            if let Some(Value::Array(tags)) = document.get_mut("tags") {
-                tags.retain(|tag| rules.keeps(package, tag.as_str().unwrap_or_default(), None));
+            if let Some(mut tags) = json::field::<Vec<&str>>(&document, "tags") {
+                tags.retain(|tag| rules.keeps(package, tag, None));
+                let tags = json::raw(&tags);
+                document.insert("tags".to_owned(), tags);
             }
             let mut response =
                 call.listing(content_type(&list.info), json::bytes(&document)).await?;
@@ -121,7 +124,7 @@ fn url(cache: &Cache, image: &str, rest: &str) -> Result<Target, Failure> {
 
 fn listing(cache: &Cache, image: &str, rest: &str) -> Result<Fetch, Failure> {
     let fetch = Fetch::new(Item::list(image, rest), url(cache, image, rest)?);
-    Ok(fetch.validated(|bytes| json::parse::<json::Fields>(bytes, "").is_ok()))
+    Ok(fetch.validated(|bytes| fields(bytes).is_some()))
 }
 
 /// A manifest or a blob.
@@ -130,15 +133,17 @@ fn content(cache: &Cache, image: &str, kind: &str, reference: &str) -> Result<Fe
     let item = Item { is_moving: checksum.is_none(), ..Item::file(image, reference, kind) };
     let fetch =
         Fetch { checksum, ..Fetch::new(item, url(cache, image, &format!("{kind}/{reference}"))?) };
-    let is_manifest = |bytes: &[u8]| {
-        bytes.len() <= MANIFEST_MAX
-            && json::parse::<Value>(bytes, "").is_ok_and(|it| it["schemaVersion"] == 2)
-    };
+    let is_manifest =
+        |bytes: &[u8]| fields(bytes).and_then(|it| json::field(&it, "schemaVersion")) == Some(2);
     Ok(if kind == BLOBS { fetch } else { Fetch { accept: ACCEPT, ..fetch.validated(is_manifest) } })
 }
 
-async fn read(cache: &Cache, list: &List) -> Result<Value, Failure> {
-    Ok(serde_json::from_slice(without_bom(&cache.bytes(list).await?)).unwrap_or_default())
+fn fields(bytes: &[u8]) -> Option<Fields> {
+    (bytes.len() <= MANIFEST_MAX).then(|| json::parse(without_bom(bytes), "").ok())?
+}
+
+async fn read(cache: &Cache, list: &List) -> Result<Fields, Failure> {
+    Ok(fields(&cache.bytes(list).await?).unwrap_or_default())
 }
 
 async fn serve_manifest(
@@ -156,11 +161,11 @@ async fn serve_manifest(
         .to_string();
     rules.check(image, &digest, None)?;
     if rules.needs_age(image, reference) {
-        let created =
-            Box::pin(created(cache, image, serde_json::from_slice(&bytes).unwrap_or_default()))
-                .await?;
+        let created = Box::pin(created(cache, image, fields(&bytes).unwrap_or_default())).await?;
         rules.check(image, reference, Some(created.unwrap_or_else(|| manifest.published())))?;
     }
+    // Docker goes on with the digest. If that copy cannot be stored, it is fetched then.
+    let _ = cache.keep(&Item::file(image, &digest, MANIFESTS), &manifest, bytes.clone()).await;
     let length = bytes.len();
     let mut response = service::with_type(StatusCode::OK, content_type(&manifest.info), bytes);
     service::set(&mut response, header::CONTENT_LENGTH, length);
@@ -176,14 +181,23 @@ async fn serve_manifest(
 async fn created(
     cache: &Cache,
     image: &str,
-    mut document: Value,
+    mut document: Fields,
 ) -> Result<Option<Timestamp>, Failure> {
-    for (kind, pointer) in [(MANIFESTS, "/manifests/0/digest"), (BLOBS, "/config/digest")] {
-        if let Some(digest) = document.pointer(pointer).and_then(|it| Digest::parse(it.as_str()?)) {
+    #[derive(Deserialize)]
+    struct Descriptor {
+        digest: String,
+    }
+    for kind in [MANIFESTS, BLOBS] {
+        let next: Option<Descriptor> = match kind {
+            MANIFESTS => {
+                json::field::<Vec<_>>(&document, kind).and_then(|all| all.into_iter().next())
+            }
+            _ => json::field(&document, "config"),
+        };
+        if let Some(next) = next.filter(|it| Digest::parse(&it.digest).is_some()) {
             document =
-                read(cache, &cache.list(content(cache, image, kind, &digest.to_string())?).await?)
-                    .await?;
+                read(cache, &cache.list(content(cache, image, kind, &next.digest)?).await?).await?;
         }
     }
-    Ok(document["created"].as_str().and_then(parse_time))
+    Ok(json::field(&document, "created").and_then(parse_time))
 }

@@ -7,6 +7,7 @@ use super::manifest::{Manifest, PartKind};
 use super::{Image, Oci};
 use crate::cleanup::{Candidate, Class};
 use crate::failure::Failure;
+use crate::order::{numbers, rank};
 use crate::store::content_type;
 use crate::store::{Reader, Writer};
 
@@ -16,6 +17,12 @@ impl Image<'_> {
         for reference in reader.first(&self.manifest(""), usize::MAX).await? {
             all.extend(self.candidate(reader, reference).await?);
             coffer_http_common::yield_now().await;
+        }
+        // A tag without a dot may be a commit's hash.
+        let releases =
+            all.iter_mut().filter(|it| it.class == Class::Release && it.version.contains('.'));
+        if let Some(highest) = releases.max_by_key(|it| (numbers(&it.version), rank(&it.version))) {
+            highest.is_protected = true;
         }
         Ok(all)
     }
@@ -57,6 +64,7 @@ impl Image<'_> {
         Ok(Some(Candidate {
             version: reference,
             class,
+            series: String::new(),
             bytes: info.size,
             stored: info.modified,
             aliases,

@@ -262,7 +262,13 @@ async fn get_manifest(
     let found = call.artifact(&reader, &image.manifest(reference), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| image.no_manifest(reference))?;
     service::set(&mut answer, "docker-content-digest", noted(&info, "digest").unwrap_or(reference));
-    usage::note_read(call.shared, &call.asker.repository, image.0, reference);
+    // By digest, so that the read stays with the image when its tag moves on.
+    usage::note_read(
+        call.shared,
+        &call.asker.repository,
+        image.0,
+        noted(&info, "digest").unwrap_or(reference),
+    );
     // A client that gets an index goes on to one of its manifests, which is the same pull.
     if !matches!(content_type(&info), manifest::INDEX | manifest::DOCKER_INDEX) {
         usage::count_download(call, &mut answer, image.0, reference);

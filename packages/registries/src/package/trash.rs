@@ -165,6 +165,8 @@ impl Writer {
     ) -> Result<(), Failure> {
         let mut edit = self.edit(package).await?;
         edit.restore(version, digest).await?;
+        // Otherwise the rule for unread versions would delete it again.
+        crate::usage::note_read(&self.shared, self.objects.repository(), package, version);
         edit.finish(&[("restored", version)]).await
     }
 

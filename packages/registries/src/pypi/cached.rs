@@ -25,6 +25,9 @@ use crate::text::parse_time;
 
 const ACCEPT: &str = "application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.2, text/html;q=0.1";
 
+/// Bounds the memory of a parsed page. A file takes about three.
+const ELEMENTS_MAX: usize = 400_000;
+
 #[derive(Deserialize)]
 struct Page {
     files: Vec<Distribution>,
@@ -125,6 +128,9 @@ fn version_of(package: &str, file: &str) -> Option<String> {
 }
 
 fn parse(bytes: &[u8]) -> Option<Vec<Distribution>> {
+    if memchr::memchr2_iter(b'{', b'<', bytes).nth(ELEMENTS_MAX).is_some() {
+        return None;
+    }
     if bytes.trim_ascii_start().starts_with(b"{") {
         return serde_json::from_slice(bytes).ok().map(|page: Page| page.files);
     }

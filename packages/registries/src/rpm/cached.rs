@@ -11,7 +11,7 @@ use crate::failure::{Failure, if_found};
 use crate::format::{Caching, Route};
 use crate::openpgp;
 use crate::service::{Answer, Call};
-use crate::text::is_word;
+use crate::text::{is_word, split_at_version};
 
 pub(super) const REPOMD: &str = "repodata/repomd.xml";
 
@@ -21,11 +21,11 @@ impl Caching for Rpm {
             return Some(Route::Index);
         };
         // The usual name is `NAME-VERSION-RELEASE.ARCHITECTURE.rpm`, but nothing requires that.
-        let stem = stem.rsplit_once('.').map_or(stem, |(stem, _)| stem);
-        let (name, version) = stem
-            .rmatch_indices('-')
-            .nth(1)
-            .map_or((stem, "unknown"), |(at, _)| (&stem[..at], &stem[at + 1..]));
+        let usual = stem.rsplit_once('.').filter(|(_, architecture)| is_word(architecture, "_"));
+        let usual = usual.and_then(|(it, _)| {
+            it.rmatch_indices('-').nth(1).map(|(at, _)| (&it[..at], &it[at + 1..]))
+        });
+        let (name, version) = usual.or_else(|| split_at_version(stem)).unwrap_or((stem, "unknown"));
         Some(Route::File(Item::file(
             self.package(name).ok()?,
             is_word(version, "._+~^:-").then_some(version)?,

@@ -9,6 +9,7 @@ use crate::archive::Source;
 const LEAD: usize = 96;
 const ENTRY: usize = 16;
 const ENTRIES_MAX: usize = 1_000;
+const TEXTS_MAX: usize = 300_000;
 const DATA_MAX: usize = 32 << 20;
 
 fn incomplete() -> io::Error {
@@ -65,7 +66,7 @@ fn is_consistent(index: &[u8], data: &[u8]) -> bool {
             // Integers of 2, 4 and 8 bytes.
             3..=5 => count <= values.len() >> (kind - 2),
             // Texts.
-            6 | 8 | 9 => count.max(1) <= memchr::memchr_iter(0, values).count(),
+            6 | 8 | 9 => count.max(1) <= memchr::memchr_iter(0, values).count().min(TEXTS_MAX),
             _ => false,
         })
     })

@@ -175,7 +175,9 @@ impl Contents {
             })
         };
         let mut admits = |upstream: &Upstream, it: &Entry| {
+            // dnf installs a package in place of one that it obsoletes.
             Rpm.package(&it.name).is_ok()
+                && !it.obsoletes().any(|name| selector.is_ours(name))
                 && selector.admits(upstream.member, &it.name, &it.version(), it.published())
         };
         // Both lists begin with the number of their packages.

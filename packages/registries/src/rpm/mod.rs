@@ -64,6 +64,10 @@ impl Conventions for Rpm {
         version.to_owned()
     }
 
+    fn built_from(&self, version: &str) -> Option<String> {
+        Some(version.rsplit_once('-')?.0.to_owned())
+    }
+
     fn is_prerelease(&self, version: &str) -> bool {
         version.split('-').next().is_some_and(|it| it.contains('~'))
     }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::archive;
 use crate::checksum::Checksum;
-use crate::index::UNPACKED_MAX;
+use crate::index::{PACKAGES_MAX, UNPACKED_MAX};
 use crate::text::without_bom;
 
 const ELEMENT_MAX: u64 = 64 << 20;
@@ -31,6 +31,7 @@ pub(super) struct Entry {
     pub(super) location: Element,
     version: Element,
     time: Element,
+    format: Details,
 }
 
 #[derive(Default, Deserialize)]
@@ -50,6 +51,24 @@ pub(super) struct Element {
     seconds: String,
 }
 
+#[derive(Default, Deserialize)]
+struct Details {
+    #[serde(default, alias = "rpm:obsoletes")]
+    obsoletes: Relations,
+}
+
+#[derive(Default, Deserialize)]
+struct Relations {
+    #[serde(default, alias = "rpm:entry")]
+    entry: Vec<Relation>,
+}
+
+#[derive(Deserialize)]
+struct Relation {
+    #[serde(rename = "@name")]
+    name: String,
+}
+
 impl Repomd {
     pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
         let parsed: Self =
@@ -63,6 +82,11 @@ impl Repomd {
 }
 
 impl Entry {
+    /// The names of the packages that it replaces.
+    pub(super) fn obsoletes(&self) -> impl Iterator<Item = &str> {
+        self.format.obsoletes.entry.iter().map(|it| &*it.name)
+    }
+
     pub(super) fn sum(&self) -> Option<Checksum> {
         let Element { kind, text, .. } = &self.checksum;
         Checksum::new(if kind == "sha" { "sha1" } else { kind }, text.trim())
@@ -85,7 +109,8 @@ pub(super) fn each_package(
     let mut reader =
         quick_xml::Reader::from_reader(archive::decompress(&mut packed)?.take(ELEMENT_MAX));
     let (mut buffer, mut element, mut depth) = (Vec::new(), Vec::new(), 0);
-    while reader.buffer_position() < UNPACKED_MAX {
+    let mut count = 0;
+    while reader.buffer_position() < UNPACKED_MAX && count <= PACKAGES_MAX {
         buffer.clear();
         let event = reader.read_event_into(&mut buffer).map_err(io::Error::other)?;
         let before = depth;
@@ -111,6 +136,7 @@ pub(super) fn each_package(
             let text = str::from_utf8(&element).map_err(io::Error::other)?;
             visit(quick_xml::de::from_str(text).map_err(io::Error::other)?, text);
             element.clear();
+            count += 1;
             reader.get_mut().set_limit(ELEMENT_MAX);
         }
     }

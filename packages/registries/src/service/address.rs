@@ -133,7 +133,9 @@ impl Mount {
         }
         let skipped = if self.has_own_host { 1 + usize::from(self.is_v2) } else { 3 };
         let mut segments = Vec::new();
-        for raw in path.split('/').skip(skipped) {
+        for raw in
+            path.split('/').skip(skipped).filter(|it| !self.profile.has_dot_segments || *it != ".")
+        {
             let decoded = percent_decode_str(raw).decode_utf8().ok();
             let may_split = self.profile.has_encoded_slashes;
             let decoded = decoded.filter(|text| may_split || !text.contains('/'));

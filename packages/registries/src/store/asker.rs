@@ -197,6 +197,9 @@ impl Asker {
     pub(crate) fn staging(&self) -> Result<Writer, Failure> {
         self.admit_publisher()?;
         self.require_hosted()?;
+        if !self.shared.access.could(&self.principal, action::PublishPackage.name()) {
+            self.authorize(action::PublishPackage, Some(ALL_PACKAGES))?;
+        }
         let objects = self.shared.store.maintain_repository(&self.repository)?;
         objects.require_primary()?;
         Ok(Writer::new(&self.shared, objects, None))

@@ -28,6 +28,8 @@ const VERSION_BYTES_MAX: usize = 256;
 pub(crate) fn count_download(call: &Call<'_>, response: &mut Answer, package: &str, version: &str) {
     if call.head.method == Method::GET {
         count_download_by(&call.asker, response, package, version);
+    } else {
+        note_read(call.shared, &call.asker.repository, package, version);
     }
 }
 
@@ -36,11 +38,10 @@ pub(crate) fn count_file(call: &Call<'_>, response: &mut Answer, package: &str, 
     let name = call.path.last().map_or("", String::as_str);
     let is_description =
         matches!(extension(name), "pom" | "module" | "mod" | "info" | "metadata" | "asc" | "prov");
-    let is_whole = response.status() == StatusCode::OK && call.head.method == Method::GET;
-    if is_whole && !is_description {
-        count_download_by(&call.asker, response, package, version);
-    } else {
+    if is_description {
         note_read(call.shared, &call.asker.repository, package, version);
+    } else {
+        count_download(call, response, package, version);
     }
 }
 
@@ -72,7 +73,7 @@ pub(crate) fn count_download_by(
     version: &str,
 ) {
     if response.status() != StatusCode::OK {
-        return;
+        return note_read(&caller.shared, &caller.repository, package, version);
     }
     let Some(mut remaining) = streamed_length(response) else {
         return record_download(&caller.shared, &caller.repository, package, version);

@@ -9,11 +9,13 @@ use super::memory::Usage;
 use super::objects::{Loaded, package_path};
 use super::tally::PackageTally;
 use crate::failure::Failure;
-use crate::store::{Writer, foreign};
+use crate::store::{MARKER, Writer, foreign};
 
 pub(crate) struct Reads {
     versions: BTreeMap<String, Day>,
     others: Option<Day>,
+    /// Earlier reads may not have been recorded.
+    since: Timestamp,
 }
 
 impl Reads {
@@ -29,11 +31,19 @@ impl Reads {
             loaded.counts.merge(unflushed);
         }
         let (versions, others) = loaded.counts.last_reads();
-        Ok(Self { versions, others })
+        // The marker is written again when statistics are turned on, and when a replica is promoted.
+        let since = writer.head(MARKER).await?.ok_or_else(|| foreign(MARKER))?.modified;
+        Ok(Self { versions, others, since })
     }
 
     /// The latest time at which a version can have been read.
     pub(crate) fn last(&self, version: &str) -> Timestamp {
-        self.versions.get(version).copied().or(self.others).map(Day::end).unwrap_or_default()
+        self.versions
+            .get(version)
+            .copied()
+            .or(self.others)
+            .map(Day::end)
+            .unwrap_or_default()
+            .max(self.since)
     }
 }

@@ -9,6 +9,7 @@ mod contents;
 mod dependencies;
 mod fields;
 mod form;
+mod gzip;
 mod metadata;
 mod progress;
 mod repack;

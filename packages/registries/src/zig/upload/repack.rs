@@ -7,12 +7,11 @@ use std::io::{self, BufWriter, Write};
 use bytes::Bytes;
 use coffer_storage_engine::changes::Staged;
 use coffer_zig_package::append_link;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use futures::{StreamExt, future, stream};
 use tokio::sync::mpsc;
 
 use super::contents::Layout;
+use super::gzip::Gzip;
 use crate::archive::{self, EntryKind, Source};
 use crate::failure::Failure;
 use crate::store::{Wanted, Writer};
@@ -54,7 +53,7 @@ fn write_tarball(
     directory: &str,
     output: impl Write,
 ) -> io::Result<()> {
-    let mut packed = GzEncoder::new(output, Compression::default());
+    let mut packed = Gzip::new(output)?;
     let mut tarball = tar::Builder::<&mut dyn Write>::new(&mut packed);
     let mut written = BTreeSet::new();
     layout.visit(source, |file| {
