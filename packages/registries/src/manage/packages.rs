@@ -83,7 +83,9 @@ impl Registries {
                     ));
                 }
                 RepositoryKind::Cache => cached_package::describe(&asker, query).await?,
-                _ => format_of(asker.repository.format).describe(&asker, query).await?,
+                RepositoryKind::Hosted => {
+                    format_of(asker.repository.format).describe(&asker, query).await?
+                }
             };
             add_session_token(&mut shown.install, &caller.principal);
             Ok(shown)
