@@ -353,7 +353,10 @@ class Community(Case):
         self.store.registry("remove", files.name, "tool", "1.0.0")
         self.store.registry("purge", files.name, "--yes")
         self.store.registry("forget", files.name, "tool", "--all")
-        self.assertEqual(files.objects(), empty)
+        # Only the name stays, so that groups never request it upstream.
+        left = files.objects()
+        del left[f"{files.name}/.coffer/community/reservations/names/tool"]
+        self.assertEqual(left, empty)
 
     def test_bad_input_stores_nothing(self):
         before = self.zig.objects()
