@@ -136,7 +136,7 @@ mod tests {
         let mut outbound =
             Outbound::new("http://a.test", None, Some("http://127.0.0.1:1")).unwrap();
         outbound.lookup = |name| {
-            let address = if name == "a.test" { [10, 0, 0, 1] } else { [192, 0, 2, 1] };
+            let address = if name == "a.test" { [10, 0, 0, 1] } else { [240, 0, 0, 1] };
             Box::pin(async move { Ok(vec![address.into()]) })
         };
         assert_eq!(outbound.check(&"http://a.test".parse().unwrap()).await, Ok(()));

@@ -106,7 +106,7 @@ async fn a_private_address_is_blocked_by_name_and_as_a_literal_even_with_a_poole
 async fn one_forbidden_address_rejects_the_whole_name() {
     use reqwest::dns::Resolve;
     let lookup: Lookup =
-        |_| Box::pin(async { Ok(vec![[127, 0, 0, 1].into(), [192, 0, 2, 1].into()]) });
+        |_| Box::pin(async { Ok(vec![[127, 0, 0, 1].into(), [240, 0, 0, 1].into()]) });
     let name = "mock.localhost".parse().expect("a name");
     let error = GuardedResolver::new(lookup, Reach::Private).resolve(name).await.err();
     assert_eq!(error.expect("rejected").downcast_ref(), Some(&Blocked::Reserved));
