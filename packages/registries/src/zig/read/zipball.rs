@@ -158,7 +158,8 @@ async fn convert(
             .unix_permissions(mode)
             .last_modified(modified)
             .start()?;
-        let mut writer = config.wrap(DeflateEncoder::new(&mut file, Compression::fast()));
+        // Level 1 uses only fixed Huffman codes, and Zig 0.15 crashes on a long block of those.
+        let mut writer = config.wrap(DeflateEncoder::new(&mut file, Compression::new(2)));
         writer.write_all(&target)?;
         for offset in (0..size).step_by(CHUNK) {
             copy_exactly(&mut tar, (size - offset).min(CHUNK as u64), &mut writer)?;
