@@ -51,6 +51,9 @@ struct Arguments {
     /// Bytes of each of those objects.
     #[arg(long, default_value = "1024")]
     growth_size: NonZeroUsize,
+    /// Objects up to which the scale goals fill a store. They are stated for the default.
+    #[arg(long, default_value_t = 10_000_000)]
+    scale_objects: u64,
     /// Folder on the disk to measure. It needs 50 GB; only an interrupted run leaves files there.
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
@@ -120,6 +123,7 @@ fn measure(arguments: &Arguments) -> anyhow::Result<u8> {
         verdaccio: arguments.verdaccio.as_ref().map(std::path::absolute).transpose()?,
         growth_objects: arguments.growth_objects,
         growth_size: arguments.growth_size.get(),
+        scale_objects: arguments.scale_objects,
         program: own,
         dir: arguments.dir.clone(),
         quick: arguments.quick,

@@ -22,9 +22,9 @@ use crate::process::Usage;
 pub(super) const NAMES: &[&str] =
     &["growth-ready", "growth-healthy", "growth-memory", "growth-disk", "growth-incremental"];
 
-const DRIVES: usize = 6;
+pub(super) const DRIVES: usize = 6;
 /// For each wait; long enough for ten million objects.
-const TIMEOUT: Duration = Duration::from_mins(20);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(20);
 /// Before the second backup, 1 % of every so many consecutive objects are overwritten.
 const OVERWRITE_STEP: usize = 10_000;
 
@@ -171,12 +171,12 @@ impl Store {
     }
 }
 
-fn start(bench: &Bench, drive: &Drive) -> anyhow::Result<Server> {
+pub(super) fn start(bench: &Bench, drive: &Drive) -> anyhow::Result<Server> {
     drive.start_with(&bench.binary, (&drive.further_drives(DRIVES)?, None), TIMEOUT)
 }
 
 /// Writes or overwrites the objects with these numbers, whose keys are spread over the whole index.
-fn puts(bench: &Bench, server: &Server, numbers: Range<u64>) -> Plan {
+pub(super) fn puts(bench: &Bench, server: &Server, numbers: Range<u64>) -> Plan {
     let mut puts = Plan {
         size: bench.growth_size,
         first: numbers.start,
@@ -197,7 +197,7 @@ fn usage_when_idle(server: &Server) -> anyhow::Result<Usage> {
 }
 
 /// The bytes allocated for a file or a directory tree, as `du` counts them.
-fn allocated(path: &Path) -> io::Result<u64> {
+pub(super) fn allocated(path: &Path) -> io::Result<u64> {
     let metadata = path.symlink_metadata()?;
     let mut bytes = metadata.blocks() * 512;
     if metadata.is_dir() {
@@ -208,6 +208,6 @@ fn allocated(path: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-fn mib(bytes: u64) -> f64 {
+pub(super) fn mib(bytes: u64) -> f64 {
     bytes as f64 / f64::from(1 << 20)
 }

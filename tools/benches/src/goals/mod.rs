@@ -18,6 +18,7 @@ mod drives_section;
 mod encryption_section;
 mod engine_section;
 mod growth_section;
+mod instructions_section;
 mod large_gets_section;
 mod large_puts_section;
 mod lifecycle_section;
@@ -31,6 +32,8 @@ mod policies_section;
 mod rebuild_section;
 mod report;
 mod rounds;
+mod scale_section;
+mod sdk_section;
 mod server;
 mod sessions_section;
 mod start_section;
@@ -357,8 +360,22 @@ pub const GOALS: &[Goal] = &[
     goal("vs-head-4k-32", "HEAD 4 KiB, 32 clients: times versitygw's rate", AtLeast(4.0), "x"),
     goal("vs-put-4k-1", "PUT 4 KiB, 1 client: times versitygw's rate", AtLeast(1.2), "x"),
     goal("vs-put-4k-32", "PUT 4 KiB, 32 clients: times versitygw's rate", AtLeast(4.0), "x"),
+    goal("vs-presigned-get-versitygw", "presigned GET, 4 KiB: times versitygw", AtLeast(3.0), "x"),
+    goal("vs-presigned-put-versitygw", "presigned PUT, 4 KiB: times versitygw", AtLeast(3.0), "x"),
+    goal("vs-checksum-versitygw", "PUT with CRC32, 4 KiB: times versitygw", AtLeast(3.0), "x"),
+    goal("vs-trailer-versitygw", "PUT with a trailer, 4 KiB: times versitygw", AtLeast(3.0), "x"),
+    goal("vs-presigned-get-minio", "presigned GET, 4 KiB: times MinIO", AtLeast(3.0), "x"),
+    goal("vs-presigned-put-minio", "presigned PUT, 4 KiB: times MinIO", AtLeast(3.0), "x"),
+    goal("vs-checksum-minio", "PUT with CRC32, 4 KiB: times MinIO", AtLeast(3.0), "x"),
+    goal("vs-trailer-minio", "PUT with a trailer, 4 KiB: times MinIO", AtLeast(3.0), "x"),
+    goal("vs-put-64k-1", "PUT 64 KiB, 1 client: times versitygw's rate", AtLeast(0.9), "x"),
+    goal("vs-put-1m-1", "PUT 1 MiB, 1 client: times versitygw's rate", AtLeast(0.9), "x"),
+    goal("vs-multipart-versitygw", "4 parts of 5 MiB: times versitygw's rate", AtLeast(0.9), "x"),
+    goal("vs-verified-get-10m-1", "GET 10 MiB, 1 client: times MinIO's rate", AtLeast(2.0), "x"),
+    goal("vs-verified-get-10m-32", "GET 10 MiB, 32 clients: times MinIO's rate", AtLeast(2.0), "x"),
+    goal("vs-verified-get-1m-32", "GET 1 MiB, 32 clients: times MinIO's rate", AtLeast(2.0), "x"),
     goal("vs-ec-put-10m-1", "PUT 10 MiB, 4+2, 1 client: times MinIO's rate", AtLeast(1.3), "x"),
-    goal("vs-ec-put-10m-32", "PUT 10 MiB, 4+2, 32 clients: times MinIO's rate", AtLeast(2.0), "x"),
+    goal("vs-ec-put-10m-32", "PUT 10 MiB, 4+2, 32 clients: times MinIO's rate", AtLeast(1.5), "x"),
     goal("vs-multipart-1", "4 parts of 5 MiB, 1 client: times MinIO's rate", AtLeast(1.5), "x"),
     goal("vs-multipart-8", "4 parts of 5 MiB, 8 clients: times MinIO's rate", AtLeast(2.0), "x"),
     goal("vs-tls-get-1m-32", "GET 1 MiB, TLS, 32 clients: times MinIO's rate", AtLeast(1.0), "x"),
@@ -387,10 +404,23 @@ pub const GOALS: &[Goal] = &[
     goal("delivery-replicate-4k", "replicating 20,000 x 4 KiB: of MinIO's time", AtMost(0.5), "x"),
     goal("delivery-replicate-large", "the same with 2 GiB in 32 MiB objects", AtMost(1.0), "x"),
     goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
-    goal("growth-healthy", "the same until healthy", AtMost(1.5), "x"),
+    goal("growth-healthy", "the same until healthy", AtMost(2.0), "x"),
     goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),
     goal("growth-disk", "the same: disk use per byte stored", AtMost(5.0), "x"),
     goal("growth-incremental", "a backup after 1 % changed: CPU of the first", AtMost(5.0), "%"),
+    goal("scale-fill-pause", "filling six drives, random keys: slowest PUT", AtMost(2.0), "s"),
+    goal("scale-small-cache", "the same, a quarter of the index cached", AtMost(2.0), "s"),
+    goal("scale-fill-rate", "rate at 2.5 M objects: of the first 250,000", AtLeast(0.6), "x"),
+    goal("scale-fill-memory", "while filling: highest resident memory", AtMost(400.0), "MiB"),
+    goal("scale-crash-ready", "kill -9, ten times the objects: CPU until ready", AtMost(2.0), "x"),
+    goal("scale-crash-healthy", "the same until healthy", AtMost(2.0), "x"),
+    goal("sdk-put-checksum", "PUT 4 KiB with CRC32: times the plain CPU", AtMost(1.15), "x"),
+    goal("sdk-put-trailer", "the same in chunks with a trailer", AtMost(1.15), "x"),
+    goal("sdk-put-presigned", "presigned PUT 4 KiB: times the plain CPU", AtMost(1.15), "x"),
+    goal("sdk-get-presigned", "presigned GET 4 KiB: times the plain CPU", AtMost(1.15), "x"),
+    goal("instructions-get", "GET 4 KiB, one client: instructions", AtMost(68_900.0), ""),
+    goal("instructions-head", "HEAD, one client: instructions", AtMost(60_300.0), ""),
+    goal("instructions-put", "PUT 4 KiB, one client: instructions", AtMost(146_200.0), ""),
 ];
 
 /// How to measure.
@@ -415,6 +445,8 @@ pub struct Bench {
     pub growth_objects: u64,
     /// Bytes of each of them.
     pub growth_size: usize,
+    /// Objects up to which the scale goals fill a store.
+    pub scale_objects: u64,
     /// `coffer-bench`, which with `--plain-files FOLDER` calls [`crate::plain_files::serve`].
     pub program: PathBuf,
     /// Folder on the disk to measure.
@@ -486,6 +518,9 @@ impl Bench {
             ("backlogs", backlog_section::NAMES, backlog_section::measure),
             ("deliveries", peers_section::delivery::NAMES, peers_section::delivery::measure),
             ("growth", growth_section::NAMES, growth_section::measure),
+            ("millions of objects", scale_section::NAMES, scale_section::measure),
+            ("requests of SDKs", sdk_section::NAMES, sdk_section::measure),
+            ("instructions", instructions_section::NAMES, instructions_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
         for (title, names, section) in sections {

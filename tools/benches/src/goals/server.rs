@@ -37,6 +37,8 @@ pub(super) struct Drive {
     settings: BTreeMap<&'static str, String>,
     /// How clients trust its server; `None` for plain HTTP.
     tls: Option<Tls>,
+    /// A program that runs every command on it, with its arguments.
+    wrapper: &'static [&'static str],
 }
 
 impl Drive {
@@ -49,7 +51,7 @@ impl Drive {
             secret_key: random_hex(20)?,
             session_token: None,
         };
-        Ok(Self { folder, credentials, settings: BTreeMap::new(), tls: None })
+        Ok(Self { folder, credentials, settings: BTreeMap::new(), tls: None, wrapper: &[] })
     }
 
     /// Another empty drive with the same keys and settings, for a node of the same cluster.
@@ -73,6 +75,10 @@ impl Drive {
     /// The same drive, for a server that clients call over TLS.
     pub(super) fn with_tls(self, tls: Tls) -> Self {
         Self { tls: Some(tls), ..self }
+    }
+
+    pub(super) fn with_wrapper(self, wrapper: &'static [&'static str]) -> Self {
+        Self { wrapper, ..self }
     }
 
     pub(super) fn credentials(&self) -> &Credentials {
@@ -99,7 +105,10 @@ impl Drive {
     /// A command that runs the binary, with its output going to a file.
     pub(super) fn command(&self, binary: &Path) -> anyhow::Result<Command> {
         let log = File::create(self.log())?;
-        let mut command = Command::new(binary);
+        let mut command = Command::new(self.wrapper.first().map_or(binary, Path::new));
+        if let [_, arguments @ ..] = self.wrapper {
+            command.args(arguments).arg(binary);
+        }
         for (name, _) in std::env::vars_os() {
             // What this process inherited must not change what is measured.
             let settings = ["COFFER_", "VGW_", "ROOT_"];

@@ -39,8 +39,7 @@ pub(super) fn probe(server: &Server, path: &str) -> anyhow::Result<Vec<u8>> {
     block(async { client.call(request, PROBE_TIMEOUT).await.context(path.to_owned()) })
 }
 
-/// Waits until `coffer status` would report a healthy store. `/healthz` alone says `serving` while
-/// the indexes are still being verified.
+/// Waits until `coffer status` would report a healthy store.
 pub(super) fn until_healthy(server: &Server, timeout: Duration) -> anyhow::Result<()> {
     let client = Client::of_service(server.management(), PayloadSigning::Signed, "coffer");
     let request = Request { method: "GET", path: "/api/v1/drives", ..Request::default() };
@@ -49,7 +48,7 @@ pub(super) fn until_healthy(server: &Server, timeout: Duration) -> anyhow::Resul
         ensure!(health["state"] == "serving", "failing checks: {}", health["failing_checks"]);
         let body = block(async { Ok(client.call(request, PROBE_TIMEOUT).await?) })?;
         let drives: Drives = serde_json::from_slice(&body)?;
-        ensure!(drives.are_healthy(), "indexes or redundancy are not verified yet");
+        ensure!(drives.are_healthy(), "redundancy is not verified yet");
         Ok(())
     })
 }

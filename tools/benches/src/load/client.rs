@@ -11,6 +11,7 @@ use coffer_types::Clock;
 
 use super::http::{Connection, ExchangeError, Sink};
 use super::listing::error_code;
+use super::presign::Presigner;
 use super::tls::Tls;
 
 /// The key pair that signs requests.
@@ -86,6 +87,8 @@ pub enum PayloadSigning {
     Unsigned,
     /// The payload's SHA-256 is sent and signed.
     Signed,
+    /// The signature is in the URL, and does not cover the payload.
+    Presigned,
 }
 
 /// Formats and signs requests to one endpoint. Cheap to clone, for one thread.
@@ -99,6 +102,7 @@ struct Inner {
     tls: Option<Tls>,
     host: String,
     signer: Option<Signer>,
+    presigner: Option<Presigner>,
     signing: PayloadSigning,
 }
 
@@ -137,8 +141,14 @@ impl Client {
             Signer::new(access_key, secret_key, &endpoint.region, service)
                 .with_session_token(session_token.as_deref())
         });
+        let presigner = endpoint
+            .credentials
+            .as_ref()
+            .filter(|_| signing == PayloadSigning::Presigned)
+            .map(|it| Presigner::new(it, &endpoint.region, SystemClock::new().wall()));
         Self {
             inner: Rc::new(Inner {
+                presigner,
                 address: endpoint.address,
                 tls: endpoint.tls.clone(),
                 host: endpoint.address.to_string(),
@@ -158,6 +168,8 @@ impl Client {
         let inner = &*self.inner;
         let Request { method, path, query, body, headers, chunked } = request;
         out.clear();
+        let presigned = inner.presigner.as_ref().map(|it| it.query(request, &inner.host));
+        let query = presigned.as_deref().unwrap_or(query);
         let mark = if query.is_empty() { "" } else { "?" };
         for part in [method, " ", path, mark, query, " HTTP/1.1\r\nhost: ", &inner.host, "\r\n"] {
             out.extend_from_slice(part.as_bytes());
@@ -170,10 +182,10 @@ impl Client {
                 out.extend_from_slice(part.as_bytes());
             }
         }
-        if let Some(signer) = &inner.signer {
+        if let Some(signer) = inner.signer.as_ref().filter(|_| presigned.is_none()) {
             let body = match inner.signing {
                 _ if chunked => "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
-                PayloadSigning::Unsigned => "UNSIGNED-PAYLOAD",
+                PayloadSigning::Unsigned | PayloadSigning::Presigned => "UNSIGNED-PAYLOAD",
                 PayloadSigning::Signed => &signature::hash(body),
             };
             let (target, host) = (&format!("{path}?{query}"), &inner.host);

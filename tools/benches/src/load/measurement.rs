@@ -123,6 +123,7 @@ impl Measurement {
             },
             payload: match plan.signing {
                 PayloadSigning::Unsigned => "unsigned",
+                PayloadSigning::Presigned => "presigned",
                 PayloadSigning::Signed => "signed",
             },
             size: plan.size,

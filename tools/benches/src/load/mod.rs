@@ -12,6 +12,7 @@ mod keys;
 mod listing;
 mod measurement;
 mod multipart;
+mod presign;
 mod sending;
 mod tls;
 mod uploads;

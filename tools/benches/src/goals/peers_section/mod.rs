@@ -24,6 +24,7 @@ use self::table::{GROUPS, Group, Row};
 use super::rounds::turns;
 use super::{Bench, Report, block, wait};
 use crate::engine::settle;
+use crate::load::Kind;
 
 /// A running peer.
 struct Rival {
@@ -113,6 +114,9 @@ fn compare(
         if row.flush_bound {
             write!(reading.detail, "; the disk: {:.0} flushes a second", flush_rate(&bench.dir)?)?;
         }
+        if row.kind == Kind::Put && row.size >= 1 << 20 {
+            write!(reading.detail, "; the disk: {:.0} MiB a second", write_rate(&bench.dir)?)?;
+        }
         if disturbed > 0 {
             write!(reading.detail, "; rounds that began while a server was busy: {disturbed}")?;
         }
@@ -134,4 +138,14 @@ fn flush_rate(directory: &Path) -> anyhow::Result<f64> {
         file.sync_data()?;
     }
     Ok(f64::from(PAGES) / began.elapsed().as_secs_f64())
+}
+
+/// Sequential writes with one flush at their end, in MiB per second.
+fn write_rate(directory: &Path) -> anyhow::Result<f64> {
+    const MEBIBYTES: u32 = 512;
+    let (file, bytes) = (tempfile::tempfile_in(directory)?, vec![1; 1 << 20]);
+    let began = Instant::now();
+    (0..MEBIBYTES).try_for_each(|at| file.write_all_at(&bytes, u64::from(at) << 20))?;
+    file.sync_data()?;
+    Ok(f64::from(MEBIBYTES) / began.elapsed().as_secs_f64())
 }

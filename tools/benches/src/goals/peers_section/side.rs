@@ -89,7 +89,7 @@ impl Side {
             _ => READ_SET_OBJECTS.min((READ_SET_BYTES / row.size) as u64),
         };
         let bucket = format!("set-{objects}-{}", row.size);
-        Plan {
+        row.form.apply(Plan {
             size: row.size,
             concurrency: row.clients,
             objects,
@@ -98,7 +98,7 @@ impl Side {
             pids: self.deployment.pids(),
             sending: Sending { part_size: row.part_size, distinct: true, ..Sending::default() },
             ..plan(bench, self.deployment.entry(), row.kind, &bucket)
-        }
+        })
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::deployment::Peer;
 use super::node::Topology;
+use crate::goals::sdk_section::Form;
 use crate::load::Kind::{self, Get, Head, Put};
 
 const KIB: usize = 1 << 10;
@@ -22,12 +23,13 @@ pub(super) struct Row {
     pub(super) size: usize,
     pub(super) clients: usize,
     pub(super) part_size: Option<usize>,
+    pub(super) form: Form,
     /// Whether the disk's flush rate limits it, and is therefore reported with it.
     pub(super) flush_bound: bool,
 }
 
 const fn row(goals: &'static [&'static str], kind: Kind, size: usize, clients: usize) -> Row {
-    Row { goals, kind, size, clients, part_size: None, flush_bound: false }
+    Row { goals, kind, size, clients, part_size: None, form: Form::PLAIN, flush_bound: false }
 }
 
 pub(super) const GROUPS: &[Group] = &[
@@ -41,8 +43,15 @@ pub(super) const GROUPS: &[Group] = &[
             row(&["vs-get-1m-32"], Get, MIB, 32),
             row(&["vs-get-4k-32"], Get, 4 * KIB, 32),
             row(&["vs-head-4k-32"], Head, 4 * KIB, 32),
+            Row { form: Form::PRESIGNED, ..row(&["vs-presigned-get-versitygw"], Get, 4 * KIB, 32) },
+            Row { form: Form::PRESIGNED, ..row(&["vs-presigned-put-versitygw"], Put, 4 * KIB, 32) },
+            Row { form: Form::CHECKSUM, ..row(&["vs-checksum-versitygw"], Put, 4 * KIB, 32) },
+            Row { form: Form::TRAILER, ..row(&["vs-trailer-versitygw"], Put, 4 * KIB, 32) },
             Row { flush_bound: true, ..row(&["vs-put-4k-1"], Put, 4 * KIB, 1) },
             row(&["vs-put-4k-32"], Put, 4 * KIB, 32),
+            Row { flush_bound: true, ..row(&["vs-put-64k-1"], Put, 64 * KIB, 1) },
+            Row { flush_bound: true, ..row(&["vs-put-1m-1"], Put, MIB, 1) },
+            Row { part_size: Some(5 * MIB), ..row(&["vs-multipart-versitygw"], Put, 20 * MIB, 8) },
         ],
     },
     Group {
@@ -57,6 +66,13 @@ pub(super) const GROUPS: &[Group] = &[
         topology: Topology::OneDrive,
         peers: &[Peer::Minio],
         rows: &[
+            row(&["vs-verified-get-10m-1"], Get, 10 * MIB, 1),
+            row(&["vs-verified-get-10m-32"], Get, 10 * MIB, 32),
+            row(&["vs-verified-get-1m-32"], Get, MIB, 32),
+            Row { form: Form::PRESIGNED, ..row(&["vs-presigned-get-minio"], Get, 4 * KIB, 32) },
+            Row { form: Form::PRESIGNED, ..row(&["vs-presigned-put-minio"], Put, 4 * KIB, 32) },
+            Row { form: Form::CHECKSUM, ..row(&["vs-checksum-minio"], Put, 4 * KIB, 32) },
+            Row { form: Form::TRAILER, ..row(&["vs-trailer-minio"], Put, 4 * KIB, 32) },
             Row { part_size: Some(5 * MIB), ..row(&["vs-multipart-1"], Put, 20 * MIB, 1) },
             Row { part_size: Some(5 * MIB), ..row(&["vs-multipart-8"], Put, 20 * MIB, 8) },
         ],
