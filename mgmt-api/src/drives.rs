@@ -120,6 +120,12 @@ pub struct Drives {
     pub lacks_room: bool,
     /// Whether large index files are still being verified after startup.
     pub unchecked: bool,
+    /// The size of those whose verification has not ended.
+    #[serde(default)]
+    pub unchecked_bytes: u64,
+    /// Whether writes are being slowed down, because index checkpoints are behind.
+    #[serde(default)]
+    pub writes_slowed: bool,
     /// Whether too few drives are online to write.
     pub lacks_drives: bool,
     /// Whether so many drives are offline that acknowledged writes may be missing.
@@ -137,10 +143,9 @@ pub struct Drives {
 }
 
 impl Drives {
-    /// Whether the indexes are verified, no drive needs a scrub, and all data has its redundancy if
-    /// there are several drives.
+    /// Whether no drive needs a scrub, and all data has its redundancy if there are several drives.
     pub fn are_healthy(&self) -> bool {
-        !self.unchecked && !self.need_scrub() && (self.safe || self.redundancy.is_none())
+        !self.need_scrub() && (self.safe || self.redundancy.is_none())
     }
 
     /// Whether any drive needs a scrub.

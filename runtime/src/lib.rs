@@ -5,9 +5,11 @@
 //! measured and tested runs as the product does.
 
 mod repoll;
+mod threads;
 
+use std::io;
 use std::pin::pin;
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Wake, Waker};
 use std::thread::{self, Thread};
@@ -20,6 +22,7 @@ use futures::future::{self, BoxFuture, FutureExt};
 use tokio::runtime::Handle;
 
 pub use self::repoll::repolling;
+use self::threads::Threads;
 
 /// How often a caller is asked whether it still waits for work that it may abandon.
 const ASK_EVERY: Duration = Duration::from_millis(100);
@@ -38,12 +41,13 @@ pub fn system_world() -> World {
 #[derive(Debug)]
 pub struct TokioRuntime {
     handle: Handle,
+    threads: Arc<Threads>,
 }
 
 impl TokioRuntime {
     /// Uses the current tokio runtime. Panics if there is none.
     pub fn current() -> Self {
-        Self { handle: Handle::current() }
+        Self { handle: Handle::current(), threads: Arc::default() }
     }
 }
 
@@ -70,25 +74,23 @@ impl Runtime for TokioRuntime {
         self.handle.spawn_blocking(work);
     }
 
-    /// Not on the pool: its threads may all be waiting here.
-    fn run_abandonable(&self, name: &'static str, work: BlockingTask, waits: &dyn Fn() -> bool) {
-        let (work, (running, ended)) =
-            (Arc::new(Mutex::new(Some(work))), mpsc::sync_channel::<()>(0));
-        let run = move || {
-            if let Some(work) = work.lock().ok().and_then(|mut work| work.take()) {
-                work();
-            }
-        };
-        let run_there = run.clone();
-        let spawned = thread::Builder::new().name(name.to_owned()).spawn(move || {
-            run_there();
-            drop(running);
-        });
-        if spawned.is_err() {
-            // The process may have no more threads, which is no fault of a drive.
-            return run();
-        }
+    fn run_abandonable(&self, _: &'static str, work: BlockingTask, waits: &dyn Fn() -> bool) {
+        let ended = hand_over(work, |work| self.threads.start(work));
         while ended.recv_timeout(ASK_EVERY) == Err(RecvTimeoutError::Timeout) && waits() {}
+    }
+
+    fn run_on_fresh_thread(&self, name: &'static str, work: BlockingTask) {
+        let _ = hand_over(work, |work| {
+            thread::Builder::new().name(name.to_owned()).spawn(work).map(drop)
+        })
+        .recv();
+    }
+
+    fn run_in_parallel(&self, pieces: Vec<BlockingTask>) {
+        let start = |work| hand_over(work, |work| self.threads.start(work));
+        for ended in pieces.into_iter().map(start).collect::<Vec<_>>() {
+            let _ = ended.recv();
+        }
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
@@ -99,6 +101,29 @@ impl Runtime for TokioRuntime {
     fn pause(&self) -> BoxFuture<'static, ()> {
         future::ready(()).boxed()
     }
+}
+
+/// Gives work to another thread. The channel closes when the work has ended.
+fn hand_over(
+    work: BlockingTask,
+    start: impl FnOnce(BlockingTask) -> io::Result<()>,
+) -> Receiver<()> {
+    let (work, (running, ended)) = (Arc::new(Mutex::new(Some(work))), mpsc::sync_channel(0));
+    let run = move || {
+        if let Some(work) = work.lock().ok().and_then(|mut work| work.take()) {
+            work();
+        }
+    };
+    let run_there = run.clone();
+    let started = start(Box::new(move || {
+        run_there();
+        drop(running);
+    }));
+    if started.is_err() {
+        // The process may have no more threads, which is no fault of a drive.
+        run();
+    }
+    ended
 }
 
 /// Wakes a thread that is parked in [`block_on`].

@@ -477,6 +477,15 @@ impl Engine {
         object::get::head(&self.store, &get)
     }
 
+    /// The position of the first of these keys that has an object, all at the same moment.
+    pub fn first_existing(
+        &self,
+        bucket: &BucketRef,
+        keys: &[ObjectKey],
+    ) -> Result<Option<usize>, ObjectError> {
+        object::find::first_existing(&self.store, bucket, keys)
+    }
+
     /// Whether a read or the scrub has found a version damaged since startup. Nothing is read.
     pub fn is_damaged(&self, get: GetObject) -> Result<bool, ObjectError> {
         object::get::is_damaged(&self.store, get)

@@ -19,6 +19,10 @@ pub(crate) const SEGMENT_LENS: RangeInclusive<u64> = 32 << 10..=1 << 32;
 const SEGMENT_HEADS: usize = 4 * PAGE_LEN;
 /// The most rows that one command may change, so that no command delays the next ones for long.
 pub(crate) const ROWS_MAX: u32 = 4_000;
+/// Indexes and their snapshots are flushed after so many bytes. One flush of gigabytes at the end would
+/// stall the WAL on the same device, and until then their dirty pages would displace the cached ones.
+pub(crate) const UNFLUSHED_MAX: u64 = 16 << 20;
+
 /// The caches of all drive indexes together.
 const DRIVE_INDEX_CACHES: usize = 32 << 20;
 /// The least share of that: enough for the branch pages of several million shards.
@@ -68,6 +72,8 @@ pub struct Limits {
     /// Length of an index file up to which a start verifies every page of it. Pages of a longer one
     /// are verified when they are read, and all of them in the background after the start.
     pub index_check_max: u64,
+    /// From so many extents on, a start after a crash counts only the newest before it is healthy.
+    pub marked_extents_min: u64,
     /// How much log may be held for dumps. A group is dumped when the log that waits for its next
     /// dump is more than half of this, and more than the size of its newest dump.
     pub held_log_max: u64,
@@ -152,6 +158,7 @@ impl Limits {
             index_cache: 32 << 20,
             drive_index_cache: DRIVE_INDEX_CACHES,
             index_check_max: 16 << 20,
+            marked_extents_min: 20_000,
             held_log_max: (total / 32).clamp(2 * segment_len, 1 << 30),
             mark_after: Duration::from_secs(1),
             look_every: Duration::from_secs(1),

@@ -65,6 +65,12 @@ pub enum PlantedBug {
     StaleStopRecordTrusted,
     /// The copies of an index that a start has adopted are never compared.
     AdoptedCopiesNotCompared,
+    /// After a crash, copies of an index are used together although they hold different commits.
+    OlderIndexCopyAdopted,
+    /// A redundancy mark is trusted although its drive has lost segments.
+    StaleMarkTrusted,
+    /// The extents that were written after a redundancy mark are not counted.
+    ExtentsAfterMarkSkipped,
     /// Free segments that are not needed stay in the pool for good.
     FreeSegmentsKept,
     /// A lifecycle rule acts when the clock reaches the date, whatever the log time is.

@@ -23,9 +23,10 @@ use crate::drive::port_set::DrivePorts;
 use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
 use crate::format::identity::{Identity, LEVEL_2, LEVEL_4, LEVEL_5, LEVEL_6};
-use crate::index::{Index, IndexView};
+use crate::index::{Index, IndexError, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
+use crate::metadata::tables::EXTENTS;
 use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, AuditEntry, all_groups};
 use crate::ports::{SmallShard, World};
@@ -127,6 +128,11 @@ impl Store {
     /// Whether the index of a group is in use, although it has not been checked yet.
     pub(crate) fn is_unchecked(&self) -> bool {
         self.shared.indexes.iter().any(|index| self.checkpoints().is_unchecked(index))
+    }
+
+    /// How many extents the last checkpoints had. Reads none of them.
+    pub(crate) fn stored_extents(&self) -> Result<u64, IndexError> {
+        self.data_groups().map(|group| self.index(group).stored_rows(EXTENTS)).sum()
     }
 
     pub(crate) fn limits(&self) -> &Limits {

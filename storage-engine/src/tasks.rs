@@ -165,6 +165,14 @@ impl Runtime for Tasks {
         self.shared.below.runtime.run_abandonable(name, work, waits);
     }
 
+    fn run_on_fresh_thread(&self, name: &'static str, work: BlockingTask) {
+        self.shared.below.runtime.run_on_fresh_thread(name, work);
+    }
+
+    fn run_in_parallel(&self, pieces: Vec<BlockingTask>) {
+        self.shared.below.runtime.run_in_parallel(pieces);
+    }
+
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         self.shared.below.runtime.sleep(duration)
     }
@@ -210,7 +218,7 @@ pub(crate) fn on_fresh_thread<R: Send + 'static>(
     work: impl FnOnce() -> R + Send + 'static,
 ) -> Option<R> {
     let (done, mut result) = oneshot::channel();
-    runtime.run_abandonable(name, Box::new(move || drop(done.send(work()))), &|| true);
+    runtime.run_on_fresh_thread(name, Box::new(move || drop(done.send(work()))));
     result.try_recv().ok()
 }
 

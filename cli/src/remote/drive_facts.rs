@@ -23,7 +23,15 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         let limit = if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) };
         facts.push(("Rebuild limit", limit));
     }
-    facts.extend(all.unchecked.then(|| ("Index", "still being verified after startup".into())));
+    if all.unchecked {
+        let left = bytes(all.unchecked_bytes);
+        facts
+            .push(("Index", format!("still being verified after startup; files of {left} remain")));
+    }
+    facts.extend(
+        all.writes_slowed
+            .then(|| ("Load", "writes are slowed down until the index has caught up".into())),
+    );
     facts.extend(all.moving.map(|moving| ("Moving data", progress(moving))));
     facts
 }

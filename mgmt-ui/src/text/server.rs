@@ -37,7 +37,7 @@ texts! {
     unknown = "Not available.";
 
     // Packages.
-    packages_why = "Packages published with cargo, npm, pip, zig, docker and curl.";
+    packages_why = "Your own packages and images, and caches of other registries.";
     find_package = "Search packages";
     no_packages = "No packages yet. Set up a client for a repository, then publish.";
     description = "Description";
@@ -204,8 +204,10 @@ texts! {
     parity_withheld(usual) = "Not enough free space for parity {usual}. Parity increases once the \
         data would fill at most half of the capacity.";
     indexes_verifying = "Verifying the indexes after startup.";
-    indexes_verifying_why = "Requests are served meanwhile. Backups and drains wait, and the \
-        command line does not report the store as healthy yet.";
+    indexes_verifying_why = "Requests are served meanwhile. Backups and drains wait.";
+    writes_slowed = "Writes are slowed down.";
+    writes_slowed_why = "They arrive faster than the index can be updated. More memory for the \
+        page cache, or faster drives, would help.";
     redundancy_scanning = "Counting";
     at_last_count = "Redundancy level";
     full_parity = "Full redundancy";

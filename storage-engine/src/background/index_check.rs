@@ -7,6 +7,7 @@
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::GroupId;
@@ -38,8 +39,18 @@ pub(crate) fn start(store: &Store) {
     let check = async move {
         let mut pause = PAUSES[0];
         while !own.is_closing() {
-            groups.retain(|group| !after_start(&own, *group));
-            drives.retain(|drive| !of_drive(&own, drive) && !drive.pool().has_failed());
+            let (indexes, left) =
+                (groups.iter().map(|it| own.index(*it)), &own.checkpoints().unchecked_bytes);
+            let indexes = indexes.chain(drives.iter().map(|it| it.shards().index()));
+            let sizes: Vec<u64> = indexes.map(|it| it.file_len().unwrap_or(0)).collect();
+            left.store(sizes.iter().sum(), Ordering::Relaxed);
+            let mut sizes = sizes.into_iter();
+            let mut remains = |is_done: bool| {
+                left.fetch_sub(sizes.next().filter(|_| is_done).unwrap_or(0), Ordering::Relaxed);
+                !is_done
+            };
+            groups.retain(|group| remains(after_start(&own, *group)));
+            drives.retain(|drive| remains(of_drive(&own, drive) || drive.pool().has_failed()));
             if groups.is_empty() && drives.is_empty() {
                 own.checkpoints().checked.turn(true);
                 return tracing::info!("the long index files have been checked");

@@ -15,6 +15,7 @@ mod headless;
 pub(crate) mod index_check;
 mod index_compaction;
 pub(crate) mod keepers;
+mod marks;
 pub(crate) mod mover;
 pub(crate) mod orphans;
 pub(crate) mod presence;
@@ -61,6 +62,7 @@ pub(crate) fn start(store: &Store, collects: bool) {
     let job = store.clone();
     when_many(store, "drives", async move {
         job.world().runtime.spawn_writer("mover", until_closing(&job, mover::run(job.clone())));
+        job.world().runtime.spawn("marks", until_closing(&job, marks::run(job.clone())));
         presence::watch_all(job).await;
     });
 }

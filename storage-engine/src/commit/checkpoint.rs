@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use coffer_types::GroupId;
 use tokio::sync::Notify;
 
+use super::throttle::Throttle;
 use crate::drive::set::DriveSet;
 use crate::error::chain;
 use crate::index::{Checkpoint, CheckpointError, Index};
@@ -35,8 +36,11 @@ pub(crate) struct CheckpointState {
     pub(crate) failure: OnceLock<String>,
     /// Whether proposals wait because an overlay is too large.
     pub(crate) crowded: Switch,
+    pub(crate) throttle: Throttle,
     /// On once the indexes that the start has left unchecked were checked, too.
     pub(crate) checked: Switch,
+    /// The size of the index files that this check has yet to finish.
+    pub(crate) unchecked_bytes: AtomicU64,
 }
 
 impl CheckpointState {
@@ -48,6 +52,8 @@ impl CheckpointState {
             frozen_bytes: Mutex::default(),
             failure: OnceLock::new(),
             crowded: Switch::default(),
+            throttle: Throttle::default(),
+            unchecked_bytes: AtomicU64::new(0),
             checked: Switch::default(),
         })
     }
@@ -107,9 +113,11 @@ impl Checkpoints {
         self.batches += 1;
         self.end = Some(end);
         let mut crowded = false;
+        let mut largest = 0;
         let mut due = None;
         for group in machines.groups_mut() {
             let status = group.index.status();
+            largest = largest.max(status.active.bytes);
             crowded |= status.active.bytes + status.frozen.bytes > self.limits.overlay_max;
             let waiting = self.log_bytes - self.at(group.id);
             let is_due = status.pending_commands() >= self.limits.checkpoint_commands
@@ -117,12 +125,14 @@ impl Checkpoints {
                 || waiting >= self.limits.checkpoint_log_bytes
                 || self.may_outgrow_reserve(status.active.rows);
             let is_put_off = self.state.is_unchecked(&group.index)
-                && status.active.bytes < self.limits.overlay_max / 2;
+                && status.active.bytes < self.limits.overlay_max / 4;
             if is_due && !is_put_off && due.is_none_or(|(_, most)| waiting > most) {
                 due = Some((group.id, waiting));
             }
         }
         self.state.crowded.turn(crowded);
+        let is_behind = self.state.busy.load(Ordering::Acquire);
+        self.state.throttle.adjust(if is_behind { largest } else { 0 }, &self.limits);
         if let Some((due, _)) = due {
             self.begin(machines, due);
         }
@@ -156,7 +166,7 @@ impl Checkpoints {
                         before.active.bytes as u64;
                 }
                 self.set_at(due);
-                self.start(group.index.clone(), Some(checkpoint));
+                self.start(group.index.clone(), Some(checkpoint.with_readers(&self.runtime)));
             }
             // The last checkpoint found the drive full: after any other failure, writes are refused
             // and this code is not reached.
@@ -200,6 +210,7 @@ impl Checkpoints {
             // Even if the overlay is still too large: only a new batch can begin the next
             // checkpoint.
             state.crowded.turn(false);
+            state.throttle.release();
             state.busy.store(false, Ordering::Release);
             state.taken.notify_waiters();
         };

@@ -137,13 +137,16 @@ impl Applier for LogApplier {
         if let Some(member) = &self.member {
             member.before_apply(&batch);
         }
-        let outcomes = lock(&self.machines).apply(&batch, |batch| {
+        let mut machines = lock(&self.machines);
+        let outcomes = machines.apply(&batch, |batch| {
             let shards: Vec<_> = batch.commands.iter().flat_map(|it| &it.shards).cloned().collect();
             self.insert_shards(batch.end, (&batch.files, &shards), ShardIndex::insert)
         });
         for flushed in &mut batch.commands {
             flushed.ticket.command.each_new_extent(&mut |new| self.extents.committed(new.id));
         }
+        // Only now, so that no redundancy mark covers an extent before it has asked for a count.
+        drop(machines);
         if let (Some(member), Ok(outcomes)) = (&self.member, &outcomes) {
             member.after_apply(&batch, outcomes);
         }
@@ -277,6 +280,7 @@ impl LocalLog {
         if let Some(failure) = self.checkpoints.failure.get() {
             return Err(MetadataError::DriveFailed(failure.clone()));
         }
+        self.wait_for_turn(group).await;
         self.checkpoints.wait_for_room().await;
         let (reply, answer) = oneshot::channel();
         let header = self.header(asker);
@@ -285,6 +289,15 @@ impl LocalLog {
         let proposal = Proposal { group, header, body, shards: small, placeholders, class, ticket };
         self.handle.propose(proposal).await?;
         answer.await.unwrap_or(Err(MetadataError::Unavailable))
+    }
+
+    /// Waits while writers are slowed down. Sign-ins and changes of the cluster do not wait.
+    pub(super) async fn wait_for_turn(&self, group: GroupId) {
+        if group != GroupId::SYSTEM
+            && let Some(delay) = self.checkpoints.throttle.take_turn(&*self.clock)
+        {
+            self.runtime.sleep(delay).await;
+        }
     }
 
     pub(crate) fn header(&self, asker: Asker) -> CommandHeader {

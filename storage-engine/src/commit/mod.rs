@@ -15,6 +15,7 @@ mod hold;
 mod local_log;
 mod member_state;
 mod ordered_log;
+mod throttle;
 
 pub(crate) use baselines::{Baseline, Baselines};
 pub(crate) use checkpoint::{CheckpointState, Checkpoints, checkpoint_all, relieve};

@@ -72,6 +72,7 @@ impl OrderedLog {
         let mut epoch = None;
         command.each_new_extent(&mut |new| epoch = epoch.max(Some(new.id.epoch)));
         let mut rotation = RotateOnDrop { epochs: &self.member.view.epochs, epoch };
+        self.local.wait_for_turn(group).await;
         let header = self.local.header(asker);
         let entry =
             ConsensusEntry { group, is_urgent, level: 0, header, command: &command.encode() }

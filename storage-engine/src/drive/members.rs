@@ -34,6 +34,17 @@ pub(crate) struct Members {
 pub(crate) type Stamp = (u64, usize);
 
 impl Members {
+    /// Whether there are several drives, and none is missing, catching up, leaving or full.
+    pub(crate) fn is_stable(&self) -> bool {
+        let roster = &self.roster;
+        roster.is_many()
+        && self.may_write().is_ok()
+        && !self.is_draining()
+        && roster.slots().all(|slot| self.serves(slot) && roster.counts(slot))
+        // The background check of an index needs space for the pages that change meanwhile.
+        && self.in_service().all(|pool| pool.can_checkpoint())
+    }
+
     pub(crate) fn stamp(&self) -> Stamp {
         (self.changes, self.in_service().count())
     }

@@ -43,6 +43,9 @@ const UNSHARE_STEP: u64 = 1 << 20;
 /// size, and this is its default.
 const PREFETCH_STEP: usize = 128 << 10;
 
+/// The largest unit of the page cache, with pages of 4 KiB.
+const FOLIO_MAX: u64 = 2 << 20;
+
 /// The types of file systems that do not overwrite in place, as `statfs` reports them.
 const XFS: u32 = 0x5846_5342;
 const BTRFS: u32 = 0x9123_683e;
@@ -467,6 +470,14 @@ impl File for OsFile {
     fn set_len(&self, len: u64) -> io::Result<()> {
         retry_on_intr(|| rustix::fs::ftruncate(&self.fd, len))
             .map_err(|errno| self.failed("set the length of", errno))
+    }
+
+    fn drop_cached_range(&self, range: Range<u64>) -> io::Result<()> {
+        // Linux keeps a folio that the range covers only in part.
+        let start = range.start - range.start % FOLIO_MAX;
+        let len = NonZeroU64::new(range.end.next_multiple_of(FOLIO_MAX).saturating_sub(start));
+        rustix::fs::fadvise(&self.fd, start, len, Advice::DontNeed)
+            .map_err(|errno| self.failed("drop cached pages of", errno))
     }
 
     fn drop_cache(&self) -> io::Result<()> {

@@ -101,7 +101,7 @@ pub(crate) struct Census {
     pub(crate) has_work: bool,
     /// Whether the rebalancer has tried to move any since the start.
     pub(crate) has_begun_moves: bool,
-    /// Whether it comes from the record of a clean stop, and not from a count by this process.
+    /// Whether it comes from the record of a clean stop or from redundancy marks, not from a full count.
     pub(crate) is_restored: bool,
     /// The members for which all copies of the metadata were last read.
     pub(crate) metadata_verified: Option<Stamp>,

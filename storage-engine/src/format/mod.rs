@@ -28,6 +28,7 @@ pub mod log_end;
 pub mod marker;
 mod position;
 pub mod record;
+pub(crate) mod redundancy_mark;
 pub mod roster;
 pub mod scrub;
 pub mod segment;

@@ -12,7 +12,7 @@
 //! the file.
 
 use std::io::{self, IoSlice};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use redb::StorageBackend;
@@ -20,6 +20,7 @@ use redb::StorageBackend;
 use super::mirror::Mirror;
 use super::prefetch::Prefetcher;
 use super::verifier::Verifier;
+use crate::limits::UNFLUSHED_MAX;
 use crate::ports::File;
 use crate::shadow::ShadowFile;
 
@@ -96,12 +97,20 @@ pub(super) struct FileBackend {
     /// If these are adopted, a corrupt page is looked for in each of them.
     copies: Option<Arc<Mirror>>,
     prefetcher: Option<Prefetcher>,
+    unflushed: AtomicU64,
 }
 
 impl FileBackend {
     pub(super) fn new(file: Arc<dyn File>, state: Arc<BackendState>) -> Self {
         let copies = state.mirror.clone();
-        Self { file, copies, state, verifier: Verifier::default(), prefetcher: None }
+        Self {
+            file,
+            copies,
+            state,
+            verifier: Verifier::default(),
+            prefetcher: None,
+            unflushed: 0.into(),
+        }
     }
 
     pub(super) fn with_copies(self, copies: Option<Arc<Mirror>>) -> Self {
@@ -154,11 +163,16 @@ impl StorageBackend for FileBackend {
     }
 
     fn sync_data(&self) -> io::Result<()> {
+        self.unflushed.store(0, Ordering::Relaxed);
         self.state.change(|| self.file.sync_data())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.verifier.written(offset, data.len());
-        self.state.change(|| self.file.write_all_at(&mut [IoSlice::new(data)], offset))
+        self.state.change(|| self.file.write_all_at(&mut [IoSlice::new(data)], offset))?;
+        if self.unflushed.fetch_add(data.len() as u64, Ordering::Relaxed) >= UNFLUSHED_MAX {
+            self.sync_data()?;
+        }
+        Ok(())
     }
 }

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use redb::Database;
 
-use super::Position;
 use super::backend::BackendState;
 use super::compact::JOURNAL_MAX;
 use super::database::{self, Base};
 use super::error::CheckpointError;
 use super::shared::{Frozen, Phase, Shared, Snapshot};
+use super::{Position, preload};
+use crate::ports::{File, Runtime};
 
 /// An overlay of at least one part in this many of the cache is worth the flushes of another commit.
 const LARGE_PART: usize = 8;
@@ -23,6 +24,7 @@ pub struct Checkpoint {
     shared: Arc<Shared>,
     frozen: Arc<Frozen>,
     progress: Progress,
+    readers: Option<Arc<dyn Runtime>>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -34,7 +36,13 @@ enum Progress {
 
 impl Checkpoint {
     pub(super) fn new(shared: Arc<Shared>, frozen: Arc<Frozen>) -> Self {
-        Self { shared, frozen, progress: Progress::Waiting }
+        Self { shared, frozen, progress: Progress::Waiting, readers: None }
+    }
+
+    /// Lets it read pages on the threads of a runtime.
+    pub(crate) fn with_readers(mut self, runtime: &Arc<dyn Runtime>) -> Self {
+        self.readers = Some(Arc::clone(runtime));
+        self
     }
 
     /// The position up to which the index is durable after this checkpoint.
@@ -89,12 +97,25 @@ impl Checkpoint {
         &self,
         database: &Database,
         state: &BackendState,
-        before: &Base,
+        before: &Arc<Base>,
     ) -> Result<Base, redb::Error> {
         let options = &self.shared.options;
+        let exceeds_cache = |len: u64| len > options.cache_bytes as u64;
+        let readers = self
+            .readers
+            .as_deref()
+            .filter(|_| self.shared.file.load().len().is_ok_and(exceeds_cache));
         let written = self.release_pages(database).and_then(|()| {
             database::commit(database, |transaction| {
-                database::put_overlay(transaction, options, &self.frozen.overlay, |_, _| true)?;
+                database::put_overlay(
+                    transaction,
+                    options,
+                    &self.frozen.overlay,
+                    |_, _| true,
+                    |table, rows| {
+                        readers.map_or(rows.len(), |it| preload::leaves(it, before, table, rows))
+                    },
+                )?;
                 database::put_header(transaction, options, self.frozen.position)
             })
         });

@@ -202,7 +202,13 @@ impl Cursor {
         let is_passed =
             |table: TableId, key: &[u8]| (table.0, Some(key)) <= (self.table, self.key.as_deref());
         journal.iter().try_for_each(|frozen| {
-            database::put_overlay(transaction, &base.options, &frozen.overlay, is_passed)
+            database::put_overlay(
+                transaction,
+                &base.options,
+                &frozen.overlay,
+                is_passed,
+                |_, rows| rows.len(),
+            )
         })
     }
 }

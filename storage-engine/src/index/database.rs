@@ -21,7 +21,7 @@ use super::backend::BackendState;
 use super::error::{IndexError, OpenIndexError};
 use super::merge::merge;
 use super::open::IndexOptions;
-use super::overlay::Overlay;
+use super::overlay::{Overlay, Row};
 use super::{Position, TableId};
 use crate::sync::lock;
 
@@ -202,11 +202,14 @@ pub(super) fn put_overlay(
     options: &IndexOptions,
     overlay: &Overlay,
     wanted: impl Fn(TableId, &[u8]) -> bool,
+    preload: impl Fn(TableId, &[&Row]) -> usize,
 ) -> Result<(), redb::Error> {
     for (id, name) in (0..).map(TableId).zip(options.tables) {
         let rows: Vec<_> = overlay.rows(id).take_while(|row| wanted(id, row.key())).collect();
         if !rows.is_empty() {
-            merge(&mut transaction.open_table(definition(name))?, &rows)?;
+            merge(&mut transaction.open_table(definition(name))?, &rows, &|rows| {
+                preload(id, rows)
+            })?;
         }
     }
     Ok(())

@@ -27,6 +27,7 @@ use crate::format::dump::{
     Block, DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer,
     trailer_len,
 };
+use crate::limits::UNFLUSHED_MAX;
 use crate::ports::{File, FileSystem, OpenMode};
 
 /// How many dumps of an index are kept, including the newest.
@@ -374,6 +375,10 @@ impl Write for Sink {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.file.write_all_at(&mut [IoSlice::new(bytes)], self.offset)?;
         self.offset += bytes.len() as u64;
+        if self.offset % UNFLUSHED_MAX < bytes.len() as u64 {
+            self.file.sync_data()?;
+            self.file.drop_cache()?;
+        }
         Ok(bytes.len())
     }
 

@@ -15,14 +15,23 @@ const RUN_MIN: usize = 64;
 
 type WritableTable<'t> = Table<'t, &'static [u8], &'static [u8]>;
 
-/// Writes rows and removals whose keys ascend.
-pub(super) fn merge(table: &mut WritableTable<'_>, mut rows: &[&Row]) -> Result<(), redb::Error> {
+/// Writes rows and removals whose keys ascend. `preload` is called with the remaining rows before
+/// scattered ones are written, and returns how many of them it has prepared.
+pub(super) fn merge(
+    table: &mut WritableTable<'_>,
+    mut rows: &[&Row],
+    preload: &dyn Fn(&[&Row]) -> usize,
+) -> Result<(), redb::Error> {
+    let mut unprepared = rows.len();
     while !rows.is_empty() {
         let run = run_len(table, rows)?;
         let (next, rest) = rows.split_at(run.max(RUN_MIN).min(rows.len()));
         if run >= RUN_MIN {
             write_run(table, next)?;
         } else {
+            if (RUN_MIN..=unprepared).contains(&rows.len()) {
+                unprepared = rows.len() - preload(rows);
+            }
             write_each(table, next)?;
         }
         rows = rest;
@@ -84,7 +93,8 @@ mod tests {
         for (key, value) in rows {
             overlay.set(TableId(0), &key.to_be_bytes(), value.as_deref());
         }
-        merge(table, &overlay.rows(TableId(0)).collect::<Vec<_>>()).expect("in memory");
+        merge(table, &overlay.rows(TableId(0)).collect::<Vec<_>>(), &|rows| rows.len())
+            .expect("in memory");
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! The file of an index, on several drives at once.
 //!
 //! Every copy gets the same writes and flushes in the same order, so each is a valid index by
-//! itself after any crash. They may differ then; a start opens one and makes the others anew. A copy
-//! that fails, or gives a damaged page, is left behind, as if its drive had lost power. The last one
-//! is never left. After a clean stop they are identical, and are [`adopted`].
+//! itself after any crash. A start uses those that hold the newest commit ([`adopted`]), and makes
+//! the others anew. A copy that fails, or gives a damaged page, is left behind, as if its drive had
+//! lost power. The last one is never left.
 
 mod adopted;
 mod replacement;
@@ -240,15 +240,16 @@ impl Mirror {
     /// Reads all copies from their devices, and leaves those behind that are damaged where another
     /// one is not. Blocks.
     pub(crate) fn scrub(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
-        self.read_copies(goes_on, |copy, error| self.lose(copy, error))
+        self.read_copies(goes_on, |copy, error, _, _| self.lose(copy, error))
     }
 
+    /// `on_mismatch` also gets the right bytes and their offset. Writes wait while it runs.
     fn read_copies(
         &self,
         goes_on: impl Fn() -> bool,
-        on_mismatch: impl Fn(&Copy, io::Error),
+        on_mismatch: impl Fn(&Copy, io::Error, &[u8], u64),
     ) -> io::Result<()> {
-        let (mut at, mut buffer) = (0, vec![0; CHUNK]);
+        let (mut at, mut buffer, mut other) = (0, vec![0; CHUNK], vec![0; CHUNK]);
         if self.slots().len() > 1 {
             self.drop_cache()?;
         }
@@ -258,8 +259,8 @@ impl Mirror {
             let chunk = &mut buffer[..usize::try_from(left).unwrap_or(CHUNK).min(CHUNK)];
             if self.any(|file| self.read(file, chunk, at)).is_ok() {
                 for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
-                    if let Err(error) = self.read(&*copy.file, chunk, at) {
-                        on_mismatch(copy, error);
+                    if let Err(error) = self.read(&*copy.file, &mut other[..chunk.len()], at) {
+                        on_mismatch(copy, error, chunk, at);
                     }
                 }
             }
@@ -343,6 +344,10 @@ impl File for Mirror {
 
     fn sync_data(&self) -> io::Result<()> {
         self.all(|file| file.sync_data())
+    }
+
+    fn drop_cached_range(&self, range: Range<u64>) -> io::Result<()> {
+        self.all(|file| file.drop_cached_range(range.clone()))
     }
 
     fn drop_cache(&self) -> io::Result<()> {

@@ -41,6 +41,7 @@ mod open;
 mod overlay;
 mod pages;
 mod prefetch;
+mod preload;
 mod range;
 mod recover;
 mod saved;

@@ -21,6 +21,7 @@ use super::mirror::Mirror;
 use super::prefetch::Prefetcher;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
+use crate::limits::PAGE_LEN;
 use crate::ports::{File, FileSystem, OpenMode};
 
 /// The name, the tables and the cache size of an index.
@@ -74,11 +75,11 @@ impl Index {
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         Place::new(file_system, path).remove_replacement();
         let file = existing(file_system, path)?;
-        settle(&*file)?;
+        settle_header(&*file)?;
         Self::open_mirror(file, options, check_max)
     }
 
-    /// The page cache must hold nothing of the file that the drive lacks.
+    /// The page cache must hold no page in use that the drive lacks.
     pub(super) fn open_mirror(
         file: Arc<Mirror>,
         options: &IndexOptions,
@@ -105,9 +106,24 @@ fn existing(file_system: &Arc<dyn FileSystem>, path: &Path) -> Result<Arc<Mirror
 
 /// Makes sure that later reads come from the drive, not from the page cache. Refuses an empty file.
 fn settle(file: &dyn File) -> Result<(), OpenIndexError> {
-    // What a full drive cannot flush belongs to a checkpoint that never became durable.
-    let synced = file.sync_data().or_else(|it| if is_full(&it) { Ok(()) } else { Err(it) });
-    let settled = synced.and_then(|()| file.drop_cache());
+    settle_with(file, || file.drop_cache())
+}
+
+/// The same for the header alone. That suffices after a crash: a header names a commit only after the
+/// commit's pages were flushed, so any other page that the drive lacks is unused.
+pub(super) fn settle_header(file: &dyn File) -> Result<(), OpenIndexError> {
+    settle_with(file, || file.drop_cached_range(0..PAGE_LEN as u64))
+}
+
+fn settle_with(
+    file: &dyn File,
+    evict: impl FnOnce() -> io::Result<()>,
+) -> Result<(), OpenIndexError> {
+    let settled = match file.sync_data() {
+        // What a full drive cannot flush belongs to a checkpoint that never became durable.
+        Err(error) if is_full(&error) => file.drop_cache(),
+        synced => synced.and_then(|()| evict()),
+    };
     if settled.and_then(|()| file.is_empty()).map_err(OpenIndexError::Io)? {
         // redb would create a new database in it.
         return Err(OpenIndexError::Damaged("it is empty".to_owned()));
@@ -300,7 +316,7 @@ pub fn position(
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
     let file = existing(file_system, path)?;
-    settle(&*file)?;
+    settle_header(&*file)?;
     Ok(open_shadow(&file, &Arc::new(options.clone()))?.base.position)
 }
 

@@ -77,8 +77,7 @@ impl Header {
     /// `None` if the current slot is damaged. The other slot is ignored: every commit has two
     /// phases, so redb never falls back to it.
     pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
-        let current = usize::from(bytes.get(9)? & 1);
-        let slot = bytes.get(64 + current * SLOT_LEN..)?.get(..SLOT_LEN)?;
+        let slot = current_slot(bytes)?;
         let is_intact =
             xxh3_128(&slot[..SLOT_CHECKED_LEN]).to_le_bytes() == array(slot, SLOT_CHECKED_LEN)?;
         if !is_intact || number(bytes, 12)? != PAGE_LEN {
@@ -96,6 +95,13 @@ impl Header {
         };
         Some(Self { regions, roots })
     }
+}
+
+/// The current slot of a header. Files in which it is equal have the same pages in use, with the same
+/// contents.
+pub(super) fn current_slot(header: &[u8]) -> Option<&[u8]> {
+    let current = usize::from(header.get(9)? & 1);
+    header.get(64 + current * SLOT_LEN..)?.get(..SLOT_LEN)
 }
 
 /// The checksum of a page, as its parent has it. `None` if the page is malformed.

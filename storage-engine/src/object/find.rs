@@ -81,6 +81,20 @@ pub(crate) fn target(store: &Store, bucket: &BucketRef) -> Result<Target, Object
     Ok(Target { bucket: id, group, row, view, clock })
 }
 
+pub(crate) fn first_existing(
+    store: &Store,
+    bucket: &BucketRef,
+    keys: &[ObjectKey],
+) -> Result<Option<usize>, ObjectError> {
+    let target = target(store, bucket)?;
+    for (position, key) in keys.iter().enumerate() {
+        if query::current(target.key(key))?.is_some() {
+            return Ok(Some(position));
+        }
+    }
+    Ok(None)
+}
+
 /// A version with bytes.
 pub(crate) struct Found {
     pub(crate) seq: VersionSeq,

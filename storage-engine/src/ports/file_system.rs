@@ -204,6 +204,12 @@ pub trait File: Send + Sync + Debug {
 
     /// Asks the system to drop cached pages, so that the next read comes from the device.
     fn drop_cache(&self) -> io::Result<()>;
+
+    /// Drops at least the cached pages of a range. Evicting a whole file takes time in proportion to its
+    /// size. Unlike [`Self::drop_cache`], this does not make a file usable after a failed flush.
+    fn drop_cached_range(&self, _range: Range<u64>) -> io::Result<()> {
+        self.drop_cache()
+    }
 }
 
 /// Bytes of zeros written at once. Linux caches them in folios of this size, and each later write

@@ -36,6 +36,19 @@ pub trait Runtime: Send + Sync + Debug + 'static {
         work();
     }
 
+    /// Does `work` on a thread that ends with it, and blocks until then.
+    fn run_on_fresh_thread(&self, name: &'static str, work: BlockingTask) {
+        let _ = name;
+        work();
+    }
+
+    /// Does each piece of work on its own thread of a pool, and blocks until all are done.
+    fn run_in_parallel(&self, pieces: Vec<BlockingTask>) {
+        for work in pieces {
+            work();
+        }
+    }
+
     /// Completes after this duration.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 

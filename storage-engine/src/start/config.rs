@@ -77,11 +77,14 @@ impl EngineConfig {
 
 /// What a start found and did.
 #[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct StartReport {
     /// Whether the drive was formatted by this start.
     pub formatted: bool,
     /// Whether the index copies and the redundancy count of a clean stop were reused.
     pub resumed: bool,
+    /// Whether it had to count only the extents that were written shortly before a crash.
+    pub counted_from_marks: bool,
     /// Commands replayed from the log.
     pub replayed_commands: u64,
     /// Bytes of the log that were read.

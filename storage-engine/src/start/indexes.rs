@@ -19,6 +19,7 @@ use crate::limits::Limits;
 use crate::metadata::state_machine::Group;
 use crate::metadata::tables::TABLES;
 use crate::model::all_groups;
+use crate::planted::PlantedBug;
 use crate::ports::FileSystem;
 
 /// The files of indexes and dumps on all drives.
@@ -35,6 +36,14 @@ pub(super) struct Indexes<'a> {
 /// long it is.
 pub(super) fn rank(position: Position) -> (u64, u64) {
     (position.term, position.index)
+}
+
+fn copy_on(pool: &SegmentPool, group: GroupId) -> IndexCopy {
+    IndexCopy {
+        slot: pool.slot(),
+        file_system: Arc::clone(&pool.world().file_system),
+        path: pool.paths().index(&group_name(group)),
+    }
 }
 
 impl<'a> Indexes<'a> {
@@ -71,12 +80,26 @@ impl<'a> Indexes<'a> {
 
     fn copies(&self, stop: &CleanStop, group: GroupId) -> Vec<IndexCopy> {
         let holders = self.members.iter().filter(|member| stop.has_copy(member.pool.slot(), group));
-        let copy = |Member { pool, .. }: &Member| IndexCopy {
-            slot: pool.slot(),
-            file_system: Arc::clone(&pool.world().file_system),
-            path: pool.paths().index(&group_name(group)),
-        };
-        holders.map(copy).collect()
+        holders.map(|member| copy_on(&member.pool, group)).collect()
+    }
+
+    /// The copies of a long index that a crash has left at its newest commit, if there are several. A
+    /// single one is verified and copied before the store serves: writes would end with its drive.
+    fn newest_copies(&self, group: GroupId) -> Option<Vec<IndexCopy>> {
+        // The background check needs space for the pages that change meanwhile.
+        if self.members.len() < 2
+            || !self.members.iter().all(|it| it.pool.can_checkpoint())
+            || self.limits.index_check_max == u64::MAX
+        {
+            return None;
+        }
+        let newest = copy_on(self.home(group), group)
+            .last_commit()
+            .filter(|it| it.file_len > self.limits.index_check_max)?;
+        let takes_any = self.limits.planted.is(PlantedBug::OlderIndexCopyAdopted);
+        let mut copies: Vec<_> = self.members.iter().map(|it| copy_on(&it.pool, group)).collect();
+        copies.retain(|copy| copy.last_commit().is_some_and(|it| it == newest || takes_any));
+        (copies.len() > 1).then_some(copies)
     }
 
     fn file(&self, group: GroupId) -> (&Arc<dyn FileSystem>, PathBuf) {
@@ -104,7 +127,8 @@ impl<'a> Indexes<'a> {
         let options = self.options(group);
         let identical = self.identical.borrow_mut().remove(&group);
         // After an error, the full check below finds out what is wrong.
-        if let Some(copies) = identical.filter(|_| rebuild.is_none())
+        if rebuild.is_none()
+            && let Some(copies) = identical.or_else(|| self.newest_copies(group))
             && let Ok((index, writer)) =
                 Index::adopt(&copies, &options, self.limits.index_check_max)
         {

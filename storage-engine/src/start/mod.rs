@@ -33,6 +33,7 @@ mod rotated_key;
 mod stop;
 #[cfg(test)]
 pub(crate) mod tests;
+mod unmarked;
 mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,6 +47,7 @@ use tokio::sync::OnceCell;
 use self::assemble::{Assembled, Folders};
 use self::clean_stop::CleanStop;
 use self::member::{DriveIndex, LoadMember};
+use self::unmarked::Unmarked;
 use crate::background;
 use crate::bucket::BucketError;
 use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, OrderedLog};
@@ -103,6 +105,8 @@ pub(crate) struct Loaded {
     joining: Vec<PathBuf>,
     /// The last stop, if nothing has changed since.
     clean_stop: Option<CleanStop>,
+    /// What is left to count after a crash.
+    unmarked: Option<Unmarked>,
     pub(crate) segments: Arc<LogSegments>,
     pub(crate) states: StateMachines,
     pub(crate) end: LogEnd,
@@ -187,9 +191,13 @@ async fn open_once(
     }
     let joining = loaded.joining.clone();
     let clean_stop = loaded.clean_stop.take().filter(|_| loaded.is_unchanged());
+    let unmarked = loaded.unmarked.take().and_then(|it| it.finish(&loaded));
     let serving = async move {
         let (store, mut report) = serve(loaded, config, tasks, links).await?;
         report.resumed = clean_stop.is_some_and(|stop| stop.restore(&store));
+        if let Some(extents) = unmarked.filter(|_| !report.resumed) {
+            report.counted_from_marks = background::mover::count_unmarked(&store, extents).await;
+        }
         Ok::<_, OpenError>((store, report))
     };
     let (store, mut report) = apart(&world, serving).await??;
@@ -278,7 +286,8 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         accept_loss: config.accept_loss,
         only_checks,
     };
-    let replay::Replayed { states, mut end, mut losses } = replay.run(rebuild, &mut report)?;
+    let replay::Replayed { states, mut end, mut losses, unmarked } =
+        replay.run(rebuild, &mut report)?;
     losses.extend(loss);
     if !is_many {
         // Only now: the scan may have found copies that an interrupted compaction left.
@@ -304,6 +313,7 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         absences,
         joining,
         clean_stop,
+        unmarked: unmarked.filter(|_| may_resume),
         segments,
         states,
         end,

@@ -14,6 +14,7 @@ use super::indexes::{Indexes, rank};
 use super::lineage::Lineage;
 use super::loss::{self, Applied, Loss, SegmentPlace};
 use super::only::OnlyDrive;
+use super::unmarked::Unmarked;
 use super::{Member, StartReport, refused};
 use crate::commit;
 use crate::drive::layout;
@@ -46,6 +47,7 @@ pub(super) struct Replayed {
     pub(super) end: LogEnd,
     /// What was lost, and accepted.
     pub(super) losses: Vec<Loss>,
+    pub(super) unmarked: Option<Unmarked>,
 }
 
 /// The result of reading the log once.
@@ -58,6 +60,7 @@ struct ReadLog {
     segments: BTreeMap<u32, u64>,
     /// Segments that were activated and never written.
     unused: Vec<u32>,
+    unmarked: Option<Unmarked>,
 }
 
 /// Which indexes the next attempt begins with, and what was tried before.
@@ -140,7 +143,8 @@ impl Replay<'_> {
             if !is_further {
                 let losses = self.judge(&states, &read, &applied, report)?;
                 self.accept(&losses, &mut attempt)?;
-                let mut replayed = Self::finish(states, read.end, losses);
+                let mut replayed =
+                    Replayed { unmarked: read.unmarked, ..Self::finish(states, read.end, losses) };
                 self.segments.reach(&replayed.end.tails);
                 match &self.only {
                     Some(only) => only.finish(&read.unused, self.only_checks, report)?,
@@ -307,6 +311,7 @@ impl Replay<'_> {
         let mut commands = 0;
         let mut segments = BTreeMap::new();
         let (mut judged, mut lost, mut certain) = (0, false, None);
+        let mut unmarked = self.only.is_none().then(|| Unmarked::begin(self.members)).flatten();
         let lineage = Lineage::of(states);
         // A node of a cluster records its loss only after the replay. If a checkpoint passed the gap
         // and this start ended early, the next one would serve rows that differ from the others'.
@@ -316,6 +321,7 @@ impl Replay<'_> {
             if let Some(group) = lineage.contradicted_by(batch) {
                 return Err(BatchRefused::OtherLife(group));
             }
+            unmarked = unmarked.take().and_then(|it| it.with(batch));
             segments.insert(place.segment, place.offset);
             let logged = self.commands_of(batch).map_err(BatchRefused::Shards)?;
             if !batch.retired || stepping {
@@ -342,7 +348,7 @@ impl Replay<'_> {
         if furthest > end.sequence || self.limits.planted.is(PlantedBug::LastBatchNotRepeated) {
             end.doubtful = None;
         }
-        Ok(ReadLog { end, place, damage, segments, unused })
+        Ok(ReadLog { end, place, damage, segments, unused, unmarked })
     }
 
     /// The commands of a batch. Its shards go into the index of the only drive.
@@ -378,7 +384,7 @@ impl Replay<'_> {
             // Sequences never go back, whatever was lost.
             end.sequence = end.sequence.max(position.sequence.saturating_sub(1));
         }
-        Replayed { states, end, losses }
+        Replayed { states, end, losses, unmarked: None }
     }
 
     /// Continues after the newest epoch of any shard. Its start is in the log, unless the log has

@@ -1,5 +1,6 @@
 //! The state of each drive, and what they protect together. Nothing here waits for one of several.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::ExtentId;
@@ -90,6 +91,10 @@ pub struct Safety {
     pub lacks_room: bool,
     /// Whether long index files are still being checked after the start.
     pub is_unchecked: bool,
+    /// The size of those whose check has not ended.
+    pub unchecked_bytes: u64,
+    /// Whether writes are being slowed down, because checkpoints are behind.
+    pub is_throttled: bool,
     /// Whether too few drives are in service to write.
     pub lacks_drives: bool,
     /// Whether so many are out of service that acknowledged changes may be missing.
@@ -232,6 +237,8 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         // A restored count relies on drive indexes that this process may not have read yet.
         is_unchecked: store.is_unchecked()
             || (census.is_restored && !store.checkpoints().checked.is_on()),
+        unchecked_bytes: store.checkpoints().unchecked_bytes.load(Ordering::Relaxed),
+        is_throttled: store.checkpoints().throttle.is_active(store.world().clock.monotonic()),
         lacks_drives: is_many && !members.can_spare(&[]),
         lacks_changes: is_many && !members.have_all_changes(),
         accepts_drives: members.may_grow().is_ok(),

@@ -56,6 +56,8 @@ pub struct EngineStatus {
     pub log_flushes: u64,
     /// Checkpoints since the start.
     pub checkpoints: u64,
+    /// Commands that were delayed since the start, because checkpoints were behind.
+    pub delayed_commands: u64,
     /// Dumps since the start.
     pub dumps: u64,
     /// How the scrub stands.
@@ -129,6 +131,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     status.log_flushes = counted.checkpoints.batches();
     drop(counted);
     status.checkpoints = store.checkpoints().count.load(Ordering::Relaxed);
+    status.delayed_commands = store.checkpoints().throttle.delayed();
     status.dumps = store.dumps().load(Ordering::Relaxed);
     for group in store.data_groups() {
         status.buckets += query::load(&store.view(GroupId::SYSTEM), group.0)?.buckets;

@@ -75,6 +75,8 @@ pub enum Scenario {
     Backups,
     /// Files are deleted, corrupted or rolled back after a clean stop.
     CleanStop,
+    /// The same after a crash of a store with long indexes.
+    Crash,
     /// The readers of a bucket's feed fall behind and catch up.
     Feed,
     /// Two buckets are written at once, and replicate to each other.
@@ -111,6 +113,7 @@ impl Scenario {
             Self::Retention => "retention",
             Self::Backups => "backups",
             Self::CleanStop => "clean-stop",
+            Self::Crash => "crash",
             Self::Feed => "feed",
             Self::Replicas => "replicas",
         }
@@ -126,7 +129,7 @@ impl FromStr for Scenario {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let known = || Self::ALL.into_iter().chain([Self::Feed, Self::Replicas]);
+        let known = || Self::ALL.into_iter().chain([Self::Feed, Self::Replicas, Self::Crash]);
         let names = || known().map(Self::name).collect::<Vec<_>>().join(", ");
         let found = known().find(|scenario| scenario.name() == text);
         found.ok_or_else(|| format!("unknown scenario {text:?}; choose from {}", names()))

@@ -49,7 +49,10 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
 ];
 
 /// Those that take a scenario.
-pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 7] = [
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 10] = [
+    (PlantedBug::OlderIndexCopyAdopted, Scenario::Crash),
+    (PlantedBug::StaleMarkTrusted, Scenario::Crash),
+    (PlantedBug::ExtentsAfterMarkSkipped, Scenario::Crash),
     (PlantedBug::StaleStopRecordTrusted, Scenario::CleanStop),
     (PlantedBug::AdoptedCopiesNotCompared, Scenario::CleanStop),
     (PlantedBug::StaleLayoutCommitted, Scenario::Spanning),

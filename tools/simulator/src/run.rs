@@ -120,6 +120,7 @@ impl Run {
         if !options.rot && seed % 3 == 2 {
             // As with long index files: they are checked while clients are served.
             limits.index_check_max = 0;
+            limits.marked_extents_min = 0;
         }
         let fleet = options.drives.as_ref().map(|drives| {
             limits.look_every = fleet::LOOK_EVERY;

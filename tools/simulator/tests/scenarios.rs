@@ -89,3 +89,10 @@ fn a_deletion_is_sent_although_a_replica_has_taken_its_id() {
         assert_passes(Scenario::Replicas, seed, "replica added");
     }
 }
+
+#[test]
+fn a_start_after_a_crash_counts_only_the_newest_extents() {
+    let reports: Vec<_> = (0..10).map(|seed| play(Scenario::Crash, seed)).collect();
+    assert_eq!(reports.iter().find_map(|report| report.failure.as_ref()), None);
+    assert!(reports.iter().any(|report| report.drive_events.contains_key("start from marks")));
+}

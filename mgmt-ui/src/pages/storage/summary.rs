@@ -24,6 +24,13 @@ pub(super) fn view(list: &Nodes, store: &Drives, alerts: &[Need]) -> AnyView {
             Some(text::indexes_verifying_why().into_any()),
         ));
     }
+    if store.writes_slowed {
+        notes.push(note(
+            Mood::Warning,
+            text::writes_slowed(),
+            Some(text::writes_slowed_why().into_any()),
+        ));
+    }
     if !list.advice.is_empty() {
         notes.push(note(Mood::Plain, text::cluster_advice(), parts::folded_messages(&list.advice)));
     }

@@ -389,6 +389,11 @@ impl MetricWriter<'_, '_> {
                 status.log_flushes,
             ),
             ("checkpoints", "Index checkpoints since startup", status.checkpoints),
+            (
+                "delayed_writes",
+                "Writes that were slowed down since startup, because index checkpoints were behind",
+                status.delayed_commands,
+            ),
             ("dumps", "Index snapshots written since startup", status.dumps),
             (
                 "returned_bytes",

@@ -14,6 +14,7 @@ pub(super) mod damage;
 mod packed;
 pub(super) mod plan;
 pub(super) mod tally;
+mod unmarked;
 pub(super) mod verify;
 
 use std::collections::BTreeMap;
@@ -27,6 +28,7 @@ use self::damage::KnownDamage;
 use self::packed::PackedShards;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
+pub(crate) use self::unmarked::count_unmarked;
 use super::{JobError, damaged, headless, reclaim, roster};
 use crate::drive::members::Stamp;
 use crate::error::chain;

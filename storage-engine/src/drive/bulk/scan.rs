@@ -58,10 +58,11 @@ pub(crate) fn streams(
         if info.free || wanted(&header).is_none() {
             continue;
         }
-        if shards.scanned(info.id, header.generation.counter) >= header.len {
+        let scanned = shards.scanned(info.id, header.generation.counter);
+        if scanned >= header.len {
             continue;
         }
-        let info = pool.reload(info.id).map_err(ScanError::Io)?;
+        let info = pool.reload_part(info.id, DATA_START..scanned).map_err(ScanError::Io)?;
         if let Ok(header) = info.header
             && let Some(stream) = wanted(&header)
         {

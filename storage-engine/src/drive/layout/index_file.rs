@@ -166,6 +166,10 @@ impl File for IndexFile {
         self.call(move |file| file.set_len(len))
     }
 
+    fn drop_cached_range(&self, range: Range<u64>) -> io::Result<()> {
+        self.call(move |file| file.drop_cached_range(range))
+    }
+
     fn drop_cache(&self) -> io::Result<()> {
         self.call(|file| file.drop_cache())
     }

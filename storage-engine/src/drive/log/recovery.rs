@@ -197,8 +197,17 @@ fn open_segments(
         if info.free || info.header.is_ok_and(|header| header.stream == Some(Stream::Bulk)) {
             continue;
         }
-        let is_flushed = info.header.is_ok_and(|header| flushed.contains(&header));
-        let info = if is_flushed { info } else { pool.reload(info.id)? };
+        let info = match info.header {
+            Ok(header) if flushed.contains(&header) => info,
+            // Only its header has changed since the indexes got its batches.
+            Ok(header)
+                if header.state == SegmentState::Retired
+                    && header.generation.counter < flushed.active_before =>
+            {
+                pool.reload_part(info.id, DATA_START..header.len)?
+            }
+            _ => pool.reload(info.id)?,
+        };
         let SegmentInfo { header: Ok(header), id, .. } = info else {
             let what = Damaged::Segment;
             recovered.damage.push(Damage { segment: info.id, offset: 0, what });

@@ -37,6 +37,7 @@ mod trim;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
@@ -301,6 +302,11 @@ impl SegmentPool {
     /// Flushes a segment, drops its cached pages and reads its header again: the page cache may
     /// hold data of an earlier process that the device does not have. Blocks.
     pub fn reload(&self, id: u32) -> io::Result<SegmentInfo> {
+        self.reload_part(id, 0..0)
+    }
+
+    /// The same, but a range that is known to be flushed stays in the page cache.
+    pub(crate) fn reload_part(&self, id: u32, flushed: Range<u64>) -> io::Result<SegmentInfo> {
         match self.files.get(id)?.sync_data() {
             // What the earlier process had not flushed is lost, as after a power cut. The second
             // flush only proves that nothing is left in the cache that could not be dropped.
@@ -311,7 +317,12 @@ impl SegmentPool {
             flushed => flushed?,
         }
         let file = self.files.get(id)?;
-        file.drop_cache()?;
+        if flushed.is_empty() {
+            file.drop_cache()?;
+        } else {
+            file.drop_cached_range(0..flushed.start)?;
+            file.drop_cached_range(flushed.end..file.len()?)?;
+        }
         let segment = read_segment(&*file, self.drive, id).map_err(|error| error.into_io(id))?;
         let mut state = self.state();
         let free = state.free.contains(&id);

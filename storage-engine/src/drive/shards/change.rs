@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::segment_row::SegmentRow;
-use super::table::{DAMAGED, SEGMENTS, SHARDS, SUSPECTS, ShardIndexError};
+use super::table::{DAMAGED, MARK, META, SEGMENTS, SHARDS, SUSPECTS, ShardIndexError};
 use crate::format::segment::Stream;
 use crate::format::shard_row::{Location, Place, ShardKey};
 use crate::index::{IndexWriter, TableId, Transaction};
@@ -65,6 +65,10 @@ impl<'s> Change<'s> {
     /// Removes segments from the index; rows that point into them are stale from now on.
     pub(super) fn forget_segments(&mut self, which: impl Fn(u32, &SegmentRow) -> bool) {
         let gone = self.segments.iter().filter(|(segment, row)| which(**segment, row));
+        if gone.clone().any(|(_, row)| row.live_records > 0) {
+            // Nothing else would show that their shards are lost.
+            self.transaction.remove(META, MARK);
+        }
         self.touched.extend(gone.map(|(segment, _)| (*segment, None)));
     }
 

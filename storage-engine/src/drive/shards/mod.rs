@@ -14,6 +14,7 @@
 //! meta      "reconciled" ─► version u8, writer epoch u32 little-endian
 //!           "filled" ─► version u8      every segment was scanned into it
 //!           "scrub" ─► Scrub                                         (format/scrub.rs)
+//!           "mark" ─► RedundancyMark                                 (format/redundancy_mark.rs)
 //! ```
 //!
 //! Invariants:
@@ -39,6 +40,7 @@ mod change;
 mod checkpoint;
 mod damaged;
 mod locate;
+mod mark;
 mod reconcile;
 mod scrub;
 mod segment_row;

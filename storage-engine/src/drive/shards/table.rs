@@ -29,6 +29,8 @@ pub(super) const MISSING: TableId = TableId(5);
 /// A key in `meta`, set once a start has scanned every segment into the index. Without it the index
 /// is incomplete: the start that filled it was interrupted.
 const FILLED: &[u8] = b"filled";
+
+pub(super) const MARK: &[u8] = b"mark";
 const TABLES: &[&str] = &["shards", "segments", "suspects", "meta", "damaged", "missing"];
 /// Damaged shards that are processed in one change.
 const DAMAGED_PAGE: usize = 100;

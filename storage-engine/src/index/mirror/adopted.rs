@@ -1,10 +1,12 @@
-//! Copies that a clean stop left identical, and that a start uses without writing them again.
+//! Copies that hold the same commit, and that a start uses without writing them again.
 //!
 //! Any of them may have rotted since, and [`crate::index::pages`] believes the first bytes that it
 //! sees. So a page that does not match its parent is repaired from another copy, and the copies are
-//! compared only after the first one has passed a full check. A copy that differs is dropped and
-//! written again. Its drive stays in service, as it would have if the start had replaced the copy.
+//! compared only after the first one has passed a full check. Pages that differ are then overwritten.
+//! They need not be corrupt: an interrupted checkpoint leaves other unused pages in each copy.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -13,8 +15,11 @@ use redb::ReadableTableMetadata;
 
 use super::{Copy, Mirror};
 use crate::format::roster::Slot;
-use crate::index::files::Place;
+use crate::index::files::{Place, sync_parent};
+use crate::index::open::settle_header;
+use crate::index::tree::{HEADER_LEN, current_slot};
 use crate::index::{Index, IndexError, IndexOptions, IndexWriter, OpenIndexError, TableId};
+use crate::limits::PAGE_LEN;
 use crate::ports::{FileSystem, OpenMode};
 use crate::sync::lock;
 
@@ -25,9 +30,28 @@ pub(crate) struct IndexCopy {
     pub(crate) path: PathBuf,
 }
 
+/// Identifies the contents of an index file.
+#[derive(PartialEq, Eq)]
+pub(crate) struct LastCommit {
+    pub(crate) file_len: u64,
+    slot: Vec<u8>,
+}
+
+impl IndexCopy {
+    /// Makes the file and its name durable, and reads its header. `None` after any error. Blocks.
+    pub(crate) fn last_commit(&self) -> Option<LastCommit> {
+        let file = self.file_system.open(&self.path, OpenMode::ReadWrite).ok()?;
+        settle_header(&*file).ok()?;
+        sync_parent(&self.file_system, &self.path).ok()?;
+        let mut header = [0; HEADER_LEN];
+        file.read_exact_at(&mut header, 0).ok()?;
+        Some(LastCommit { file_len: file.len().ok()?, slot: current_slot(&header)?.to_vec() })
+    }
+}
+
 impl Index {
-    /// Like [`Self::open_checked`], on one or more identical copies. The stop has flushed them, so
-    /// their cached pages are kept until they are checked.
+    /// Like [`Self::open_checked`], on flushed copies with the same commit. Their cached pages are
+    /// kept until they are checked.
     pub(crate) fn adopt(
         copies: &[IndexCopy],
         options: &IndexOptions,
@@ -71,25 +95,51 @@ impl Mirror {
         }) else {
             return false;
         };
-        copies[..intact].iter().for_each(|copy| self.repair(copy, buffer, offset));
+        for copy in &copies[..intact] {
+            if self.repair(copy, buffer, offset) {
+                let index_file = copy.place.path.display();
+                tracing::warn!(%index_file, offset, "a corrupt index page was repaired: check the drive");
+            }
+        }
         self.pages.note(offset, buffer);
         true
     }
 
-    /// Drops the copies that differ from the first one, which must have passed a check. Blocks.
+    /// Makes all copies equal to the first one, which must have passed a check. Blocks.
     pub(crate) fn compare_copies(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
-        self.read_copies(goes_on, |copy, _| self.drop_differing(copy))
+        let repaired = RefCell::new(BTreeSet::new());
+        let compared = self.read_copies(goes_on, |copy, _, chunk, offset| {
+            // Nothing here verifies the header, and redb writes it to all copies when it opens them.
+            let skipped = if offset == 0 { PAGE_LEN.min(chunk.len()) } else { 0 };
+            if self.repair(copy, &chunk[skipped..], offset + skipped as u64) {
+                repaired.borrow_mut().insert(copy.place.path.clone());
+            }
+        });
+        for path in repaired.into_inner() {
+            let index_file = path.display();
+            tracing::warn!(%index_file, "index pages differed from the verified copy and were rewritten: check the drive, unless this follows a crash");
+        }
+        compared
     }
 
-    /// Overwrites a corrupt page. The copy is kept if possible, because it may be the only one in
-    /// which some other page is intact.
-    fn repair(&self, copy: &Copy, page: &[u8], offset: u64) {
-        let written = copy.file.write_all_at(&mut [IoSlice::new(page)], offset);
-        if written.and_then(|()| copy.file.sync_data()).is_err() {
-            return self.drop_differing(copy);
-        }
-        let index_file = copy.place.path.display();
-        tracing::warn!(%index_file, offset, "a corrupt index page was repaired: check the drive");
+    /// Overwrites the pages that differ, and returns whether it could. The copy is kept if possible, because
+    /// it may be the only one in which some other page is intact. Equal pages are not written, since a
+    /// power cut could tear them.
+    fn repair(&self, copy: &Copy, bytes: &[u8], offset: u64) -> bool {
+        let mut found = [0; PAGE_LEN];
+        let written =
+            (offset..).step_by(PAGE_LEN).zip(bytes.chunks(PAGE_LEN)).try_for_each(|(at, page)| {
+                let is_equal = copy.file.read_exact_at(&mut found, at).is_ok() && found == *page;
+                if is_equal {
+                    Ok(())
+                } else {
+                    copy.file.write_all_at(&mut [IoSlice::new(page)], at)
+                }
+            });
+        written
+            .and_then(|()| copy.file.sync_data())
+            .inspect_err(|_| self.drop_differing(copy))
+            .is_ok()
     }
 
     fn drop_differing(&self, dropped: &Copy) {

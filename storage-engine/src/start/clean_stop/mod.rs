@@ -26,7 +26,6 @@ use crate::drive::shards::ShardIndex;
 use crate::extents::{Census, Redundancy, Tally};
 use crate::format::clean_stop::{StopRecord, StopSummary};
 use crate::format::roster::Slot;
-use crate::metadata::tables::EXTENTS;
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::FileSystem;
 use crate::store::Store;
@@ -86,8 +85,7 @@ impl CleanStop {
         if !is_valid {
             return false;
         }
-        let rows = store.data_groups().map(|group| store.index(group).stored_rows(EXTENTS));
-        let Ok(extents) = rows.sum::<Result<u64, _>>() else { return false };
+        let Ok(extents) = store.stored_extents() else { return false };
         for drive in &drives {
             if drive.shards().set_reconciled(self.records[&drive.slot()].reconciled).is_err() {
                 return false;
@@ -108,7 +106,7 @@ impl CleanStop {
     }
 
     fn matches_members(&self, members: &Members) -> bool {
-        is_stable(members) && members.parity() == self.summary.parity
+        members.is_stable() && members.parity() == self.summary.parity
     }
 
     fn matches_drive(&self, pool: &SegmentPool, shards: &ShardIndex) -> bool {
@@ -118,15 +116,4 @@ impl CleanStop {
                     || pool.planted().is(PlantedBug::StaleStopRecordTrusted))
         })
     }
-}
-
-/// Whether there are several drives, and none is missing, catching up, leaving or full.
-fn is_stable(members: &Members) -> bool {
-    let roster = &members.roster;
-    roster.is_many()
-        && members.may_write().is_ok()
-        && !members.is_draining()
-        && roster.slots().all(|slot| members.serves(slot) && roster.counts(slot))
-        // The background check of an index needs space for the pages that change meanwhile.
-        && members.in_service().all(|pool| pool.can_checkpoint())
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coffer_types::WriterEpoch;
 
-use super::{FILE_NAME, digest, is_stable};
+use super::{FILE_NAME, digest};
 use crate::background::keepers;
 use crate::drive::{LocalDrive, layout};
 use crate::format::clean_stop::{StopRecord, StopSummary};
@@ -72,7 +72,7 @@ impl Draft {
 fn is_healthy(store: &Store) -> bool {
     let census = store.extents().census().clone();
     store.cluster().is_none()
-        && is_stable(&store.drives().members())
+        && store.drives().members().is_stable()
         && store.is_settled()
         && store.extents().is_counted()
         && census.redundancy.is_full()

@@ -4,6 +4,7 @@
 //! media. Until then each sector on the media may have its old contents, the new ones, or any in
 //! between, because background write-back can run at any time.
 
+use std::ops::Range;
 use std::sync::{Arc, LazyLock};
 
 use super::fault::{Counts, FaultKind};
@@ -207,8 +208,9 @@ impl Content {
     }
 
     /// Clean pages leave the cache, so that reads see the media.
-    pub(super) fn drop_cache(&mut self) {
-        for slot in self.slots.iter_mut().filter(|slot| slot.dirty == 0) {
+    pub(super) fn drop_cache(&mut self, range: &Range<u64>) {
+        let pages = (0..).step_by(PAGE).zip(&mut self.slots);
+        for (_, slot) in pages.filter(|(at, slot)| slot.dirty == 0 && range.contains(at)) {
             slot.cached.clone_from(&slot.media);
         }
         self.count_allocated();

@@ -461,11 +461,15 @@ impl File for SimFile {
     }
 
     fn drop_cache(&self) -> io::Result<()> {
+        self.drop_cached_range(0..u64::MAX)
+    }
+
+    fn drop_cached_range(&self, range: Range<u64>) -> io::Result<()> {
         let mut state = self.fs.look(&self.path)?;
         let State { files, used, .. } = &mut *state;
         let content = &mut files.get_mut(&self.number).expect("open").content;
         let before = content.allocated();
-        content.drop_cache();
+        content.drop_cache(&range);
         *used = *used + content.allocated() - before;
         state.charge_shrunk(self.number);
         Ok(())

@@ -197,6 +197,10 @@ impl File for FatedFile {
         self.below(Call::Write)?.set_len(len)
     }
 
+    fn drop_cached_range(&self, range: Range<u64>) -> io::Result<()> {
+        self.below(Call::Read)?.drop_cached_range(range)
+    }
+
     fn drop_cache(&self) -> io::Result<()> {
         self.below(Call::Read)?.drop_cache()
     }

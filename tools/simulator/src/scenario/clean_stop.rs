@@ -19,11 +19,11 @@ use super::{Checked, wrong};
 const PAGE: usize = 4096;
 
 /// The contents of files, by path.
-type Files = BTreeMap<PathBuf, Vec<u8>>;
+pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// What happens to a stopped store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Change {
+pub(super) enum Change {
     Nothing,
     FilesDeleted,
     FilesTruncated,
@@ -78,12 +78,12 @@ pub(super) fn changes_while_stopped(rig: &mut Rig) -> Checked {
     rig.finish()
 }
 
-fn write_some(rig: &mut Rig) -> Checked {
+pub(super) fn write_some(rig: &mut Rig) -> Checked {
     let count = rig.site.between(1, 20);
     rig.step(async |store| store.mixed_writes(count).await)
 }
 
-fn stop_healthy(rig: &mut Rig) -> Checked {
+pub(super) fn stop_healthy(rig: &mut Rig) -> Checked {
     rig.uninterrupted(async |store| {
         let is_healthy = async || {
             let safety = store.status()?.safety;
@@ -95,7 +95,7 @@ fn stop_healthy(rig: &mut Rig) -> Checked {
     Ok(())
 }
 
-fn apply(rig: &mut Rig, change: Change, root: &Path, earlier: &Files) -> Checked {
+pub(super) fn apply(rig: &mut Rig, change: Change, root: &Path, earlier: &Files) -> Checked {
     let site = Rc::clone(&rig.site);
     let some_files = |directories: &[&str]| {
         let files = site.disk().files_below(&root.join(site.pick(directories)));
@@ -178,7 +178,7 @@ fn rot_indexes(site: &Site, root: &Path) {
 }
 
 /// Copies with the same header would be adopted together, so they must have the same bytes.
-fn compare_index_copies(site: &Site) -> Checked {
+pub(super) fn compare_index_copies(site: &Site) -> Checked {
     let files = index_directories(site);
     let mut first_copies = BTreeMap::new();
     for (path, bytes) in &files {
@@ -194,7 +194,7 @@ fn compare_index_copies(site: &Site) -> Checked {
     Ok(())
 }
 
-fn is_index(path: &Path) -> bool {
+pub(super) fn is_index(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "redb")
 }
 
@@ -206,12 +206,12 @@ fn index_directories(site: &Site) -> Files {
     site.drives().iter().flat_map(|root| read_files(site, &root.join("idx"))).collect()
 }
 
-fn read_files(site: &Site, directory: &Path) -> Files {
+pub(super) fn read_files(site: &Site, directory: &Path) -> Files {
     let files = site.disk().files_below(directory).into_iter();
     files.filter_map(|(path, _)| site.disk().bytes_of(&path).map(|bytes| (path, bytes))).collect()
 }
 
-fn write_file(site: &Site, path: &Path, bytes: &[u8]) {
+pub(super) fn write_file(site: &Site, path: &Path, bytes: &[u8]) {
     edit(site, path, |fs| {
         if fs.exists(path)? {
             fs.remove_file(path)?;
@@ -221,7 +221,11 @@ fn write_file(site: &Site, path: &Path, bytes: &[u8]) {
 }
 
 /// Changes a file durably, as another program would.
-fn edit(site: &Site, path: &Path, change: impl FnOnce(&dyn FileSystem) -> io::Result<()>) {
+pub(super) fn edit(
+    site: &Site,
+    path: &Path,
+    change: impl FnOnce(&dyn FileSystem) -> io::Result<()>,
+) {
     let fs = site.ports().file_system;
     let edited = site.world.run(async {
         change(&*fs)?;

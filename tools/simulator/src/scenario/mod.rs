@@ -10,6 +10,7 @@
 
 mod backups;
 mod clean_stop;
+mod crash;
 mod deliveries;
 mod drives;
 mod ledger;
@@ -54,6 +55,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Retention => retention::clock_jumps(rig),
         Scenario::Backups => backups::incremental(rig),
         Scenario::CleanStop => clean_stop::changes_while_stopped(rig),
+        Scenario::Crash => crash::changes_after_crash(rig),
         Scenario::Feed => deliveries::feed::readers(rig),
         Scenario::Replicas => deliveries::replicas::converge(rig),
     }

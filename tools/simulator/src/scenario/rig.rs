@@ -48,6 +48,8 @@ pub(super) struct Rig {
     pub(super) feed_keep: u64,
     /// Whether the last start has reused the state of a clean stop.
     pub(super) has_resumed: bool,
+    /// Whether the last start has counted only the extents after the redundancy marks.
+    pub(super) has_used_marks: bool,
     /// Whether a start may follow the advice to accept a loss.
     pub(super) may_accept_loss: bool,
     /// A loss has to be accepted only once.
@@ -70,6 +72,7 @@ impl Rig {
             index_check_max: site.limits.index_check_max,
             feed_keep: site.limits.feed_keep,
             has_resumed: false,
+            has_used_marks: false,
             may_accept_loss: false,
             has_accepted_loss: false,
             accept_degraded: false,
@@ -181,10 +184,7 @@ impl Rig {
     pub(super) fn stop(&mut self) {
         match self.site.between(0, 2) {
             0 => self.close(),
-            1 => {
-                self.site.note("kill");
-                self.end_process(Restart::Process);
-            }
+            1 => self.kill(),
             _ => self.cut_power(),
         }
     }
@@ -200,7 +200,12 @@ impl Rig {
         Ok(())
     }
 
-    fn cut_power(&mut self) {
+    pub(super) fn kill(&mut self) {
+        self.site.note("kill");
+        self.end_process(Restart::Process);
+    }
+
+    pub(super) fn cut_power(&mut self) {
         self.site.note("power cut");
         *self.report.cuts.entry(Place::Anywhere).or_default() += 1;
         self.end_process(Restart::PowerCut);
@@ -236,6 +241,8 @@ impl Rig {
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::Given(Limits {
                 index_check_max: self.index_check_max,
+                // A store with long indexes has many extents, too.
+                marked_extents_min: self.site.limits.marked_extents_min.min(self.index_check_max),
                 feed_keep: self.feed_keep,
                 ..self.site.limits.clone()
             }),
@@ -291,6 +298,7 @@ impl Rig {
         }
         self.report.starts += 1;
         self.has_resumed = report.resumed;
+        self.has_used_marks = report.counted_from_marks;
         self.has_accepted_loss |= report.accepted_loss;
         self.report.rebuilt += report.rebuilt_indexes.len() as u64;
         let mut problems = [&report.damage[..], &report.gone, &report.left_out].concat();
