@@ -58,7 +58,9 @@ impl Announced {
     ) -> Upload {
         let Self { length, claimed, is_signed, state, chunks } = self;
         let source = match chunks {
-            Some((lent, chain)) => Source::signed_chunks(lent.take_back(), chain, length),
+            Some((lent, chain)) => {
+                Source::chunks(lent.take_back(), ChunkReader::new(chain, length))
+            }
             None => {
                 let stream = stream.unwrap_or_else(|| StreamingBlob::from_bytes(Bytes::new()));
                 Source::Decoded(stream, trailers)
@@ -125,9 +127,8 @@ impl Upload {
 }
 
 impl Source {
-    /// A body in signed chunks, which hold `length` bytes.
-    pub(crate) fn signed_chunks(body: s3s::Body, chain: Chain, length: u64) -> Self {
-        Self::Chunks(Box::new(SignedChunks::new(body, ChunkReader::new(chain, length))))
+    pub(crate) fn chunks(body: s3s::Body, reader: ChunkReader) -> Self {
+        Self::Chunks(Box::new(SignedChunks::new(body, reader)))
     }
 
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {

@@ -1,5 +1,5 @@
 //! `GetObject`, `HeadObject` and `PutObject` without the protocol library, for requests in the form
-//! that SDKs send: signed with version 4 in the headers, and in no need of a workaround.
+//! that SDKs send: signed with version 4, and in no need of a workaround.
 //!
 //! The library's general routing, parsing and verification cost more than reading a small object.
 //! This module replaces only those steps. Authentication of the key and its session token, rate
@@ -10,8 +10,10 @@
 //! what it accepts, the library would give the same response; `tests/scenarios/fast_path.rs`
 //! compares the two.
 
+mod encoding;
 mod hashed;
 mod headers;
+mod presigned;
 mod put;
 mod signature;
 mod signing_keys;
@@ -19,14 +21,15 @@ mod signing_keys;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use coffer_access::{AuthType, Signature};
+use coffer_access::{AuthType, Signature, UNSIGNED_PAYLOAD};
 use coffer_http_common::boxed_in_place;
 use hyper::header::HOST;
 use hyper::http::request::Parts;
-use hyper::{Method, Response};
+use hyper::{Method, Response, Uri};
 use s3s::{Body, S3Response};
 
 use self::headers::RegularHeaders;
+use self::presigned::PresignedQuery;
 use self::put::Put;
 use self::signature::Authorization;
 use self::signing_keys::SigningKeys;
@@ -48,7 +51,9 @@ pub(crate) struct FastPath {
 pub(crate) struct Accepted<'a> {
     head: &'a Parts,
     name: &'static str,
-    access_key: &'a str,
+    access_key: String,
+    /// Replaces the URL if its query has nothing but the signature, so that no later step parses that.
+    bare_uri: Option<Uri>,
     signature: Signature,
     operation: Operation,
 }
@@ -72,11 +77,22 @@ impl FastPath {
             _ => return None,
         };
         // The SDKs for Go, JavaScript and Rust name the operation in the query.
-        if head.uri.query().is_some_and(|query| query.strip_prefix("x-id=") != Some(name)) {
-            return None;
-        }
-        let headers = RegularHeaders::of(&head.headers)?;
-        let authorization = Authorization::parse(&headers)?;
+        let url = match head.uri.query().filter(|query| query.strip_prefix("x-id=") != Some(name)) {
+            Some(query) => Some(PresignedQuery::parse(query, name)?),
+            None => None,
+        };
+        let mut headers = RegularHeaders::of(&head.headers)?;
+        let (auth_type, authorization) = match &url {
+            None => (
+                AuthType::Header,
+                Authorization::parse(&headers, head.uri.query().unwrap_or_default())?,
+            ),
+            Some(url) if [headers.authorization, headers.date, headers.payload_hash] == [""; 3] => {
+                headers.payload_hash = UNSIGNED_PAYLOAD;
+                (AuthType::Query, Authorization::presigned(url)?)
+            }
+            Some(_) => return None,
+        };
         let target = self.target(head)?;
         let secret = self.api.access.secret_of(authorization.access_key)?;
         let operation = if head.method == Method::PUT {
@@ -92,8 +108,12 @@ impl FastPath {
         is_valid.then(|| Accepted {
             head,
             name,
-            access_key: authorization.access_key,
-            signature: Signature::v4(AuthType::Header, headers.date.as_bytes()),
+            access_key: authorization.access_key.to_owned(),
+            bare_uri: url
+                .as_ref()
+                .filter(|url| !url.has_arguments)
+                .and_then(|_| head.uri.path().parse().ok()),
+            signature: Signature::v4(auth_type, authorization.date.as_bytes()),
             operation,
         })
     }
@@ -119,10 +139,12 @@ impl Accepted<'_> {
         state: &Arc<RequestState>,
         body: Body,
     ) -> Result<Response<Body>, Failure> {
-        let head = RequestHead::from(self.head);
+        let mut head = RequestHead::from(self.head);
+        head.uri = self.bare_uri.as_ref().unwrap_or(head.uri);
         state.set_signature(Some(self.signature));
-        auth::pass(self.name, state, head.headers, head.uri.query())?;
-        let asked = api.identify(head, Arc::clone(state), Some(self.access_key))?;
+        // `accept` has checked each parameter of the query.
+        auth::pass(self.name, state, head.headers, None)?;
+        let asked = api.identify(head, Arc::clone(state), Some(&self.access_key))?;
         let done = match self.operation {
             Operation::Read(target) => {
                 boxed_in_place(|| route::read_object(api, &asked, head, target)).await?

@@ -17,7 +17,7 @@ use crate::new_object::NewObject;
 use crate::ops::put_object;
 use crate::read::Target;
 use crate::upload::{Source, Upload};
-use crate::workarounds::chunks::Chain;
+use crate::workarounds::chunks::{Chain, ChunkReader};
 
 /// An unconditional upload of an object.
 pub(super) struct Put {
@@ -34,32 +34,44 @@ enum Payload {
     Unsigned,
     Hashed([u8; 32]),
     SignedChunks(Box<Chain>),
+    UnsignedChunks(Box<Chain>),
 }
 
 impl Put {
-    /// `chain` is called if the body is in signed chunks.
+    /// `chain` is called if the body is in chunks.
     pub(super) fn parse(
         target: Target,
         headers: &RegularHeaders<'_>,
         chain: impl FnOnce() -> Chain,
     ) -> Option<Self> {
-        let sent_length = parse_length(headers.content_length)?;
-        let is_chunked = match headers.payload_hash {
-            "STREAMING-AWS4-HMAC-SHA256-PAYLOAD" => headers.trailer.is_empty(),
-            "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" => {
-                !headers.trailer.is_empty() && !headers.trailer.contains(',')
+        let has_trailer = !headers.trailer.is_empty() && !headers.trailer.contains(',');
+        let in_chunks: Option<fn(Box<Chain>) -> Payload> = match headers.payload_hash {
+            "STREAMING-AWS4-HMAC-SHA256-PAYLOAD" if headers.trailer.is_empty() => {
+                Some(Payload::SignedChunks)
             }
-            _ => false,
+            "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" if has_trailer => {
+                Some(Payload::SignedChunks)
+            }
+            "STREAMING-UNSIGNED-PAYLOAD-TRAILER" if has_trailer => Some(Payload::UnsignedChunks),
+            _ => None,
         };
-        let (length, payload) = if is_chunked && sent_length > 0 {
-            (parse_length(headers.decoded_length)?, Payload::SignedChunks(Box::new(chain())))
+        // The SDKs for Python and JavaScript wrap their chunks in those of HTTP.
+        let sent_length = match (headers.content_length, headers.transfer_encoding) {
+            ("", "chunked") => None,
+            (length, "") => Some(parse_length(length)?),
+            _ => return None,
+        };
+        let (length, payload) = if let Some(payload) = in_chunks.filter(|_| sent_length != Some(0))
+        {
+            (parse_length(headers.decoded_length)?, payload(Box::new(chain())))
         } else if !headers.decoded_length.is_empty() || !headers.trailer.is_empty() {
             return None;
         } else if headers.payload_hash == UNSIGNED_PAYLOAD {
-            (sent_length, Payload::Unsigned)
+            (sent_length?, Payload::Unsigned)
         } else {
-            (sent_length, Payload::Hashed(parse_hash(headers.payload_hash)?))
+            (sent_length?, Payload::Hashed(parse_hash(headers.payload_hash)?))
         };
+
         let mut metadata: Option<Metadata> = None;
         for (name, value) in headers.all {
             match name.as_str().strip_prefix("x-amz-meta-") {
@@ -86,14 +98,17 @@ impl Put {
     ) -> Result<HeaderMap, Failure> {
         let bucket = api.store.bucket(&self.bucket)?;
         let length = self.length as u64;
-        let is_signed = !matches!(self.payload, Payload::Unsigned);
+        let is_signed = !matches!(self.payload, Payload::Unsigned | Payload::UnsignedChunks(_));
         let source = match self.payload {
             Payload::Unsigned => Source::Decoded(body.into(), None),
             Payload::Hashed(hash) => {
                 let verified = HashedBody::new(body, self.length, hash);
                 Source::Decoded(StreamingBlob::wrap(verified), None)
             }
-            Payload::SignedChunks(chain) => Source::signed_chunks(body, *chain, length),
+            Payload::SignedChunks(chain) => Source::chunks(body, ChunkReader::new(*chain, length)),
+            Payload::UnsignedChunks(chain) => {
+                Source::chunks(body, ChunkReader::unsigned(*chain, length))
+            }
         };
         let upload = Upload::new(&asked.state, headers, source, length, is_signed)?;
         let object = NewObject {
@@ -139,6 +154,6 @@ fn is_opaque(name: &str) -> bool {
             | "user-agent",
         ) => true,
         Some(other) => other.starts_with("checksum-"),
-        None => !name.starts_with("if-") && name != "transfer-encoding",
+        None => !name.starts_with("if-"),
     }
 }

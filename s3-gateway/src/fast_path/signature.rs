@@ -15,7 +15,9 @@ use hyper::http::request::Parts;
 use s3s_sigv4::AmzDate;
 use zeroize::Zeroizing;
 
+use super::encoding::is_canonical;
 use super::headers::RegularHeaders;
+use super::presigned::PresignedQuery;
 use super::signing_keys::{Fingerprint, SigningKeys};
 use crate::auth::coverage::must_be_signed;
 use crate::config::{CLOCK_SKEW_MAX_SECS, Region};
@@ -33,21 +35,50 @@ pub(super) struct Authorization<'a> {
     signed_headers: &'a str,
     signature: &'a str,
     time: AmzDate,
+    pub(super) date: &'a str,
+    /// In canonical form.
+    query: &'a str,
+    /// For how many seconds it is valid.
+    lifetime: u32,
 }
 
 impl<'a> Authorization<'a> {
-    pub(super) fn parse(headers: &RegularHeaders<'a>) -> Option<Self> {
+    pub(super) fn parse(headers: &RegularHeaders<'a>, query: &'a str) -> Option<Self> {
         let rest = headers.authorization.strip_prefix("AWS4-HMAC-SHA256 Credential=")?;
-        let (access_key, rest) = rest.split_once('/')?;
-        let (scope, rest) = rest.split_once(',')?;
+        let (credential, rest) = rest.split_once(',')?;
         let (signed_headers, rest) =
             rest.trim_ascii_start().strip_prefix("SignedHeaders=")?.split_once(',')?;
         let signature = rest.trim_ascii_start().strip_prefix("Signature=")?;
-        let time = AmzDate::parse(headers.date).ok()?;
-        let day = headers.date.get(.."YYYYMMDD".len())?;
+        Some(Self { signed_headers, signature, query, ..Self::scoped(credential, headers.date)? })
+    }
+
+    pub(super) fn presigned(url: &'a PresignedQuery<'a>) -> Option<Self> {
+        Some(Self {
+            signed_headers: &url.signed_headers,
+            signature: url.signature,
+            query: &url.canonical,
+            lifetime: url.lifetime,
+            ..Self::scoped(&url.credential, url.date)?
+        })
+    }
+
+    fn scoped(credential: &'a str, date: &'a str) -> Option<Self> {
+        let (access_key, scope) = credential.split_once('/')?;
+        let time = AmzDate::parse(date).ok()?;
+        let day = date.get(.."YYYYMMDD".len())?;
         let region =
             scope.strip_prefix(day)?.strip_prefix('/')?.strip_suffix("/s3/aws4_request")?;
-        Some(Self { access_key, scope, region, signed_headers, signature, time })
+        Some(Self {
+            access_key,
+            scope,
+            region,
+            signed_headers: "",
+            signature: "",
+            time,
+            date,
+            query: "",
+            lifetime: CLOCK_SKEW_MAX_SECS,
+        })
     }
 
     /// Whether it names the configured region, or any plain one if none is configured.
@@ -61,11 +92,13 @@ impl<'a> Authorization<'a> {
     pub(super) fn is_current(&self, now: Timestamp) -> bool {
         let signed = self.time.to_time().and_then(|time| u64::try_from(time.as_second()).ok());
         // `now` is rounded down, so the last second is left to the library.
-        signed.is_some_and(|signed| signed.abs_diff(now.as_secs()) < CLOCK_SKEW_MAX_SECS.into())
+        signed.is_some_and(|signed| {
+            signed < now.as_secs() + u64::from(CLOCK_SKEW_MAX_SECS)
+                && now.as_secs() < signed + u64::from(self.lifetime)
+        })
     }
 
-    /// Whether the signature was made over this request with this secret. The query must be in
-    /// canonical form.
+    /// Whether the signature was made over this request with this secret.
     pub(super) fn signs(
         &self,
         head: &Parts,
@@ -76,7 +109,7 @@ impl<'a> Authorization<'a> {
         let Some(request) = self.canonical_request(head, headers) else { return false };
         let mut digits = [0; 64];
         let hash = hex(&Sha256::checksum(&request), &mut digits);
-        let text = ["AWS4-HMAC-SHA256", headers.date, self.scope, hash].join("\n");
+        let text = ["AWS4-HMAC-SHA256", self.date, self.scope, hash].join("\n");
         let mut matches = |key: &hmac::Key| {
             let expected = hex(hmac::sign(key, text.as_bytes()).as_ref(), &mut digits);
             verify_slices_are_equal(expected.as_bytes(), self.signature.as_bytes()).is_ok()
@@ -102,13 +135,13 @@ impl<'a> Authorization<'a> {
 
     /// `None` if the request is not in canonical form, or a header that must be signed is not.
     fn canonical_request(&self, head: &Parts, headers: &RegularHeaders<'_>) -> Option<Vec<u8>> {
-        let path = Some(head.uri.path()).filter(|path| is_canonical_path(path))?;
+        let path = Some(head.uri.path()).filter(|path| is_canonical(path, true))?;
         let mut text = Vec::with_capacity(512);
         let mut push = |part: &[u8], end: u8| {
             text.extend_from_slice(part);
             text.push(end);
         };
-        for line in [head.method.as_str(), path, head.uri.query().unwrap_or_default()] {
+        for line in [head.method.as_str(), path, self.query] {
             push(line.as_bytes(), b'\n');
         }
         let (mut previous, mut required_count, mut has_host) = ("", 0, false);
@@ -144,23 +177,4 @@ fn is_name_byte(byte: u8) -> bool {
 
 fn has_excess_spaces(value: &[u8]) -> bool {
     value.contains(&b' ') && value.split(|byte| *byte == b' ').any(<[u8]>::is_empty)
-}
-
-/// Whether decoding the path and encoding it again gives the same text.
-fn is_canonical_path(path: &str) -> bool {
-    let is_literal =
-        |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'/' | b'-' | b'.' | b'_' | b'~');
-    let digit = |byte: Option<u8>| match byte? {
-        byte @ b'0'..=b'9' => Some(byte - b'0'),
-        byte @ b'A'..=b'F' => Some(byte - b'A' + 10),
-        _ => None,
-    };
-    let mut bytes = path.bytes();
-    while let Some(byte) = bytes.find(|byte| !is_literal(*byte)) {
-        match (byte, digit(bytes.next()), digit(bytes.next())) {
-            (b'%', Some(high), Some(low)) if !is_literal(high * 16 + low) => {}
-            _ => return false,
-        }
-    }
-    true
 }

@@ -1,4 +1,4 @@
-//! Uploads in signed chunks, whose bytes are passed on as they arrive.
+//! Uploads in chunks, whose bytes are passed on as they arrive.
 //!
 //! The protocol library keeps a whole chunk in memory until its signature is checked: up to 16 MiB,
 //! for as long as the client takes to send it. Uploads do not need this, because nothing is
@@ -14,6 +14,8 @@
 //! covers the trailers: <https://docs.aws.amazon.com/AmazonS3/latest/API/sigv4-streaming.html> and
 //! `-trailers.html`. What is accepted and refused, and with which error, is the same as in the
 //! library; the tests compare both.
+//!
+//! The fast path also reads unsigned chunks here. Signatures are then optional.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -42,9 +44,12 @@ const EMPTY_SHA256: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495
 /// Checks the signatures of one body, each of which covers the one before.
 #[derive(Clone)]
 pub(crate) struct Chain {
-    time: String,
-    scope: String,
-    key: Zeroizing<[u8; 32]>,
+    secret: Zeroizing<String>,
+    date: AmzDate,
+    region: String,
+    service: String,
+    /// Derived for the first signature: most unsigned bodies have none.
+    key: Option<Zeroizing<[u8; 32]>>,
     previous: String,
 }
 
@@ -74,16 +79,23 @@ impl Chain {
         seed: &str,
     ) -> Self {
         Self {
-            time: date.fmt_iso8601().to_string(),
-            scope: format!("{}/{region}/{service}/aws4_request", date.fmt_date()),
-            key: Zeroizing::new(s3s_sigv4::derive_signing_key(secret, date, region, service)),
+            secret: Zeroizing::new(secret.to_owned()),
+            date: date.clone(),
+            region: region.to_owned(),
+            service: service.to_owned(),
+            key: None,
             previous: seed.to_owned(),
         }
     }
 
     /// Checks the next signature, which covers this text.
     fn check(&mut self, kind: &str, text: &str, signature: &str) -> Result<(), ChunkError> {
-        let Self { time, scope, key, previous } = self;
+        let Self { secret, date, region, service, key, previous } = self;
+        let key = key.get_or_insert_with(|| {
+            Zeroizing::new(s3s_sigv4::derive_signing_key(secret, date, region, service))
+        });
+        let (time, scope) =
+            (date.fmt_iso8601(), format!("{}/{region}/{service}/aws4_request", date.fmt_date()));
         let text = format!("AWS4-HMAC-SHA256-{kind}\n{time}\n{scope}\n{previous}\n{text}");
         let right = hex(s3s_sigv4::calculate_signature_with_key(&text, key));
         if !bool::from(right.as_bytes().ct_eq(signature.as_bytes())) {
@@ -94,9 +106,10 @@ impl Chain {
     }
 }
 
-/// Decodes a body in signed chunks. Pure.
+/// Decodes a body in chunks. Pure.
 pub(crate) struct ChunkReader {
     chain: Chain,
+    needs_signatures: bool,
     /// Bytes of the object that are still to come.
     left: u64,
     place: Place,
@@ -115,15 +128,24 @@ enum Place {
 
 struct Chunk {
     left: u64,
+    signed: Option<Signed>,
+    is_last: bool,
+}
+
+struct Signed {
     digest: Sha256,
     signature: String,
-    is_last: bool,
 }
 
 impl ChunkReader {
     /// For an object of `length` bytes.
     pub(crate) fn new(chain: Chain, length: u64) -> Self {
-        Self { chain, left: length, place: Place::Line, text: Vec::new() }
+        Self { chain, needs_signatures: true, left: length, place: Place::Line, text: Vec::new() }
+    }
+
+    /// The same for a body whose chunks need no signatures.
+    pub(crate) fn unsigned(chain: Chain, length: u64) -> Self {
+        Self { needs_signatures: false, ..Self::new(chain, length) }
     }
 
     /// Continues reading in `came`. Returns bytes of the object, or `None` once all of `came` is
@@ -147,7 +169,9 @@ impl ChunkReader {
                     // At most as many bytes as have arrived.
                     let len = usize::try_from(chunk.left).map_or(came.len(), |l| l.min(came.len()));
                     let bytes = came.split_to(len);
-                    chunk.digest.update(&bytes);
+                    if let Some(signed) = &mut chunk.signed {
+                        signed.digest.update(&bytes);
+                    }
                     chunk.left -= len as u64;
                     self.left -= len as u64;
                     return Ok(Some(bytes));
@@ -174,9 +198,13 @@ impl ChunkReader {
 
     /// Begins a chunk, once the line before it is complete.
     fn begin_chunk(&mut self) -> Result<(), ChunkError> {
-        let (size, signature) = parse_line(&self.text).ok_or(ChunkError::FormatError)?;
+        let (size, signed) = match parse_line(&self.text) {
+            Some((size, signature)) => (size, Some(Signed { digest: Sha256::new(), signature })),
+            None if self.needs_signatures => return Err(ChunkError::FormatError),
+            None => (parse_unsigned_line(&self.text).ok_or(ChunkError::FormatError)?, None),
+        };
         self.text.clear();
-        if size > CHUNK_MAX as u64 {
+        if signed.is_some() && size > CHUNK_MAX as u64 {
             let size = usize::try_from(size).unwrap_or(usize::MAX);
             return Err(ChunkError::ChunkDataTooLarge(size, CHUNK_MAX));
         }
@@ -184,7 +212,7 @@ impl ChunkReader {
             return Err(ChunkError::LengthMismatch);
         }
         let is_last = size == 0;
-        self.place = Place::Chunk(Chunk { left: size, digest: Sha256::new(), signature, is_last });
+        self.place = Place::Chunk(Chunk { left: size, signed, is_last });
         // The last chunk has no bytes, and the line end after it belongs to the trailers.
         if is_last { self.end_chunk() } else { Ok(()) }
     }
@@ -193,8 +221,10 @@ impl ChunkReader {
     fn end_chunk(&mut self) -> Result<(), ChunkError> {
         self.text.clear();
         if let Place::Chunk(chunk) = std::mem::replace(&mut self.place, Place::Line) {
-            let text = format!("{EMPTY_SHA256}\n{}", hex(chunk.digest.finalize()));
-            self.chain.check("PAYLOAD", &text, &chunk.signature)?;
+            if let Some(Signed { digest, signature }) = chunk.signed {
+                let text = format!("{EMPTY_SHA256}\n{}", hex(digest.finalize()));
+                self.chain.check("PAYLOAD", &text, &signature)?;
+            }
             if chunk.is_last {
                 self.place = Place::Trailers;
             }
@@ -204,12 +234,16 @@ impl ChunkReader {
 
     /// Checks that the body is complete when it ends. Returns its trailers, if it has any.
     pub(crate) fn finish(&mut self) -> Result<Option<HeaderMap>, StdError> {
-        if !matches!(self.place, Place::Trailers) {
-            return Err(Box::new(BodyFailure::Cut));
+        match self.place {
+            Place::Trailers => {}
+            _ if self.needs_signatures => return Err(Box::new(BodyFailure::Cut)),
+            // The caller then misses the announced trailer.
+            Place::Line => self.text.clear(),
+            Place::Chunk(_) => return Err(Box::new(ChunkError::Incomplete)),
         }
         let trailers = match &self.text[..] {
             b"" | b"\r\n" => None,
-            text => Some(read_trailers(&mut self.chain, text)?),
+            text => Some(read_trailers(&mut self.chain, text, self.needs_signatures)?),
         };
         if self.left > 0 {
             return Err(Box::new(ChunkError::Incomplete));
@@ -228,8 +262,20 @@ fn parse_line(line: &[u8]) -> Option<(u64, String)> {
     (signature.len() == 64).then(|| (size, String::from_utf8_lossy(signature).into_owned()))
 }
 
+/// The size of a chunk. Like the library, this ignores text after the digits, unless it is an extension.
+fn parse_unsigned_line(line: &[u8]) -> Option<u64> {
+    let size =
+        line.strip_suffix(b"\r\n").filter(|it| !it.contains(&b';') && !it.contains(&b'\r'))?;
+    let digits = size.iter().take_while(|byte| byte.is_ascii_hexdigit()).count();
+    u64::from_str_radix(str::from_utf8(&size[..digits]).ok()?, 16).ok()
+}
+
 /// Reads trailers and checks their signature, which is one of them.
-fn read_trailers(chain: &mut Chain, text: &[u8]) -> Result<HeaderMap, ChunkError> {
+fn read_trailers(
+    chain: &mut Chain,
+    text: &[u8],
+    needs_signature: bool,
+) -> Result<HeaderMap, ChunkError> {
     let text = str::from_utf8(text).map_err(|_| ChunkError::FormatError)?;
     let lines = text.split('\n').map(|line| line.strip_suffix('\r').unwrap_or(line));
     let (mut trailers, mut signature) = (Vec::new(), None);
@@ -245,11 +291,13 @@ fn read_trailers(chain: &mut Chain, text: &[u8]) -> Result<HeaderMap, ChunkError
             trailers.push((name, value));
         }
     }
-    trailers.sort_by(|a, b| a.0.cmp(&b.0));
-    let signed = trailers.iter().flat_map(|(name, value)| [name.as_str(), ":", value, "\n"]);
-    let signed: String = signed.collect();
-    let digest = hex(Sha256::checksum(signed.as_bytes()));
-    chain.check("TRAILER", &digest, signature.ok_or(ChunkError::FormatError)?)?;
+    if needs_signature || signature.is_some() {
+        trailers.sort_by(|a, b| a.0.cmp(&b.0));
+        let signed = trailers.iter().flat_map(|(name, value)| [name.as_str(), ":", value, "\n"]);
+        let signed: String = signed.collect();
+        let digest = hex(Sha256::checksum(signed.as_bytes()));
+        chain.check("TRAILER", &digest, signature.ok_or(ChunkError::FormatError)?)?;
+    }
     let mut headers = HeaderMap::with_capacity(trailers.len());
     for (name, value) in trailers {
         let name = HeaderName::try_from(name).map_err(|_| ChunkError::FormatError)?;
@@ -304,13 +352,16 @@ impl Stream for SignedChunks {
 pub(crate) fn read_any(bytes: &[u8]) {
     let date = AmzDate::parse("20130524T000000Z").expect("the example of the S3 API reference");
     let chain = || Chain::new("secret", &date, ("us-east-1", "s3"), EMPTY_SHA256);
-    let mut reader = ChunkReader::new(chain(), bytes.len() as u64);
-    for piece in bytes.chunks(7) {
-        let mut piece = Bytes::copy_from_slice(piece);
-        while let Ok(Some(_)) = reader.read(&mut piece) {}
+    for mut reader in
+        [ChunkReader::new, ChunkReader::unsigned].map(|new| new(chain(), bytes.len() as u64))
+    {
+        for piece in bytes.chunks(7) {
+            let mut piece = Bytes::copy_from_slice(piece);
+            while let Ok(Some(_)) = reader.read(&mut piece) {}
+        }
+        let _ = reader.finish();
     }
-    let _ = reader.finish();
-    let _ = read_trailers(&mut chain(), bytes);
+    let _ = read_trailers(&mut chain(), bytes, true);
 }
 
 #[cfg(test)]

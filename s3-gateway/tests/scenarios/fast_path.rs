@@ -12,7 +12,7 @@ use hyper::{Method, Request};
 use super::client::{self, Answer, Client, Draft, Payload};
 use super::{OTHER, S3Gateway, open, stand, stand_on, with_bucket};
 
-const SEEDS: u64 = 1_500;
+const SEEDS: u64 = 2_500;
 const BODY: &str = "abc";
 const CRC32: &str = "x-amz-checksum-crc32";
 const BODY_CRC32: &str = "NSRBwg==";
@@ -41,6 +41,15 @@ const QUERIES: &[&str] = &[
     "x-id=CopyObject",
     "tagging=",
     "X-Amz-Signature=0",
+    "X-Amz-Expires=600",
+    "X-Amz-Content-Sha256=UNSIGNED-PAYLOAD",
+    "X-Amz-Security-Token=forged",
+    "x-amz-checksum-crc32=AAAAAA==",
+    "x-amz-checksum-mode=ENABLED",
+    "x-amz-sdk-checksum-algorithm=CRC32",
+    "x-amz-meta-a=b",
+    "response-content-disposition=attachment; filename=\"é/a\"",
+    "response-content-type=a\nb",
 ];
 
 const HEADERS: &[&str] = &[
@@ -104,9 +113,15 @@ impl Dice {
     }
 }
 
-fn payloads() -> [Payload; 4] {
+fn payloads() -> [Payload; 5] {
     let trailer = Some((CRC32, BODY_CRC32.to_owned()));
-    [Payload::Unsigned, Payload::Hashed, Payload::Signed(2, None), Payload::Signed(2, trailer)]
+    [
+        Payload::Unsigned,
+        Payload::Hashed,
+        Payload::Signed(2, None),
+        Payload::Signed(2, trailer),
+        Payload::Trailer(2, CRC32, BODY_CRC32.to_owned()),
+    ]
 }
 
 fn signer(owner: &Client, dice: &mut Dice) -> Client {
@@ -124,6 +139,11 @@ fn signer(owner: &Client, dice: &mut Dice) -> Client {
     client
 }
 
+fn add_query(draft: Draft, dice: &mut Dice) -> Draft {
+    let (name, value) = dice.pick(QUERIES).split_once('=').expect("a name and a value");
+    draft.query(name, value)
+}
+
 fn draft(owner: &Client, dice: &mut Dice) -> Draft {
     let method = dice.pick(&[Method::GET, Method::HEAD, Method::PUT, Method::PUT]);
     let mut draft = signer(owner, dice).request(method.clone(), "/photos/cat");
@@ -137,17 +157,21 @@ fn draft(owner: &Client, dice: &mut Dice) -> Draft {
             5 => draft.raw_path(&format!("/photos/{}", "k".repeat(1_024 + dice.below(2)))),
             6 => draft.announced(dice.pick(&[0, 2, 4, 1 << 50])),
             7 => draft.header("user-agent", &"a".repeat(16 << 10)),
-            8 | 9 => {
-                let (name, value) = dice.pick(QUERIES).split_once('=').expect("a name and a value");
-                draft.query(name, value)
-            }
+            8 | 9 => add_query(draft, dice),
             _ => {
                 let (name, value) = dice.header();
                 draft.header(name, value)
             }
         };
     }
-    draft
+    if dice.below(4) > 0 {
+        return draft;
+    }
+    for _ in 0..dice.below(3) {
+        draft = add_query(draft, dice);
+    }
+    draft = draft.payload(Payload::Unsigned).presigned(dice.pick(&[600, 600, 604_800, 604_801, 0]));
+    if dice.below(8) == 0 { add_query(draft, dice) } else { draft }
 }
 
 /// Changes some requests after they were signed.
@@ -171,6 +195,10 @@ fn tamper(headers: &mut HeaderMap, body: &mut Vec<u8>, dice: &mut Dice) {
         7 if !body.is_empty() => {
             let at = dice.below(body.len());
             body[at] ^= 1;
+        }
+        9 if !body.is_empty() => {
+            headers.remove("content-length");
+            headers.insert("transfer-encoding", header(b"chunked"));
         }
         8 if body.len() > 1 => body.truncate(1 + dice.below(body.len() - 1)),
         _ => {}
@@ -250,6 +278,13 @@ async fn requests_as_sdks_send_them_take_the_fast_path() {
     let put = client.put(path).body(BODY).header("x-amz-meta-mtime", "1");
     let uploads = payloads().map(|payload| put.clone().payload(payload));
     let others = [
+        client
+            .put(path)
+            .body(BODY)
+            .query(CRC32, "AAAAAA==")
+            .query("x-id", "PutObject")
+            .presigned(600),
+        client.get(path).query("response-content-type", "text/plain").presigned(600),
         put.query("x-id", "PutObject").header(CRC32, BODY_CRC32),
         client.get(path).query("x-id", "GetObject").header("x-amz-checksum-mode", "ENABLED"),
         client.head(path).payload(Payload::Unsigned),
