@@ -52,6 +52,7 @@ TEST_CLUSTER_SEEDS   ?= 3
 SOAK_CLUSTER_SEEDS   ?= 2000
 SOAK_SCENARIO_SEEDS  ?= 1600
 SOAK_FEED_SEEDS      ?= 1000
+SOAK_CRASH_SEEDS     ?= 500
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
@@ -472,6 +473,7 @@ soak-single-node: toolchain
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
 	$(SOAK) --seeds 0..$(SOAK_FEED_SEEDS) --scenario feed,replicas
+	$(SOAK) --seeds 0..$(SOAK_CRASH_SEEDS) --scenario crash
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 
@@ -553,7 +555,6 @@ faults = COFFER_BIN=$(TARGET)/release/coffer cargo test --locked --workspace --n
 qualify: release tools build-tests test-qualify $(LLVM_COV)
 	cargo build --locked --release --package coffer-benches --bin coffer-load
 	rustup component add llvm-tools --toolchain $(TOOLCHAIN)
-	rm -rf $(TARGET)/qualify
 	$(QUALIFY) $(QUALIFY_FLAGS) \
 	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
 	  --suite faults-3 '$(call faults,cluster:: cluster_failures is_cut_off)'

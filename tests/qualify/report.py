@@ -1,9 +1,10 @@
 """The Markdown report of a qualification. It is rewritten after each step."""
 
+import json
 import time
 import traceback
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 
@@ -41,10 +42,25 @@ class Report:
     def __init__(self, path: Path, facts: dict[str, str], titles: Iterable[str]) -> None:
         self.path, self.facts = path, facts
         self.sections = {title: Section() for title in titles}
+        self.resume()
         self.write()
 
+    def resume(self) -> None:
+        """Keeps the results of an earlier run with the same binary, commit and machine."""
+        if not (state := self.path.with_suffix(".json")).exists():
+            return
+        earlier = json.loads(state.read_text())
+        if earlier["facts"] | {"Started": ""} == self.facts | {"Started": ""}:
+            self.facts = earlier["facts"]
+            for title in self.sections.keys() & earlier["sections"].keys():
+                self.sections[title] = Section(**earlier["sections"][title])
+
     def run(self, title: str, step: Step) -> None:
+        if self.sections[title].result() == "passed":
+            print(f"== {title}: passed earlier", flush=True)
+            return
         print(f"== {title}", flush=True)
+        self.sections[title] = Section()
         section, start = self.sections[title], time.monotonic()
         try:
             step(section)
@@ -71,3 +87,7 @@ class Report:
             if section.seconds is not None:
                 parts += [f"## {title}", *section.paragraphs, *map(code, section.problems)]
         self.path.write_text("\n\n".join(parts) + "\n")
+        sections = {title: asdict(section) for title, section in self.sections.items()}
+        unfinished = self.path.with_suffix(".tmp")
+        unfinished.write_text(json.dumps({"facts": self.facts, "sections": sections}))
+        unfinished.replace(self.path.with_suffix(".json"))

@@ -31,10 +31,24 @@ class Verdicts(unittest.TestCase):
             ("false | cat", "log", "failed"),
             ("true", "missing/log", "failed"),
         ):
-            report = Report(directory / "report.md", {}, ["suite"])
+            report = Report(directory / "report.md", {"Case": command + log}, ["suite"])
             self.assertEqual(report.verdict(), "incomplete")
             report.run("suite", partial(suites.run, command, directory / log))
             self.assertIn(f"qualification: {verdict}\n", report.path.read_text())
+
+    def test_only_passed_steps_of_the_same_binary_are_skipped(self) -> None:
+        path = Path(self.enterContext(tempfile.TemporaryDirectory())) / "report.md"
+        ran: list[str] = []
+
+        def step(title: str, section: Section) -> None:
+            ran.append(title)
+            section.is_partial = title == "short"
+
+        for started, binary in enumerate("aab"):
+            report = Report(path, {"SHA-256": binary, "Started": str(started)}, ["full", "short"])
+            for title in ("full", "short"):
+                report.run(title, partial(step, title))
+        self.assertEqual(ran, ["full", "short", "short", "full", "short"])
 
     def test_the_sbom_has_each_crate_once_and_the_console_below_the_server(self) -> None:
         trees = "0|MIT|server v1 (/src)\n1|0BSD/MIT|a v2+b\n0||ui v1\n1|0BSD/MIT|a v2+b (*)\n"
