@@ -101,6 +101,15 @@ class Site(Case):
         self.assertIn("macos 7 B", text)
         self.page(repository, "packages/acme/other", 404)
 
+    def test_a_page_does_not_wait_for_a_large_search_index(self):
+        repository = Npm(self.store, *PUBLIC)
+        for number in range(500):
+            repository.published(f"tool-{number}", "1.0.0")
+        path, notice = "packages/tool-1?tab=dependents", "once the search index is built"
+        self.assertIn(notice, self.page(repository, "packages/tool-1").text)
+        self.assertNotIn(notice, self.page(repository, path).text)
+        self.assertNotIn(notice, self.page(repository, "packages/tool-1").text)
+
     def test_an_image_without_tags_has_a_page(self):
         repository = Oci(self.store, *PUBLIC)
         repository.published("app", "one")

@@ -1,16 +1,18 @@
 //! The catalogs in memory: opening one for a request, checking them, and dropping unused ones.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use coffer_access::Repository;
+use coffer_storage_engine::replica::LeaderTerm;
 use hyper::http::Extensions;
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 
 use super::catalog::{Catalog, Sources, list_stamps};
 use super::curation::Curation;
+use super::document;
 use crate::changes::{Changes, RepositoryKey};
 use crate::failure::Failure;
 use crate::shared::Shared;
@@ -21,6 +23,8 @@ use crate::usage;
 const CHECK_INTERVAL: Duration = Duration::from_mins(5);
 /// An index is dropped after so many checks without a query: four days, to outlast a weekend.
 const IDLE_CHECKS_MAX: u64 = 4 * 24 * 12;
+/// A page waits for the index of fewer packages than this.
+const LONG_BUILD_PACKAGES: usize = 500;
 
 #[derive(Default)]
 struct Slots(Mutex<BTreeMap<RepositoryKey, Arc<Slot>>>);
@@ -30,6 +34,9 @@ struct Slot {
     catalog: Arc<RwLock<Catalog>>,
     changes: Arc<Changes>,
     idle_checks: AtomicU64,
+    is_built: AtomicBool,
+    /// Whether a page has started a build that is still running.
+    is_building: AtomicBool,
     /// Copies for metrics, which must not wait for a build.
     packages: AtomicU64,
     bytes: AtomicU64,
@@ -58,6 +65,39 @@ pub(crate) fn index_size(shared: &Shared) -> IndexSize {
     }
 }
 
+fn slot_of(shared: &Shared, repository: &Repository) -> Arc<Slot> {
+    let new =
+        || Arc::new(Slot { changes: shared.names.watchers.watch(repository), ..Slot::default() });
+    Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new))
+}
+
+/// Whether a query would be answered without a long build. If not, the build begins in the background.
+pub(crate) async fn is_ready(caller: &Asker) -> Result<bool, Failure> {
+    let reader = caller.read(None)?;
+    let slot = slot_of(&caller.shared, &caller.repository);
+    if slot.is_built.load(Ordering::Relaxed)
+        || reader.first(document::prefix(&reader), LONG_BUILD_PACKAGES).await?.len()
+            < LONG_BUILD_PACKAGES
+    {
+        return Ok(true);
+    }
+    if !slot.is_building.swap(true, Ordering::Relaxed) {
+        let own = caller.clone();
+        let build = async move {
+            // The next search continues after an error, and reports it.
+            let _ = open(&own).await;
+            slot.is_building.store(false, Ordering::Relaxed);
+        };
+        caller
+            .shared
+            .config
+            .world
+            .runtime
+            .spawn("search-index", Box::pin(LeaderTerm::inherit(build)));
+    }
+    Ok(false)
+}
+
 /// The current catalog of the caller's repository. Do not wait for anything while holding it:
 /// it blocks updates, and so all other searches.
 pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>, Failure> {
@@ -65,9 +105,7 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     let reader = caller.read(None)?;
     shared.names.enter_term(shared.access.task_term());
     shared.names.follow_replica(&reader.0, shared.now())?;
-    let new =
-        || Arc::new(Slot { changes: shared.names.watchers.watch(repository), ..Slot::default() });
-    let slot = Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new));
+    let slot = slot_of(shared, repository);
     slot.idle_checks.store(0, Ordering::Relaxed);
     let downloads = usage::totals(caller).await?;
     let curation_etag = Curation::stored_etag(&reader).await?;
@@ -80,6 +118,7 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     drop(catalog);
     let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
     Box::pin(catalog.update(&sources)).await?;
+    slot.is_built.store(true, Ordering::Relaxed);
     slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
     slot.bytes.store(catalog.bytes() as u64, Ordering::Relaxed);
     Ok(catalog.downgrade())

@@ -14,7 +14,7 @@ mod find;
 mod graph;
 mod visible;
 
-pub(crate) use self::cache::{add_state, index_size, keep_up};
+pub(crate) use self::cache::{add_state, index_size, is_ready, keep_up};
 pub use self::curate::CategoryChange;
 pub(crate) use self::curate::{delete_category, put_category, set_featured};
 pub(crate) use self::curation::PATH as CURATION;

@@ -19,9 +19,10 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
     }
     let shown = view.paging.slice(all);
     let names: Vec<_> = shown.iter().filter_map(|dependency| dependency.package.clone()).collect();
-    let readable = search::lookup(caller, &names).await?;
+    let readable =
+        if view.uses_search { search::lookup(caller, &names).await? } else { Vec::new() };
     // The graph follows latest versions, so it says nothing about an older one.
-    let graph = if view.is_latest() {
+    let graph = if view.is_latest() && view.uses_search {
         search::dependency_graph(caller, &view.package.key).await?
     } else {
         DependencyGraph::default()

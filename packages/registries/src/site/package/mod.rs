@@ -6,7 +6,7 @@ mod overview;
 mod sidebar;
 mod view;
 
-use coffer_package_types::RepositoryKind;
+use coffer_package_types::{RepositoryKind, SearchResults};
 use maud::{Markup, html};
 
 use self::view::{Tab, View};
@@ -52,9 +52,14 @@ pub(super) async fn page(
         if tab == Tab::Comments { comments? } else { if_readable(comments)?.unwrap_or_default() };
     // The other tabs need only the total.
     let limit = if tab == Tab::Dependents { PAGE_SIZE } else { 0 };
-    let dependents = search::dependents(caller, &package.key, None, paging.offset(), limit).await?;
+    let uses_search = tab == Tab::Dependents || search::is_ready(caller).await?;
+    let dependents = if uses_search {
+        search::dependents(caller, &package.key, None, paging.offset(), limit).await?
+    } else {
+        SearchResults { hits: Vec::new(), total: 0 }
+    };
 
-    let view = View { call, urls, package: &package, release, tab, paging, downloads };
+    let view = View { call, urls, package: &package, release, tab, paging, downloads, uses_search };
     let selected = match tab {
         Tab::Overview => Box::pin(overview::render(&view)).await?,
         Tab::Versions => lists::versions(&view)?,

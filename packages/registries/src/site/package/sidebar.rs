@@ -16,7 +16,11 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
     let caller = &view.call.asker;
     let key = &view.package.key;
     let record = &view.package.record;
-    let related = search::related(caller, key, RELATED_MAX).await?;
+    let related = if view.uses_search {
+        search::related(caller, key, RELATED_MAX).await?
+    } else {
+        Vec::new()
+    };
     let stars = if_readable(community::stars::get(caller, key).await)?;
     let stars = stars.map_or(record.stars, |stars| stars.count);
     let aliases = if caller.capabilities().has_aliases {
@@ -27,6 +31,9 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
     let trust = signer_trust(view).await?;
     Ok(html! {
         aside.stack {
+            @if !view.uses_search {
+                p.sub { "Links to other packages appear once the search index is built." }
+            }
             @if let Some(downloads) = &view.downloads {
                 section.tight aria-label="Downloads" {
                     div { h2 { "Downloads" } p.total { (number(downloads.total)) } }

@@ -54,6 +54,8 @@ impl Tab {
 }
 
 pub(super) struct View<'a> {
+    /// False while the search index is being built. What comes from it is then left out.
+    pub(super) uses_search: bool,
     pub(super) call: &'a Call<'a>,
     pub(super) urls: &'a Urls,
     pub(super) package: &'a Package,
