@@ -333,6 +333,13 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
   await region(page, "Preview").waitFor({ state: "detached" });
   await press(page, "Preview");
   await region(page, "Preview").getByRole("row", { name: "lib 2.0" }).waitFor();
+  await press(page, "Save rules");
+  await page.getByRole("status").getByText("Saved").waitFor();
+  await call(page, "PUT", "/api/v1/repositories/mirror", { cleanup: { unreadDays: 90 } });
+  await press(page, "Save rules");
+  await page.getByText("changed elsewhere").waitFor();
+  const { repositories } = await call(page, "GET", "/api/v1/repositories");
+  assert.equal(repositories.find((it) => it.name === "mirror").cleanup.unreadDays, 90);
   await press(page, "Delete now");
   await region(page, "Last clean-up").getByRole("row", { name: "lib 2.0" }).waitFor();
 });

@@ -71,17 +71,17 @@ fn site_replica() {
 
 #[test]
 fn caches() {
-    package_script("caches.py").passes(12, LIMIT);
+    package_script("caches.py").passes(13, LIMIT);
 }
 
 #[test]
 fn groups() {
-    package_script("groups.py").passes(11, LIMIT);
+    package_script("groups.py").passes(13, LIMIT);
 }
 
 #[test]
 fn hosted_formats() {
-    package_script("hosted_formats.py").passes(6, LIMIT);
+    package_script("hosted_formats.py").passes(7, LIMIT);
 }
 
 #[test]
@@ -227,5 +227,5 @@ fn readmes() {
 
 #[test]
 fn site_pages() {
-    package_script("site_pages.py").passes(15, LIMIT);
+    package_script("site_pages.py").passes(16, LIMIT);
 }

@@ -53,7 +53,7 @@ pub enum RepositoryError {
     SecretLimit,
     /// A group names something that cannot be its member.
     #[error(
-        "{0} cannot be a member: it must be a hosted repository or a cache, of the group's format and account"
+        "the repository {0} cannot be a member: it must be a hosted repository or a cache, of the group's format and account"
     )]
     InvalidMember(RepositoryName),
     /// A group still needs it.

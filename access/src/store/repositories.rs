@@ -167,6 +167,13 @@ impl RepositoryReader {
         self.engine.head_object(self.of(path, condition)?).await
     }
 
+    /// The position of the first of these paths that has an object. The search ends at a path that is too
+    /// long for a key.
+    pub fn first_existing(&self, paths: &[String]) -> Result<Option<usize>, ObjectError> {
+        let keys: Vec<_> = paths.iter().map_while(|path| self.key(path)).collect();
+        self.engine.first_existing(&self.bucket, &keys)
+    }
+
     /// Whether an object is known to be damaged.
     pub fn is_damaged(&self, path: &str) -> bool {
         let get = self.of(path, ReadCondition::default());

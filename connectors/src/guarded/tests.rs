@@ -128,6 +128,21 @@ async fn the_credential_is_dropped_for_good_when_the_origin_changes() {
 }
 
 #[tokio::test]
+async fn a_redirect_to_a_forbidden_address_is_not_followed() {
+    let mock = Mock::start(|_, port| redirect(&format!("http://other.localhost:{port}/"))).await;
+    // Even without the guard, the unspecified address would lead only to the mock.
+    let lookup: Lookup = |name| {
+        let address =
+            if name == "mock.localhost" { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
+        Box::pin(async move { Ok(vec![address.into()]) })
+    };
+    let client = GuardedClient { lookup, ..GuardedClient::default() };
+    let result = body(&client, &request(&mock.url("mock.localhost", "/"), Reach::Private)).await;
+    assert_eq!(result, Err(Blocked::Reserved.into()));
+    assert_eq!(mock.authenticated().len(), 1);
+}
+
+#[tokio::test]
 async fn a_redirect_loop_ends() {
     let mock = Mock::start(|_, _| redirect("/again")).await;
     let error = body(&client(), &request(&mock.url("127.0.0.1", "/"), Reach::Private)).await;

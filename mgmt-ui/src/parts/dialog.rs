@@ -35,6 +35,8 @@ fn open(dialog: Dialog, done: Box<dyn Fn(bool)>) -> AnyView {
         let _ = element.show_modal();
         if let Some(leave) = leave.get_untracked() {
             let _ = leave.focus();
+            // The button is at the end of a long text.
+            element.set_scroll_top(0);
         }
     });
     let closed = move |_| {

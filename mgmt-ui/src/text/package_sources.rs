@@ -16,12 +16,13 @@ texts! {
     upstream_url_help = "Credentials, a proxy and rules can be added on its Upstream tab.";
     upstream_invalid = "Enter a URL that begins with https:// or http://.";
     upstream_offline = "Offline";
-    upstream_last_response = "Last response";
+    upstream_last_response = "Last success";
     upstream_problem = "Last error";
     upstream_allow_private = "Allow private addresses";
     upstream_block_private = "Block private addresses";
     upstream_private_effect = "This repository's administrators and its upstream can then make the \
         server connect to your internal network.";
+    upstream_block_effect = "Requests to an upstream at a private address then fail.";
     upstream_remove_secret = "Remove stored secret";
     cache_hit_rate = "Hit rate";
     cache_requests(hits, misses, stale) = "Hits: {hits}. Misses: {misses}. Stale: {stale}.";
@@ -32,6 +33,7 @@ texts! {
     cache_no_events = "None since the server started.";
     cache_outcome = "Outcome";
     cache_empty = "Nothing is cached yet. Packages appear when a client downloads them.";
+    cached_version_stored = "Stored";
     cached_version_goes = "It is deleted at once, and cannot be restored. The next request fetches \
         it again, if the upstream still has it.";
 
@@ -63,7 +65,8 @@ texts! {
 
     // Groups.
     group_resolution = "One member serves each name: the first hosted one that has or ever had it, \
-        or else, unless the name is claimed, the first cache that has it.";
+        or else, unless the name is claimed, the first cache that has it. That member's \
+        permissions apply, also in a public group.";
     group_members_help = "Hosted repositories and caches of this format, in order and comma-separated.";
     group_claims = "Claimed prefixes";
     group_claims_help = "Names that begin with one are never requested upstream. Comma-separated.";
@@ -74,8 +77,8 @@ texts! {
         public package cannot take its place. Clients get \"not found\" instead.";
     no_reserved_names = "No deleted package reserves a name.";
     name_release = "Release name";
-    name_release_effect = "Groups may then serve an upstream package of this name, whoever \
-        published it, to clients that still depend on yours.";
+    name_release_effect = "Groups may then serve an upstream package of this name, from any \
+        publisher, to clients that still depend on yours.";
 
     // Clean-up.
     cleanup = "Clean-up";
@@ -86,8 +89,9 @@ texts! {
     cleanup_prereleases = "Delete prereleases after days";
     cleanup_untagged = "Delete untagged images after days";
     cleanup_max_size = "Maximum size";
-    cleanup_combined = "If both are set, only versions beyond the releases to keep are deleted.";
+    cleanup_combined = "This rule spares the releases to keep.";
     cleanup_save = "Save rules";
+    cleanup_outdated = "Not saved: the rules were changed elsewhere. Reload the page.";
     cleanup_run = "Delete now";
     cleanup_hosted_effect = "Saved rules run once a day. Deleted versions can be restored for a \
         limited time.";

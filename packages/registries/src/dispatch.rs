@@ -69,7 +69,7 @@ pub(crate) async fn is_local_read(
     let members = Members::of(read.shared, read.repository)?;
     match members.holder(&item.package).await? {
         Some(cache) if members.open(cache)?.has(&item.path()).await? => Ok(true),
-        _ => Ok(members.owner(&item.package).await?.is_some()),
+        _ => Ok(members.owner(&item.package)?.is_some()),
     }
 }
 
@@ -146,7 +146,7 @@ impl Request<'_> {
             {
                 return self.serve_at(&call.at(first), body).await;
             }
-            if let Some(owner) = members.owner(package).await? {
+            if let Some(owner) = members.owner(package)? {
                 return Box::pin(self.serve_own(&owner, package, first, body)).await;
             }
             if candidates.len() > 1 {
@@ -225,7 +225,12 @@ impl Request<'_> {
                 // A later cache may hold the name because someone used it directly, so in an outage it
                 // counts only if this upstream has denied having it.
                 match if_found(cache.list(list.clone()).await) {
-                    Ok(Some(_)) => return Ok(vec![member]),
+                    Ok(Some(list)) => match self.caching.shared_catalog() {
+                        Some(catalog) if cache.find(&list, catalog, package).await?.is_none() => {
+                            continue;
+                        }
+                        _ => return Ok(vec![member]),
+                    },
                     Ok(None) => cache.note_absence(&list.item).await.unwrap_or_default(),
                     Err(failure)
                         if failure.kind != Kind::Denied

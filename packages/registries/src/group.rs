@@ -63,18 +63,16 @@ impl<'a> Members<'a> {
         Ok(Reader((*self.shared.store.maintain_repository(member)?).clone()))
     }
 
-    pub(crate) async fn owner(&self, package: &str) -> Result<Option<Owner<'_>>, Failure> {
+    pub(crate) fn owner(&self, package: &str) -> Result<Option<Owner<'_>>, Failure> {
         let owns_subpaths = self.shared.conventions(self.group.format).profile().owns_subpaths;
         let mut next = Some(package);
         while let Some(name) = next {
             for member in &self.hosted {
-                // A deletion replaces the first with the second, so this order misses neither.
-                let reader = self.open(member)?;
-                if reader.has(&[SUMMARIES, name].concat()).await? {
-                    return Ok(Some(Owner::Published(member)));
-                }
-                if reader.has(&[FORMER, name].concat()).await? {
-                    return Ok(Some(Owner::Deleted(member)));
+                let paths = [SUMMARIES, FORMER].map(|prefix| [prefix, name].concat());
+                match self.shared.store.maintain_repository(member)?.first_existing(&paths)? {
+                    Some(0) => return Ok(Some(Owner::Published(member))),
+                    Some(_) => return Ok(Some(Owner::Deleted(member))),
+                    None => {}
                 }
             }
             next = name.rsplit_once('/').filter(|_| owns_subpaths).map(|(parent, _)| parent);

@@ -136,6 +136,12 @@ class Caches(OriginCase):
         self.assertEqual(tokens.header("Authorization"), [f"Basic {b64(b'user:hidden')}"])
         self.assertEqual(files.header("Authorization"), [None])
 
+    def test_an_upstream_without_its_index_is_unhealthy(self):
+        cache = self.cache_of(self.mock(reply(404)), kind=Helm)
+        self.store.ask("GET", cache.index("tool")).expect(502)
+        status = self.store.manage("GET", f"repositories/{cache.name}/sources").json()
+        self.assertIn("check its URL", status["problem"])
+
     def test_a_proxy_gets_all_requests(self):
         origin, proxy = self.mock(reply(500)), self.mock(reply(200, b"file"))
         cache = self.cache_of(origin, "--upstream-proxy", proxy.url.replace("//", "//u:hidden@"))

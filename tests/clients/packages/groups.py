@@ -116,6 +116,12 @@ class Groups(OriginCase):
         self.store.ask("PUT", "/r/files/own/1/file", b"x").expect(201)
         self.assertIn("files-hosted", self.store.registry("status", "files", "--package", "own"))
 
+    def test_a_search_covers_the_members(self):
+        hosted = Helm(self.store)
+        hosted.published("tool", "1.0.0")
+        found = self.store.registry("search", "--repository", group(hosted).name, "tool")
+        self.assertIn("1.0.0", found)
+
     def test_using_a_later_cache_directly_does_not_give_it_the_name(self):
         first, second = self.origin(Npm), self.origin(Npm)
         first.packages.published("tool", "1.0.0")
@@ -126,6 +132,20 @@ class Groups(OriginCase):
         self.assert_blames(first, both.read("tool", "2.0.0"))
         first.behavior = first.relay
         self.assertEqual(both.versions("tool"), ["1.0.0"])
+
+    @for_each([Npm, Helm])
+    def test_files_come_from_the_upstream_whose_versions_are_listed(self, first, package):
+        second = self.origin(first.kind)
+        first.packages.published(package, "1.0.0")
+        for name in (package, "other"):
+            second.packages.published(name, "2.0.0")
+        caches = first.cache(), second.cache()
+        caches[1].read(package, "2.0.0").expect(200)
+        both = group(*caches)
+        self.assertEqual(both.versions(package), ["1.0.0"])
+        both.read(package, "2.0.0").expect(404)
+        both.read(package, "1.0.0").expect(200)
+        both.read("other", "2.0.0").expect(200)
 
     @for_each([Debian, Rpm])
     def test_the_last_index_stays_while_an_upstream_is_half_updated(self, origin, package):

@@ -27,6 +27,18 @@ class Hosted(Case):
                     self.assertIn(b"1.5.0", response.expect(200).body)
                 repository.verify()
 
+    def test_an_export_can_be_imported_and_served(self):
+        for kind in MORE_FORMATS:
+            with self.subTest(kind.FORMAT):
+                repository, archive = kind(self.store), f"{kind.FORMAT}.tar"
+                artifact = repository.published(kind.PACKAGE, "1.0.0")
+                self.store.registry("export", repository.name, archive)
+                repository.name += "-copy"
+                repository.base += "-copy"
+                self.store.registry("import", repository.name, archive)
+                self.assertEqual(repository.versions(kind.PACKAGE), ["1.0.0"])
+                self.assertEqual(repository.read(kind.PACKAGE, "1.0.0").body, artifact)
+
     def test_truncated_packages_are_rejected(self):
         for kind in (Go, Helm, Debian, Rpm):
             repository = kind(self.store)

@@ -234,7 +234,7 @@ fn status_text(repository: &Repository, status: &SourcesStatus) -> String {
         facts.extend([
             ("Upstream", sources.upstream.clone()),
             ("Health", health),
-            ("Last response", optional(status.last_response.map(date_time))),
+            ("Last success", optional(status.last_response.map(date_time))),
             ("Secret stored", yes_or_no(status.has_secret)),
             ("Private addresses", yes_or_no(status.allow_private_upstream)),
             ("Hit rate", optional(rate.map(|rate| format!("{rate}%")))),

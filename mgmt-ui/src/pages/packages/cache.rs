@@ -56,7 +56,12 @@ fn health(scope: Scope, status: &SourcesStatus, is_offline: bool) -> AnyView {
         ..Default::default()
     });
     let mut buttons = vec![if status.allow_private_upstream {
-        scope.send_button(text::upstream_block_private(), "", toggle)
+        scope.confirm_button(
+            text::upstream_block_private(),
+            "",
+            text::upstream_block_effect(),
+            toggle,
+        )
     } else {
         let effect = text::upstream_private_effect();
         scope.confirm_button(text::upstream_allow_private(), "", effect, toggle)

@@ -1,6 +1,8 @@
 //! The Clean-up tab. Rules can be saved or run only from their preview.
 
-use coffer_mgmt_api::{ChangeRepository, CleanUpRepository, GetRepositorySources, Repository};
+use coffer_mgmt_api::{
+    ChangeRepository, CleanUpRepository, GetRepositorySources, ListRepositories, Repository,
+};
 use coffer_package_types::{
     Capabilities, CleanedVersion, CleanupReport, CleanupRules, RepositoryKind,
 };
@@ -88,9 +90,10 @@ fn editor(scope: Scope, repository: &Repository) -> AnyView {
             preview.try_set(Some(report));
         });
     };
+    let known = RwSignal::new(saved);
     let result = parts::anew(move || {
         let (rules, preview) = (previewed.get()?, preview.get()?);
-        Some(report(text::preview_title(), preview, actions(scope, kind, rules, previewed)))
+        Some(report(text::preview_title(), preview, actions(scope, kind, rules, previewed, known)))
     });
     view! {
         <form class="form repository-settings" on:submit=submit on:input=move |_| previewed.set(None)>
@@ -103,18 +106,34 @@ fn editor(scope: Scope, repository: &Repository) -> AnyView {
     .into_any()
 }
 
-/// The buttons of a preview. Running the rules closes it, because it is then out of date.
+/// The buttons of a preview. Running the rules closes it, because it is then out of date. `known` has the
+/// stored rules as this page last saw them.
 fn actions(
     scope: Scope,
     kind: RepositoryKind,
     rules: CleanupRules,
     previewed: RwSignal<Option<CleanupRules>>,
+    known: RwSignal<CleanupRules>,
 ) -> Vec<AnyView> {
-    let (sending, is_saved) = (Sending::new(), RwSignal::new(false));
+    let (sending, is_saved) = (Sending::new(), RwSignal::new(None));
     let save = move || {
         let request =
             scope.request(&ChangeRepository { cleanup: Some(rules), ..Default::default() });
-        sending.send(api::text_of(request), Vec::new(), move |_| _ = is_saved.try_set(true));
+        let (name, expected) = (scope.repository(), known.get_untracked());
+        // Saving replaces all rules, so an old page could bring back one that was turned off.
+        let save_if_current = async move {
+            let all = api::call(&(), &ListRepositories {}).await?.repositories;
+            if all.iter().any(|it| it.name == name && it.cleanup != expected) {
+                return Ok(false);
+            }
+            api::text_of(request).await.map(|_| true)
+        };
+        sending.send(save_if_current, Vec::new(), move |was_current| {
+            if was_current {
+                known.try_set(rules);
+            }
+            is_saved.try_set(Some(was_current));
+        });
     };
     let run = move || {
         if sending.works.get_untracked() {
@@ -123,10 +142,17 @@ fn actions(
         let request = scope.request(&CleanUpRepository { rules: Some(rules), delete: true });
         sending.send(api::text_of(request), Vec::new(), move |_| {
             previewed.try_set(None);
+            browser::focus_soon(".repository-settings [type=submit]".to_owned());
             scope.page.pulse.now();
         });
     };
-    let saved = move || is_saved.get().then(|| parts::badge(Mood::Good, text::settings_saved()));
+    let saved = move || {
+        Some(if is_saved.get()? {
+            parts::badge(Mood::Good, text::settings_saved())
+        } else {
+            parts::warnings(&[text::cleanup_outdated()])
+        })
+    };
     let buttons = vec![
         parts::button("btn", text::cleanup_save(), save),
         parts::button("btn bad", text::cleanup_run(), run),
@@ -156,7 +182,7 @@ fn report(title: String, report: CleanupReport, actions: Vec<AnyView>) -> AnyVie
     let row = |it: CleanedVersion| {
         parts::row(vec![
             parts::datum("wrap", it.package),
-            parts::datum("wrap", it.version),
+            parts::datum("wrap fold", it.version),
             parts::datum("r wide", format::bytes(it.bytes)),
             parts::datum("wrap dim", it.reason),
         ])

@@ -15,7 +15,9 @@ pub(super) fn view(name: RepositoryName) -> AnyView {
     let (scope, group) = (Scope::new(name.clone()), repositories::current(name.clone()));
     let mut cards = vec![parts::anew(move || group.get().map(|it| members(&it.sources.members)))];
     if scope.may::<GetRepositorySources>() {
-        cards.extend([lookup(scope), settings::form(name, &[membership])]);
+        // Other members or claims outdate its result.
+        let lookup = parts::anew(move || group.get().map(|_| untrack(|| lookup(scope))));
+        cards.extend([lookup, settings::form(name, &[membership])]);
     }
     cards.into_any()
 }

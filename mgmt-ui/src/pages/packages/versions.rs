@@ -89,6 +89,8 @@ fn row(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
         (Some(end), _) => (Mood::Bad, text::deleted(), text::kept_until(browser::local(end))),
         (None, Some(reason)) if of.is_zig => (Mood::Warning, text::deprecated(), reason),
         (None, Some(reason)) => (Mood::Warning, text::yanked(), reason),
+        // A rule may block it all the same.
+        (None, None) if of.is_cached => (Mood::Plain, text::cached_version_stored(), String::new()),
         (None, None) if it.draft => (Mood::Plain, text::release_draft(), String::new()),
         (None, None) => {
             let named = it.files.first().filter(|_| of.is_image);

@@ -88,7 +88,14 @@ impl Drop for Download {
 impl Download {
     async fn run(self) {
         let Self { cache, fetch, .. } = &self;
-        let result = self.transfer().await.map_err(Arc::new);
+        let result = self.transfer().await.map_err(|failure| {
+            Arc::new(match failure.kind {
+                Kind::NotFound if fetch.is_required => {
+                    cache.failure(format_args!("it has no {}; check its URL", fetch.item.label()))
+                }
+                _ => failure,
+            })
+        });
         let failure = result.as_ref().err().cloned();
         if failure.as_ref().is_some_and(|it| it.kind == Kind::NotFound)
             && cache.format().profile().probes

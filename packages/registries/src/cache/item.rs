@@ -87,12 +87,24 @@ pub(crate) struct Fetch {
     pub(crate) validate: Option<fn(&[u8]) -> bool>,
     /// A stored copy is outdated once this changes, as a signature is with its document.
     pub(crate) depends_on: String,
+    /// Every upstream has it, so "not found" means that the URL is wrong.
+    pub(crate) is_required: bool,
 }
 
 impl Fetch {
     pub(crate) fn new(item: Item, target: Target) -> Self {
         let (fallback, checksum, published, validate, depends_on) = Default::default();
-        Self { item, target, fallback, accept: "*/*", checksum, published, validate, depends_on }
+        Self {
+            item,
+            target,
+            fallback,
+            accept: "*/*",
+            checksum,
+            published,
+            validate,
+            depends_on,
+            is_required: false,
+        }
     }
 
     pub(crate) fn validated(self, validate: fn(&[u8]) -> bool) -> Self {

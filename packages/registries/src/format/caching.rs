@@ -2,7 +2,7 @@
 
 use futures::future::{self, BoxFuture};
 
-use crate::cache::{Cache, Fetch, Item};
+use crate::cache::{Cache, Catalog, Fetch, Item};
 use crate::failure::{Failure, quoted};
 use crate::service::{Answer, Call, Lifetime};
 use crate::usage;
@@ -38,6 +38,11 @@ pub(crate) trait Caching: Sync {
         _call: &Call<'_>,
         _package: &str,
     ) -> Option<Result<Fetch, Failure>> {
+        None
+    }
+
+    /// If that list is one for all packages: its table, in which each package's name is a key.
+    fn shared_catalog(&self) -> Option<Catalog> {
         None
     }
 

@@ -71,7 +71,7 @@ impl Conventions for Go {
                 place.name()
             ),
             _ => format!(
-                "# Without HTTPS, Go sends no key: the repository must be public.\nexport GOPROXY=\"{}{others}\"",
+                "# Without HTTPS, Go sends no key: the repository, and any members, must be public.\nexport GOPROXY=\"{}{others}\"",
                 place.url()
             ),
         };

@@ -41,11 +41,12 @@ fn parse(bytes: &[u8]) -> Option<Vec<Chart>> {
 }
 
 pub(super) fn upstream(cache: &Cache) -> Result<Fetch, Failure> {
-    Ok(cache.fetch(Item::list(INDEX, NAME), NAME)?.validated(|bytes| parse(bytes).is_some()))
+    let fetch = cache.fetch(Item::list(INDEX, NAME), NAME)?;
+    Ok(Fetch { is_required: true, ..fetch.validated(|bytes| parse(bytes).is_some()) })
 }
 
 pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {
-    let both = |chart: Chart| {
+    let entries = |chart: Chart| {
         let (key, url, published) =
             (chart.path(), chart.urls.as_ref()?.first()?.clone(), chart.published());
         let checksum =
@@ -58,9 +59,10 @@ pub(crate) fn catalog(bytes: &[u8]) -> Option<Vec<Listed>> {
                 published,
             },
             Listed { key, url, checksum, published },
+            Listed { key: chart.name, ..Listed::default() },
         ])
     };
-    Some(parse(bytes)?.into_iter().filter_map(both).flatten().collect())
+    Some(parse(bytes)?.into_iter().filter_map(entries).flatten().collect())
 }
 
 pub(super) async fn serve(inputs: Inputs<'_>) -> Result<Answer, Failure> {

@@ -8,7 +8,7 @@ use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 
-use crate::cache::{Cache, Fetch, Item};
+use crate::cache::{Cache, Catalog, Fetch, Item};
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::failure::{Failure, quoted};
 use crate::format::{Caching, ErrorReport, Format, Management, Route, download};
@@ -60,6 +60,14 @@ impl Caching for Helm {
             is_word(version, ".+-").then_some(version)?,
             file,
         )))
+    }
+
+    fn versions(&self, cache: &Cache, _: &Call<'_>, _: &str) -> Option<Result<Fetch, Failure>> {
+        Some(index::upstream(cache))
+    }
+
+    fn shared_catalog(&self) -> Option<Catalog> {
+        Some(index::catalog)
     }
 
     fn serve_list<'a>(

@@ -41,7 +41,17 @@ impl Registries {
         Box::pin(async move {
             let enter = |repository| Asker::new(&self.shared, repository, caller.sender());
             let mut callers = match repository {
-                Some(name) => vec![self.asker(caller, name)?],
+                Some(name) => {
+                    let named = self.asker(caller, name)?;
+                    let members = &named.repository.terms.sources.members;
+                    if members.is_empty() {
+                        vec![named]
+                    } else {
+                        named.read(None)?;
+                        let visible = self.repositories(caller).await.into_iter();
+                        visible.filter(|it| members.contains(&it.name)).map(enter).collect()
+                    }
+                }
                 None => self.repositories(caller).await.into_iter().map(enter).collect(),
             };
             // In another account, the same user name is somebody else.

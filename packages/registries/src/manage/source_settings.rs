@@ -288,7 +288,7 @@ pub(super) fn check_private(
     if !given.unwrap_or(was_allowed) {
         return upstream.check_literal(Reach::Public).map_err(|blocked| {
             Failure::invalid(format!(
-                "the upstream is not allowed: {blocked}; add --allow-private-upstream"
+                "the upstream is not allowed: {blocked}; allow private addresses (--allow-private-upstream)"
             ))
         });
     }
@@ -305,7 +305,7 @@ fn stored(name: &str, origin: String, value: Secret) -> ConnectionChange {
     ConnectionChange::SetSecret { name: name.to_owned(), secret: BoundSecret { origin, value } }
 }
 
-/// Whoever does not know the secret must not be able to redirect or intercept it.
+/// A caller who does not know the secret must not be able to redirect or intercept it.
 fn upstream_secret(
     caller: &Asker,
     old: &Sources,

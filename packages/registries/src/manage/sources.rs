@@ -103,11 +103,16 @@ impl Registries {
 
 async fn resolve(caller: &Asker, package: &str) -> Result<String, Failure> {
     let members = Members::of(&caller.shared, &caller.repository)?;
-    if let Some(owner) = members.owner(package).await? {
+    if let Some(owner) = members.owner(package)? {
         return Ok(owner.explain(package));
     }
     if let Some(cache) = members.holder(package).await? {
-        return Ok(format!("{package} comes from the cache {}", cache.name));
+        let unless = if members.caches.first() == Some(cache) {
+            ""
+        } else {
+            ", unless the upstream of an earlier cache lists it"
+        };
+        return Ok(format!("{package} comes from the cache {}{unless}", cache.name));
     }
     Ok(match &members.caches.iter().map(|it| it.name.as_str()).collect::<Vec<_>>()[..] {
         [] => format!("{package} is not published, and there is no cache to ask"),
