@@ -320,16 +320,25 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         losses,
         report,
     };
-    if loaded.identity.may_have_rotated_key() {
-        loaded.key = rotated_key::find(&loaded, &config)?;
-        if config.given_key().is_none() && !only_checks {
-            rotated_key::write_to_drives(&loaded);
-        }
-    }
+    use_rotated_key(&mut loaded, &config, only_checks)?;
     if !is_many {
         keep_identity(&mut loaded, mended)?;
     }
     Ok(loaded)
+}
+
+fn use_rotated_key(
+    loaded: &mut Loaded,
+    config: &EngineConfig,
+    only_checks: bool,
+) -> Result<(), OpenError> {
+    if loaded.identity.may_have_rotated_key() {
+        loaded.key = rotated_key::find(loaded, config)?;
+        if config.given_key().is_none() && !only_checks {
+            rotated_key::write_to_drives(loaded);
+        }
+    }
+    Ok(())
 }
 
 /// The drives of a store, before its log is read.

@@ -10,7 +10,7 @@ use crate::store::Store;
 /// Publishes full redundancy if these extents have it, and returns whether it did. No request or
 /// background job may have begun. Blocks.
 pub(crate) async fn count_unmarked(store: &Store, mut extents: Vec<(GroupId, ExtentId)>) -> bool {
-    let members = store.drives().members().clone();
+    let members = store.drive_ports().members().clone();
     // Taken first, so that a drive that fails from here on invalidates the count.
     let stamp = members.stamp();
     if !members.is_stable() {
