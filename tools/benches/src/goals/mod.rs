@@ -580,6 +580,9 @@ mod tests {
             backlog_section::NAMES,
             peers_section::delivery::NAMES,
             growth_section::NAMES,
+            scale_section::NAMES,
+            sdk_section::NAMES,
+            instructions_section::NAMES,
             rebuild_section::NAMES,
         ]
         .concat();
