@@ -52,6 +52,19 @@ pub(super) fn first_violation(operations: &[Operation]) -> Option<Operation> {
         // Whatever was called before the next response may be the next to take effect. The
         // operation of that response is pushed last, so that it is tried first.
         let deadline = operations[candidate.explained].returned;
+        // An operation that fits now and changes nothing loses no option by going first.
+        let fitting_read = (candidate.explained..responses).find(|index| {
+            let operation = &operations[*index];
+            (matches!(operation.action, Action::Get(_)) || operation.outcome == Outcome::Rejected)
+                && operation.called <= deadline
+                && !candidate.early.contains(index)
+                && step(operation, candidate.value) == Some(candidate.value)
+        });
+        if let Some(index) = fitting_read {
+            candidate.early.insert(index);
+            stack.push(candidate);
+            continue;
+        }
         for (index, operation) in operations.iter().enumerate().skip(candidate.explained).rev() {
             if operation.called <= deadline
                 && !candidate.early.contains(&index)
@@ -101,6 +114,15 @@ mod tests {
         assert_eq!(violation(&history[..2]), None);
         assert_eq!(violation(&history[..4]), None);
         assert_eq!(violation(&history), Some(Get(1)));
+    }
+
+    #[test]
+    fn a_violation_is_found_among_many_concurrent_reads() {
+        let mut history = vec![ok(Get(ABSENT), 0..3); 60];
+        history.push(ok(Put(1), 1..2));
+        assert_eq!(violation(&history), None);
+        history.push(ok(Get(ABSENT), 4..5));
+        assert_eq!(violation(&history), Some(Get(ABSENT)));
     }
 
     #[test]
