@@ -20,6 +20,9 @@ use crate::report::RunReport;
 use crate::scene::Phase;
 use crate::world::Restart;
 
+/// What the status says of a drive until it has a new drive index.
+const INDEX_REBUILD: &str = "its drive index is damaged, and will be rebuilt";
+
 /// Where power cuts are aimed during a step.
 const PLACES: [Place; 8] = [
     Place::Anywhere,
@@ -338,6 +341,16 @@ impl Rig {
             if is_unchecked && verified.as_ref().is_err_and(advises_restart) {
                 self.end_process(Restart::Process);
                 verified = self.uninterrupted(async |store| store.verify().await);
+            }
+            // Such damage in a drive index takes its drive out, which must then return by itself.
+            let awaits_rebuild = |failure: &Failure| failure.text.contains(INDEX_REBUILD);
+            if is_unchecked && verified.as_ref().is_err_and(awaits_rebuild) {
+                site.count("index rebuilt");
+                verified = self.uninterrupted(async |store| {
+                    let is_back = async || Ok(!store.describe().contains(INDEX_REBUILD));
+                    store.eventually("a drive index is not rebuilt", is_back).await?;
+                    store.verify().await
+                });
             }
             verified?;
             self.end_process(Restart::PowerCut);
