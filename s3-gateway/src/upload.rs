@@ -16,7 +16,7 @@ use s3s::{S3Request, TrailingHeaders};
 use crate::checksum::ClaimedDigests;
 use crate::error::{Code, Failure};
 use crate::request::RequestState;
-use crate::workarounds::chunks::{Chain, ChunkReader, SignedChunks};
+use crate::workarounds::chunks::{Chain, ChunkReader, ChunkedBody};
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::ToldLength;
 use crate::workarounds::signature::{Payload, Signed};
@@ -78,7 +78,7 @@ pub(crate) enum Source {
     /// The stream decodes and checks the bytes itself.
     Decoded(StreamingBlob, Option<TrailingHeaders>),
     /// The bytes are checked here, while they pass.
-    Chunks(Box<SignedChunks>),
+    Chunks(Box<ChunkedBody>),
 }
 
 /// An upload as the engine reads it, each piece with the room that it takes.
@@ -128,7 +128,7 @@ impl Upload {
 
 impl Source {
     pub(crate) fn chunks(body: s3s::Body, reader: ChunkReader) -> Self {
-        Self::Chunks(Box::new(SignedChunks::new(body, reader)))
+        Self::Chunks(Box::new(ChunkedBody::new(body, reader)))
     }
 
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {

@@ -311,8 +311,8 @@ fn hex(sum: [u8; 32]) -> String {
     sum.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
 }
 
-/// The bytes of an object that is sent in signed chunks.
-pub(crate) struct SignedChunks {
+/// The bytes of an object that is sent in chunks.
+pub(crate) struct ChunkedBody {
     body: Body,
     came: Bytes,
     reader: ChunkReader,
@@ -320,14 +320,14 @@ pub(crate) struct SignedChunks {
     pub(crate) trailers: Option<HeaderMap>,
 }
 
-impl SignedChunks {
+impl ChunkedBody {
     /// Reads them from the body as it was sent.
     pub(crate) fn new(body: Body, reader: ChunkReader) -> Self {
         Self { body, came: Bytes::new(), reader, trailers: None }
     }
 }
 
-impl Stream for SignedChunks {
+impl Stream for ChunkedBody {
     type Item = Result<Bytes, StdError>;
 
     /// Ends without an error only if every signature was right and every byte arrived.

@@ -156,7 +156,7 @@ fn by_library(body: &[u8], step: usize, length: usize) -> Read {
 fn read_here(body: &[u8], step: usize, length: usize) -> (Read, Option<HeaderMap>) {
     let chain = Chain::new(SECRET, &date(), SCOPE, &request(length).1);
     let reader = ChunkReader::new(chain, length as u64);
-    let mut chunks = SignedChunks::new(travelling(body, step), reader);
+    let mut chunks = ChunkedBody::new(travelling(body, step), reader);
     let read = gather(&mut chunks).now_or_never().expect("all of it is there");
     (read, chunks.trailers)
 }
