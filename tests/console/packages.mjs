@@ -303,6 +303,9 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
   await fill(page, "Package", "lib");
   await press(page, "Look up");
   await page.getByRole("status").getByText("ours").waitFor();
+  await fill(page, "Claimed prefixes", "acme-");
+  await press(page, "Save");
+  await page.getByRole("status").getByText("ours").waitFor({ state: "detached" });
   await go(page, "/packages/ours?tab=settings");
   await press(page, "Release name: lib");
   await press(page.getByRole("dialog"), "Release name");
@@ -312,6 +315,11 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
   await go(page, "/packages/mirror?tab=upstream");
   await region(page, "Upstream").getByText("Healthy", { exact: true }).waitFor();
   await region(page, "Fetch log").getByRole("row", { name: "lib" }).first().waitFor();
+  await region(page, "Upstream").getByText("Last success").waitFor();
+  await press(page, "Block private addresses");
+  await page.getByRole("dialog").getByText("then fail").waitFor();
+  await page.keyboard.press("Escape");
+  assert.equal((await call(page, "GET", "/api/v1/repositories/mirror/sources")).allowPrivateUpstream, true);
   await fill(page, "Block", "lib@3.*");
   await press(page, "Save");
   await page.getByRole("status").getByText("Saved").waitFor();
@@ -324,6 +332,7 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
 
   await go(page, "/packages/mirror/lib");
   await page.getByText("Origin", { exact: true }).waitFor();
+  await region(page, "Versions").getByText("Stored", { exact: true }).waitFor();
   await becomes(() => region(page, "Versions").getByRole("button").allInnerTexts(), ["Files", "Delete"]);
 
   await go(page, "/packages/mirror?tab=cleanup");
@@ -342,4 +351,5 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
   assert.equal(repositories.find((it) => it.name === "mirror").cleanup.unreadDays, 90);
   await press(page, "Delete now");
   await region(page, "Last clean-up").getByRole("row", { name: "lib 2.0" }).waitFor();
+  await becomes(() => page.evaluate(() => document.activeElement.textContent), "Preview");
 });

@@ -86,7 +86,7 @@ fn hosted_formats() {
 
 #[test]
 fn cleanup() {
-    package_script("cleanup.py").passes(4, LIMIT);
+    package_script("cleanup.py").passes(5, LIMIT);
 }
 
 #[test]

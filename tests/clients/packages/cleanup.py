@@ -56,6 +56,15 @@ class Cleanup(OriginCase):
         outcomes = [cache.read(name, "1").headers["Coffer-Cache"] for name in ("a", "b", "c")]
         self.assertEqual(outcomes, ["miss", "hit", "hit"])
 
+    def test_the_lists_of_a_cache_count_only_as_bytes(self):
+        origin = self.origin(Npm)
+        cache, artifact = origin.cache(), origin.packages.published("tool", "1.0.0")
+        cache.read("tool", "1.0.0").expect(200)
+        report = clean(cache, maxBytes=1).json()
+        self.assertEqual([it["version"] for it in report["listed"]], ["1.0.0"])
+        self.assertEqual(report["versions"], 1)
+        self.assertGreater(report["bytes"], len(artifact))
+
     def test_the_highest_release_stays_whatever_was_stored_after_it(self):
         for kind, versions in (
             (Maven, ["2.0.0-jre", "1.0.0", "2.1-M1", "1.0.1"]),

@@ -195,7 +195,11 @@ impl Run<'_> {
             report.kept_bytes += bytes;
             return;
         };
-        (report.versions, report.bytes) = (report.versions + 1, report.bytes + bytes);
+        report.bytes += bytes;
+        if version == LISTS {
+            return;
+        }
+        report.versions += 1;
         if report.listed.len() < LISTED_MAX
             && self.writer.asker.as_ref().is_none_or(|it| !it.is_denied(ReadPackage, package))
         {
