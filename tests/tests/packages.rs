@@ -161,7 +161,7 @@ fn export_and_import() {
 
 #[test]
 fn search() {
-    package_script("search.py").passes(16, LIMIT);
+    package_script("search.py").passes(17, LIMIT);
 }
 
 #[test]

@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasherDefault, DefaultHasher, Hasher};
 
+use serde::{Deserialize, Serialize};
+
 use crate::postings::Postings;
 use crate::query::Field;
 
@@ -24,15 +26,16 @@ pub(crate) enum Section {
     Label(Field),
 }
 
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Dictionary {
     terms: BTreeMap<u128, Postings>,
     /// Most terms are from READMEs. They need no order, so they are stored by their hash.
     readme: HashMap<u64, Postings, BuildHasherDefault<DefaultHasher>>,
+    #[serde(skip)]
     heap_bytes: usize,
 }
 
-fn hash(text: &[u8]) -> u64 {
+pub(crate) fn hash(text: &[u8]) -> u64 {
     let mut hasher = DefaultHasher::new();
     hasher.write(text);
     hasher.finish()
@@ -103,8 +106,22 @@ impl Dictionary {
         };
         self.terms.retain(|_, postings| renumber(postings));
         self.readme.retain(|_, postings| renumber(postings));
-        self.heap_bytes =
-            self.terms.values().chain(self.readme.values()).map(Postings::heap_bytes).sum();
+        self.count_heap_bytes();
+    }
+
+    /// Completes a decoded dictionary. `None` unless all its ids are below `end`.
+    pub(crate) fn validated(mut self, end: usize) -> Option<Self> {
+        self.count_heap_bytes();
+        let is_valid = self.all_postings().all(|postings| postings.is_valid(end));
+        is_valid.then_some(self)
+    }
+
+    fn all_postings(&self) -> impl Iterator<Item = &Postings> {
+        self.terms.values().chain(self.readme.values())
+    }
+
+    fn count_heap_bytes(&mut self) {
+        self.heap_bytes = self.all_postings().map(Postings::heap_bytes).sum();
     }
 
     pub(crate) fn bytes(&self) -> usize {

@@ -1,5 +1,7 @@
 //! What goes into the index, and what comes back out.
 
+use serde::{Deserialize, Serialize};
+
 use crate::query::Field;
 
 const FIELD_END: char = '\u{1e}';
@@ -47,9 +49,10 @@ pub struct Listing {
 }
 
 /// The numbers that the index stores about a package.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Metrics {
-    /// Its downloads.
+    /// Its downloads. They change too often to be part of a snapshot.
+    #[serde(skip)]
     pub downloads: Downloads,
     /// Its stars.
     pub stars: u64,
@@ -74,6 +77,7 @@ pub struct Downloads {
 
 /// A [`Listing`] in one allocation. The package comes first and is stored verbatim, because
 /// permissions are checked by it.
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct PackedListing {
     text: Box<str>,
     package_len: usize,
@@ -92,6 +96,10 @@ impl PackedListing {
             text.push(FIELD_END);
         }
         Self { text: text.as_str().into(), package_len: listing.package.len() }
+    }
+
+    pub(crate) fn is_valid(&self) -> bool {
+        self.text.is_char_boundary(self.package_len)
     }
 
     pub(crate) fn package(&self) -> &str {

@@ -1,7 +1,7 @@
 //! An in-memory full-text index of packages, and its query language.
 //!
-//! An [`Index`] holds the packages of one repository. It is derived from their records and never
-//! stored. Queries run on a [`View`], which applies the caller's permissions before it counts.
+//! An [`Index`] holds the packages of one repository. It is derived from their records.
+//! Queries run on a [`View`], which applies the caller's permissions before it counts.
 
 mod dictionary;
 mod document;

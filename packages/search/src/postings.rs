@@ -1,8 +1,11 @@
 //! A compact, append-only list of ascending document ids.
 
+use serde::{Deserialize, Serialize};
+
 /// The most ids that fit beside the enum's tag in 16 bytes.
 const INLINE: usize = 3;
 
+#[derive(Serialize, Deserialize)]
 pub(crate) enum Postings {
     /// Most words occur in very few packages, and need no allocation.
     Inline {
@@ -13,7 +16,7 @@ pub(crate) enum Postings {
 }
 
 /// The differences between consecutive ids, in LEB128.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Gaps {
     bytes: Vec<u8>,
     last: u32,
@@ -60,6 +63,28 @@ impl Postings {
             Self::Inline { .. } => 0,
             Self::Encoded(gaps) => size_of::<Gaps>() + gaps.bytes.capacity(),
         }
+    }
+
+    /// Whether a decoded list is well-formed, with all ids below `end`.
+    pub(crate) fn is_valid(&self, end: usize) -> bool {
+        let is_readable = match self {
+            Self::Inline { len, .. } => usize::from(*len) <= INLINE,
+            Self::Encoded(gaps) => {
+                gaps.bytes.last().is_some_and(|byte| *byte < 0x80)
+                    && gaps.bytes.split(|byte| *byte < 0x80).all(|continued| continued.len() < 5)
+            }
+        };
+        if !is_readable {
+            return false;
+        }
+        let (mut ascends, mut next, mut count) = (true, 0, 0);
+        self.for_each(|id| {
+            ascends &= id >= next;
+            next = id + 1;
+            count += 1;
+        });
+        let has_wrong_last = matches!(self, Self::Encoded(gaps) if gaps.last as usize + 1 != next);
+        ascends && next <= end && count == self.len() && !has_wrong_last
     }
 
     pub(crate) fn for_each(&self, mut visit: impl FnMut(usize)) {

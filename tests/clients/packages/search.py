@@ -11,7 +11,7 @@ import declarative
 from archives import as_json
 from formats import JSON, Cargo, Files, Npm, Pypi, for_each_format
 from repositories import bypass
-from store import BUCKET, ROOT, Case
+from store import BUCKET, ROOT, Case, until
 from zig import Zig
 
 
@@ -200,6 +200,45 @@ class Search(Case):
         registry("feature", zig.name, "x/two", "--undo")
         self.assertEqual(self.command("discover", zig.name)["featured"], [])
         self.assertEqual(self.store.objects(f"{zig.name}/.coffer/discovery/"), {})
+
+    def test_a_start_continues_from_the_snapshot_of_a_large_index(self):
+        files, registry, s3 = Files(self.store), self.store.registry, self.store.s3()
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda number: files.published(f"p{number:03}", "1"), range(502)))
+        registry("category", "set", files.name, "net", "--add", "p001")
+        self.assertEqual(self.found(files, "category:net"), ["p001"])
+        key = f"{files.name}/.coffer/usage/search-index"
+        until("the snapshot is saved", lambda: self.store.objects(key))
+        saved = s3.get_object(Bucket=BUCKET, Key=key)
+        body = saved["Body"].read()
+        registry("category", "set", files.name, "net", "--remove", "p001", "--add", "p002")
+        files.published("p003", "2")
+        files.published("new", "1")
+        deletion = {"name": "p004", "version": "1"}
+        self.store.manage("POST", f"repositories/{files.name}/delete", deletion).expect(200, 204)
+        self.addCleanup(bypass(self.store))
+
+        def latest(package):
+            return [hit["latest"] for hit in self.hits(files, package)]
+
+        # Only an index that comes from the snapshot can show version 7.
+        marked = body.replace(b"p005\x1f\x1e1", b"p005\x1f\x1e7")
+        for snapshot, version in [(body[:-9], "1"), (marked, "7")]:
+            s3.put_object(Bucket=BUCKET, Key=key, Body=snapshot, Metadata=saved["Metadata"])
+            written = self.store.objects(key)
+            self.store.kill()
+            self.store.start()
+            found = [latest(it) for it in ["p003", "p004", "p005", "new"]]
+            self.assertEqual(found, [["2"], [], [version], ["1"]])
+            self.assertEqual(self.found(files, "category:net"), ["p002"])
+            if snapshot != marked:
+                until("it is replaced", lambda old=written: self.store.objects(key) != old)
+        registry("reindex", files.name)
+        self.assertEqual(latest("p005"), ["1"])
+        until("the snapshot is saved again", lambda: self.store.objects(key))
+        registry("verify", files.name)
+        registry("purge", files.name, "--yes")
+        self.assertEqual(self.store.objects(key), {})
 
     def test_declarative_packages(self):
         repository = declarative.Repository(self.store)

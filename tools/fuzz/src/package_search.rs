@@ -15,6 +15,7 @@ pub fn searches(input: &str) {
         };
         index.insert(&Document { listing, readme: line.into(), ..Document::default() }, 0);
     }
+    let index = Index::decode(&index.encode(Vec::new())).expect("its own snapshot");
     let can_read = |package: &str| package.len().is_multiple_of(2);
     let view = index.view(Some(&can_read));
     let mut hits = [view.suggest(text, 3), view.related(text, 3)].concat();

@@ -12,6 +12,7 @@ use crate::failure::{Failure, Kind};
 use crate::format::check::Checker;
 use crate::record::RECORDS;
 use crate::registries::{Registries, format_of};
+use crate::search;
 use crate::store::{Due, MARKER, SUMMARIES, Writer};
 
 /// A step ends after so many paths, bytes or problems.
@@ -40,6 +41,10 @@ impl Registries {
             if !writer.objects.is_settled() {
                 let message = "the store is still checking its index: try again in a moment";
                 return Err(Failure::new(Kind::Unavailable, message));
+            }
+            if after.is_none() {
+                // It may describe deleted packages.
+                search::discard_snapshot(&writer).await?;
             }
             if let Some(sweep) = format_of(writer.repository().format).sweep(&writer) {
                 return sweep.await;
@@ -87,6 +92,9 @@ impl Registries {
                      on with what is left"
                 )),
             }
+            }
+            if after.is_none() && check == Check::Reindex {
+                search::discard_snapshot(&writer).await?;
             }
             let checker = format_of(writer.repository().format).checker(&writer).await?;
             for path in page.paths {

@@ -12,7 +12,7 @@ use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 
 use super::catalog::{Catalog, Sources, list_stamps};
 use super::curation::Curation;
-use super::document;
+use super::{document, snapshot};
 use crate::changes::{Changes, RepositoryKey};
 use crate::failure::Failure;
 use crate::shared::Shared;
@@ -25,6 +25,8 @@ const CHECK_INTERVAL: Duration = Duration::from_mins(5);
 const IDLE_CHECKS_MAX: u64 = 4 * 24 * 12;
 /// A page waits for the index of fewer packages than this.
 const LONG_BUILD_PACKAGES: usize = 500;
+/// A snapshot is saved after that many changes, and at least one for every so many packages.
+const PACKAGES_PER_UNSAVED_CHANGE: usize = 100;
 
 #[derive(Default)]
 struct Slots(Mutex<BTreeMap<RepositoryKey, Arc<Slot>>>);
@@ -117,11 +119,43 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     }
     drop(catalog);
     let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
+    if catalog.is_new() {
+        // A damaged snapshot is replaced after the build.
+        *catalog = Box::pin(snapshot::load(caller)).await.ok().flatten().unwrap_or_default();
+    }
     Box::pin(catalog.update(&sources)).await?;
+    if catalog.unsaved
+        >= LONG_BUILD_PACKAGES.max(catalog.index.packages() / PACKAGES_PER_UNSAVED_CHANGE)
+    {
+        catalog.unsaved = 0;
+        save_in_background(caller, &slot);
+    }
     slot.is_built.store(true, Ordering::Relaxed);
     slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
     slot.bytes.store(catalog.bytes() as u64, Ordering::Relaxed);
     Ok(catalog.downgrade())
+}
+
+fn save_in_background(caller: &Asker, slot: &Slot) {
+    let (own, catalog) = (caller.clone(), Arc::clone(&slot.catalog));
+    let save = async move {
+        if let Err(error) = snapshot::save(&own, catalog.read_owned()).await {
+            let repository = own.repository.name.as_str();
+            tracing::debug!(repository, %error, "the search index was not saved");
+        }
+    };
+    caller.shared.config.world.runtime.spawn("search-index", Box::pin(LeaderTerm::inherit(save)));
+}
+
+/// Deletes the snapshot, and drops the index that may have come from it.
+pub(crate) async fn discard_snapshot(writer: &Writer) -> Result<(), Failure> {
+    if writer.has(snapshot::PATH).await? {
+        let mut commit = writer.begin();
+        commit.delete(snapshot::PATH)?;
+        commit.finish(&[]).await?;
+        slots(&writer.shared).remove(&RepositoryKey::of(writer.repository()));
+    }
+    Ok(())
 }
 
 /// Checks the indexes until it is dropped.

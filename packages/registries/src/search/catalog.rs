@@ -43,6 +43,8 @@ pub(super) struct Catalog {
     pub(super) curation: Curation,
     /// The objects that the index was made from.
     stamps: Stamps,
+    /// How many packages were indexed or removed since a snapshot was last loaded or saved.
+    pub(super) unsaved: usize,
     /// The [epoch](Changes::epoch) in which all objects were last listed.
     listed_in: Option<u64>,
     downloads_generation: u64,
@@ -59,6 +61,25 @@ pub(super) struct Sources<'a> {
 }
 
 impl Catalog {
+    pub(super) fn restored(index: Index, stamps: Stamps) -> Self {
+        Self { index, stamps, ..Self::default() }
+    }
+
+    /// Whether nothing was loaded or listed yet.
+    pub(super) fn is_new(&self) -> bool {
+        self.listed_in.is_none() && self.stamps.is_empty()
+    }
+
+    /// A snapshot lacks the curation, so packages with assigned categories must be read again.
+    pub(super) fn stamps_to_save(&self) -> BTreeMap<&str, Stamp> {
+        let mut stamps: BTreeMap<_, _> =
+            self.stamps.iter().map(|(package, stamp)| (&**package, *stamp)).collect();
+        for assignment in self.curation.assignments() {
+            stamps.entry(assignment.package).and_modify(|stamp| *stamp = Stamp::STALE);
+        }
+        stamps
+    }
+
     pub(super) fn bytes(&self) -> usize {
         self.index.bytes() + self.stamps.len() * STAMP_BYTES
     }
@@ -185,6 +206,7 @@ impl Catalog {
         loaded: Option<Loaded>,
         upcoming: usize,
     ) {
+        self.unsaved += 1;
         self.index.remove(package);
         let Some(Loaded { stamp, document }) = loaded else {
             self.stamps.remove(package);

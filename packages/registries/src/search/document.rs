@@ -6,6 +6,7 @@ use coffer_package_search::{Document, Field, Label, Listing, Metrics, slug};
 use coffer_package_types::{Capabilities, RepositoryKind};
 use coffer_storage_engine::object::ETag;
 use coffer_types::PackageFormat;
+use serde::{Deserialize, Serialize};
 
 use crate::conventions::Conventions;
 use crate::facts::Dependency;
@@ -17,7 +18,7 @@ use crate::store::{Reader, SUMMARIES};
 pub(super) const DEPENDENCIES_MAX: usize = 500;
 
 /// A hash of an entity tag, which tells whether an object has changed.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stamp(u64);
 
 impl Stamp {

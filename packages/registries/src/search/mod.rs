@@ -1,8 +1,9 @@
 //! Search and discovery for every format.
 //!
 //! Each repository has an index in memory, built from the package records at its first search and
-//! brought up to date before every later one. Only the curation (featured packages and categories)
-//! is stored. Results and counts include only packages that the caller can read.
+//! brought up to date before every later one. The curation (featured packages and categories) is
+//! stored, and a snapshot of a large index. Results and counts include only packages that
+//! the caller can read.
 
 mod cache;
 mod catalog;
@@ -12,9 +13,10 @@ mod discover;
 mod document;
 mod find;
 mod graph;
+mod snapshot;
 mod visible;
 
-pub(crate) use self::cache::{add_state, index_size, is_ready, keep_up};
+pub(crate) use self::cache::{add_state, discard_snapshot, index_size, is_ready, keep_up};
 pub use self::curate::CategoryChange;
 pub(crate) use self::curate::{delete_category, put_category, set_featured};
 pub(crate) use self::curation::PATH as CURATION;

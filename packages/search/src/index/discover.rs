@@ -80,7 +80,7 @@ impl View<'_> {
             self.index.entries.iter().zip(visible).filter(|(_, is_visible)| *is_visible)
         {
             totals.packages += 1;
-            totals.versions += entry.metrics.versions;
+            totals.versions = totals.versions.saturating_add(entry.metrics.versions);
             totals.downloads = totals.downloads.saturating_add(entry.metrics.downloads.total);
         }
         totals

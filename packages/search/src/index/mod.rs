@@ -7,12 +7,15 @@ mod discover;
 mod matching;
 mod names;
 mod ranking;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
 
 pub use self::discover::Totals;
 pub use self::ranking::{Hit, Hits, Order, Page};
@@ -58,6 +61,7 @@ struct Row {
     is_deprecated: bool,
 }
 
+#[derive(Default, Serialize, Deserialize)]
 struct Entry {
     listing: PackedListing,
     metrics: Metrics,

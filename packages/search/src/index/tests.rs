@@ -96,17 +96,40 @@ fn large_indexes_keep_fewer_readme_words() {
     assert_eq!(names(search(index.view(None), "w128").hits), "small");
 }
 
+#[test]
+fn a_damaged_snapshot_is_rejected_or_usable() {
+    let mut index = sample();
+    for package in ["é1", "é2", "é3", "é4", "é4"] {
+        index.insert(&document(package, "json", "", ""), 0);
+    }
+    let bytes = index.encode(Vec::new());
+    for position in 0..bytes.len() {
+        assert!(Index::decode(&bytes[..position]).is_none());
+        for flipped in [0x01, 0x02, 0x40, 0x80] {
+            let mut damaged = bytes.clone();
+            damaged[position] ^= flipped;
+            let Some(mut index) = Index::decode(&damaged) else { continue };
+            index.insert(&document("json", "json net", "JSON", "JSON"), 0);
+            assert_eq!(search(index.view(None), "json").hits[0].listing.package, "json");
+            index.compact();
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
     #[test]
-    fn an_updated_index_equals_a_new_one(
+    fn an_updated_and_reloaded_index_equals_a_new_one(
         changes in prop::collection::vec(("[aAb/]{1,2}", prop::option::of("[ab é]{0,6}")), 0..150),
         query in "[ab /é-]{0,3}",
     ) {
         let mut index = Index::default();
         let mut current = BTreeMap::new();
         for (package, text) in changes {
+            if package == "a" {
+                index = Index::decode(&index.encode(Vec::new())).unwrap();
+            }
             if let Some(text) = text {
                 let document = document(&package, &text, &text, &text);
                 index.insert(&document, 0);

@@ -45,6 +45,7 @@ pub(super) const NAMES: &[&str] = &[
     "search-ranked",
     "search-start",
     "search-memory",
+    "search-first",
 ];
 
 const ROUNDS: usize = 5;
@@ -64,7 +65,7 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
         (15..18, declarative::beside_files),
         (18..19, declarative::many_versions),
         (19..20, zig::mixed_load),
-        (20..24, zig::large_repository),
+        (20..25, zig::large_repository),
     ];
     for (names, part) in parts.map(|(range, part)| (&NAMES[range], part)) {
         if bench.wants_any(names) {

@@ -88,18 +88,39 @@ pub(super) fn large_repository(bench: &Bench) -> anyhow::Result<Figures> {
     let tools = Tools::start(bench, &full)?;
     settle(&tools.server)?;
     let idle = tools.server.usage()?.resident;
-    let began = Instant::now();
-    tools.cost(1, 1, |_| Call::get(&format!("{API}/search?q={}", corpus::word(1))))?;
-    let built = began.elapsed().as_secs_f64();
-    let indexed = tools.metric("coffer_registry_search_index_packages")?;
-    anyhow::ensure!(indexed >= packages as f64, "only {indexed} packages were indexed");
+    let built = first_search(&tools, packages)?;
     let autocomplete = slowest(&tools, "autocomplete", &PREFIXES, packages)?;
     let search = slowest(&tools, "search", &SEARCHES, packages)?;
     settle(&tools.server)?;
     let growth = tools.server.usage()?.resident.saturating_sub(idle) as f64 / 1e6;
     let estimate = tools.metric("coffer_registry_search_index_bytes")? / 1e6;
     let memory = format!("the index reports {estimate:.0} MB; {packages} packages in {built:.1} s");
-    Ok(vec![autocomplete, search, (median(&slow) - median(&fast), starts), (growth, memory)])
+    tools.server.stop()?;
+
+    let after_restart = |_| {
+        let tools = Tools::start(bench, &full)?;
+        let millis = first_search(&tools, packages)? * 1e3;
+        tools.server.stop().map(|()| millis)
+    };
+    let first = (0..ROUNDS).map(after_restart).collect::<anyhow::Result<Vec<_>>>()?;
+    let detail = format!("{} ms; the very first search: {built:.1} s", spread(&first, 0));
+    Ok(vec![
+        autocomplete,
+        search,
+        (median(&slow) - median(&fast), starts),
+        (growth, memory),
+        (median(&first), detail),
+    ])
+}
+
+/// The seconds that a search takes which has to load or build the index.
+fn first_search(tools: &Tools, packages: usize) -> anyhow::Result<f64> {
+    let began = Instant::now();
+    tools.cost(1, 1, |_| Call::get(&format!("{API}/search?q={}", corpus::word(1))))?;
+    let seconds = began.elapsed().as_secs_f64();
+    let indexed = tools.metric("coffer_registry_search_index_packages")?;
+    anyhow::ensure!(indexed >= packages as f64, "only {indexed} packages were indexed");
+    Ok(seconds)
 }
 
 /// Milliseconds until the server is ready.
