@@ -33,6 +33,9 @@ impl Run {
         let list =
             async |ports| Backups::repository(&ports, Duration::ZERO).list().await.map_err(failed);
         for (newer, (number, listed)) in self.attempts(0, list)?.into_iter().enumerate() {
+            if backups.is_incomplete(number) {
+                continue;
+            }
             let expected = backups.picture_of(&listed.map_err(failed)?.summary.notes);
             let count = if self.fleet.is_some() { self.rng.between(1, 6) } else { 1 };
             let drives =

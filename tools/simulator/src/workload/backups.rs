@@ -33,13 +33,20 @@ struct State {
     rng: Rng,
     /// Of each backup that was begun. Its note is its place here.
     pictures: Vec<Picture>,
+    /// The number of the one that may lack objects.
+    incomplete: Option<u64>,
     /// The number of the last one that was acknowledged.
     acknowledged: u64,
 }
 
 impl Backups {
     pub(crate) fn new(seed: u64) -> Self {
-        let state = State { rng: Rng::new(seed, "backups"), pictures: Vec::new(), acknowledged: 0 };
+        let state = State {
+            rng: Rng::new(seed, "backups"),
+            pictures: Vec::new(),
+            incomplete: None,
+            acknowledged: 0,
+        };
         Self(Arc::new(Mutex::new(state)))
     }
 
@@ -58,6 +65,10 @@ impl Backups {
         let found = Self::repository(ports, Duration::ZERO).find(Which::Number(number)).await;
         let Ok(backup) = found else { return false };
         backup.rows_digest().await.is_ok_and(|digest| digest != expected)
+    }
+
+    pub(crate) fn is_incomplete(&self, number: u64) -> bool {
+        self.lock().incomplete == Some(number)
     }
 
     /// What the backup with these notes has to hold.
@@ -101,7 +112,9 @@ impl Backups {
         };
         // Whatever has happened since the last backup, all that can be seen are whole.
         match Self::repository(&client.ports, Duration::ZERO).verify(&Progress::default()).await {
-            Ok(it) if it.damaged.is_empty() && it.whole.last() >= Some(&acknowledged) => {}
+            Ok(it)
+                if it.damaged.iter().all(|number| self.is_incomplete(*number))
+                    && it.whole.last().copied().unwrap_or(0) >= acknowledged => {}
             Err(BackupError::NoBackup) if acknowledged == 0 => {}
             other => return lost(format!("after backup {acknowledged}: {other:?}")),
         }
@@ -109,11 +122,19 @@ impl Backups {
         // The index of a drive that has failed may not be readable.
         let Some(picture) = picture(&client.engine) else { return Ok(()) };
         let Ok(expected) = snapshot.rows_digest() else { return Ok(()) };
+        let had_no_parity = client.engine.status().is_ok_and(|it| it.safety.parity == 0);
         let notes = vec![self.lock().pictures.len().to_string()];
         self.lock().pictures.push(picture);
         let options = BackupOptions { keep, notes, ..BackupOptions::default() };
         let repository = Self::repository(&client.ports, delay);
         let made = snapshot.back_up(&repository, options, &Progress::default()).await?;
+        // Deleted extents that the backup holds get no copy on a new drive, so they go with the old
+        // one. The backup has to report that.
+        let has_parity = client.engine.status().is_ok_and(|it| it.safety.parity > 0);
+        if made.summary.lacking > 0 && had_no_parity && has_parity {
+            self.lock().incomplete = Some(made.number);
+            return Ok(());
+        }
         if made.summary.lacking > 0 {
             return lost(format!("{} extents were gone before their copy", made.summary.lacking));
         }
