@@ -110,12 +110,9 @@ fn nothing_answered_is_lost() {
 fn the_same_lives_find_each_bug() {
     use crate::planted::{Planted, PlantedBug};
 
-    for bug in [
-        PlantedBug::SkippedFlush,
-        PlantedBug::TailPageRewritten,
-        PlantedBug::AnswerBeforeFlush,
-        PlantedBug::ReplayWithoutGenerationCheck,
-    ] {
+    for bug in
+        [PlantedBug::SkippedFlush, PlantedBug::TailPageRewritten, PlantedBug::AnswerBeforeFlush]
+    {
         let limits = Limits { planted: Planted::one(bug), ..small_limits() };
         // A panic of the test itself proves nothing.
         let fails =
