@@ -71,7 +71,7 @@ fn site_replica() {
 
 #[test]
 fn caches() {
-    package_script("caches.py").passes(13, LIMIT);
+    package_script("caches.py").passes(14, LIMIT);
 }
 
 #[test]

@@ -11,7 +11,7 @@ from formats import Cargo, Files, Npm, Oci, Pypi
 from mock_upstream import hang, redirect, reply
 from more_formats import CACHEABLE, Debian, Go, Helm, Maven, Rpm
 from relayed import OriginCase, change, delete, for_each
-from store import Request
+from store import Request, until
 
 PAGE = reply(200, b"<!DOCTYPE html><html><a href='/login'>Sign in</a></html>")
 
@@ -141,6 +141,17 @@ class Caches(OriginCase):
         self.store.ask("GET", cache.index("tool")).expect(502)
         status = self.store.manage("GET", f"repositories/{cache.name}/sources").json()
         self.assertIn("check its URL", status["problem"])
+
+    def test_a_large_list_is_parsed_to_its_end_when_the_client_gives_up(self):
+        entry = {"name": "tool", "cksum": "0" * 64, "deps": [], "features": {}, "yanked": False}
+        index = b"\n".join(as_json({**entry, "vers": f"1.0.{it}"}) for it in range(50_000))
+        cache = self.cache_of(self.mock(reply(200, index)), "--public=true", kind=Cargo)
+        client = http.client.HTTPConnection(self.store.host)
+        client.request("GET", cache.index("tool"))
+        prefix = f"{cache.name}/cache/"
+        until("the list is stored", lambda: self.store.objects(prefix), limit=120)
+        client.close()
+        until("its served form is stored", lambda: len(self.store.objects(prefix)) == 2, limit=60)
 
     def test_a_proxy_gets_all_requests(self):
         origin, proxy = self.mock(reply(500)), self.mock(reply(200, b"file"))

@@ -1,19 +1,19 @@
 //! What is made from a stored list: the form that clients get, and a table of its files. Both are
 //! stored beside it, and made again when it or the rules change.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_storage_engine::object::VersionInfo;
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
+use tokio::sync::oneshot;
 
 use super::item::{Fetch, Item};
 use super::lookup::{List, evicted};
 use super::{Cache, DOCUMENT_MAX, Rules};
 use crate::checksum::Checksum;
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::json::{self, MARK};
 use crate::service::Rendered;
 use crate::store::{Stored, noted};
@@ -74,10 +74,7 @@ impl Cache {
         let path = [&list.fetch.item.path(), "@", content_type].concat();
         match self.current(list, &path).await? {
             Some(current) => Ok(current),
-            None => {
-                Box::pin(self.derive_again(list, Stored::at(&path, content_type), Box::new(make)))
-                    .await
-            }
+            None => Box::pin(self.derive_in_task(list, path, content_type, Box::new(make))).await,
         }
     }
 
@@ -95,17 +92,37 @@ impl Cache {
         Ok(self.reader.rendered(path).await?.filter(is_current))
     }
 
+    /// The work outlasts its request. Otherwise a list that takes longer than a client's timeout would
+    /// be parsed again for every retry, and never be stored.
+    async fn derive_in_task(
+        &self,
+        list: &List,
+        path: String,
+        content_type: &str,
+        make: Make,
+    ) -> Result<Rendered, Failure> {
+        let turn = self.shared.turn(&self.state.repository, &path).await;
+        if let Some(current) = self.current(list, &path).await? {
+            return Ok(current);
+        }
+        let (cache, list, content_type) = (self.clone(), list.clone(), content_type.to_owned());
+        let (sender, result) = oneshot::channel();
+        let derive = async move {
+            let _ = sender
+                .send(cache.derive_again(&list, Stored::at(&path, &content_type), make).await);
+            drop(turn);
+        };
+        self.spawn("derive", Box::pin(derive));
+        result.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?
+    }
+
     async fn derive_again(
         &self,
         list: &List,
         stored: Stored<'_>,
         make: Make,
     ) -> Result<Rendered, Failure> {
-        let (path, repository) = (stored.path, Arc::clone(&self.state.repository));
-        let _turn = self.shared.turn(&repository, path).await;
-        if let Some(current) = self.current(list, path).await? {
-            return Ok(current);
-        }
+        let path = stored.path;
         let (source, mut rules) = (self.open_list(list).await?, self.rules());
         let stored = stored.noting("stamp", self.stamp(source.info()));
         let work = move |bytes: Bytes| (make(without_bom(&bytes), &mut rules), rules.changes_at);

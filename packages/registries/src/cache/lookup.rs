@@ -28,6 +28,7 @@ const STREAM_AFTER_BYTES: u64 = 1 << 20;
 const STREAM_AFTER: Duration = Duration::from_secs(2);
 
 /// A stored item, and where it came from.
+#[derive(Clone)]
 pub(crate) struct List {
     pub(crate) fetch: Fetch,
     pub(crate) info: VersionInfo,
