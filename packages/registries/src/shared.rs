@@ -1,6 +1,7 @@
 //! What all requests work with.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,8 +11,9 @@ use coffer_http_common::budget::Budget;
 use coffer_storage_engine::engine::ClockHistory;
 use coffer_storage_engine::ports::World;
 use coffer_types::{PackageFormat, Timestamp};
+use futures::future::{BoxFuture, select};
 use hyper::http::Extensions;
-use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind};
@@ -89,6 +91,7 @@ pub(crate) struct Shared {
     records: Arc<Semaphore>,
     inspections: Arc<Semaphore>,
     compressions: Arc<Semaphore>,
+    is_stopped: watch::Sender<bool>,
 }
 
 impl Shared {
@@ -116,6 +119,7 @@ impl Shared {
             records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
             inspections: Arc::new(Semaphore::new(INSPECTIONS)),
             compressions: Arc::new(Semaphore::new(COMPRESSIONS)),
+            is_stopped: watch::Sender::default(),
         }
     }
 
@@ -176,6 +180,21 @@ impl Shared {
     pub(crate) async fn room_for_record(&self, size: u64) -> OwnedSemaphorePermit {
         let bytes = u32::try_from(size).map_or(RECORD_BYTES, |size| size.min(RECORD_BYTES));
         Arc::clone(&self.records).acquire_many_owned(bytes).await.expect("it is never closed")
+    }
+
+    /// Runs work to its end, or until the server stops.
+    pub(crate) fn spawn(&self, name: &'static str, work: BoxFuture<'static, ()>) {
+        let mut is_stopped = self.is_stopped.subscribe();
+        let task = async move {
+            let stopped = async { is_stopped.wait_for(|it| *it).await.is_ok() };
+            select(pin!(stopped), work).await;
+        };
+        self.config.world.runtime.spawn(name, Box::pin(task));
+    }
+
+    /// Ends the tasks of [`Self::spawn`], so that none delays a shutdown.
+    pub(crate) fn stop_tasks(&self) {
+        self.is_stopped.send_replace(true);
     }
 
     /// Runs work that blocks, a few at a time.

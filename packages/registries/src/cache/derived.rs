@@ -112,7 +112,7 @@ impl Cache {
                 .send(cache.derive_again(&list, Stored::at(&path, &content_type), make).await);
             drop(turn);
         };
-        self.spawn("derive", Box::pin(derive));
+        self.shared.spawn("derive", Box::pin(derive));
         result.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?
     }
 

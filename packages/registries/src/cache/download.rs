@@ -2,7 +2,6 @@
 //! gives up, and the client's retry finds it.
 
 use std::io::Write;
-use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -69,18 +68,8 @@ impl Cache {
         flights.insert(key.clone(), Flight(receiver.clone()));
         drop(flights);
         let download = Download { cache: self.clone(), fetch: fetch.clone(), key, hops, progress };
-        self.spawn("download", download.run().boxed());
+        self.shared.spawn("download", download.run().boxed());
         Ok(Flight(receiver))
-    }
-
-    /// Runs work to its end, or until the server stops.
-    pub(super) fn spawn(&self, name: &'static str, work: future::BoxFuture<'static, ()>) {
-        let mut is_stopped = self.shared.state::<Caches>().is_stopped.subscribe();
-        let task = async move {
-            let stopped = async { is_stopped.wait_for(|it| *it).await.is_ok() };
-            future::select(pin!(stopped), work).await;
-        };
-        self.shared.config.world.runtime.spawn(name, Box::pin(task));
     }
 }
 

@@ -11,7 +11,7 @@ use coffer_connectors::guarded::{Credential, GuardedClient, Target};
 use coffer_package_types::{Sources, SourcesStatus};
 use coffer_types::RepositoryName;
 use lru::LruCache;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::Semaphore;
 
 use super::activity::Activity;
 use super::flight::Flight;
@@ -54,7 +54,6 @@ pub(crate) struct Caches {
     all: Mutex<BTreeMap<RepositoryName, Arc<CacheState>>>,
     pub(super) window_bytes: Arc<Semaphore>,
     pub(super) parses: Arc<Semaphore>,
-    pub(super) is_stopped: watch::Sender<bool>,
     pub(super) attempts: Attempts,
     /// By [`Outcome`](super::activity::Outcome).
     pub(super) served: [AtomicU64; 3],
@@ -93,19 +92,14 @@ pub(super) struct CacheState {
 
 impl Default for Caches {
     fn default() -> Self {
-        let (all, is_stopped, attempts, served, blocked, failed) = Default::default();
+        let (all, attempts, served, blocked, failed) = Default::default();
         let [window_bytes, parses] =
             [WINDOW_BYTES, PARSES_MAX].map(|it| Arc::new(Semaphore::new(it)));
-        Self { all, window_bytes, parses, is_stopped, attempts, served, blocked, failed }
+        Self { all, window_bytes, parses, attempts, served, blocked, failed }
     }
 }
 
 impl Caches {
-    /// Ends all downloads, so that none delays a shutdown.
-    pub(crate) fn stop(&self) {
-        self.is_stopped.send_replace(true);
-    }
-
     pub(crate) fn metrics(&self) -> CacheMetrics {
         let read = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let [hits, misses, stale] = self.served.each_ref().map(read);

@@ -84,10 +84,10 @@ impl Registries {
         })
     }
 
-    /// Ends the downloads of caches, and stores the counts that are still in memory. Call it after the last request.
+    /// Ends downloads and index builds, and stores the counts that are still in memory. Call it after the last request.
     pub fn finish(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            self.shared.state::<Caches>().stop();
+            self.shared.stop_tasks();
             usage::flush(&self.shared).await;
         })
     }

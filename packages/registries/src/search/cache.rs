@@ -39,6 +39,8 @@ struct Slot {
     is_built: AtomicBool,
     /// Whether a page has started a build that is still running.
     is_building: AtomicBool,
+    /// Locked while the snapshot is saved or deleted, so that a late save cannot bring it back.
+    is_discarded: tokio::sync::Mutex<bool>,
     /// Copies for metrics, which must not wait for a build.
     packages: AtomicU64,
     bytes: AtomicU64,
@@ -90,12 +92,7 @@ pub(crate) async fn is_ready(caller: &Asker) -> Result<bool, Failure> {
             let _ = open(&own).await;
             slot.is_building.store(false, Ordering::Relaxed);
         };
-        caller
-            .shared
-            .config
-            .world
-            .runtime
-            .spawn("search-index", Box::pin(LeaderTerm::inherit(build)));
+        caller.shared.spawn("search-index", Box::pin(LeaderTerm::inherit(build)));
     }
     Ok(false)
 }
@@ -121,14 +118,14 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
     if catalog.is_new() {
         // A damaged snapshot is replaced after the build.
-        *catalog = Box::pin(snapshot::load(caller)).await.ok().flatten().unwrap_or_default();
+        *catalog = Box::pin(snapshot::load(&sources)).await.ok().flatten().unwrap_or_default();
     }
     Box::pin(catalog.update(&sources)).await?;
     if catalog.unsaved
         >= LONG_BUILD_PACKAGES.max(catalog.index.packages() / PACKAGES_PER_UNSAVED_CHANGE)
     {
         catalog.unsaved = 0;
-        save_in_background(caller, &slot);
+        save_in_background(caller, Arc::clone(&slot));
     }
     slot.is_built.store(true, Ordering::Relaxed);
     slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
@@ -136,25 +133,31 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     Ok(catalog.downgrade())
 }
 
-fn save_in_background(caller: &Asker, slot: &Slot) {
-    let (own, catalog) = (caller.clone(), Arc::clone(&slot.catalog));
+fn save_in_background(caller: &Asker, slot: Arc<Slot>) {
+    let own = caller.clone();
     let save = async move {
-        if let Err(error) = snapshot::save(&own, catalog.read_owned()).await {
+        let is_discarded = slot.is_discarded.lock().await;
+        if !*is_discarded
+            && let Err(error) = snapshot::save(&own, Arc::clone(&slot.catalog).read_owned()).await
+        {
             let repository = own.repository.name.as_str();
             tracing::debug!(repository, %error, "the search index was not saved");
         }
     };
-    caller.shared.config.world.runtime.spawn("search-index", Box::pin(LeaderTerm::inherit(save)));
+    caller.shared.spawn("search-index", Box::pin(LeaderTerm::inherit(save)));
 }
 
 /// Deletes the snapshot, and drops the index that may have come from it.
 pub(crate) async fn discard_snapshot(writer: &Writer) -> Result<(), Failure> {
+    let slot = slot_of(&writer.shared, writer.repository());
+    let mut is_discarded = slot.is_discarded.lock().await;
     if writer.has(snapshot::PATH).await? {
         let mut commit = writer.begin();
         commit.delete(snapshot::PATH)?;
         commit.finish(&[]).await?;
-        slots(&writer.shared).remove(&RepositoryKey::of(writer.repository()));
     }
+    *is_discarded = true;
+    slots(&writer.shared).remove(&RepositoryKey::of(writer.repository()));
     Ok(())
 }
 

@@ -206,7 +206,8 @@ impl Catalog {
         loaded: Option<Loaded>,
         upcoming: usize,
     ) {
-        self.unsaved += 1;
+        // A package with assigned categories is read again after each load, so saving it gains nothing.
+        self.unsaved += usize::from(self.stamps.get(package) != Some(&Stamp::STALE));
         self.index.remove(package);
         let Some(Loaded { stamp, document }) = loaded else {
             self.stamps.remove(package);

@@ -5,7 +5,7 @@
 use coffer_package_search::Index;
 use tokio::sync::OwnedRwLockReadGuard;
 
-use super::catalog::{Catalog, Stamps};
+use super::catalog::{Catalog, Sources, Stamps};
 use crate::failure::Failure;
 use crate::store::{Asker, Stored, Writer, noted};
 
@@ -16,8 +16,10 @@ const REVISION: &str = concat!(env!("CARGO_PKG_VERSION"), " 1");
 const BYTES_MAX: u64 = 256 << 20;
 
 /// `None` if there is no usable snapshot.
-pub(super) async fn load(caller: &Asker) -> Result<Option<Catalog>, Failure> {
-    let stored = caller.read(None)?.rendered(PATH).await?;
+pub(super) async fn load(
+    Sources { caller, reader, .. }: &Sources<'_>,
+) -> Result<Option<Catalog>, Failure> {
+    let stored = reader.rendered(PATH).await?;
     let stored = stored
         .filter(|it| noted(it.info(), "revision") == Some(REVISION) && it.info().size <= BYTES_MAX);
     let Some(stored) = stored else { return Ok(None) };
