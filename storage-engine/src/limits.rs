@@ -73,6 +73,7 @@ pub struct Limits {
     /// are verified when they are read, and all of them in the background after the start.
     pub index_check_max: u64,
     /// From so many extents on, a start after a crash counts only the newest before it is healthy.
+    /// A cluster advances its mark after so many commands per node.
     pub marked_extents_min: u64,
     /// How much log may be held for dumps. A group is dumped when the log that waits for its next
     /// dump is more than half of this, and more than the size of its newest dump.

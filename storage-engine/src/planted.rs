@@ -91,6 +91,10 @@ pub enum PlantedBug {
     ClosedEpochAccepted,
     /// A node obeys the rebalancer of an earlier term.
     DeposedMoverObeyed,
+    /// A drive confirms the mark of its cluster although it has lost segments.
+    LossUnderClusterMarkIgnored,
+    /// The mark of a cluster stays when extents that it covers are moved.
+    ClusterMarkKeptAcrossMoves,
     /// A command that was prepared under a leader's lock is accepted in a later term.
     LockedWriteInLaterTerm,
     /// A node confirms a shard that it received before a restart.

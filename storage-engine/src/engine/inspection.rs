@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_types::{DriveId, ExtentId};
+use coffer_types::{DriveId, ExtentId, WriterEpoch};
 
 use super::Engine;
 use crate::drive::shards::{ShardIndex, ShardIndexError, ShardKey};
@@ -96,6 +96,11 @@ impl Engine {
             }
         }
         Ok(extents)
+    }
+
+    /// The first writer epoch that this node's redundancy mark does not cover.
+    pub fn inspect_marked_floor(&self) -> Option<WriterEpoch> {
+        Some(self.store.cluster_mark()?.floor)
     }
 
     /// The shards on each local drive that is in service.

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Store;
 use crate::extents::{Moved, Moving, Redundancy};
+use crate::format::redundancy_mark::ClusterMark;
 use crate::format::roster::Slot;
 
 /// The maintenance state of an open store. Unused without peers.
@@ -27,6 +28,11 @@ pub(crate) struct MaintenanceState {
 impl Store {
     pub(crate) fn maintenance(&self) -> &MaintenanceState {
         &self.shared.maintenance
+    }
+
+    /// The mark on one of this node's drives. It is valid only if all drives of the cluster hold it.
+    pub(crate) fn cluster_mark(&self) -> Option<ClusterMark> {
+        self.drives().serving().first()?.shards().cluster_mark()
     }
 }
 

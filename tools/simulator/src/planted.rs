@@ -63,7 +63,9 @@ pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 10] = [
 ];
 
 /// Those that take a cluster.
-pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 15] = [
+pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 17] = [
+    (PlantedBug::LossUnderClusterMarkIgnored, ClusterScenario::Marks),
+    (PlantedBug::ClusterMarkKeptAcrossMoves, ClusterScenario::Marks),
     (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::StaleLeader),
     (PlantedBug::VoteNotFlushed, ClusterScenario::Election),
     (PlantedBug::NoBarrier, ClusterScenario::Random),

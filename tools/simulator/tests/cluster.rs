@@ -59,3 +59,17 @@ fn status_keeps_saying_that_a_rebuild_lacks_space_while_a_few_extents_fit() {
     let report = run(621, &RunOptions { cluster: Some(cluster), ..RunOptions::default() });
     assert_eq!(report.failure, None);
 }
+
+#[test]
+fn a_new_leader_reports_health_from_the_mark_before_it_counts_everything() {
+    let cluster = ClusterOptions {
+        scenarios: vec![ClusterScenario::Marks],
+        nodes: Some(3..=3),
+        ..ClusterOptions::default()
+    };
+    let options =
+        RunOptions { operations: 10, cuts: 8, drives: Some(1..=1), ..RunOptions::default() };
+    let report = run(0, &RunOptions { cluster: Some(cluster), ..options });
+    assert_eq!(report.failure, None);
+    assert!(report.drive_events.contains_key("healthy from a mark"));
+}

@@ -25,6 +25,11 @@ impl ClosedEpochs {
         Self { below: last.0.saturating_add(1), except: BTreeSet::new() }
     }
 
+    /// All below this one are closed.
+    pub(super) fn first_open(&self) -> WriterEpoch {
+        WriterEpoch(self.except.first().copied().unwrap_or(self.below))
+    }
+
     /// Those that were not closed `earlier`, in order.
     pub(super) fn since(&self, earlier: &Self) -> Vec<Range<WriterEpoch>> {
         let mut ranges: Vec<_> =

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use coffer_types::{ExtentId, GroupId};
+use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use futures::future::join_all;
 
 use super::MemberStore;
@@ -81,9 +81,10 @@ async fn execute_on(
     request: DriveRequest,
 ) -> Option<DriveResponse> {
     let DriveRequest { slot, operation } = request;
-    let local = member.drives.view().drives.get(&slot)?.local?;
+    let view = member.drives.view();
+    let local = view.drives.get(&slot)?.local?;
     let drive = member.store.drives().get(local).filter(|drive| drive.fault().is_none())?;
-    let fenced = FencedDrive { store: &member.store, drive, slot, group };
+    let fenced = FencedDrive { store: &member.store, drive, slot, group, stamp: view.stamp };
     match fenced.execute(operation).await {
         Ok(shards) => Some(DriveResponse { slot, shards }),
         Err(error) => {
@@ -100,16 +101,36 @@ struct FencedDrive<'a> {
     /// Its cluster slot.
     slot: Slot,
     group: GroupId,
+    /// Of the drives that this node reaches.
+    stamp: u64,
 }
+
+#[derive(Debug, thiserror::Error)]
+#[error("the redundancy mark is no longer valid")]
+struct StaleMark;
 
 impl FencedDrive<'_> {
     async fn execute(&self, operation: Operation) -> Result<Vec<ListedShard>, JobError> {
+        let (index, runtime) = (self.drive.shards(), &self.store.world().runtime);
         match operation {
             Operation::List(extents) => return Ok(self.list(extents).await?),
             Operation::Verify(shards) => self.verify(&shards).await?,
             Operation::Write(fragments) => self.write(fragments).await?,
             Operation::Checkpoint => self.drive.checkpoint().await?,
             Operation::Release(shards) => self.release(&shards).await?,
+            Operation::CheckMark(mark) if index.cluster_mark() == Some(mark) => {}
+            Operation::CheckMark(_) => return Err(StaleMark.into()),
+            Operation::ResetMark(mark) => {
+                index.unmark(WriterEpoch(0), runtime).await?;
+                index.set_cluster_mark(None, mark)?;
+            }
+            Operation::AdvanceMark { from, to, drives } => {
+                if drives != self.stamp || !index.set_cluster_mark(Some(from), to)? {
+                    return Err(StaleMark.into());
+                }
+                index.checkpoint(runtime).await?;
+            }
+            Operation::Unmark(epoch) => index.unmark(epoch, runtime).await?,
         }
         Ok(Vec::new())
     }

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use serde::{Deserialize, Serialize};
 
+use crate::format::redundancy_mark::ClusterMark;
 use crate::format::roster::Slot;
 use crate::model::all_groups;
 use crate::ports::{Fragment, HeldShard, ShardKey};
@@ -102,6 +103,14 @@ pub(super) enum Operation {
     Checkpoint,
     /// Releases shards that their rows do not name.
     Release(Vec<ShardId>),
+    /// Fails unless the drive holds this mark. This and the following need cluster level 6.
+    CheckMark(ClusterMark),
+    /// Replaces any mark with one that covers nothing yet.
+    ResetMark(ClusterMark),
+    /// Replaces a mark durably, if the drive holds it and its node has this [`NodeRevision::drives`].
+    AdvanceMark { from: ClusterMark, to: ClusterMark, drives: u64 },
+    /// Drops the mark durably if it covers this epoch.
+    Unmark(WriterEpoch),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

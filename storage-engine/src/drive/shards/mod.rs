@@ -14,7 +14,7 @@
 //! meta      "reconciled" ─► version u8, writer epoch u32 little-endian
 //!           "filled" ─► version u8      every segment was scanned into it
 //!           "scrub" ─► Scrub                                         (format/scrub.rs)
-//!           "mark" ─► RedundancyMark                                 (format/redundancy_mark.rs)
+//!           "mark" ─► RedundancyMark or ClusterMark                  (format/redundancy_mark.rs)
 //! ```
 //!
 //! Invariants:

@@ -142,7 +142,8 @@ impl Case {
 
 pub(super) struct Cluster {
     pub(super) nodes: Vec<Server>,
-    _drives: Vec<Drive>,
+    /// In the order of the nodes.
+    drives: Vec<Drive>,
     _key_file: NamedTempFile,
 }
 
@@ -174,7 +175,14 @@ impl Cluster {
         })?;
         // The settings may name files in its directory.
         drives.push(template);
-        Ok(Self { nodes, _drives: drives, _key_file: key_file })
+        Ok(Self { nodes, drives, _key_file: key_file })
+    }
+
+    /// Kills the last of the nodes, and starts it again.
+    pub(super) fn restart_leader(&mut self, bench: &Bench) -> anyhow::Result<()> {
+        self.nodes.pop();
+        self.nodes.push(self.drives[2].start(&bench.binary)?);
+        Ok(())
     }
 
     /// Waits until the leader reports a healthy cluster, and makes it the last of the nodes.
@@ -189,6 +197,7 @@ impl Cluster {
         while began.elapsed() < START_TIMEOUT {
             if let Some(leader) = self.nodes.iter().position(leads) {
                 self.nodes.swap(leader, 2);
+                self.drives.swap(leader, 2);
                 return Ok(());
             }
             thread::sleep(Duration::from_millis(500));

@@ -415,6 +415,12 @@ pub const GOALS: &[Goal] = &[
     goal("scale-fill-memory", "while filling: highest resident memory", AtMost(400.0), "MiB"),
     goal("scale-crash-ready", "kill -9, ten times the objects: CPU until ready", AtMost(2.0), "x"),
     goal("scale-crash-healthy", "the same until healthy", AtMost(2.0), "x"),
+    goal(
+        "scale-election",
+        "leader killed, ten times the objects: CPU until healthy",
+        AtMost(2.0),
+        "x",
+    ),
     goal("sdk-put-checksum", "PUT 4 KiB with CRC32: times the plain CPU", AtMost(1.15), "x"),
     goal("sdk-put-trailer", "the same in chunks with a trailer", AtMost(1.15), "x"),
     goal("sdk-put-presigned", "presigned PUT 4 KiB: times the plain CPU", AtMost(1.15), "x"),

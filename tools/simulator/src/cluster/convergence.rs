@@ -122,7 +122,7 @@ impl Testbed {
     }
 }
 
-fn check_full_redundancy(inventory: &Inventory) -> Checked {
+pub(super) fn check_full_redundancy(inventory: &Inventory) -> Checked {
     let parity = usize::from(inventory.topology.parity);
     for extent in &inventory.extents {
         let is_full =

@@ -18,6 +18,7 @@ mod linearizability;
 mod locations;
 mod machine;
 mod maintenance;
+mod marks;
 mod objects;
 mod operator;
 pub(crate) mod options;

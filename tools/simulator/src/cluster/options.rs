@@ -52,6 +52,8 @@ pub enum ClusterScenario {
     Zones,
     /// One follower is slow, and then two cannot reach each other.
     BadLinks,
+    /// A leader fails after a redundancy mark, and returns soon, late or with fewer segments.
+    Marks,
 }
 
 impl ClusterScenario {

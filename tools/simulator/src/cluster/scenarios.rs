@@ -48,6 +48,7 @@ pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checke
             ClusterScenario::Wipe => testbed.wipe().await?,
             ClusterScenario::Zones => testbed.lose_zone().await?,
             ClusterScenario::BadLinks => testbed.bad_links(leader).await?,
+            ClusterScenario::Marks => testbed.fail_after_mark(leader).await?,
             ClusterScenario::Upgrade => testbed.upgrade().await?,
             ClusterScenario::Backup => testbed.back_up_under_writes().await?,
         }
@@ -68,7 +69,7 @@ impl Testbed {
         }
     }
 
-    async fn until_leader(&self, among: &[usize]) -> Checked<usize> {
+    pub(super) async fn until_leader(&self, among: &[usize]) -> Checked<usize> {
         match self.watch_for(|| self.leader().filter(|leader| among.contains(leader))).await {
             Some(leader) => Ok(leader),
             None => wrong(format!("{among:?} elect no leader\n{}", self.describe())),

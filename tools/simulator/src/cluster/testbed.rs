@@ -73,6 +73,9 @@ impl Testbed {
             // A node that misses a few dozen commands needs a snapshot.
             limits.held_log_max = 4 << 10;
         }
+        if scenario == ClusterScenario::Marks || Rng::new(seed, "marks").chance(1, 2) {
+            limits.marked_extents_min = 3;
+        }
         #[cfg(feature = "planted-bugs")]
         let limits = Limits { planted: options.planted, ..limits };
         let drives = 1..=*rng.pick(&[1, 1, 2, 4]);

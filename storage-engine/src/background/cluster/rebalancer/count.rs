@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_types::{ExtentId, GroupId};
+use coffer_types::{ExtentId, GroupId, WriterEpoch};
 
 use super::nodes::Nodes;
 use super::plan::Planner;
@@ -11,7 +11,8 @@ use crate::background::mover::budget::Reserve;
 use crate::background::mover::plan::{Balance, Plan, Shards, Urgency};
 use crate::background::mover::tally::{Level, Tallies};
 use crate::background::mover::{bytes, is_readable};
-use crate::extents::{Extent, ExtentSet, Layout};
+use crate::extents::{Extent, ExtentSet, Layout, Tally};
+use crate::format::redundancy_mark::ClusterMark;
 use crate::metadata::{MetadataError, query};
 use crate::store::Store;
 use crate::store::maintenance::ClusterCount;
@@ -25,6 +26,8 @@ pub(super) struct Count {
     pub(super) lost: BTreeMap<ExtentId, GroupId>,
     /// All that cannot be read now.
     pub(super) unreadable: ExtentSet,
+    /// The lowest epoch with an extent that lacks redundancy.
+    pub(super) oldest_degraded: Option<WriterEpoch>,
     /// Whether a drive has stopped responding during the count.
     pub(super) has_gaps: bool,
     /// Whether repairs have to leave the clients' reserve free.
@@ -80,6 +83,11 @@ impl Count {
             Urgency::Reduced => Level::Reduced,
             Urgency::Safe => Level::Full,
         };
+        if !matches!(level, Level::Full)
+            && self.oldest_degraded.is_none_or(|it| extent.id.epoch < it)
+        {
+            self.oldest_degraded = Some(extent.id.epoch);
+        }
         let positions = holders.into_iter().map(|(_, position)| position);
         self.tallies.add(level, extent.len, extent.group, positions);
         let tolerates = planner.tolerance(shards).map_or(0, |tolerance| tolerance.nodes);
@@ -125,6 +133,16 @@ impl Count {
         self.result.redundancy = self.tallies.sum();
         self.has_gaps = self.result.serving != nodes.responding;
         self
+    }
+
+    /// Adds what is known of the extents that were skipped because of a mark.
+    pub(super) fn add_marked(&mut self, mark: ClusterMark, extents: u64) {
+        let result = &mut self.result;
+        result.tolerates = result.tolerates.min(mark.tolerates.into());
+        result.named.extend(&result.serving);
+        // Only a full count adds up objects and bytes, and balances the drives.
+        result.redundancy.full = Tally { extents, ..Tally::default() };
+        self.work.remove(&Urgency::Safe);
     }
 
     /// Whether nothing is left to do for these extents.

@@ -5,11 +5,12 @@
 //! count ─► last copies ─► reduced ─► the rest ─► count ─► remove drained drives
 //! ```
 //!
-//! It keeps nothing durable, and may be dropped at any point: the next leader begins with a count.
+//! It may be dropped at any point: the next leader begins with a count, first of what no [mark](marks) covers.
 //! It reaches drives only through the [fence](super::fence), except to read.
 
 mod count;
 mod drain;
+mod marks;
 mod nodes;
 mod plan;
 mod swap;
@@ -36,7 +37,8 @@ use crate::background::mover::budget::Reserve;
 use crate::background::mover::plan::{Move, Plan, Urgency};
 use crate::background::mover::{RETRY, record_pass};
 use crate::error::{ErrorKind, chain};
-use crate::extents::{Extent, Moving};
+use crate::extents::Extent;
+use crate::format::redundancy_mark::ClusterMark;
 use crate::format::roster::Slot;
 use crate::metadata::MetadataError;
 use crate::sync::lock;
@@ -45,6 +47,10 @@ use crate::sync::lock;
 const STEP_FRAGMENTS: u64 = 64;
 /// After this long, the nodes' reports of their free space include a step.
 const REPORT_DELAY: Duration = Duration::from_secs(1);
+/// Uploads that began during an outage may end after the first repair.
+const UNMARKED_ROUNDS: usize = 3;
+/// From a count that relied on a mark until the full one.
+const FULL_COUNT_DELAY: Duration = Duration::from_secs(15);
 
 /// Why a pass has ended early.
 #[derive(Debug, thiserror::Error)]
@@ -64,6 +70,9 @@ pub(super) async fn run(server: &Arc<Server>, monitor: &Monitor) {
         monitor,
         client: &Client::new(server),
         counted_epochs: ClosedEpochs::through(WriterEpoch(0)),
+        mark: None,
+        next_floor: None,
+        full_count_at: None,
         silent_since: BTreeMap::new(),
         retry_at: None,
         retry_delay: Duration::ZERO,
@@ -92,6 +101,12 @@ struct Rebalancer<'a> {
     client: &'a Client,
     /// The epochs whose extents were all counted.
     counted_epochs: ClosedEpochs,
+    /// The drives' mark, while all that was counted since they confirmed it has full redundancy.
+    mark: Option<ClusterMark>,
+    /// The mark advances once the epochs below this one are counted.
+    next_floor: Option<WriterEpoch>,
+    /// When to count the extents that a mark has let a pass skip.
+    full_count_at: Option<Duration>,
     /// Since when each drive has not responded.
     silent_since: BTreeMap<Slot, Duration>,
     /// When to look again at what the last pass has left undone.
@@ -109,6 +124,7 @@ impl<'a> Rebalancer<'a> {
             return Ok(());
         }
         if let Some(supplied) = self.member.store.extents().take_supplied()? {
+            self.mark = None;
             return self.write_supplied(&supplied.extents).await;
         }
         // A drive that has filled up calls for balancing. One with new space allows wider layouts.
@@ -121,7 +137,13 @@ impl<'a> Rebalancer<'a> {
         let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
         let is_due = self.retry_at.is_some_and(|due| is_resumed || due <= self.member.now());
         let is_current = self.monitor.summary(self.member).is_some_and(|last| last.is_current);
-        if is_due || !is_current || self.closed_epochs_need_pass().await? {
+        if !is_current || (!is_due && self.closed_epochs_need_pass().await?) {
+            self.mark = None;
+        } else if !is_due {
+            return self.advance_mark().await;
+        }
+        self.retry_at = Some(self.member.now());
+        if self.mark.is_some() || !self.pass_over_unmarked().await? {
             self.pass().await?;
         }
         Ok(())
@@ -166,23 +188,43 @@ impl<'a> Rebalancer<'a> {
         Ok(!count.is_settled() || count.result.tolerates < published)
     }
 
+    /// Counts and repairs only the extents that are newer than the mark. Returns whether the cluster
+    /// then has full redundancy.
+    async fn pass_over_unmarked(&mut self) -> Result<bool, PassError> {
+        let store = &self.member.store;
+        let covers_any = |mark: &ClusterMark| mark.floor > WriterEpoch(0);
+        if !store.cluster_mark().is_some_and(|mark| covers_any(&mark)) {
+            return Ok(false);
+        }
+        for _ in 0..UNMARKED_ROUNDS {
+            let mut nodes = self.connect().await?;
+            let Some(mark) = marks::confirm(store, &nodes).await.filter(covers_any) else { break };
+            let mut count = self.count(&mut nodes, Walk::from_epoch(store, mark.floor)).await?;
+            if count.has_gaps {
+                break;
+            }
+            count.add_marked(mark, store.stored_extents().map_err(MetadataError::from)?);
+            self.publish(&nodes, &count, Some(mark))?;
+            if self.mark.is_some() {
+                // The epochs of an outage close first. A full count would delay their repair.
+                self.retry_at =
+                    Some(*self.full_count_at.get_or_insert(self.member.now() + FULL_COUNT_DELAY));
+                return Ok(true);
+            }
+            if !self.move_due(&mut nodes, &count, mark.floor).await? {
+                break;
+            }
+        }
+        Ok(false)
+    }
+
     async fn pass(&mut self) -> Result<(), PassError> {
         let began = self.member.now();
-        self.retry_at = Some(began);
+        self.full_count_at = None;
         let mut nodes = self.connect().await?;
         let mut count = self.count_all(&mut nodes).await?;
         let took = self.member.now().saturating_sub(began);
-        let mut due = count.work.clone();
-        due.retain(|urgency, _| !self.is_paused(*urgency));
-        if !due.is_empty() {
-            let expected = due.values().sum();
-            *lock(&self.monitor.moving) = Some(Moving { expected, ..Moving::default() });
-            for urgency in due.into_keys() {
-                // Other moves add no bytes, or belong to a drain, which has checked the space.
-                let reserve =
-                    if urgency == Urgency::Safe { Reserve::Usable } else { count.reserve };
-                self.move_all(&mut nodes, urgency, reserve).await?;
-            }
+        if self.move_due(&mut nodes, &count, WriterEpoch(0)).await? {
             nodes = self.connect().await?;
             count = self.count_all(&mut nodes).await?;
         }
@@ -204,13 +246,31 @@ impl<'a> Rebalancer<'a> {
 
     /// Counts every extent, and publishes the result.
     async fn count_all(&mut self, nodes: &mut Nodes<'_>) -> Result<Count, PassError> {
-        let count = self.count(nodes, Walk::of_all(&self.member.store)).await?;
-        tracing::debug!(result = ?count.result, work = ?count.work, "all extents were counted");
+        let store = &self.member.store;
+        let mark = marks::confirm(store, nodes).await;
+        let count = self.count(nodes, Walk::from_epoch(store, WriterEpoch(0))).await?;
+        self.publish(nodes, &count, mark)?;
+        // A later pass must not hide a loss that its drive has not noticed.
+        if let Some(epoch) = count.oldest_degraded.filter(|_| nodes.are_all_targets()) {
+            marks::remove(store, nodes, epoch).await;
+        }
+        Ok(count)
+    }
+
+    /// `mark` was confirmed before the count began.
+    fn publish(
+        &mut self,
+        nodes: &Nodes<'_>,
+        count: &Count,
+        mark: Option<ClusterMark>,
+    ) -> Result<(), PassError> {
+        tracing::debug!(result = ?count.result, work = ?count.work, ?mark, "extents were counted");
         self.member.store.extents().census().unreadable = Arc::new(count.unreadable.clone());
         damaged::name_only(&self.member.store, &count.lost)?;
         self.counted_epochs = ClosedEpochs::of(&nodes.topology);
         *lock(&self.monitor.count) = Some(count.result.clone());
-        Ok(count)
+        self.mark = mark.filter(|_| count.result.redundancy.is_full() && !count.has_gaps);
+        Ok(())
     }
 
     async fn count(&mut self, nodes: &mut Nodes<'_>, mut walk: Walk) -> Result<Count, PassError> {
@@ -242,16 +302,39 @@ impl<'a> Rebalancer<'a> {
         Planner::new(self.member, nodes, &self.silent_since)
     }
 
+    /// Does the work of a count that began at epoch `first`. Returns false if none is due.
+    async fn move_due(
+        &mut self,
+        nodes: &mut Nodes<'_>,
+        count: &Count,
+        first: WriterEpoch,
+    ) -> Result<bool, PassError> {
+        let mut due = count.work.clone();
+        due.retain(|urgency, _| !self.is_paused(*urgency));
+        if due.is_empty() {
+            return Ok(false);
+        }
+        self.mark = None;
+        lock(&self.monitor.moving).get_or_insert_default().expected += due.values().sum::<u64>();
+        for urgency in due.into_keys() {
+            // Other moves add no bytes, or belong to a drain, which has checked the space.
+            let reserve = if urgency == Urgency::Safe { Reserve::Usable } else { count.reserve };
+            self.move_all(nodes, Walk::from_epoch(&self.member.store, first), urgency, reserve)
+                .await?;
+        }
+        Ok(true)
+    }
+
     /// Moves the extents that are this urgent.
     async fn move_all(
         &mut self,
         nodes: &mut Nodes<'_>,
+        mut walk: Walk,
         urgency: Urgency,
         reserve: Reserve,
     ) -> Result<(), PassError> {
         let store = &self.member.store;
         let step_len = STEP_FRAGMENTS * nodes.view.fragment_len() as u64;
-        let mut walk = Walk::of_all(store);
         let mut balance = nodes.balance();
         while let Some(page) = walk.next(store).await? {
             let listing = nodes.list(&page).await?;

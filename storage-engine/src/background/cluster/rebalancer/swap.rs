@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use coffer_types::GroupId;
 
-use super::PassError;
 use super::nodes::Nodes;
 use super::transfer::{Transfer, Wanted};
+use super::{PassError, marks};
 use crate::background::cluster::protocol::{Operation, ShardId};
 use crate::background::mover::bytes;
 use crate::background::mover::plan::Move;
@@ -30,6 +30,10 @@ pub(super) async fn execute(
     mut moves: Vec<Move<'_>>,
 ) -> Result<u64, PassError> {
     let Some(group) = moves.first().map(|planned| planned.extent.group) else { return Ok(0) };
+    let oldest = moves.iter().map(|planned| planned.extent.id.epoch).min().unwrap_or_default();
+    if !marks::remove(store, nodes, oldest).await {
+        return Ok(0);
+    }
     verify_kept(nodes, group, &mut moves).await?;
     let mut transfer = Transfer::new(store, nodes, group);
     let wanted = moves

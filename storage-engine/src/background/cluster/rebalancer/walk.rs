@@ -20,8 +20,8 @@ struct Span {
 }
 
 impl Walk {
-    pub(super) fn of_all(store: &Store) -> Self {
-        Self::of_epochs(store, &[WriterEpoch(0)..WriterEpoch(u32::MAX)])
+    pub(super) fn from_epoch(store: &Store, first: WriterEpoch) -> Self {
+        Self::of_epochs(store, &[first..WriterEpoch(u32::MAX)])
     }
 
     pub(super) fn of_epochs(store: &Store, ranges: &[Range<WriterEpoch>]) -> Self {

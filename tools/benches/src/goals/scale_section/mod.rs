@@ -2,6 +2,7 @@
 //! rate, memory, and starts after a crash.
 #![expect(clippy::cast_precision_loss, reason = "sizes are far below 2^52 bytes")]
 
+mod election;
 mod page_cache;
 
 use std::time::Instant;
@@ -21,6 +22,7 @@ pub(super) const NAMES: &[&str] = &[
     "scale-crash-ready",
     "scale-crash-healthy",
     SMALL_CACHE,
+    election::NAME,
 ];
 const SMALL_CACHE: &str = "scale-small-cache";
 
@@ -33,8 +35,11 @@ const CRASHES: u64 = 3;
 const BETWEEN_CRASHES: u64 = 15_000;
 
 pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
-    if bench.wants_any(&NAMES[..NAMES.len() - 1]) {
+    if bench.wants_any(&NAMES[..NAMES.len() - 2]) {
         fill_and_crash(bench, report)?;
+    }
+    if bench.wants(election::NAME) {
+        report.add(election::measure(bench)?);
     }
     if bench.wants(SMALL_CACHE) {
         match PageCacheLimit::create() {
