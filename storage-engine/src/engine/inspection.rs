@@ -103,6 +103,11 @@ impl Engine {
         Some(self.store.cluster_mark()?.floor)
     }
 
+    /// Whether this node's last count as a leader skipped the extents under the mark.
+    pub fn inspect_relies_on_mark(&self) -> bool {
+        self.store.maintenance().relies_on_mark.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
     /// The shards on each local drive that is in service.
     pub fn inspect_drives(&self) -> Result<BTreeMap<DriveId, DriveShards>, ShardIndexError> {
         let drives = self.store.drives().serving().into_iter();

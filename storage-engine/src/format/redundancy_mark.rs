@@ -52,6 +52,10 @@ pub(crate) struct ClusterMark {
 }
 
 impl ClusterMark {
+    pub(crate) fn covers_any(&self) -> bool {
+        self.floor > WriterEpoch(0)
+    }
+
     pub(crate) fn encode(self) -> Vec<u8> {
         encode(
             [CLUSTER_VERSION, self.tolerates],

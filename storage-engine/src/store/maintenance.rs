@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use coffer_types::{NodeId, WriterEpoch};
@@ -22,6 +22,8 @@ pub(crate) struct MaintenanceState {
     pub(crate) findings: AtomicU64,
     /// How often this node has missed releases, and had to search all its shards again.
     pub(crate) missed_releases: AtomicU64,
+    /// Whether this node's last count as a leader skipped the extents under a mark.
+    pub(crate) relies_on_mark: AtomicBool,
     epoch_floor: AtomicU32,
 }
 

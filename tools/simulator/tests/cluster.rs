@@ -72,4 +72,6 @@ fn a_new_leader_reports_health_from_the_mark_before_it_counts_everything() {
     let report = run(0, &RunOptions { cluster: Some(cluster), ..options });
     assert_eq!(report.failure, None);
     assert!(report.drive_events.contains_key("healthy from a mark"));
+    assert!(report.drive_events.contains_key("mark kept by a full pass"));
+    assert!(!report.drive_events.contains_key("mark dropped by a full pass"));
 }

@@ -60,10 +60,14 @@ impl ShardIndex {
         if !self.index.view().get(META, MARK)?.is_some_and(|row| may_cover(&row)) {
             return Ok(());
         }
-        // If the checkpoint fails, the empty row makes the next call repeat it.
-        self.put_mark(&[])?;
+        self.drop_mark()?;
         self.checkpoint(runtime).await?;
         self.put_mark(&ClusterMark::default().encode())
+    }
+
+    /// Leaves an empty row, which tells [`Self::unmark`] that this may not be durable yet.
+    pub(crate) fn drop_mark(&self) -> Result<(), ShardIndexError> {
+        self.put_mark(&[])
     }
 
     fn put_mark(&self, row: &[u8]) -> Result<(), ShardIndexError> {

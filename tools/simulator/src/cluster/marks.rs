@@ -50,9 +50,7 @@ impl Testbed {
 
     async fn check_first_health(&self, written: &[ExtentPlacement]) -> Checked {
         let leader = self.check_node_ready(self.until_leader(&self.members()).await?)?;
-        let count = leader.engine().status().ok().and_then(|it| it.safety.redundancy);
-        // Only a full count adds up bytes.
-        let used_mark = count.is_some_and(|it| it.full.bytes == 0);
+        let used_mark = leader.engine().inspect_relies_on_mark();
         self.ledger.count(if used_mark {
             "healthy from a mark"
         } else {
@@ -63,7 +61,26 @@ impl Testbed {
         };
         // Uploads that were still running are counted when their epoch closes.
         inventory.extents.retain(|extent| written.iter().any(|it| it.id == extent.id));
-        check_full_redundancy(&inventory)
+        check_full_redundancy(&inventory)?;
+        if used_mark && self.chance(1, 2) {
+            let full_count = async {
+                while leader.engine().inspect_relies_on_mark() {
+                    self.sleep_millis(50..=50).await;
+                }
+            };
+            if self.within(60_000, full_count).await.is_none() {
+                return wrong("no full count follows the short one");
+            }
+            self.sleep_millis(100..=100).await;
+            // Only balancing is a reason to drop it.
+            let is_kept = leader.engine().inspect_marked_floor() > Some(WriterEpoch(0));
+            self.ledger.count(if is_kept {
+                "mark kept by a full pass"
+            } else {
+                "mark dropped by a full pass"
+            });
+        }
+        Ok(())
     }
 
     fn extents_on(&self, number: usize) -> Checked<Vec<ExtentPlacement>> {

@@ -11,7 +11,7 @@ use crate::background::mover::budget::Reserve;
 use crate::background::mover::plan::{Balance, Plan, Shards, Urgency};
 use crate::background::mover::tally::{Level, Tallies};
 use crate::background::mover::{bytes, is_readable};
-use crate::extents::{Extent, ExtentSet, Layout, Tally};
+use crate::extents::{Extent, ExtentSet, Layout, Redundancy, Tally};
 use crate::format::redundancy_mark::ClusterMark;
 use crate::metadata::{MetadataError, query};
 use crate::store::Store;
@@ -30,6 +30,10 @@ pub(super) struct Count {
     pub(super) oldest_degraded: Option<WriterEpoch>,
     /// Whether a drive has stopped responding during the count.
     pub(super) has_gaps: bool,
+    /// Whether the extents under a mark were skipped.
+    pub(super) relies_on_mark: bool,
+    /// What is left to shift between drives after the moves so far.
+    pub(super) balance: Balance,
     /// Whether repairs have to leave the clients' reserve free.
     pub(super) reserve: Reserve,
     /// Bytes of the repairs that fit only into that reserve.
@@ -48,7 +52,7 @@ impl Count {
             tolerates: planner.nodes_tolerated_by_uploads(),
             ..ClusterCount::default()
         };
-        Self { result, ..Self::default() }
+        Self { result, balance: nodes.balance(), ..Self::default() }
     }
 
     pub(super) async fn add(
@@ -136,13 +140,25 @@ impl Count {
     }
 
     /// Adds what is known of the extents that were skipped because of a mark.
-    pub(super) fn add_marked(&mut self, mark: ClusterMark, extents: u64) {
+    pub(super) fn add_marked(&mut self, mark: ClusterMark, last: &ClusterCount) {
+        self.relies_on_mark = true;
         let result = &mut self.result;
         result.tolerates = result.tolerates.min(mark.tolerates.into());
         result.named.extend(&result.serving);
-        // Only a full count adds up objects and bytes, and balances the drives.
-        result.redundancy.full = Tally { extents, ..Tally::default() };
-        self.work.remove(&Urgency::Safe);
+        // Only a full count adds up the totals, so those of the last one stay.
+        let now = result.redundancy;
+        let full = |field: fn(Tally) -> u64| {
+            let degraded =
+                |it: Redundancy| field(it.reduced) + field(it.last_copy) + field(it.unreadable);
+            let total = field(last.redundancy.full) + degraded(last.redundancy);
+            total.saturating_sub(degraded(now)).max(field(now.full))
+        };
+        result.redundancy.full = Tally {
+            objects: full(|it| it.objects),
+            extents: full(|it| it.extents),
+            bytes: full(|it| it.bytes),
+        };
+        result.lacks_space |= last.lacks_space && last.redundancy.is_full();
     }
 
     /// Whether nothing is left to do for these extents.

@@ -23,18 +23,21 @@ const LEVEL: u32 = 6;
 /// The mark that all drives hold. If they disagree, they get an empty one. `None` if a drive is away.
 pub(super) async fn confirm(store: &Store, nodes: &Nodes<'_>) -> Option<ClusterMark> {
     let all = nodes.view.drives.len();
-    // A node that is only catching up must not cost the cluster its mark.
-    if nodes.topology.level < LEVEL
-        || !nodes.are_all_targets()
-        || send_to_all(nodes, |_| Operation::List(Vec::new())).await < all
-    {
+    if nodes.topology.level < LEVEL || !nodes.are_all_targets() {
         return None;
     }
     let topology_epoch = nodes.topology.epoch;
-    if let Some(mark) = store.cluster_mark().filter(|it| it.topology_epoch == topology_epoch)
-        && send_to_all(nodes, |_| Operation::CheckMark(mark)).await == all
-    {
-        return Some(mark);
+    let own = store.cluster_mark().filter(|it| it.topology_epoch == topology_epoch);
+    // A failed check looks like a timeout, and a node that is catching up must not cost the cluster its mark.
+    for _ in 0..2 {
+        if let Some(mark) = own
+            && send_to_all(nodes, |_| Operation::CheckMark(mark)).await == all
+        {
+            return own;
+        }
+        if send_to_all(nodes, |_| Operation::List(Vec::new())).await < all {
+            return None;
+        }
     }
     let empty = ClusterMark { topology_epoch, ..ClusterMark::default() };
     (send_to_all(nodes, |_| Operation::ResetMark(empty)).await == all).then_some(empty)

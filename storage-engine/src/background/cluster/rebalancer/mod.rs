@@ -15,10 +15,12 @@ mod nodes;
 mod plan;
 mod swap;
 mod transfer;
+mod unmarked;
 mod walk;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::WriterEpoch;
@@ -47,10 +49,6 @@ use crate::sync::lock;
 const STEP_FRAGMENTS: u64 = 64;
 /// After this long, the nodes' reports of their free space include a step.
 const REPORT_DELAY: Duration = Duration::from_secs(1);
-/// Uploads that began during an outage may end after the first repair.
-const UNMARKED_ROUNDS: usize = 3;
-/// From a count that relied on a mark until the full one.
-const FULL_COUNT_DELAY: Duration = Duration::from_secs(15);
 
 /// Why a pass has ended early.
 #[derive(Debug, thiserror::Error)]
@@ -70,6 +68,9 @@ pub(super) async fn run(server: &Arc<Server>, monitor: &Monitor) {
         monitor,
         client: &Client::new(server),
         counted_epochs: ClosedEpochs::through(WriterEpoch(0)),
+        is_full: false,
+        busy_since: None,
+        interruptions: 0,
         mark: None,
         next_floor: None,
         full_count_at: None,
@@ -101,7 +102,13 @@ struct Rebalancer<'a> {
     client: &'a Client,
     /// The epochs whose extents were all counted.
     counted_epochs: ClosedEpochs,
-    /// The drives' mark, while all that was counted since they confirmed it has full redundancy.
+    /// Whether the last count found full redundancy, and nothing has changed since.
+    is_full: bool,
+    /// Since when a node that is up has not responded about the mark.
+    busy_since: Option<Duration>,
+    /// How many full counts in a row have given way to newer changes.
+    interruptions: u32,
+    /// The drives' mark, while nothing that was counted since they confirmed it has to move.
     mark: Option<ClusterMark>,
     /// The mark advances once the epochs below this one are counted.
     next_floor: Option<WriterEpoch>,
@@ -138,12 +145,13 @@ impl<'a> Rebalancer<'a> {
         let is_due = self.retry_at.is_some_and(|due| is_resumed || due <= self.member.now());
         let is_current = self.monitor.summary(self.member).is_some_and(|last| last.is_current);
         if !is_current || (!is_due && self.closed_epochs_need_pass().await?) {
-            self.mark = None;
+            self.is_full = false;
         } else if !is_due {
             return self.advance_mark().await;
         }
         self.retry_at = Some(self.member.now());
-        if self.mark.is_some() || !self.pass_over_unmarked().await? {
+        self.mark = None;
+        if self.is_full || !self.pass_over_unmarked().await? {
             self.pass().await?;
         }
         Ok(())
@@ -188,36 +196,6 @@ impl<'a> Rebalancer<'a> {
         Ok(!count.is_settled() || count.result.tolerates < published)
     }
 
-    /// Counts and repairs only the extents that are newer than the mark. Returns whether the cluster
-    /// then has full redundancy.
-    async fn pass_over_unmarked(&mut self) -> Result<bool, PassError> {
-        let store = &self.member.store;
-        let covers_any = |mark: &ClusterMark| mark.floor > WriterEpoch(0);
-        if !store.cluster_mark().is_some_and(|mark| covers_any(&mark)) {
-            return Ok(false);
-        }
-        for _ in 0..UNMARKED_ROUNDS {
-            let mut nodes = self.connect().await?;
-            let Some(mark) = marks::confirm(store, &nodes).await.filter(covers_any) else { break };
-            let mut count = self.count(&mut nodes, Walk::from_epoch(store, mark.floor)).await?;
-            if count.has_gaps {
-                break;
-            }
-            count.add_marked(mark, store.stored_extents().map_err(MetadataError::from)?);
-            self.publish(&nodes, &count, Some(mark))?;
-            if self.mark.is_some() {
-                // The epochs of an outage close first. A full count would delay their repair.
-                self.retry_at =
-                    Some(*self.full_count_at.get_or_insert(self.member.now() + FULL_COUNT_DELAY));
-                return Ok(true);
-            }
-            if !self.move_due(&mut nodes, &count, mark.floor).await? {
-                break;
-            }
-        }
-        Ok(false)
-    }
-
     async fn pass(&mut self) -> Result<(), PassError> {
         let began = self.member.now();
         self.full_count_at = None;
@@ -234,6 +212,8 @@ impl<'a> Rebalancer<'a> {
         let factor = if count.has_gaps { 1 } else { RETRY };
         self.retry_delay = took.max(self.member.store.limits().look_every) * factor;
         self.retry_at = (!is_done).then(|| self.member.now() + self.retry_delay);
+        // Closing epochs must not shorten that delay.
+        self.full_count_at = self.retry_at.filter(|_| self.is_full);
         Ok(())
     }
 
@@ -248,7 +228,17 @@ impl<'a> Rebalancer<'a> {
     async fn count_all(&mut self, nodes: &mut Nodes<'_>) -> Result<Count, PassError> {
         let store = &self.member.store;
         let mark = marks::confirm(store, nodes).await;
-        let count = self.count(nodes, Walk::from_epoch(store, WriterEpoch(0))).await?;
+        let is_background = self.is_full && mark.is_some_and(|it| it.covers_any());
+        let mut walk = Walk::from_epoch(store, WriterEpoch(0));
+        let mut count = Count::new(nodes, &self.planner(nodes));
+        while let Some(page) = walk.next(store).await? {
+            if is_background {
+                self.give_way_to_changes(nodes).await?;
+            }
+            self.count_page(nodes, &page, &mut count).await?;
+        }
+        let count = count.finish(nodes, &self.planner(nodes));
+        self.interruptions = 0;
         self.publish(nodes, &count, mark)?;
         // A later pass must not hide a loss that its drive has not noticed.
         if let Some(epoch) = count.oldest_degraded.filter(|_| nodes.are_all_targets()) {
@@ -269,25 +259,40 @@ impl<'a> Rebalancer<'a> {
         damaged::name_only(&self.member.store, &count.lost)?;
         self.counted_epochs = ClosedEpochs::of(&nodes.topology);
         *lock(&self.monitor.count) = Some(count.result.clone());
-        self.mark = mark.filter(|_| count.result.redundancy.is_full() && !count.has_gaps);
+        self.member
+            .store
+            .maintenance()
+            .relies_on_mark
+            .store(count.relies_on_mark, Ordering::Relaxed);
+        self.is_full = count.result.redundancy.is_full() && !count.has_gaps;
+        // A mark that advanced over pending moves would be dropped by them.
+        self.mark = mark.filter(|_| self.is_full && count.work.is_empty());
         Ok(())
     }
 
     async fn count(&mut self, nodes: &mut Nodes<'_>, mut walk: Walk) -> Result<Count, PassError> {
-        let store = &self.member.store;
         let mut count = Count::new(nodes, &self.planner(nodes));
-        let mut balance = nodes.balance();
-        while let Some(page) = walk.next(store).await? {
-            let listing = nodes.list(&page).await?;
-            self.silent_since.retain(|slot, _| !nodes.responding.contains(slot));
-            let planner = self.planner(nodes);
-            for extent in &page {
-                let shards = listing.shards(extent);
-                let plan = planner.plan(extent, &shards, &mut balance, Reserve::Usable);
-                count.add(store, &planner, extent, &shards, plan).await?;
-            }
+        while let Some(page) = walk.next(&self.member.store).await? {
+            self.count_page(nodes, &page, &mut count).await?;
         }
         Ok(count.finish(nodes, &self.planner(nodes)))
+    }
+
+    async fn count_page(
+        &mut self,
+        nodes: &mut Nodes<'_>,
+        page: &[Extent],
+        count: &mut Count,
+    ) -> Result<(), PassError> {
+        let listing = nodes.list(page).await?;
+        self.silent_since.retain(|slot, _| !nodes.responding.contains(slot));
+        let planner = self.planner(nodes);
+        for extent in page {
+            let shards = listing.shards(extent);
+            let plan = planner.plan(extent, &shards, &mut count.balance, Reserve::Usable);
+            count.add(&self.member.store, &planner, extent, &shards, plan).await?;
+        }
+        Ok(())
     }
 
     fn planner(&mut self, nodes: &Nodes<'_>) -> Planner {
@@ -314,7 +319,6 @@ impl<'a> Rebalancer<'a> {
         if due.is_empty() {
             return Ok(false);
         }
-        self.mark = None;
         lock(&self.monitor.moving).get_or_insert_default().expected += due.values().sum::<u64>();
         for urgency in due.into_keys() {
             // Other moves add no bytes, or belong to a drain, which has checked the space.

@@ -34,6 +34,8 @@ pub(super) struct Nodes<'a> {
     pub(super) revisions: BTreeMap<NodeId, NodeRevision>,
     /// A drive that fails to list its shards is not asked again in this pass.
     pub(super) responding: BTreeSet<Slot>,
+    /// False in a pass that sees only some of the extents.
+    pub(super) may_balance: bool,
 }
 
 impl<'a> Nodes<'a> {
@@ -47,7 +49,7 @@ impl<'a> Nodes<'a> {
             .filter(|(_, drive)| drive.is_serving && revisions.contains_key(&drive.node))
             .map(|(slot, _)| *slot)
             .collect();
-        Self { server, monitor, client, topology, view, revisions, responding }
+        Self { server, monitor, client, topology, view, revisions, responding, may_balance: true }
     }
 
     /// Fails if plans for the drives of this pass may have become poor choices.
@@ -66,7 +68,7 @@ impl<'a> Nodes<'a> {
 
     /// Nothing, unless all drives are there and one has much less than its share.
     pub(super) fn balance(&self) -> Balance {
-        if !self.are_all_targets() {
+        if !self.may_balance || !self.are_all_targets() {
             return Balance::default();
         }
         let view = self.server.member.drives.view();

@@ -32,6 +32,7 @@ pub(super) async fn execute(
     let Some(group) = moves.first().map(|planned| planned.extent.group) else { return Ok(0) };
     let oldest = moves.iter().map(|planned| planned.extent.id.epoch).min().unwrap_or_default();
     if !marks::remove(store, nodes, oldest).await {
+        tracing::debug!("moves are postponed: too few drives have dropped the redundancy mark");
         return Ok(0);
     }
     verify_kept(nodes, group, &mut moves).await?;
