@@ -106,7 +106,7 @@ struct Rebalancer<'a> {
     is_full: bool,
     /// Since when a node that is up has not responded about the mark.
     busy_since: Option<Duration>,
-    /// How many full counts in a row have given way to newer changes.
+    /// How many full counts in a row were interrupted by newer changes.
     interruptions: u32,
     /// The drives' mark, while nothing that was counted since they confirmed it has to move.
     mark: Option<ClusterMark>,
@@ -233,7 +233,7 @@ impl<'a> Rebalancer<'a> {
         let mut count = Count::new(nodes, &self.planner(nodes));
         while let Some(page) = walk.next(store).await? {
             if is_background {
-                self.give_way_to_changes(nodes).await?;
+                self.interrupt_on_change(nodes).await?;
             }
             self.count_page(nodes, &page, &mut count).await?;
         }

@@ -58,7 +58,7 @@ impl Rebalancer<'_> {
     }
 
     /// Interrupts the full count of a healthy cluster if a short pass is due.
-    pub(super) async fn give_way_to_changes(&mut self, nodes: &Nodes<'_>) -> Result<(), PassError> {
+    pub(super) async fn interrupt_on_change(&mut self, nodes: &Nodes<'_>) -> Result<(), PassError> {
         if self.interruptions < INTERRUPTIONS_MAX
             && (self.monitor.revisions() != nodes.revisions
                 || self.closed_epochs_need_pass().await?)
