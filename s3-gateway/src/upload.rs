@@ -18,7 +18,7 @@ use crate::error::{Code, Failure};
 use crate::request::RequestState;
 use crate::workarounds::chunks::{Chain, ChunkReader, ChunkedBody};
 use crate::workarounds::lent::Lent;
-use crate::workarounds::mend::ToldLength;
+use crate::workarounds::mend::{ToldLength, check_decoded};
 use crate::workarounds::signature::{Payload, Signed};
 use coffer_http_common::budget::{Claim, FREE, Holding, Recall};
 
@@ -41,6 +41,7 @@ impl Announced {
         let told = request.extensions.get().copied().unwrap_or(ToldLength(true));
         let length = length.filter(|_| told.0).and_then(|length| u64::try_from(length).ok());
         let length = length.ok_or_else(|| Failure::of(Code::MissingContentLength))?;
+        check_decoded(&request.headers, length)?;
         let state = RequestState::of(&request.extensions);
         let chunks = request.extensions.get().cloned().zip(Chain::of(request));
         let is_signed =

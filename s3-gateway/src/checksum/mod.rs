@@ -100,7 +100,11 @@ impl ClaimedDigests {
             }
             let value = parse_value(algorithm, name, value.as_bytes());
             self.expected.checksums.push(value.map_err(|_| BodyFailure::BadTrailer(name))?);
-        } else if let Some((_, name)) = NAMES.into_iter().find(|(_, name)| of(name).is_some()) {
+        }
+        if trailers.is_some_and(|all| all.len() > usize::from(self.trailer.is_some()))
+            && let Some((_, name)) =
+                NAMES.into_iter().find(|it| Some(*it) != self.trailer && of(it.1).is_some())
+        {
             return Err(BodyFailure::UnannouncedTrailer(name));
         }
         Ok(self.expected)

@@ -53,6 +53,19 @@ pub(crate) fn check_length(headers: &HeaderMap) -> Result<(), Failure> {
     .element("Header", "Transfer-Encoding"))
 }
 
+/// Rejects chunks that the library has not decoded, whose framing would become part of the object.
+pub(crate) fn check_decoded(headers: &HeaderMap, length: u64) -> Result<(), Failure> {
+    let decoded = headers.get(DECODED_LENGTH).and_then(|it| it.to_str().ok()?.parse::<u64>().ok());
+    if decoded.is_none_or(|decoded| decoded == length) {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Code::IncompleteBody,
+        "x-amz-decoded-content-length is not the length of the body. A body in chunks needs an \
+         x-amz-content-sha256 that begins with STREAMING-.",
+    ))
+}
+
 /// Refuses a URL that is not correctly encoded: the library would read a percent sign that encodes
 /// nothing as a character.
 pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {

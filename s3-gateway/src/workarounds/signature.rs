@@ -147,11 +147,18 @@ impl Signed {
         credential?.split(['/', ':']).next().map(str::to_owned)
     }
 
-    /// Refuses a body in chunks if the request is not signed: the library would store the lines
+    /// Refuses a body in chunks without a signature of version 4: the library would store the lines
     /// between the chunks.
     pub(crate) fn check_chunks(&self, query: Option<&str>) -> Result<(), Failure> {
         let in_chunks =
             self.hash.as_ref().is_some_and(|hash| hash.as_bytes().starts_with(b"STREAMING-"));
+        if in_chunks
+            && (matches!(query.and_then(Version::of), Some(Version::Two))
+                || self.authorization.as_ref().is_some_and(|it| it.as_bytes().starts_with(b"AWS ")))
+        {
+            let message = "A body in chunks needs a signature of version 4.";
+            return Err(Failure::new(Code::InvalidRequest, message));
+        }
         if !in_chunks || self.is_there(query) {
             return Ok(());
         }

@@ -80,6 +80,22 @@ fn a_wrong_trailer_or_length_stores_nothing() {
 }
 
 #[test]
+fn undeclared_chunks_and_trailers_store_nothing() {
+    let battery = Battery::new();
+    let framed = b"5\r\nhello\r\n0\r\n\r\n";
+    let request = chunked("UNSIGNED-PAYLOAD", 5, framed.len());
+    refused(&battery.send(&request, framed), 400, "IncompleteBody");
+    let request = chunked(SIGNED, 5, framed.len()).header("x-amz-content-sha256", SIGNED);
+    let bytes = [&battery.server.signer().head_v2(&request)[..], framed].concat();
+    refused(&send(&battery, &bytes).expect("a response"), 400, "InvalidRequest");
+
+    let sums = format!("{}\r\nx-amz-checksum-crc32c:AAAAAA==", crc32_header(b"hello"));
+    let body = with_trailer(b"hello", &sums);
+    refused(&battery.send(&chunked(TRAILER, 5, body.len()), &body), 400, "MalformedTrailerError");
+    battery.survived();
+}
+
+#[test]
 fn broken_framing_is_refused() {
     let battery = Battery::new();
     for framing in [
