@@ -100,6 +100,10 @@ impl Changes {
         self.state().epoch
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.state().packages.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.state().packages.is_empty()
     }

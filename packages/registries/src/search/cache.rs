@@ -8,13 +8,13 @@ use std::time::Duration;
 use coffer_access::Repository;
 use coffer_storage_engine::replica::LeaderTerm;
 use hyper::http::Extensions;
-use tokio::sync::{OwnedRwLockReadGuard, RwLock};
+use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock, oneshot};
 
 use super::catalog::{Catalog, Sources, list_stamps};
 use super::curation::Curation;
 use super::{document, snapshot};
 use crate::changes::{Changes, RepositoryKey};
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::shared::Shared;
 use crate::store::{Asker, Reader, Writer};
 use crate::usage;
@@ -25,6 +25,8 @@ const CHECK_INTERVAL: Duration = Duration::from_mins(5);
 const IDLE_CHECKS_MAX: u64 = 4 * 24 * 12;
 /// A page waits for the index of fewer packages than this.
 const LONG_BUILD_PACKAGES: usize = 500;
+/// A page waits for a listing of fewer packages than this.
+const LONG_LISTING_PACKAGES: u64 = 10_000;
 /// A snapshot is saved after that many changes, and at least one for every so many packages.
 const PACKAGES_PER_UNSAVED_CHANGE: usize = 100;
 
@@ -37,6 +39,8 @@ struct Slot {
     changes: Arc<Changes>,
     idle_checks: AtomicU64,
     is_built: AtomicBool,
+    /// The [epoch](Changes::epoch) of the last complete update.
+    listed_in: AtomicU64,
     /// Whether a page has started a build that is still running.
     is_building: AtomicBool,
     /// Locked while the snapshot is saved or deleted, so that a late save cannot bring it back.
@@ -44,6 +48,15 @@ struct Slot {
     /// Copies for metrics, which must not wait for a build.
     packages: AtomicU64,
     bytes: AtomicU64,
+}
+
+impl Slot {
+    fn updates_quickly(&self) -> bool {
+        self.is_built.load(Ordering::Relaxed)
+            && self.changes.len() < LONG_BUILD_PACKAGES
+            && (self.listed_in.load(Ordering::Relaxed) == self.changes.epoch()
+                || self.packages.load(Ordering::Relaxed) < LONG_LISTING_PACKAGES)
+    }
 }
 
 /// The size of all indexes together.
@@ -75,11 +88,19 @@ fn slot_of(shared: &Shared, repository: &Repository) -> Arc<Slot> {
     Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new))
 }
 
+/// First takes note of an election and of replicated changes.
+fn slot_for_query(caller: &Asker, reader: &Reader) -> Result<Arc<Slot>, Failure> {
+    let Asker { shared, repository, .. } = caller;
+    shared.names.enter_term(shared.access.task_term());
+    shared.names.follow_replica(&reader.0, shared.now())?;
+    Ok(slot_of(shared, repository))
+}
+
 /// Whether a query would be answered without a long build. If not, the build begins in the background.
 pub(crate) async fn is_ready(caller: &Asker) -> Result<bool, Failure> {
     let reader = caller.read(None)?;
-    let slot = slot_of(&caller.shared, &caller.repository);
-    if slot.is_built.load(Ordering::Relaxed)
+    let slot = slot_for_query(caller, &reader)?;
+    if slot.updates_quickly()
         || reader.first(document::prefix(&reader), LONG_BUILD_PACKAGES).await?.len()
             < LONG_BUILD_PACKAGES
     {
@@ -100,11 +121,8 @@ pub(crate) async fn is_ready(caller: &Asker) -> Result<bool, Failure> {
 /// The current catalog of the caller's repository. Do not wait for anything while holding it:
 /// it blocks updates, and so all other searches.
 pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>, Failure> {
-    let Asker { shared, repository, .. } = caller;
     let reader = caller.read(None)?;
-    shared.names.enter_term(shared.access.task_term());
-    shared.names.follow_replica(&reader.0, shared.now())?;
-    let slot = slot_of(shared, repository);
+    let slot = slot_for_query(caller, &reader)?;
     slot.idle_checks.store(0, Ordering::Relaxed);
     let downloads = usage::totals(caller).await?;
     let curation_etag = Curation::stored_etag(&reader).await?;
@@ -116,9 +134,13 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     }
     drop(catalog);
     let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
+    let epoch = slot.changes.epoch();
     if catalog.is_new() {
-        // A damaged snapshot is replaced after the build.
-        *catalog = Box::pin(snapshot::load(&sources)).await.ok().flatten().unwrap_or_default();
+        let loading = load_in_background(caller, catalog);
+        let stored = Box::pin(list_stamps(&sources.reader)).await?;
+        catalog =
+            loading.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?;
+        catalog.apply_listing(&stored, epoch, &slot.changes);
     }
     Box::pin(catalog.update(&sources)).await?;
     if catalog.unsaved
@@ -127,10 +149,32 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
         catalog.unsaved = 0;
         save_in_background(caller, Arc::clone(&slot));
     }
+    slot.listed_in.store(epoch, Ordering::Relaxed);
     slot.is_built.store(true, Ordering::Relaxed);
     slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
     slot.bytes.store(catalog.bytes() as u64, Ordering::Relaxed);
     Ok(catalog.downgrade())
+}
+
+/// Loads the snapshot even if the request is cancelled, and then returns the lock.
+fn load_in_background(
+    caller: &Asker,
+    mut catalog: OwnedRwLockWriteGuard<Catalog>,
+) -> oneshot::Receiver<OwnedRwLockWriteGuard<Catalog>> {
+    let (own, (sender, receiver)) = (caller.clone(), oneshot::channel());
+    let load = async move {
+        // An unusable snapshot is replaced after the build.
+        match snapshot::load(&own).await {
+            Ok(loaded) => *catalog = loaded.unwrap_or_default(),
+            Err(error) => {
+                let repository = own.repository.name.as_str();
+                tracing::info!(repository, %error, "the search index is unreadable and is rebuilt");
+            }
+        }
+        drop(sender.send(catalog));
+    };
+    caller.shared.spawn("search-index", Box::pin(LeaderTerm::inherit(load)));
+    receiver
 }
 
 fn save_in_background(caller: &Asker, slot: Arc<Slot>) {
@@ -193,4 +237,33 @@ async fn check(
     let stored = list_stamps(reader).await?;
     slot.catalog.read().await.mark_differences(&stored, &slot.changes);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn built(packages: u64) -> Slot {
+        Slot { is_built: true.into(), packages: packages.into(), ..Slot::default() }
+    }
+
+    #[test]
+    fn a_page_does_not_wait_for_many_changes() {
+        let slot = built(1);
+        for package in 0..LONG_BUILD_PACKAGES {
+            assert!(slot.updates_quickly());
+            slot.changes.changed(&package.to_string());
+        }
+        assert!(!slot.updates_quickly());
+    }
+
+    #[test]
+    fn a_page_waits_only_for_a_short_listing() {
+        for (packages, waits) in [(1_000, true), (100_000, false)] {
+            let slot = built(packages);
+            assert!(slot.updates_quickly());
+            slot.changes.invalidate();
+            assert_eq!(slot.updates_quickly(), waits);
+        }
+    }
 }

@@ -132,8 +132,7 @@ impl Catalog {
         let now = caller.shared.now();
         let epoch = changes.epoch();
         if self.listed_in != Some(epoch) {
-            self.mark_differences(&list_stamps(reader).await?, changes);
-            self.listed_in = Some(epoch);
+            self.apply_listing(&list_stamps(reader).await?, epoch, changes);
         }
         if self.curation.etag != sources.curation_etag {
             self.update_curation(sources).await?;
@@ -160,6 +159,12 @@ impl Catalog {
             self.downloads_copied = now;
         }
         Ok(())
+    }
+
+    /// The listing must have begun in `epoch` or later.
+    pub(super) fn apply_listing(&mut self, stored: &Stamps, epoch: u64, changes: &Changes) {
+        self.mark_differences(stored, changes);
+        self.listed_in = Some(epoch);
     }
 
     /// Marks the packages whose objects are not those that the index was made from.

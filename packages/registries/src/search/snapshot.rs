@@ -5,7 +5,7 @@
 use coffer_package_search::Index;
 use tokio::sync::OwnedRwLockReadGuard;
 
-use super::catalog::{Catalog, Sources, Stamps};
+use super::catalog::{Catalog, Stamps};
 use crate::failure::Failure;
 use crate::store::{Asker, Stored, Writer, noted};
 
@@ -16,9 +16,8 @@ const REVISION: &str = concat!(env!("CARGO_PKG_VERSION"), " 1");
 const BYTES_MAX: u64 = 256 << 20;
 
 /// `None` if there is no usable snapshot.
-pub(super) async fn load(
-    Sources { caller, reader, .. }: &Sources<'_>,
-) -> Result<Option<Catalog>, Failure> {
+pub(super) async fn load(caller: &Asker) -> Result<Option<Catalog>, Failure> {
+    let reader = caller.read(None)?;
     let stored = reader.rendered(PATH).await?;
     let stored = stored
         .filter(|it| noted(it.info(), "revision") == Some(REVISION) && it.info().size <= BYTES_MAX);
@@ -40,8 +39,9 @@ pub(super) async fn save(
     let Asker { shared, repository, .. } = caller;
     let writer = Writer::new(shared, shared.store.maintain_repository(repository)?, None);
     writer.objects.require_primary()?;
-    let permit = shared.compression_permit().await;
+    // In this order, because a build may hold the catalog for long, and responses need the permits.
     let catalog = catalog.await;
+    let permit = shared.compression_permit().await;
     let encode = move || {
         let stamps = postcard::to_stdvec(&catalog.stamps_to_save()).expect("its length is known");
         catalog.index.encode(stamps)
