@@ -353,7 +353,7 @@ fn verify_shards(
         // Shards go after their row has changed, so this one was not just deleted or moved.
         if Extent::get(&store.view(group), group, id)?.is_some_and(|now| own(&now) == own(extent)) {
             pass.damaged += 1;
-            if flaws[&id] == Flaw::Missing && store.cluster().is_some() {
+            if flaws[&id] == Flaw::Missing {
                 // No list of the drive shows this loss.
                 drive.shards().drop_mark()?;
             }

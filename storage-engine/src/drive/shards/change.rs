@@ -67,7 +67,7 @@ impl<'s> Change<'s> {
         let gone = self.segments.iter().filter(|(segment, row)| which(**segment, row));
         if gone.clone().any(|(_, row)| row.live_records > 0) {
             // Nothing else would show that their shards are lost.
-            self.transaction.remove(META, MARK);
+            self.transaction.put(META, MARK, &[]);
         }
         self.touched.extend(gone.map(|(segment, _)| (*segment, None)));
     }

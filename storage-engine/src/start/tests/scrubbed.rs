@@ -6,6 +6,7 @@ use super::damaged::{flip, spoil_shard};
 use super::*;
 use crate::background::scrub;
 use crate::extents::Extent;
+use crate::format::redundancy_mark::RedundancyMark;
 use crate::format::scrub::Pass;
 use crate::index::dump;
 use crate::ports::{Drive, ShardRange};
@@ -61,6 +62,21 @@ fn what_is_rotten_unreadable_or_missing_is_named_until_it_is_deleted() {
     world.runtime.run_for(Duration::from_secs(5));
     assert_eq!(damaged_keys(&store), [""; 0]);
     assert_eq!(store.drives().first().shards().missing(1).expect("read"), []);
+}
+
+#[test]
+fn a_missing_shard_invalidates_the_redundancy_mark() {
+    let world = TestWorld::new();
+    let store = filled(&world);
+    let drive = store.drives().first();
+    let mark = RedundancyMark { parity: 0, drives: 1, term: 1, sequence: 1 };
+    drive.shards().set_redundancy_mark(mark).expect("written");
+    let lost = [store.extents().of_this_start(23)];
+    world.runtime.run(store.extents().release(&lost)).expect("released");
+    assert_eq!(drive.shards().redundancy_mark(), Some(mark));
+    scrub::begin(&store, true).expect("begun");
+    world.runtime.run_for(Duration::from_mins(2));
+    assert_eq!(drive.shards().redundancy_mark(), None);
 }
 
 #[test]
