@@ -19,7 +19,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::GroupId;
-use futures::future::select;
+use futures::future::{join_all, select};
 
 use self::space::DumpSpace;
 use super::keepers;
@@ -198,15 +198,21 @@ async fn retire(store: &Store) -> Result<(), String> {
 async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Result<(), String> {
     let (begun, expected) = (DumpSpace::begin(store, group), space.expected(store, group));
     let (view, keepers) = (store.view(group), store.drives().members().keepers());
-    for pool in keepers {
-        let view = view.clone();
-        let (own, target) = (store.clone(), Arc::clone(&pool));
-        let work = move || write(&own, &target, group, &view, expected);
-        let written =
-            pool.run("dump", |pool| on_fresh_thread(&*pool.world().runtime, "dump", work));
-        let written = written.await.flatten();
-        if !(pool.has_failed() && pool.is_one_of_many()) {
-            written.ok_or("the index snapshot was dropped")?.map_err(|error| chain(&error))?;
+    // The index reuses no page while the view lives, so all drives write at once. But they may share a
+    // file system, and each deletes its oldest dump only at the end.
+    let has_room = keepers.iter().all(|pool| pool.room() / keepers.len() as u64 >= expected);
+    for pools in keepers.chunks(if has_room { usize::MAX } else { 1 }) {
+        let begin = |pool: &Arc<SegmentPool>| {
+            let (own, target, view) = (store.clone(), Arc::clone(pool), view.clone());
+            let work = move || write(&own, &target, group, &view, expected);
+            pool.run("dump", |pool| on_fresh_thread(&*pool.world().runtime, "dump", work))
+        };
+        let results = join_all(pools.iter().map(begin).collect::<Vec<_>>()).await;
+        for (pool, written) in pools.iter().zip(results) {
+            if !(pool.has_failed() && pool.is_one_of_many()) {
+                let written = written.flatten().ok_or("the index snapshot was dropped")?;
+                written.map_err(|error| chain(&error))?;
+            }
         }
     }
     space.finish(store, &begun);

@@ -1,8 +1,8 @@
 //! Slows writers down while a checkpoint falls behind, so that they never have to wait for its end.
 //!
 //! Commands are spaced by an interval that grows with the overlay: from nothing at an eighth of
-//! [`Limits::overlay_max`], over a millisecond halfway, to [`INTERVAL_MAX`] near half of it. The other
-//! half is for the overlay that is being written.
+//! [`Limits::overlay_max`], over a millisecond halfway, to [`INTERVAL_MAX`] near a third of it. The rest
+//! is for the overlay that is being written, and for more writers than [`DELAY_MAX`] can hold back.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -40,7 +40,7 @@ impl Throttle {
     pub(super) fn adjust(&self, waiting: usize, limits: &Limits) {
         let used =
             waiting.saturating_sub(limits.checkpoint_bytes.max(limits.overlay_max / 8)) as u64;
-        let left = (limits.overlay_max / 2).saturating_sub(waiting).max(1) as u64;
+        let left = (limits.overlay_max / 3).saturating_sub(waiting).max(1) as u64;
         let interval = (INTERVAL_HALFWAY * used / left).saturating_mul(used) / left;
         self.interval.store(interval.min(INTERVAL_MAX), Ordering::Relaxed);
     }

@@ -7,6 +7,8 @@
 
 mod adopted;
 mod replacement;
+#[cfg(test)]
+mod tests;
 
 use std::io::{self, IoSlice};
 use std::ops::Range;
@@ -22,6 +24,7 @@ use super::open::set_aside;
 use super::pages::Pages;
 use super::saved::SavedPages;
 use crate::format::roster::Slot;
+use crate::limits::UNFLUSHED_MAX;
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
 use crate::sync::lock;
@@ -214,6 +217,9 @@ impl Mirror {
     ) -> io::Result<bool> {
         let (mut at, mut buffer, zeros) = (0, vec![0; CHUNK], vec![0; CHUNK]);
         while goes_on() {
+            if at > 0 && at % UNFLUSHED_MAX == 0 {
+                to.sync_data()?;
+            }
             let _writes_wait = lock(&self.writing);
             let Ok(len) = self.len() else { break };
             if at >= len {
@@ -254,10 +260,12 @@ impl Mirror {
             self.drop_cache()?;
         }
         while goes_on() && self.slots().len() > 1 {
+            // The devices are read without the lock, or a checkpoint would hardly ever get it.
+            let are_equal = self.copies_agree(at, &mut buffer, &mut other);
             let (_writes_wait, copies) = (lock(&self.writing), self.copies.load_full());
             let Some(left @ 1..) = self.len()?.checked_sub(at) else { break };
             let chunk = &mut buffer[..usize::try_from(left).unwrap_or(CHUNK).min(CHUNK)];
-            if self.any(|file| self.read(file, chunk, at)).is_ok() {
+            if self.any(|file| self.read(file, chunk, at)).is_ok() && !are_equal {
                 for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
                     if let Err(error) = self.read(&*copy.file, &mut other[..chunk.len()], at) {
                         on_mismatch(copy, error, chunk, at);
@@ -267,6 +275,14 @@ impl Mirror {
             at += CHUNK as u64;
         }
         Ok(())
+    }
+
+    /// Whether all copies have the same bytes at an offset. A concurrent write can make them seem to differ.
+    fn copies_agree(&self, offset: u64, first: &mut [u8], other: &mut [u8]) -> bool {
+        let copies = self.copies.load_full();
+        let mut files = copies.iter().filter(|copy| copy.is_whole).map(|copy| &copy.file);
+        files.next().is_some_and(|file| file.read_exact_at(first, offset).is_ok())
+            && files.all(|file| file.read_exact_at(other, offset).is_ok() && first == other)
     }
 
     /// From now on pages are saved there before they change, for as long as it exists.

@@ -505,3 +505,13 @@ fn a_lost_identity_is_rebuilt_with_the_key_of_the_store_alone() {
     let found = documents::access::get(&store, "kind", "secret").expect("it opens");
     assert_eq!(&*found.expect("there").bytes, b"sealed");
 }
+
+#[test]
+fn the_status_shows_that_writers_wait_for_a_checkpoint() {
+    let world = TestWorld::new();
+    let store = opened(&world);
+    for is_waiting in [true, false] {
+        store.checkpoints().crowded.turn(is_waiting);
+        assert_eq!(crate::status::read(&store).expect("read").safety.is_throttled, is_waiting);
+    }
+}

@@ -238,7 +238,8 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         is_unchecked: store.is_unchecked()
             || (census.is_restored && !store.checkpoints().checked.is_on()),
         unchecked_bytes: store.checkpoints().unchecked_bytes.load(Ordering::Relaxed),
-        is_throttled: store.checkpoints().throttle.is_active(store.world().clock.monotonic()),
+        is_throttled: store.checkpoints().crowded.is_on()
+            || store.checkpoints().throttle.is_active(store.world().clock.monotonic()),
         lacks_drives: is_many && !members.can_spare(&[]),
         lacks_changes: is_many && !members.have_all_changes(),
         accepts_drives: members.may_grow().is_ok(),
