@@ -295,7 +295,7 @@ impl S3Gateway {
         let signed = Signed::of(request.headers());
         let client = request.extensions().get::<Client>().copied();
         let is_service = uri.path() == "/" && !self.host_names_bucket(request.headers());
-        let admitted = admit(uri, request.headers(), &signed);
+        let admitted = admit(uri, request.headers());
         let prepared = admitted.and_then(|()| self.shared.prepare(request, state, &signed));
         let count_rejection = |status: StatusCode, why: &str| {
             // The operation is noted only after the signature was accepted.
@@ -361,6 +361,12 @@ impl Shared {
             signed.compare_hash(parts.uri.query(), &mut parts.headers);
         }
         let is_signed = self.check_coverage(&parts)?;
+        let has_document = !body.is_end_stream() && self.may_have_document(&parts);
+        if let Some(chunks) =
+            signed.check_chunks(parts.uri.query(), &parts.headers, has_document)?
+        {
+            parts.extensions.insert(chunks);
+        }
         let completed = signed.complete(&mut parts.headers);
         state.set_signature(signature_of(&parts.headers, parts.uri.query()));
         mend::merge_metadata(&mut parts.headers);
@@ -376,7 +382,7 @@ impl Shared {
             };
             resign::apply(&mut parts, &context);
         }
-        let document = !body.is_end_stream() && self.may_have_document(&parts);
+        let document = has_document && !signature::is_chunked(&parts.headers);
         if is_resigned || document || version.is_some() {
             parts.extensions.insert(Rewrite { document });
         }
@@ -431,7 +437,6 @@ impl Shared {
         let names_object = path.split_once('/').is_some_and(|(_, key)| !key.is_empty())
             || (!path.is_empty() && self.host_bucket(&request.headers).is_some());
         lenient_xml::is_possible(&request.method, names_object, request.uri.query())
-            && !signature::is_chunked(&request.headers)
     }
 
     /// The bucket that a form is posted to, if the request is a `PostObject`.
@@ -541,12 +546,11 @@ fn host_id(rand: &dyn coffer_types::Rand) -> HeaderValue {
 }
 
 /// Refuses requests that are refused whoever sent them.
-fn admit(uri: &Uri, headers: &HeaderMap, signed: &Signed) -> Result<(), Failure> {
+fn admit(uri: &Uri, headers: &HeaderMap) -> Result<(), Failure> {
     check_head(uri, headers)?;
     signature::check_date(headers)?;
     mend::check_values(uri)?;
-    mend::check_length(headers)?;
-    signed.check_chunks(uri.query())
+    mend::check_length(headers)
 }
 
 /// Rejects oversized headers and a malformed URI.

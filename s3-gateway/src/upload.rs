@@ -19,7 +19,7 @@ use crate::request::RequestState;
 use crate::workarounds::chunks::{Chain, ChunkReader, ChunkedBody};
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::{ToldLength, check_decoded};
-use crate::workarounds::signature::{Payload, Signed};
+use crate::workarounds::signature::{AnonymousChunks, Payload, Signed};
 use coffer_http_common::budget::{Claim, FREE, Holding, Recall};
 
 /// What the headers of a request say about the body that follows.
@@ -32,6 +32,7 @@ pub(crate) struct Announced {
     state: Arc<RequestState>,
     /// The body and what its signatures are checked with, if it is sent in signed chunks.
     chunks: Option<(Lent, Chain)>,
+    anonymous: Option<AnonymousChunks>,
 }
 
 impl Announced {
@@ -40,6 +41,8 @@ impl Announced {
     pub(crate) fn parse<T>(request: &S3Request<T>, length: Option<i64>) -> Result<Self, Failure> {
         let told = request.extensions.get().copied().unwrap_or(ToldLength(true));
         let length = length.filter(|_| told.0).and_then(|length| u64::try_from(length).ok());
+        let anonymous: Option<AnonymousChunks> = request.extensions.get().copied();
+        let length = anonymous.map(|chunks| chunks.length).or(length);
         let length = length.ok_or_else(|| Failure::of(Code::MissingContentLength))?;
         check_decoded(&request.headers, length)?;
         let state = RequestState::of(&request.extensions);
@@ -48,7 +51,7 @@ impl Announced {
             state.signature().is_some_and(|it| it.is_v4 && it.auth_type == AuthType::Header)
                 && Signed::of(&request.headers).payload() != Payload::Plain;
         let claimed = ClaimedDigests::parse(&request.headers)?;
-        Ok(Self { length, claimed, is_signed, state, chunks })
+        Ok(Self { length, claimed, is_signed, state, chunks, anonymous })
     }
 
     /// The body.
@@ -57,14 +60,17 @@ impl Announced {
         stream: Option<StreamingBlob>,
         trailers: Option<TrailingHeaders>,
     ) -> Upload {
-        let Self { length, claimed, is_signed, state, chunks } = self;
+        let Self { length, claimed, is_signed, state, chunks, anonymous } = self;
         let source = match chunks {
             Some((lent, chain)) => {
                 Source::chunks(lent.take_back(), ChunkReader::new(chain, length))
             }
             None => {
                 let stream = stream.unwrap_or_else(|| StreamingBlob::from_bytes(Bytes::new()));
-                Source::Decoded(stream, trailers)
+                match anonymous {
+                    Some(_) => Source::chunks(stream.into(), ChunkReader::anonymous(length)),
+                    None => Source::Decoded(stream, trailers),
+                }
             }
         };
         let recall = state.budget.recall();

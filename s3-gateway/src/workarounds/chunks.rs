@@ -15,7 +15,7 @@
 //! `-trailers.html`. What is accepted and refused, and with which error, is the same as in the
 //! library; the tests compare both.
 //!
-//! The fast path also reads unsigned chunks here. Signatures are then optional.
+//! The fast path and anonymous uploads also read unsigned chunks here. Signatures are then optional.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -108,7 +108,8 @@ impl Chain {
 
 /// Decodes a body in chunks. Pure.
 pub(crate) struct ChunkReader {
-    chain: Chain,
+    /// `None` for an anonymous request, in which no signature can be right.
+    chain: Option<Chain>,
     needs_signatures: bool,
     /// Bytes of the object that are still to come.
     left: u64,
@@ -140,12 +141,23 @@ struct Signed {
 impl ChunkReader {
     /// For an object of `length` bytes.
     pub(crate) fn new(chain: Chain, length: u64) -> Self {
-        Self { chain, needs_signatures: true, left: length, place: Place::Line, text: Vec::new() }
+        Self { needs_signatures: true, ..Self::unsigned(chain, length) }
     }
 
     /// The same for a body whose chunks need no signatures.
     pub(crate) fn unsigned(chain: Chain, length: u64) -> Self {
-        Self { needs_signatures: false, ..Self::new(chain, length) }
+        Self { chain: Some(chain), ..Self::anonymous(length) }
+    }
+
+    /// The same for a request without a signature.
+    pub(crate) fn anonymous(length: u64) -> Self {
+        Self {
+            chain: None,
+            needs_signatures: false,
+            left: length,
+            place: Place::Line,
+            text: Vec::new(),
+        }
     }
 
     /// Continues reading in `came`. Returns bytes of the object, or `None` once all of `came` is
@@ -223,7 +235,8 @@ impl ChunkReader {
         if let Place::Chunk(chunk) = std::mem::replace(&mut self.place, Place::Line) {
             if let Some(Signed { digest, signature }) = chunk.signed {
                 let text = format!("{EMPTY_SHA256}\n{}", hex(digest.finalize()));
-                self.chain.check("PAYLOAD", &text, &signature)?;
+                let chain = self.chain.as_mut().ok_or(ChunkError::SignatureMismatch)?;
+                chain.check("PAYLOAD", &text, &signature)?;
             }
             if chunk.is_last {
                 self.place = Place::Trailers;
@@ -243,7 +256,7 @@ impl ChunkReader {
         }
         let trailers = match &self.text[..] {
             b"" | b"\r\n" => None,
-            text => Some(read_trailers(&mut self.chain, text, self.needs_signatures)?),
+            text => Some(read_trailers(self.chain.as_mut(), text, self.needs_signatures)?),
         };
         if self.left > 0 {
             return Err(Box::new(ChunkError::Incomplete));
@@ -272,7 +285,7 @@ fn parse_unsigned_line(line: &[u8]) -> Option<u64> {
 
 /// Reads trailers and checks their signature, which is one of them.
 fn read_trailers(
-    chain: &mut Chain,
+    chain: Option<&mut Chain>,
     text: &[u8],
     needs_signature: bool,
 ) -> Result<HeaderMap, ChunkError> {
@@ -296,6 +309,7 @@ fn read_trailers(
         let signed = trailers.iter().flat_map(|(name, value)| [name.as_str(), ":", value, "\n"]);
         let signed: String = signed.collect();
         let digest = hex(Sha256::checksum(signed.as_bytes()));
+        let chain = chain.ok_or(ChunkError::SignatureMismatch)?;
         chain.check("TRAILER", &digest, signature.ok_or(ChunkError::FormatError)?)?;
     }
     let mut headers = HeaderMap::with_capacity(trailers.len());
@@ -361,7 +375,7 @@ pub(crate) fn read_any(bytes: &[u8]) {
         }
         let _ = reader.finish();
     }
-    let _ = read_trailers(&mut chain(), bytes, true);
+    let _ = read_trailers(Some(&mut chain()), bytes, true);
 }
 
 #[cfg(test)]

@@ -53,10 +53,13 @@ pub(crate) fn check_length(headers: &HeaderMap) -> Result<(), Failure> {
     .element("Header", "Transfer-Encoding"))
 }
 
+pub(super) fn decoded_length(headers: &HeaderMap) -> Option<u64> {
+    headers.get(DECODED_LENGTH)?.to_str().ok()?.parse().ok()
+}
+
 /// Rejects chunks that the library has not decoded, whose framing would become part of the object.
 pub(crate) fn check_decoded(headers: &HeaderMap, length: u64) -> Result<(), Failure> {
-    let decoded = headers.get(DECODED_LENGTH).and_then(|it| it.to_str().ok()?.parse::<u64>().ok());
-    if decoded.is_none_or(|decoded| decoded == length) {
+    if decoded_length(headers).is_none_or(|decoded| decoded == length) {
         return Ok(());
     }
     Err(Failure::new(

@@ -5,12 +5,13 @@
 //! return. Codes: "Error responses" of the S3 API reference,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>.
 
+use coffer_http_common::budget::OBJECT_MAX;
 use hyper::header::{AUTHORIZATION, DATE, HeaderMap, HeaderName, HeaderValue};
 use s3s::dto::{self, TimestampFormat};
 use s3s_sigv4::AuthorizationV4;
 
-use super::normalize;
 use super::presigned::{self, Version};
+use super::{mend, normalize};
 use crate::config::Region;
 use crate::convert;
 use crate::error::{Code, Failure};
@@ -58,6 +59,13 @@ pub(crate) enum Payload {
     Hashed,
     /// Neither.
     Plain,
+}
+
+/// Marks an anonymous upload in unsigned chunks.
+#[derive(Clone, Copy)]
+pub(crate) struct AnonymousChunks {
+    /// Without their framing.
+    pub(crate) length: u64,
 }
 
 /// What a request says about its signature, kept until the signature was verified.
@@ -147,24 +155,35 @@ impl Signed {
         credential?.split(['/', ':']).next().map(str::to_owned)
     }
 
-    /// Refuses a body in chunks without a signature of version 4: the library would store the lines
-    /// between the chunks.
-    pub(crate) fn check_chunks(&self, query: Option<&str>) -> Result<(), Failure> {
-        let in_chunks =
-            self.hash.as_ref().is_some_and(|hash| hash.as_bytes().starts_with(b"STREAMING-"));
-        if in_chunks
-            && (matches!(query.and_then(Version::of), Some(Version::Two))
-                || self.authorization.as_ref().is_some_and(|it| it.as_bytes().starts_with(b"AWS ")))
-        {
-            let message = "A body in chunks needs a signature of version 4.";
+    /// The library decodes chunks only with a signature of version 4, and would store the lines between
+    /// others. Returns them if Coffer can decode them instead, and rejects the rest.
+    pub(crate) fn check_chunks(
+        &self,
+        query: Option<&str>,
+        headers: &HeaderMap,
+        is_document: bool,
+    ) -> Result<Option<AnonymousChunks>, Failure> {
+        let in_chunks = match &self.hash {
+            Some(hash) => hash.as_bytes().starts_with(b"STREAMING-"),
+            // The SDK for C++ sends the hash only with a signature.
+            None => headers.contains_key(TRAILER) && mend::decoded_length(headers).is_some(),
+        };
+        let is_version_2 = || {
+            matches!(query.and_then(Version::of), Some(Version::Two))
+                || self.authorization.as_ref().is_some_and(|it| it.as_bytes().starts_with(b"AWS "))
+        };
+        if !in_chunks || (self.is_there(query) && !is_version_2()) {
+            return Ok(None);
+        }
+        if is_version_2() || is_document || self.payload() == Payload::SignedChunks {
+            let message = "This body in chunks needs a signature of version 4.";
             return Err(Failure::new(Code::InvalidRequest, message));
         }
-        if !in_chunks || self.is_there(query) {
-            return Ok(());
+        match mend::decoded_length(headers) {
+            None => Err(Failure::of(Code::MissingContentLength)),
+            Some(length) if length > OBJECT_MAX => Err(Failure::of(Code::EntityTooLarge)),
+            Some(length) => Ok(Some(AnonymousChunks { length })),
         }
-        let message = "Requests without a signature cannot send their body in chunks: send it \
-            whole. For the AWS CLI and SDKs, set request_checksum_calculation to when_required.";
-        Err(Failure::new(Code::NotImplemented, message))
     }
 
     /// The SHA-256 that a request without a signature names is compared like a checksum, because

@@ -89,6 +89,8 @@ fn undeclared_chunks_and_trailers_store_nothing() {
     let bytes = [&battery.server.signer().head_v2(&request)[..], framed].concat();
     refused(&send(&battery, &bytes).expect("a response"), 400, "InvalidRequest");
 
+    let cut = b"5\r\nhello\r\n";
+    refused(&battery.send(&chunked(TRAILER, 5, cut.len()), cut), 400, "MalformedTrailerError");
     let sums = format!("{}\r\nx-amz-checksum-crc32c:AAAAAA==", crc32_header(b"hello"));
     let body = with_trailer(b"hello", &sums);
     refused(&battery.send(&chunked(TRAILER, 5, body.len()), &body), 400, "MalformedTrailerError");
