@@ -4,6 +4,7 @@ import json
 import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from urllib.parse import quote, urlencode
 
 import archives
@@ -234,8 +235,14 @@ class Search(Case):
             if snapshot != marked:
                 until("it is replaced", lambda old=written: self.store.objects(key) != old)
         registry("reindex", files.name)
-        self.assertEqual(latest("p005"), ["1"])
-        until("the snapshot is saved again", lambda: self.store.objects(key))
+        log = Path(self.store.folder, "log")
+        self.store.coffer("bucket", "quota", "set", BUCKET, "1KiB")
+        try:
+            self.assertEqual(latest("p005"), ["1"])
+            until("the save fails", lambda: "index was not saved" in log.read_text())
+        finally:
+            self.store.coffer("bucket", "quota", "delete", BUCKET)
+        until("the snapshot is saved again", lambda: self.store.objects(key), limit=60)
         registry("verify", files.name)
         registry("purge", files.name, "--yes")
         self.assertEqual(self.store.objects(key), {})

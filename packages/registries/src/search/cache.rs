@@ -29,6 +29,9 @@ const LONG_BUILD_PACKAGES: usize = 500;
 const LONG_LISTING_PACKAGES: u64 = 10_000;
 /// A snapshot is saved after that many changes, and at least one for every so many packages.
 const PACKAGES_PER_UNSAVED_CHANGE: usize = 100;
+/// The wait before each attempt to save a snapshot.
+const SAVE_DELAYS: [Duration; 4] =
+    [Duration::ZERO, Duration::from_secs(5), Duration::from_secs(30), Duration::from_mins(30)];
 
 #[derive(Default)]
 struct Slots(Mutex<BTreeMap<RepositoryKey, Arc<Slot>>>);
@@ -180,12 +183,16 @@ fn load_in_background(
 fn save_in_background(caller: &Asker, slot: Arc<Slot>) {
     let own = caller.clone();
     let save = async move {
-        let is_discarded = slot.is_discarded.lock().await;
-        if !*is_discarded
-            && let Err(error) = snapshot::save(&own, Arc::clone(&slot.catalog).read_owned()).await
-        {
+        for delay in SAVE_DELAYS {
+            own.shared.config.world.runtime.sleep(delay).await;
+            let is_discarded = slot.is_discarded.lock().await;
+            if *is_discarded {
+                return;
+            }
+            let saved = snapshot::save(&own, Arc::clone(&slot.catalog).read_owned()).await;
+            let Err(error) = saved else { return };
             let repository = own.repository.name.as_str();
-            tracing::debug!(repository, %error, "the search index was not saved");
+            tracing::info!(repository, %error, "the search index was not saved");
         }
     };
     caller.shared.spawn("search-index", Box::pin(LeaderTerm::inherit(save)));

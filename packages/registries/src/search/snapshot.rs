@@ -38,7 +38,9 @@ pub(super) async fn save(
 ) -> Result<(), Failure> {
     let Asker { shared, repository, .. } = caller;
     let writer = Writer::new(shared, shared.store.maintain_repository(repository)?, None);
-    writer.objects.require_primary()?;
+    if writer.objects.is_replica()? {
+        return Ok(());
+    }
     // In this order, because a build may hold the catalog for long, and responses need the permits.
     let catalog = catalog.await;
     let permit = shared.compression_permit().await;
