@@ -10,6 +10,8 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 use crate::drive::LocalDrive;
 use crate::drive::drives::Absence;
 use crate::drive::pool::SegmentPool;
+use crate::drive::shards::ScrubNeed;
+use crate::format::roster::Slot;
 use crate::model::all_groups;
 use crate::ports::Runtime;
 use crate::store::Store;
@@ -59,8 +61,19 @@ pub(super) async fn watch_all(store: Store) {
         for (slot, error) in all_groups().flat_map(|it| store.index(it).mirror().take_errors()) {
             store.drives().members().pool(slot).inspect(|pool| pool.judge("an index", &error));
         }
+        for group in all_groups() {
+            store.index(group).mirror().drain_corrupt(|slot| request_scrub(&store, slot));
+        }
         store.drives().all().iter().for_each(|drive| note_failure(&store, drive));
         store.sleep(store.limits().look_every / 4).await;
+    }
+}
+
+/// Where an index has rotted, snapshots and shards may have, too.
+fn request_scrub(store: &Store, slot: Slot) {
+    if let Some(drive) = store.drives().get(slot) {
+        // An index that cannot be changed fails its drive.
+        let _ = drive.shards().set_scrub_need(ScrubNeed::Due);
     }
 }
 

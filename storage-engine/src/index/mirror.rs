@@ -10,6 +10,7 @@ mod replacement;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::Path;
@@ -24,7 +25,7 @@ use super::open::set_aside;
 use super::pages::Pages;
 use super::saved::SavedPages;
 use crate::format::roster::Slot;
-use crate::limits::UNFLUSHED_MAX;
+use crate::limits::{PAGE_LEN, UNFLUSHED_MAX};
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
 use crate::sync::lock;
@@ -45,6 +46,15 @@ struct Copy {
     is_whole: bool,
 }
 
+/// A chunk in which a copy differs from the first one.
+struct Mismatch<'a> {
+    error: io::Error,
+    offset: u64,
+    expected: &'a [u8],
+    /// False if only pages differ that nothing had read or written before.
+    is_corrupt: bool,
+}
+
 /// The copies of an index file.
 #[derive(Debug)]
 pub(crate) struct Mirror {
@@ -52,6 +62,8 @@ pub(crate) struct Mirror {
     /// Keeps writes apart from the copying of a chunk. It has the image that is being checked.
     writing: Mutex<Weak<SavedPages>>,
     errors: Mutex<Vec<(Slot, io::Error)>>,
+    /// The drives on which a corrupt page was repaired, until a scrub of them is requested.
+    corrupt: Mutex<BTreeSet<Slot>>,
     pages: Pages,
     /// Off while the index is being opened: the caller handles damage that is found then.
     reports_damage: AtomicBool,
@@ -79,6 +91,7 @@ impl Mirror {
             copies,
             writing,
             errors,
+            corrupt: Mutex::default(),
             pages,
             reports_damage,
             damage,
@@ -132,7 +145,7 @@ impl Mirror {
     }
 
     pub(crate) fn has_errors(&self) -> bool {
-        !lock(&self.errors).is_empty()
+        !lock(&self.errors).is_empty() || !lock(&self.corrupt).is_empty()
     }
 
     /// Why copies were left behind since the last call.
@@ -232,7 +245,7 @@ impl Mirror {
                 break;
             }
             if planted.is(PlantedBug::IndexCopyWithGap) {
-                chunk.iter_mut().skip(crate::limits::PAGE_LEN).for_each(|byte| *byte = 0);
+                chunk.iter_mut().skip(PAGE_LEN).for_each(|byte| *byte = 0);
             }
             // redb extends its file long before it uses the space.
             if *chunk != zeros[..chunk.len()] {
@@ -246,14 +259,14 @@ impl Mirror {
     /// Reads all copies from their devices, and leaves those behind that are damaged where another
     /// one is not. Blocks.
     pub(crate) fn scrub(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
-        self.read_copies(goes_on, |copy, error, _, _| self.lose(copy, error))
+        self.read_copies(goes_on, |copy, mismatch| self.lose(copy, mismatch.error))
     }
 
-    /// `on_mismatch` also gets the right bytes and their offset. Writes wait while it runs.
+    /// Writes wait while `on_mismatch` runs.
     fn read_copies(
         &self,
         goes_on: impl Fn() -> bool,
-        on_mismatch: impl Fn(&Copy, io::Error, &[u8], u64),
+        on_mismatch: impl Fn(&Copy, Mismatch<'_>),
     ) -> io::Result<()> {
         let (mut at, mut buffer, mut other) = (0, vec![0; CHUNK], vec![0; CHUNK]);
         if self.slots().len() > 1 {
@@ -265,10 +278,18 @@ impl Mirror {
             let (_writes_wait, copies) = (lock(&self.writing), self.copies.load_full());
             let Some(left @ 1..) = self.len()?.checked_sub(at) else { break };
             let chunk = &mut buffer[..usize::try_from(left).unwrap_or(CHUNK).min(CHUNK)];
+            let (known, other) = (self.pages.known(at, chunk.len()), &mut other[..chunk.len()]);
             if self.any(|file| self.read(file, chunk, at)).is_ok() && !are_equal {
                 for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
-                    if let Err(error) = self.read(&*copy.file, &mut other[..chunk.len()], at) {
-                        on_mismatch(copy, error, chunk, at);
+                    if let Err(error) = self.read(&*copy.file, other, at) {
+                        let mut pages =
+                            chunk.chunks(PAGE_LEN).zip(other.chunks(PAGE_LEN)).zip(&known);
+                        let is_corrupt = pages
+                            .any(|((expected, found), is_known)| *is_known && expected != found);
+                        on_mismatch(
+                            copy,
+                            Mismatch { error, offset: at, expected: chunk, is_corrupt },
+                        );
                     }
                 }
             }

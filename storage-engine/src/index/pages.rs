@@ -30,6 +30,11 @@ impl Pages {
         Ok(())
     }
 
+    /// For each page of an aligned range, whether it is known. Unknown pages at the end may be missing.
+    pub(super) fn known(&self, offset: u64, len: usize) -> Vec<bool> {
+        lock(&self.0).iter().skip(page(offset)).take(len / PAGE_LEN).map(Option::is_some).collect()
+    }
+
     /// Notes pages that were written.
     pub(super) fn note(&self, offset: u64, bytes: &[u8]) {
         for (page, checksum) in checksums(offset, bytes) {

@@ -5,15 +5,13 @@
 //! compared only after the first one has passed a full check. Pages that differ are then overwritten.
 //! They need not be corrupt: an interrupted checkpoint leaves other unused pages in each copy.
 
-use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use redb::ReadableTableMetadata;
 
-use super::{Copy, Mirror};
+use super::{Copy, Mirror, Mismatch};
 use crate::format::roster::Slot;
 use crate::index::files::{Place, sync_parent};
 use crate::index::open::settle_header;
@@ -96,10 +94,8 @@ impl Mirror {
             return false;
         };
         for copy in &copies[..intact] {
-            if self.repair(copy, buffer, offset) {
-                let index_file = copy.place.path.display();
-                tracing::warn!(%index_file, offset, "a corrupt index page was repaired: check the drive");
-            }
+            self.report_corruption(copy, offset);
+            self.repair(copy, buffer, offset);
         }
         self.pages.note(offset, buffer);
         true
@@ -107,25 +103,36 @@ impl Mirror {
 
     /// Makes all copies equal to the first one, which must have passed a check. Blocks.
     pub(crate) fn compare_copies(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
-        let repaired = RefCell::new(BTreeSet::new());
-        let compared = self.read_copies(goes_on, |copy, _, chunk, offset| {
-            // Nothing here verifies the header, and redb writes it to all copies when it opens them.
-            let skipped = if offset == 0 { PAGE_LEN.min(chunk.len()) } else { 0 };
-            if self.repair(copy, &chunk[skipped..], offset + skipped as u64) {
-                repaired.borrow_mut().insert(copy.place.path.clone());
+        self.read_copies(goes_on, |copy, Mismatch { offset, expected, is_corrupt, .. }| {
+            if is_corrupt {
+                self.report_corruption(copy, offset);
             }
-        });
-        for path in repaired.into_inner() {
-            let index_file = path.display();
-            tracing::warn!(%index_file, "index pages differed from the verified copy and were rewritten: check the drive, unless this follows a crash");
-        }
-        compared
+            // Nothing here verifies the header, and redb writes it to all copies when it opens them.
+            let skipped = if offset == 0 { PAGE_LEN.min(expected.len()) } else { 0 };
+            self.repair(copy, &expected[skipped..], offset + skipped as u64);
+        })
     }
 
-    /// Overwrites the pages that differ, and returns whether it could. The copy is kept if possible, because
+    /// Hands over the drives with repaired pages. Each counts as an error until `request_scrub` returns.
+    pub(crate) fn drain_corrupt(&self, request_scrub: impl Fn(Slot)) {
+        let slots = lock(&self.corrupt).clone();
+        for slot in slots {
+            request_scrub(slot);
+            lock(&self.corrupt).remove(&slot);
+        }
+    }
+
+    fn report_corruption(&self, copy: &Copy, offset: u64) {
+        if copy.slot.is_some_and(|slot| lock(&self.corrupt).insert(slot)) {
+            let index_file = copy.place.path.display();
+            tracing::warn!(%index_file, offset, "a corrupt index page is repaired: check the drive");
+        }
+    }
+
+    /// Overwrites the pages that differ. The copy is kept if possible, because
     /// it may be the only one in which some other page is intact. Equal pages are not written, since a
     /// power cut could tear them.
-    fn repair(&self, copy: &Copy, bytes: &[u8], offset: u64) -> bool {
+    fn repair(&self, copy: &Copy, bytes: &[u8], offset: u64) {
         let mut found = [0; PAGE_LEN];
         let written =
             (offset..).step_by(PAGE_LEN).zip(bytes.chunks(PAGE_LEN)).try_for_each(|(at, page)| {
@@ -136,10 +143,9 @@ impl Mirror {
                     copy.file.write_all_at(&mut [IoSlice::new(page)], at)
                 }
             });
-        written
-            .and_then(|()| copy.file.sync_data())
-            .inspect_err(|_| self.drop_differing(copy))
-            .is_ok()
+        if written.and_then(|()| copy.file.sync_data()).is_err() {
+            self.drop_differing(copy);
+        }
     }
 
     fn drop_differing(&self, dropped: &Copy) {

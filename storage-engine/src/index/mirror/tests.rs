@@ -1,7 +1,5 @@
 //! Work on a whole file must not hold up checkpoints or the WAL.
 
-use std::collections::BTreeSet;
-
 use super::*;
 use crate::index::tests::memory::Memory;
 

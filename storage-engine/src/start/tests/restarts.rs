@@ -1,6 +1,8 @@
 //! A start after a clean stop does not repeat work in proportion to what the last run wrote.
 
 use super::*;
+use crate::background::scrub;
+use crate::limits::PAGE_LEN;
 use crate::model::all_groups;
 use crate::start::StartReport;
 
@@ -67,4 +69,29 @@ fn the_recorded_index_copies_are_adopted_whatever_other_drives_hold() {
     let (store, report) = open_on(&world, 3);
     assert!(report.resumed, "{report:?}");
     assert!(all_groups().all(|group| store.index(group).mirror().is_adopted()));
+}
+
+#[test]
+fn a_corrupt_index_page_makes_only_its_drive_need_a_scrub() {
+    for copy in 0..2 {
+        let world = TestWorld::new();
+        let store = with_small_objects(&world, 3, 20);
+        let slot = store.index(GroupId::SYSTEM).mirror().slots()[copy];
+        world.runtime.run(close(&store)).expect("it closes");
+        let path = PathBuf::from(format!("/drive-{slot}/idx/group-0.redb"));
+        let mut bytes = world.disk.device_bytes(&path);
+        // Unused pages, too: those must not count against the other drive.
+        bytes.chunks_mut(PAGE_LEN).skip(1).for_each(|page| page[9] ^= 1);
+        world.disk.put(&path, &bytes);
+
+        let (store, _) = open_on(&world, 3);
+        world.runtime.run_for(Duration::from_secs(3));
+        scrub::start(&store, None);
+        let status = || crate::status::read(&store).expect("read");
+        let needs: Vec<_> = status().drives.iter().map(|drive| drive.needs_scrub).collect();
+        assert_eq!(needs, [0, 1, 2].map(|it| it == slot));
+        assert!(!status().safety.is_safe);
+        world.runtime.run_for(Duration::from_secs(30));
+        assert!(status().safety.is_safe);
+    }
 }
