@@ -20,7 +20,7 @@ use super::reader::SegmentReader;
 use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
 use super::space::{self, Need, Plan, SegmentUse};
 use crate::error::chain;
-use crate::format::batch::{BatchBuilder, BatchView, RECORDS_MAX};
+use crate::format::batch::{BatchBuilder, BatchView};
 use crate::format::block_checksums;
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::{Limits, PAGE_LEN};
@@ -28,6 +28,8 @@ use crate::ports::{DriveError, File, Fragment, Receipt, World, WriteClass};
 
 /// How long to wait when there is nothing to free, or after an error.
 const PAUSE: Duration = Duration::from_secs(2);
+/// Each copy in a batch takes a few hundred bytes of memory, however tiny its shard is.
+const COPIES_MAX: usize = 4_096;
 
 /// Frees dead space on one drive.
 pub(crate) struct Compactor {
@@ -127,7 +129,7 @@ impl Compactor {
         let stream = header.stream.unwrap_or(Stream::Bulk);
         let file = self.pool.file(segment.segment).map_err(failed)?;
         let reader = SegmentReader::new(header, file, stream, false);
-        let mut copies = Copies::new(&self.bulk, self.limits.copy_batch_max());
+        let mut copies = Copies::new(self);
         let mut at = DATA_START;
         while let Some((start, head)) = reader.next(at) {
             at = start + head.len as u64;
@@ -170,7 +172,7 @@ impl Compactor {
         let rows = rows.map_err(|error| DriveError::Failed(chain(&error)))?;
         let file = self.pool.file(segment.segment);
         let file = file.map_err(|error| DriveError::Failed(error.to_string()))?;
-        let mut copies = Copies::new(&self.bulk, self.limits.copy_batch_max());
+        let mut copies = Copies::new(self);
         for (key, location) in rows {
             let mut payload = vec![0; location.len as usize];
             if let Err(error) = file.read_exact_at(&mut payload, location.offset) {
@@ -226,7 +228,11 @@ impl Compactor {
                 if placed.record.payload().is_err() {
                     self.report(key, &location, &"its checksum does not match")?;
                 }
-                let payload = bytes.slice_ref(placed.record.payload_unverified());
+                let payload = match placed.record.payload_unverified() {
+                    // A slice would keep its whole batch in memory, which has at least a page.
+                    tiny if tiny.len() < PAGE_LEN => Bytes::copy_from_slice(tiny),
+                    payload => bytes.slice_ref(payload),
+                };
                 found.push((key, location, payload));
             }
         }
@@ -264,21 +270,31 @@ fn is_filled(header: SegmentHeader, file: &Arc<dyn File>) -> bool {
 /// The most copies in a batch. With tiny shards, a limit on the payload alone would allow more
 /// records than a batch can list, and more headers than a segment can hold.
 fn records_max(payload_max: usize) -> usize {
-    (payload_max / BatchBuilder::cost(1)).min(RECORDS_MAX)
+    (payload_max / BatchBuilder::cost(1)).min(COPIES_MAX)
 }
 
 /// Collects copies into batches and sends them to the lane for copies.
-struct Copies<'b> {
-    bulk: &'b Bulk,
+struct Copies<'c> {
+    compactor: &'c Compactor,
     batch_max: usize,
     waiting: Vec<Queued>,
     bytes: usize,
     receipts: Vec<Receipt>,
+    /// The number of copies under those receipts.
+    unflushed: u64,
 }
 
-impl<'b> Copies<'b> {
-    fn new(bulk: &'b Bulk, batch_max: usize) -> Self {
-        Self { bulk, batch_max, waiting: Vec::new(), bytes: 0, receipts: Vec::new() }
+impl<'c> Copies<'c> {
+    fn new(compactor: &'c Compactor) -> Self {
+        let batch_max = compactor.limits.copy_batch_max();
+        Self {
+            compactor,
+            batch_max,
+            waiting: Vec::new(),
+            bytes: 0,
+            receipts: Vec::new(),
+            unflushed: 0,
+        }
     }
 
     async fn push(&mut self, (key, location, payload): Live) -> Result<(), DriveError> {
@@ -286,6 +302,7 @@ impl<'b> Copies<'b> {
             || self.waiting.len() >= records_max(self.batch_max);
         if is_full && !self.waiting.is_empty() {
             self.send().await?;
+            self.limit_memory().await?;
         }
         self.bytes += payload.len();
         let from = Some(location.place());
@@ -304,14 +321,33 @@ impl<'b> Copies<'b> {
     async fn send(&mut self) -> Result<(), DriveError> {
         self.bytes = 0;
         let batch = std::mem::take(&mut self.waiting);
-        self.receipts.push(self.bulk.append_copies(batch).await?);
+        self.unflushed += batch.len() as u64;
+        self.receipts.push(self.compactor.bulk.append_copies(batch).await?);
         Ok(())
     }
 
-    async fn flush(mut self) -> Result<(), DriveError> {
+    /// Waits for the lane and the drive index. The lane's queue counts only payload bytes, so it
+    /// would accept all tiny shards of a segment at once, and their rows would fill the overlay.
+    async fn limit_memory(&mut self) -> Result<(), DriveError> {
+        let Compactor { limits, shards, world, .. } = self.compactor;
+        if self.unflushed < limits.checkpoint_commands / 4 {
+            return Ok(());
+        }
+        self.flush().await?;
+        if shards.is_checkpoint_due()
+            && let Err(error) = shards.checkpoint(&world.runtime).await
+            && !error.is_full()
+        {
+            return Err(DriveError::Failed(chain(&error)));
+        }
+        Ok(())
+    }
+
+    async fn flush(&mut self) -> Result<(), DriveError> {
         if !self.waiting.is_empty() {
             self.send().await?;
         }
-        self.bulk.flush(self.receipts).await
+        self.unflushed = 0;
+        self.compactor.bulk.flush(std::mem::take(&mut self.receipts)).await
     }
 }

@@ -100,11 +100,14 @@ impl ShardIndex {
         }
     }
 
-    pub(super) fn notice_size(&self) {
+    pub(crate) fn is_checkpoint_due(&self) -> bool {
         let status = self.index.status();
-        let due = status.active.bytes >= self.limits.checkpoint_bytes
-            || status.active.rows as u64 >= self.limits.checkpoint_commands;
-        if due {
+        status.active.bytes >= self.limits.checkpoint_bytes
+            || status.active.rows as u64 >= self.limits.checkpoint_commands
+    }
+
+    pub(super) fn notice_size(&self) {
+        if self.is_checkpoint_due() {
             self.due.notify_one();
         }
     }

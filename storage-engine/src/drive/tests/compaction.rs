@@ -56,10 +56,8 @@ fn churn_of_ten_times_the_live_data_stays_bounded() {
     }
 }
 
-#[test]
-fn more_tiny_shards_than_a_batch_can_list_are_compacted() {
-    let mut drive = TestDrive::first(&Limits { segment_len: 16 << 20, ..medium() });
-    let extents: Vec<_> = (0..=RECORDS_MAX).map(|_| drive.new_extent()).collect();
+fn put_tiny_shards(drive: &mut TestDrive, count: usize) -> Vec<ExtentId> {
+    let extents: Vec<_> = (0..count).map(|_| drive.new_extent()).collect();
     let fragments = extents.iter().map(|&extent| Fragment {
         key: ShardKey::whole(extent, 0),
         group: GroupId(1),
@@ -70,6 +68,29 @@ fn more_tiny_shards_than_a_batch_can_list_are_compacted() {
     });
     drive.run(drive.drive.write_together(fragments.collect())).expect("written");
     drive.known.extend(extents.iter().step_by(255).map(|&extent| (extent, 1)));
+    extents
+}
+
+#[test]
+fn the_rows_of_a_segment_of_tiny_shards_are_not_all_in_memory() {
+    let limits = Limits { fragment_max: 64 << 10, checkpoint_commands: 500, ..medium() };
+    let mut drive = TestDrive::first(&Limits { segment_len: 16 << 20, ..limits });
+    let key = ShardKey::whole(put_tiny_shards(&mut drive, 8_000)[0], 0);
+    let mut drive = drive.killed();
+    drive.shards.checkpoint_now().expect("durable");
+    let original = drive.shards.get(key).expect("reads");
+    while drive.step().expect("compacts") {
+        let rows = drive.shards.index().status().active.rows;
+        assert!(rows < 2_000, "{rows} rows");
+    }
+    assert_ne!(drive.shards.get(key).expect("reads"), original);
+    drive.check_known();
+}
+
+#[test]
+fn more_tiny_shards_than_a_batch_can_list_are_compacted() {
+    let mut drive = TestDrive::first(&Limits { segment_len: 16 << 20, ..medium() });
+    let extents = put_tiny_shards(&mut drive, RECORDS_MAX + 1);
     let segment_of = |drive: &TestDrive, extent| {
         drive.shards.get(ShardKey::whole(extent, 0)).expect("reads").expect("there").segment
     };
