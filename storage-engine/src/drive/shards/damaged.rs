@@ -16,7 +16,8 @@ impl ShardIndex {
         key: ShardKey,
         location: &Location,
     ) -> Result<bool, ShardIndexError> {
-        self.change(|change| {
+        let had_need = self.scrub_need().is_some();
+        let is_news = self.change(|change| {
             let was_listed = change.transaction().get(DAMAGED, &key.to_bytes())?.is_some();
             change.list_damaged(key, location)?;
             let is_news = !was_listed && change.current(SHARDS, key)?.is_some();
@@ -24,7 +25,12 @@ impl ShardIndex {
                 change.set_scrub_need(Some(ScrubNeed::Due));
             }
             Ok(is_news)
-        })
+        })?;
+        if is_news && !had_need {
+            // The need has to be durable, because the repair removes the evidence.
+            self.due.notify_one();
+        }
+        Ok(is_news)
     }
 
     /// The first `most` shards of the list. Compaction may have moved them since.

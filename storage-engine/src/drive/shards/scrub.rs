@@ -84,7 +84,10 @@ impl ShardIndex {
         self.change(|change| {
             change.set_scrub_need(Some(need));
             Ok(())
-        })
+        })?;
+        // The damage may be repaired already, so after a crash nothing would show the need again.
+        self.due.notify_one();
+        Ok(())
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use proptest::prelude::*;
 
-use crate::drive::shards::{Location, Move, Scanned, ShardIndex, ShardKey};
+use crate::drive::shards::{Location, Move, Scanned, ScrubNeed, ShardIndex, ShardKey};
 use crate::drive::testing::{Fate, TestWorld, small_limits};
 use crate::format::segment::Stream;
 use crate::limits::Limits;
@@ -317,6 +317,17 @@ fn due_checkpoints_outlast_a_full_drive() {
     world.runtime.run_for(Duration::from_secs(5));
     let index = open(&world.after_power_cut(|_| Fate::Old));
     assert_eq!(index.audit(|_, _| {}).expect("reads").rows, 2 * 999);
+}
+
+#[test]
+fn a_scrub_request_survives_a_crash_of_an_idle_store() {
+    let world = TestWorld::new();
+    let (index, runtime) = (open(&world), &world.ports.runtime);
+    let keeper = Arc::clone(&index).keep_checkpointed(Arc::clone(runtime));
+    runtime.spawn("checkpoints", Box::pin(async move { panic!("it ended: {}", keeper.await) }));
+    index.set_scrub_need(ScrubNeed::Due).expect("notes");
+    world.runtime.run_for(Duration::from_secs(1));
+    assert_eq!(open(&world.after_power_cut(|_| Fate::Old)).scrub_need(), Some(ScrubNeed::Due));
 }
 
 /// Nothing else takes checkpoints during a start.

@@ -79,6 +79,7 @@ impl Replacement {
             pair.old.slot.inspect(|slot| self.new.leave(*slot));
         }
         lock(&self.new.errors).extend(self.old.take_errors());
+        self.old.drain_corrupt(|slot| _ = lock(&self.new.corrupt).insert(slot));
         Ok(())
     }
 }
