@@ -18,6 +18,7 @@ pub(crate) enum Postings {
 /// The differences between consecutive ids, in LEB128.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Gaps {
+    #[serde(with = "serde_bytes")]
     bytes: Vec<u8>,
     last: u32,
     len: u32,
@@ -67,24 +68,12 @@ impl Postings {
 
     /// Whether a decoded list is well-formed, with all ids below `end`.
     pub(crate) fn is_valid(&self, end: usize) -> bool {
-        let is_readable = match self {
-            Self::Inline { len, .. } => usize::from(*len) <= INLINE,
-            Self::Encoded(gaps) => {
-                gaps.bytes.last().is_some_and(|byte| *byte < 0x80)
-                    && gaps.bytes.split(|byte| *byte < 0x80).all(|continued| continued.len() < 5)
-            }
-        };
-        if !is_readable {
-            return false;
+        match self {
+            Self::Inline { len, ids } => ids.get(..usize::from(*len)).is_some_and(|ids| {
+                ids.is_sorted_by(|a, b| a < b) && ids.iter().all(|id| (*id as usize) < end)
+            }),
+            Self::Encoded(gaps) => (gaps.last as usize) < end && gaps.is_valid(),
         }
-        let (mut ascends, mut next, mut count) = (true, 0, 0);
-        self.for_each(|id| {
-            ascends &= id >= next;
-            next = id + 1;
-            count += 1;
-        });
-        let has_wrong_last = matches!(self, Self::Encoded(gaps) if gaps.last as usize + 1 != next);
-        ascends && next <= end && count == self.len() && !has_wrong_last
     }
 
     pub(crate) fn for_each(&self, mut visit: impl FnMut(usize)) {
@@ -111,6 +100,23 @@ impl Postings {
 }
 
 impl Gaps {
+    /// Whether the bytes are `len` ascending ids that end with `last`. The first search waits for
+    /// this, and the lengths of gaps are unpredictable, so the loop does not branch on them.
+    fn is_valid(&self) -> bool {
+        let (mut id, mut count, mut shift) = (0_u64, 0, 0);
+        for (position, &byte) in self.bytes.iter().enumerate() {
+            // Only a gap of 0 ends with a zero byte, and that would repeat an id.
+            if shift >= u32::BITS || (byte == 0 && position > 0) {
+                return false;
+            }
+            let continues = u32::from(byte >> 7);
+            id = id.saturating_add(u64::from(byte & 0x7f) << shift);
+            count += u64::from(1 - continues);
+            shift = (shift + 7) * continues;
+        }
+        shift == 0 && count > 0 && count == u64::from(self.len) && id == u64::from(self.last)
+    }
+
     fn push(&mut self, id: u32) {
         // These lists are most of the index, so they grow by a quarter instead of doubling.
         if self.bytes.capacity() - self.bytes.len() < 5 {
@@ -133,6 +139,16 @@ mod tests {
 
     use super::*;
 
+    #[test]
+    fn malformed_gaps_are_invalid() {
+        let is_valid = |bytes: &[u8]| Gaps { bytes: bytes.into(), last: 5, len: 2 }.is_valid();
+        assert!(is_valid(&[0, 5]));
+        let too_long = [5, 0x80, 0x80, 0x80, 0x80, 0x80, 1];
+        for bytes in [&[][..], &[5], &[2, 2], &[5, 0], &[5, 0x80, 0], &[2, 3, 0x80], &too_long] {
+            assert!(!is_valid(bytes), "{bytes:?}");
+        }
+    }
+
     proptest! {
         #[test]
         fn returns_each_id_once(ids in prop::collection::btree_set(prop_oneof![0..300u32, any::<u32>()], 0..20)) {
@@ -143,6 +159,8 @@ mod tests {
             let mut found = Vec::new();
             postings.for_each(|id| found.push(u32::try_from(id).unwrap()));
             prop_assert_eq!(postings.len(), ids.len());
+            let end = ids.last().map_or(0, |id| *id as usize + 1);
+            prop_assert!(postings.is_valid(end) && (end == 0 || !postings.is_valid(end - 1)));
             prop_assert_eq!(found, Vec::from_iter(ids));
         }
     }

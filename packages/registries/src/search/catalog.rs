@@ -169,11 +169,18 @@ impl Catalog {
 
     /// Marks the packages whose objects are not those that the index was made from.
     pub(super) fn mark_differences(&self, stored: &Stamps, changes: &Changes) {
-        let differing =
-            stored.iter().filter(|(package, stamp)| self.stamps.get(*package) != Some(stamp));
-        let removed = self.stamps.iter().filter(|(package, _)| !stored.contains_key(*package));
-        for (package, _) in differing.chain(removed) {
-            changes.changed(package);
+        // Both are sorted, so one pass replaces two lookups per package.
+        let mut indexed = self.stamps.iter().peekable();
+        for (package, stamp) in stored {
+            while let Some((removed, _)) = indexed.next_if(|(name, _)| *name < package) {
+                changes.changed(removed);
+            }
+            if indexed.next_if(|(name, _)| *name == package).is_none_or(|(_, old)| old != stamp) {
+                changes.changed(package);
+            }
+        }
+        for (removed, _) in indexed {
+            changes.changed(removed);
         }
     }
 
