@@ -121,6 +121,6 @@ fn incomplete() -> Failure {
 }
 
 /// More bytes than an object or a part may have.
-pub(super) fn too_large(limit: u64) -> Failure {
+pub(crate) fn too_large(limit: u64) -> Failure {
     Failure::of(Code::EntityTooLarge).element("MaxSizeAllowed", limit.to_string())
 }

@@ -23,7 +23,7 @@ use coffer_storage_engine::object::{InvalidVersionId, VersionId};
 use coffer_types::{InvalidBucketName, InvalidObjectKey};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
-pub(crate) use self::body::{BodyFailure, content_sha256_mismatch};
+pub(crate) use self::body::{BodyFailure, content_sha256_mismatch, too_large};
 pub(crate) use self::code::Code;
 pub(crate) use self::upload::{checksum_mode, no_such_upload, of_upload, source_range};
 use crate::wire;

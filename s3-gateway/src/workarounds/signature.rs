@@ -14,7 +14,7 @@ use super::presigned::{self, Version};
 use super::{mend, normalize};
 use crate::config::Region;
 use crate::convert;
-use crate::error::{Code, Failure};
+use crate::error::{Code, Failure, too_large};
 use crate::wire;
 
 const BUCKET_REGION: HeaderName = HeaderName::from_static("x-amz-bucket-region");
@@ -181,7 +181,7 @@ impl Signed {
         }
         match mend::decoded_length(headers) {
             None => Err(Failure::of(Code::MissingContentLength)),
-            Some(length) if length > OBJECT_MAX => Err(Failure::of(Code::EntityTooLarge)),
+            Some(length) if length > OBJECT_MAX => Err(too_large(OBJECT_MAX)),
             Some(length) => Ok(Some(AnonymousChunks { length })),
         }
     }
