@@ -61,7 +61,7 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
         Check::new("redundancy", drives.and_then(reduced_redundancy), None),
         free_space(health),
         index(health),
-        Check::new("writes", health.write_refusal.clone(), None),
+        Check::new("writes", health.write_refusal.clone(), drives.and_then(slowed_writes)),
         Check::new("integrity", damage, None),
         Check::new("backup", None, backup),
         Check::new("clock", None, health.clock_jump.clone()),
@@ -94,6 +94,10 @@ fn offline_drives(all: &Drives) -> Option<String> {
 fn slow_drives(all: &Drives) -> Option<String> {
     let slow = all.drives.iter().filter(|drive| drive.slow).count();
     (slow > 0).then(|| format!("{slow} of {} drives slow", all.drives.len()))
+}
+
+fn slowed_writes(all: &Drives) -> Option<String> {
+    all.writes_slowed.then(|| "writes are slowed down until the index has caught up".to_owned())
 }
 
 fn unscrubbed_drives(all: &Drives) -> Option<String> {
@@ -165,6 +169,17 @@ mod tests {
         let failure = EngineFailure { why, restart_mends: true };
         corrupt.failure = Box::new(move || Some(failure.clone()));
         assert_eq!(failing(corrupt), ["index", "writes"]);
+    }
+
+    #[test]
+    fn slowed_writes_are_a_warning() {
+        let (lifecycle, mut status) = (Lifecycle::begin(), EngineStatus::default());
+        status.safety.is_throttled = true;
+        lifecycle.serving(vitals(status, &[]));
+        let health = lifecycle.health();
+        let check = health.checks.iter().find(|check| check.name == "writes").expect("listed");
+        assert_eq!(check.status, super::Status::Warn);
+        assert!(health.failing_checks.is_empty());
     }
 
     #[test]
