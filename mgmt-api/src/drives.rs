@@ -123,6 +123,9 @@ pub struct Drives {
     /// The size of those whose verification has not ended.
     #[serde(default)]
     pub unchecked_bytes: u64,
+    /// The bytes that verification has read so far. It reads some pages several times.
+    #[serde(default)]
+    pub checked_bytes: u64,
     /// Whether writes are being slowed down, because index checkpoints are behind.
     #[serde(default)]
     pub writes_slowed: bool,

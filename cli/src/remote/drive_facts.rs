@@ -24,9 +24,11 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         facts.push(("Rebuild limit", limit));
     }
     if all.unchecked {
-        let left = bytes(all.unchecked_bytes);
+        let (read, left) = (bytes(all.checked_bytes), bytes(all.unchecked_bytes));
+        let progress = format!("{read} read, files of {left} unfinished");
+        let waiting = "scrubs, backups and drains wait for it";
         facts
-            .push(("Index", format!("still being verified after startup; files of {left} remain")));
+            .push(("Index", format!("still being verified after startup ({progress}); {waiting}")));
     }
     facts.extend(
         all.writes_slowed
@@ -41,6 +43,10 @@ fn parity(all: &Drives) -> String {
         "none: add drives or nodes".to_owned()
     } else if all.safe {
         format!("{} can fail without data loss", count(all.parity.into(), "drive"))
+    } else if all.redundancy.is_some_and(|it| !it.counted)
+        && all.drives.iter().all(|drive| drive.state.serves() && drive.damaged == 0)
+    {
+        format!("not verified yet; the target is {}", all.parity)
     } else {
         format!("degraded, below the target of {}", all.parity)
     }

@@ -117,6 +117,7 @@ pub fn shown_drives(EngineStatus { drives, safety, totals, .. }: &EngineStatus) 
         lacks_room: safety.lacks_room,
         unchecked: safety.is_unchecked,
         unchecked_bytes: safety.unchecked_bytes,
+        checked_bytes: safety.checked_bytes,
         writes_slowed: safety.is_throttled,
         lacks_drives: safety.lacks_drives,
         lacks_changes: safety.lacks_changes,

@@ -21,7 +21,7 @@ texts! {
     capacity = "Capacity";
     free_of(free, total) = "{free} free of {total}";
     objects_take(size) = "Used {size}";
-    others_take(size) = "Other {size}";
+    others_take(size) = "Indexes, WAL and other files {size}";
     free(size) = "Free {size}";
     not_soon = "Not full within 5 years";
     no_forecast = "Forecast after 24 hours";
@@ -204,7 +204,8 @@ texts! {
     parity_withheld(usual) = "Not enough free space for parity {usual}. Parity increases once the \
         data would fill at most half of the capacity.";
     indexes_verifying = "Verifying the indexes after startup.";
-    indexes_verifying_why = "Requests are served meanwhile. Backups and drains wait.";
+    indexes_verifying_why(read) = "{read} read so far. Requests are served meanwhile. Scrubs, \
+        backups and drains wait.";
     writes_slowed = "Writes are slowed down.";
     writes_slowed_why = "They arrive faster than the index can be updated. More memory for the \
         page cache, or faster drives, would help.";

@@ -62,6 +62,15 @@ pub(crate) fn start(store: &Store) {
     store.world().runtime.spawn_writer("index-check", Box::pin(check));
 }
 
+/// Shows that the check of one large file advances. It has no known total: redb reads pages several
+/// times, and skips the free ones.
+pub(crate) fn bytes_read(store: &Store) -> u64 {
+    let drives = store.drives().serving();
+    let indexes = all_groups().map(|it| store.index(it));
+    let indexes = indexes.chain(drives.iter().map(|it| it.shards().index()));
+    indexes.map(|it| it.mirror().checked_bytes.load(Ordering::Relaxed)).sum()
+}
+
 /// Acts on damage that reads have found.
 async fn watch(store: Store) {
     loop {
@@ -75,12 +84,9 @@ fn note_damage(store: &Store) {
         let _ = store.local().damaged_index.set(why);
     }
     for drive in store.drives().serving() {
-        match drive.shards().index().mirror().damage() {
-            Some(_) if drive.pool().is_one_of_many() => {
-                drive.pool().health().fail("its drive index is damaged, and will be rebuilt");
-            }
-            Some(remedy) => drive.pool().health().fail(describe(SHARDS, remedy)),
-            None => {}
+        if let Some(remedy) = drive.shards().index().mirror().damage() {
+            let why = drive.index_rebuild().map_or_else(|| describe(SHARDS, remedy), Into::into);
+            drive.pool().health().fail(why);
         }
     }
 }

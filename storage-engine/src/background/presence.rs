@@ -81,7 +81,7 @@ fn request_scrub(store: &Store, slot: Slot) {
 pub(crate) fn note_failure(store: &Store, drive: &Arc<LocalDrive>) {
     let (health, slot, mut absences) =
         (drive.pool().health(), drive.slot(), store.drives().absences());
-    let Some((fault, why)) = health.fault().zip(health.failure()) else { return };
+    let Some((fault, why)) = health.fault().zip(drive.failure()) else { return };
     let is_current = store.drives().get(slot).is_some_and(|now| Arc::ptr_eq(&now, drive));
     if !is_current {
         return;

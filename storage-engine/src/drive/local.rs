@@ -98,6 +98,18 @@ impl LocalDrive {
         DriveError::Failed(chain(error))
     }
 
+    /// Why the drive has failed. Whichever job first reads a damaged index fails the drive with its
+    /// own error, which would not tell the operator that the drive returns by itself.
+    pub(crate) fn failure(&self) -> Option<&str> {
+        self.pool.health().failure().map(|why| self.index_rebuild().unwrap_or(why))
+    }
+
+    /// What to tell the operator if its index will be rebuilt without a restart.
+    pub(crate) fn index_rebuild(&self) -> Option<&'static str> {
+        (self.pool.is_one_of_many() && self.shards.index().mirror().is_set_aside())
+            .then_some("its drive index is damaged, and will be rebuilt")
+    }
+
     pub(crate) fn paths(&self) -> &DrivePaths {
         self.pool.paths()
     }
@@ -301,7 +313,7 @@ impl Drive for LocalDrive {
 
     fn status(&self) -> DriveStatus {
         DriveStatus {
-            failure: self.pool.health().failure().map(str::to_owned),
+            failure: self.failure().map(str::to_owned),
             space: self.world.file_system.space(self.pool.paths().root()).ok(),
             live_bytes: self.shards.live_bytes(),
         }

@@ -7,6 +7,7 @@ use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use super::database::Base;
 use super::error::OpenIndexError;
@@ -86,6 +87,7 @@ impl File for Image {
         if !(self.goes_on)() {
             return Err(io::ErrorKind::Interrupted.into());
         }
+        self.mirror.checked_bytes.fetch_add(buffer.len() as u64, Ordering::Relaxed);
         self.saved.read(&*self.mirror, buffer, offset)
     }
 

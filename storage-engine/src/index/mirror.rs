@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 
 use arc_swap::ArcSwap;
@@ -35,6 +35,8 @@ pub(super) use replacement::Replacement;
 
 /// Bytes that are copied while writes wait.
 const CHUNK: usize = 64 << 10;
+/// The remedy for an index whose files were set aside.
+const RESTART: &str = "restart the server, which rebuilds it";
 
 #[derive(Clone, Debug)]
 struct Copy {
@@ -73,6 +75,8 @@ pub(crate) struct Mirror {
     successor: OnceLock<Arc<Self>>,
     /// Whether the copies are those of an earlier process.
     is_adopted: bool,
+    /// The bytes that checks and comparisons have read.
+    pub(crate) checked_bytes: AtomicU64,
 }
 
 impl Mirror {
@@ -97,6 +101,7 @@ impl Mirror {
             damage,
             successor,
             is_adopted: false,
+            checked_bytes: AtomicU64::new(0),
         }
     }
 
@@ -115,6 +120,11 @@ impl Mirror {
         self.damage.get().copied()
     }
 
+    /// Whether the index is damaged, and opening it again will rebuild it.
+    pub(crate) fn is_set_aside(&self) -> bool {
+        self.damage() == Some(RESTART)
+    }
+
     pub(super) fn report_damage_from_now(&self) {
         self.reports_damage.store(true, Ordering::Release);
     }
@@ -125,7 +135,7 @@ impl Mirror {
             return;
         }
         self.damage.get_or_init(|| {
-            let mut remedy = "restart the server, which rebuilds it";
+            let mut remedy = RESTART;
             for Copy { place, .. } in self.copies.load().iter().filter(|copy| copy.is_whole) {
                 let index_file = place.path.display();
                 tracing::error!(%index_file, why, "an index is damaged: check the drive");
@@ -293,6 +303,7 @@ impl Mirror {
                     }
                 }
             }
+            self.checked_bytes.fetch_add(chunk.len() as u64, Ordering::Relaxed);
             at += CHUNK as u64;
         }
         Ok(())

@@ -7,7 +7,7 @@ use coffer_types::ExtentId;
 
 use crate::background::cluster::{self, space, throttle};
 use crate::background::mover::budget::rebuild_limit;
-use crate::background::{keepers, scrub};
+use crate::background::{index_check, keepers, scrub};
 use crate::drive::health::Fault;
 use crate::drive::{LocalDrive, capacity, placement};
 use crate::extents::{Moved, Moving, Redundancy};
@@ -93,6 +93,8 @@ pub struct Safety {
     pub is_unchecked: bool,
     /// The size of those whose check has not ended.
     pub unchecked_bytes: u64,
+    /// The bytes that checks have read from the index files in use.
+    pub checked_bytes: u64,
     /// Whether writes are being slowed down, because checkpoints are behind.
     pub is_throttled: bool,
     /// Whether too few drives are in service to write.
@@ -124,7 +126,8 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
         if !members.serves(slot) {
             let health = drive.as_ref().map(|drive| drive.pool().health());
             let noted = absences.get(&slot).map(|absence| (absence.fault, absence.why.as_str()));
-            let (fault, why) = noted.or_else(|| health?.fault().zip(health?.failure())).unzip();
+            let (fault, why) =
+                noted.or_else(|| health?.fault().zip(drive.as_ref()?.failure())).unzip();
             (report.state, report.why) =
                 (DriveState::Failed(fault.unwrap_or(Fault::Gone)), why.map(Into::into));
         } else if !roster.counts(slot) && !is_leaving {
@@ -238,6 +241,7 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         is_unchecked: store.is_unchecked()
             || (census.is_restored && !store.checkpoints().checked.is_on()),
         unchecked_bytes: store.checkpoints().unchecked_bytes.load(Ordering::Relaxed),
+        checked_bytes: index_check::bytes_read(store),
         is_throttled: store.checkpoints().crowded.is_on()
             || store.checkpoints().throttle.is_active(store.world().clock.monotonic()),
         lacks_drives: is_many && !members.can_spare(&[]),

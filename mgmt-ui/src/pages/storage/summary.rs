@@ -21,7 +21,7 @@ pub(super) fn view(list: &Nodes, store: &Drives, alerts: &[Need]) -> AnyView {
         notes.push(note(
             Mood::Plain,
             text::indexes_verifying(),
-            Some(text::indexes_verifying_why().into_any()),
+            Some(text::indexes_verifying_why(format::bytes(store.checked_bytes)).into_any()),
         ));
     }
     if store.writes_slowed {

@@ -48,8 +48,11 @@ fn rot_from_before_it_was_opened_is_found() {
     let (index, _) = open(&fs);
     let stopped = index.check((&fs, path()), || false, || true);
     assert!(matches!(stopped, Err(OpenIndexError::Io(_))), "{stopped:?}");
+    let bytes_read = || index.mirror().checked_bytes.load(Ordering::Relaxed);
+    assert_eq!(bytes_read(), 0);
     let without_room = index.check((&fs, path()), || true, || false);
     assert!(matches!(without_room, Err(OpenIndexError::Damaged(_))), "{without_room:?}");
+    assert!(bytes_read() > 0);
     index.condemn("a check");
     assert!(matches!(index.view().get(OBJECTS, &[0, 0]), Err(IndexError::Damaged)));
 }

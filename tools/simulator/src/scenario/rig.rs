@@ -22,6 +22,8 @@ use crate::world::Restart;
 
 /// What the status says of a drive until it has a new drive index.
 const INDEX_REBUILD: &str = "its drive index is damaged, and will be rebuilt";
+/// No other drive has the indexes of the groups, so only a start can take this one back.
+const LAST_DRIVE: &str = "was the last drive in service, and is back: restart the server";
 
 /// Where power cuts are aimed during a step.
 const PLACES: [Place; 8] = [
@@ -351,6 +353,11 @@ impl Rig {
                     store.eventually("a drive index is not rebuilt", is_back).await?;
                     store.verify().await
                 });
+                if verified.as_ref().is_err_and(|failure| failure.text.contains(LAST_DRIVE)) {
+                    site.count("last index rebuilt");
+                    self.end_process(Restart::Process);
+                    verified = self.uninterrupted(async |store| store.verify().await);
+                }
             }
             verified?;
             self.end_process(Restart::PowerCut);
