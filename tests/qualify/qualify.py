@@ -8,6 +8,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -58,9 +59,12 @@ def main() -> int:
     parser.add_argument("--load-seconds", type=int, default=LOAD_SECONDS)
     parser.add_argument("--soak-seconds", type=int, default=SOAK_SECONDS)
     parser.add_argument("--only", default="", help="regular expression for the names of steps")
+    parser.add_argument("--jobs", type=int, default=1, help="steps to run at once")
     options = parser.parse_args()
     if options.load_seconds < 1 or options.soak_seconds < SOAK_SECONDS_MIN:
         parser.error(f"a load takes at least 1 s, and a soak {SOAK_SECONDS_MIN} s")
+    if options.jobs < 1:
+        parser.error("--jobs must be at least 1")
     known = steps(options)
     selected = [name for name in known if re.search(options.only, name)]
     if not selected:
@@ -70,8 +74,8 @@ def main() -> int:
     # For the stores: /tmp is often in memory.
     tempfile.tempdir = str(options.output.resolve())
     report = Report(options.output / "report.md", facts(Path(os.environ["COFFER"])), known)
-    for name in selected:
-        report.run(name, known[name])
+    with ThreadPoolExecutor(options.jobs) as pool:
+        list(pool.map(lambda name: report.run(name, known[name]), selected))
     print(f"{report.verdict()}: {report.path}")
     return int(report.verdict() == "failed")
 

@@ -1,6 +1,7 @@
 """The Markdown report of a qualification. It is rewritten after each step."""
 
 import json
+import threading
 import time
 import traceback
 from collections.abc import Callable, Iterable, Sequence
@@ -41,6 +42,7 @@ Step = Callable[[Section], None]
 class Report:
     def __init__(self, path: Path, facts: dict[str, str], titles: Iterable[str]) -> None:
         self.path, self.facts = path, facts
+        self.writing = threading.Lock()
         self.sections = {title: Section() for title in titles}
         self.resume()
         self.write()
@@ -68,7 +70,8 @@ class Report:
             section.problems.append(traceback.format_exc(limit=-2))
         section.seconds = round(time.monotonic() - start)
         print(f"== {title}: {section.result()}", flush=True)
-        self.write()
+        with self.writing:
+            self.write()
 
     def verdict(self) -> str:
         results = {section.result() for section in self.sections.values()}
