@@ -52,12 +52,11 @@ pub(crate) async fn readability(
 
 /// Exempts the local shards up to an epoch from the orphan search: their commands may be lost.
 pub(crate) async fn keep_orphans(store: &Store, epoch: WriterEpoch) -> Result<(), OpenError> {
-    let drives = store.drives().serving();
-    let keep = move || {
-        drives.iter().try_for_each(|drive| {
-            drive.shards().keep_unnamed(epoch)?;
-            drive.shards().checkpoint_now()
-        })
-    };
-    blocking(store.world(), keep).await?.map_err(|error| refused(&error))
+    for drive in store.drives().serving() {
+        drive.shards().keep_unnamed(epoch).map_err(|error| refused(&error))?;
+        // The store runs, so this has to wait for a checkpoint that a background job has begun.
+        let durable = drive.shards().checkpoint(&store.world().runtime).await;
+        durable.map_err(|error| refused(&error))?;
+    }
+    Ok(())
 }
