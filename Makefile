@@ -553,9 +553,10 @@ faults = COFFER_BIN=$(TARGET)/release/coffer cargo test --locked --workspace --n
 
 # See tests/qualify/README.md.
 qualify: release tools build-tests test-qualify $(LLVM_COV)
-	cargo build --locked --release --package coffer-benches --bin coffer-load
+	cargo build --locked --release --package coffer --package coffer-benches --bin coffer-load
 	rustup component add llvm-tools --toolchain $(TOOLCHAIN)
 	$(QUALIFY) $(QUALIFY_FLAGS) \
+	  --tests '$(subst ',",$(call nextest,--ignore-default-filter)) $(SUMMARY)' \
 	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
 	  --suite faults-3 '$(call faults,cluster:: cluster_failures is_cut_off)'
 

@@ -31,7 +31,7 @@ def steps(options: argparse.Namespace) -> dict[str, Step]:
         found[f"soak-{nodes}"] = partial(generator.soak, options.soak_seconds)
     for name, command in options.suite:
         found[name] = partial(suites.run, command, output / f"{name}.log")
-    found["coverage"] = partial(suites.coverage, options.llvm_cov, output)
+    found["coverage"] = partial(suites.coverage, options.llvm_cov, options.tests, output)
     return found
 
 
@@ -53,6 +53,7 @@ def main() -> int:
     parser.add_argument("--output", type=Path, required=True, help="directory of the report")
     parser.add_argument("--generator", type=Path, required=True, help="path of coffer-load")
     parser.add_argument("--llvm-cov", type=Path, required=True, help="path of cargo-llvm-cov")
+    parser.add_argument("--tests", required=True, help="command whose coverage is measured")
     parser.add_argument(
         "--suite", nargs=2, action="append", default=[], metavar=("NAME", "COMMAND")
     )

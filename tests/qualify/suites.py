@@ -10,6 +10,7 @@ from pathlib import Path
 from report import Section, code, table
 
 LINES_OF_A_FAILURE = 30
+WRAPPER = Path(__file__).resolve().with_name("instrument.sh")
 
 
 def run(command: str, log: Path, section: Section) -> None:
@@ -25,19 +26,24 @@ def run(command: str, log: Path, section: Section) -> None:
         section.problems.append("\n".join(ending))
 
 
-def coverage(tool: Path, output: Path, section: Section) -> None:
-    """The line coverage of the workspace in the current directory."""
+def coverage(tool: Path, tests: str, output: Path, section: Section) -> None:
+    """The line coverage of the workspace in the current directory, by the command `tests`."""
     target = Path(os.environ.get("CARGO_TARGET_DIR", "target")).resolve() / "coverage"
     summary, llvm_cov = output / "coverage.json", f"{shlex.quote(str(tool))} llvm-cov"
     summary.unlink(missing_ok=True)
     # The black-box tests need an instrumented server, which `cargo llvm-cov test` would not build.
-    # The tool's rustc wrapper would also reach the console, and wasm32 has no profiler.
     script = [
         f"export CARGO_TARGET_DIR={shlex.quote(str(target))} CARGO_INCREMENTAL=0",
         f'settings=$({llvm_cov} show-env --sh --no-rustc-wrapper); eval "$settings"',
-        f"{llvm_cov} clean --workspace",
+        f"unset RUSTFLAGS; export RUSTC_WORKSPACE_WRAPPER={shlex.quote(str(WRAPPER))}",
+        # One profile per program. One per process would fill the disk.
+        'export LLVM_PROFILE_FILE="$CARGO_TARGET_DIR/%m.profraw"',
+        # Programs that were built with other dependencies have other names, and would be counted.
+        f'cmp -s Cargo.lock "$CARGO_TARGET_DIR/Cargo.lock" || {llvm_cov} clean --workspace',
+        f"{llvm_cov} clean --profraw-only",
         "cargo build --locked --workspace --bins --tests",
-        "status=0; cargo test --locked --workspace --no-fail-fast || status=$?",
+        'cp Cargo.lock "$CARGO_TARGET_DIR"',
+        f"status=0; {tests} || status=$?",
         # Tests kill servers, which can leave incomplete profiles.
         (
             f"{llvm_cov} report --package '*' --failure-mode all --json --summary-only "
