@@ -223,7 +223,7 @@ SUMMARY := 2>&1 | $(TARGET)/debug/xtask summary
 # $(call nextest,ARGUMENTS) runs tests, for the summary. Those that skip themselves say so in a file.
 nextest = { export SKIPPED_TESTS=$$(mktemp); \
 	  $(NEXTEST) nextest run --locked --workspace --no-output-indent --test-threads $(TEST_THREADS) $(1) \
-	    || echo 'BROKEN: nextest'; \
+	    || echo "BROKEN: nextest"; \
 	  cat $$SKIPPED_TESTS; rm $$SKIPPED_TESTS; }
 BLACKBOX := --ignore-default-filter --test blackbox
 
@@ -556,7 +556,8 @@ qualify: release tools build-tests test-qualify $(LLVM_COV)
 	cargo build --locked --release --package coffer --package coffer-benches --bin coffer-load
 	rustup component add llvm-tools --toolchain $(TOOLCHAIN)
 	$(QUALIFY) $(QUALIFY_FLAGS) \
-	  --tests '$(subst ',",$(call nextest,--ignore-default-filter)) $(SUMMARY)' \
+	  --tests '$(call nextest,--ignore-default-filter) $(SUMMARY)' \
+	  --suite doc-tests 'cargo test --locked --workspace --no-fail-fast --doc' \
 	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
 	  --suite faults-3 '$(call faults,cluster:: cluster_failures is_cut_off)'
 
