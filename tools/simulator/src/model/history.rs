@@ -11,8 +11,9 @@ use std::ops::ControlFlow::{self, Break, Continue};
 
 use super::machine::{Machine, OpId, mix};
 
-/// If more configurations than this are possible, the history is too ambiguous to be judged.
-const CONFIGURATIONS_MAX: usize = 50_000;
+/// If more configurations than this are possible, the history is too ambiguous to be judged. Memory
+/// sets the limit: a run that reaches it can take 3 GiB.
+const CONFIGURATIONS_MAX: usize = 100_000;
 
 /// Why a history cannot be continued.
 #[derive(Clone, Debug)]
