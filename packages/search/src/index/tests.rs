@@ -1,7 +1,5 @@
 //! Ranking, permissions, paging and updates.
 
-use std::collections::BTreeMap;
-
 use proptest::prelude::*;
 
 use super::*;
