@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasherDefault, DefaultHasher, Hasher};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::postings::Postings;
 use crate::query::Field;
@@ -28,11 +28,24 @@ pub(crate) enum Section {
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Dictionary {
+    #[serde(deserialize_with = "collected")]
     terms: BTreeMap<u128, Postings>,
     /// Most terms are from READMEs. They need no order, so they are stored by their hash.
+    #[serde(deserialize_with = "collected")]
     readme: HashMap<u64, Postings, BuildHasherDefault<DefaultHasher>>,
     #[serde(skip)]
     heap_bytes: usize,
+}
+
+/// Builds a map from all its pairs at once. Inserting them one by one takes several times as long. In
+/// postcard, a map and a list of pairs have the same bytes.
+fn collected<'de, D, K, M>(deserializer: D) -> Result<M, D::Error>
+where
+    D: Deserializer<'de>,
+    K: Deserialize<'de>,
+    M: FromIterator<(K, Postings)>,
+{
+    Vec::deserialize(deserializer).map(M::from_iter)
 }
 
 pub(crate) fn hash(text: &[u8]) -> u64 {

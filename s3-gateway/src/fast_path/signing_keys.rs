@@ -9,8 +9,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use aws_lc_rs::hmac;
 use coffer_access::Secret;
 
-use crate::sha256::Sha256;
-
 /// Keys that share a slot replace each other.
 const SLOTS: usize = 1_024;
 
@@ -24,12 +22,13 @@ pub(super) struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
     pub(super) fn of(scope: &str, secret: &Secret) -> Self {
-        let mut hash = Sha256::new();
+        // Every request pays for this, and without SHA instructions SHA-256 costs several times as much.
+        let mut hash = blake3::Hasher::new();
         // A scope comes from a header, so it cannot contain the separator.
         for part in [scope, "\n", secret.expose()] {
             hash.update(part.as_bytes());
         }
-        Self(hash.finalize())
+        Self(hash.finalize().into())
     }
 }
 

@@ -127,6 +127,9 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     let reader = caller.read(None)?;
     let slot = slot_for_query(caller, &reader)?;
     slot.idle_checks.store(0, Ordering::Relaxed);
+    if !slot.is_built.load(Ordering::Relaxed) {
+        Box::pin(restore(caller, &reader, &slot)).await?;
+    }
     let downloads = usage::totals(caller).await?;
     let curation_etag = Curation::stored_etag(&reader).await?;
     let sources = Sources { caller, reader, changes: &slot.changes, downloads, curation_etag };
@@ -138,13 +141,6 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     drop(catalog);
     let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
     let epoch = slot.changes.epoch();
-    if catalog.is_new() {
-        let loading = load_in_background(caller, catalog);
-        let stored = Box::pin(list_stamps(&sources.reader)).await?;
-        catalog =
-            loading.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?;
-        catalog.apply_listing(&stored, epoch, &slot.changes);
-    }
     Box::pin(catalog.update(&sources)).await?;
     if catalog.unsaved
         >= LONG_BUILD_PACKAGES.max(catalog.index.packages() / PACKAGES_PER_UNSAVED_CHANGE)
@@ -157,6 +153,21 @@ pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>
     slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
     slot.bytes.store(catalog.bytes() as u64, Ordering::Relaxed);
     Ok(catalog.downgrade())
+}
+
+/// Fills a new catalog from its snapshot. The listing and the download counts are read meanwhile.
+async fn restore(caller: &Asker, reader: &Reader, slot: &Slot) -> Result<(), Failure> {
+    let catalog = Arc::clone(&slot.catalog).write_owned().await;
+    if !catalog.is_new() {
+        return Ok(());
+    }
+    let (epoch, loading) = (slot.changes.epoch(), load_in_background(caller, catalog));
+    let stored = list_stamps(reader).await?;
+    usage::totals(caller).await?;
+    let mut catalog =
+        loading.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?;
+    catalog.apply_listing(&stored, epoch, &slot.changes);
+    Ok(())
 }
 
 /// Loads the snapshot even if the request is cancelled, and then returns the lock.

@@ -243,7 +243,8 @@ fn downloads(counts: Counts) -> Downloads {
 
 /// The stamps of all stored packages.
 pub(super) async fn list_stamps(reader: &Reader) -> Result<Stamps, Failure> {
-    let mut stamps = Stamps::new();
+    // A map is built much faster from a sorted list than by insertions.
+    let mut stamps = Vec::new();
     let mut after = None;
     loop {
         let page = reader.entries((document::prefix(reader), ""), after.as_deref(), 1_000).await?;
@@ -252,7 +253,7 @@ pub(super) async fn list_stamps(reader: &Reader) -> Result<Stamps, Failure> {
         );
         after = page.next;
         if after.is_none() {
-            return Ok(stamps);
+            return Ok(stamps.into_iter().collect());
         }
         coffer_http_common::yield_now().await;
     }

@@ -5,7 +5,7 @@
 use coffer_package_search::Index;
 use tokio::sync::OwnedRwLockReadGuard;
 
-use super::catalog::{Catalog, Stamps};
+use super::catalog::Catalog;
 use crate::failure::Failure;
 use crate::store::{Asker, Stored, Writer, noted};
 
@@ -25,8 +25,8 @@ pub(super) async fn load(caller: &Asker) -> Result<Option<Catalog>, Failure> {
     let permit = caller.shared.compression_permit().await;
     let bytes = stored.bytes().await?;
     let decode = move || {
-        let (stamps, index) = postcard::take_from_bytes::<Stamps>(&bytes).ok()?;
-        Some(Catalog::restored(Index::decode(index)?, stamps))
+        let (stamps, index) = postcard::take_from_bytes::<Vec<_>>(&bytes).ok()?;
+        Some(Catalog::restored(Index::decode(index)?, stamps.into_iter().collect()))
     };
     caller.shared.on_thread("search-index", permit, decode).await
 }

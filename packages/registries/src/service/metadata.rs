@@ -44,7 +44,12 @@ impl Rendered {
     }
 
     pub(crate) async fn bytes(self) -> Result<Bytes, Failure> {
-        Ok(self.0.body.map_ok(Vec::from).try_concat().await?.into())
+        let mut read = self.0;
+        let mut bytes = Vec::with_capacity(usize::try_from(read.info.size).unwrap_or(0));
+        while let Some(piece) = read.body.try_next().await? {
+            bytes.extend_from_slice(&piece);
+        }
+        Ok(bytes.into())
     }
 }
 

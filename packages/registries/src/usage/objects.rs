@@ -8,9 +8,8 @@
 //!
 //! A package and its shard change in the same commit.
 
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
 
 use super::day::Day;
@@ -91,11 +90,15 @@ impl<T: Default + Serialize + DeserializeOwned> Loaded<T> {
 
 /// `None` if the bytes are malformed. A newer layout is an error, so that it is never overwritten.
 fn decode<T: DeserializeOwned>(path: &str, bytes: &[u8]) -> Result<Option<T>, Failure> {
-    match serde_json::from_slice::<Envelope<&RawValue>>(bytes) {
-        Ok(envelope) if envelope.layout > LAYOUT => Err(foreign(path)),
-        Ok(envelope) => Ok(serde_json::from_str(envelope.counts.get()).ok()),
-        Err(_) => Ok(None),
-    }
+    let envelope = match serde_json::from_slice::<Envelope<T>>(bytes) {
+        Ok(Envelope { layout, counts }) => Envelope { layout, counts: Some(counts) },
+        // A newer layout may have other counts.
+        Err(_) => match serde_json::from_slice::<Envelope<IgnoredAny>>(bytes) {
+            Ok(Envelope { layout, .. }) => Envelope { layout, counts: None },
+            Err(_) => return Ok(None),
+        },
+    };
+    if envelope.layout > LAYOUT { Err(foreign(path)) } else { Ok(envelope.counts) }
 }
 
 #[cfg(test)]

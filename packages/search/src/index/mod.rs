@@ -12,7 +12,7 @@ mod snapshot;
 mod tests;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ const OVERHEAD_BYTES: usize = 80;
 /// A full-text index of packages.
 #[derive(Default)]
 pub struct Index {
-    ids: BTreeMap<Box<str>, usize>,
+    ids: HashMap<Box<str>, usize>,
     /// By id. Queries scan these, so they are small and apart from `entries`.
     rows: Vec<Row>,
     /// By id.

@@ -28,6 +28,9 @@ impl Index {
             postcard::from_bytes(bytes).ok()?;
         let dictionary = dictionary.validated(entries.len())?;
         let mut index = Self { dictionary, categories, ..Self::default() };
+        index.ids.reserve(entries.len());
+        index.rows.reserve(entries.len());
+        index.entries.reserve(entries.len());
         for (id, entry) in entries.into_iter().enumerate() {
             if let Some(Entry { listing, .. }) = &entry
                 && (!listing.is_valid() || index.ids.insert(listing.package().into(), id).is_some())

@@ -1,5 +1,7 @@
 //! Ranking, permissions, paging and updates.
 
+use std::collections::BTreeMap;
+
 use proptest::prelude::*;
 
 use super::*;
