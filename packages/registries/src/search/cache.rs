@@ -163,6 +163,7 @@ async fn restore(caller: &Asker, reader: &Reader, slot: &Slot) -> Result<(), Fai
     }
     let (epoch, loading) = (slot.changes.epoch(), load_in_background(caller, catalog));
     let stored = list_stamps(reader).await?;
+    // They are cached, so the search that follows does not wait for them.
     usage::totals(caller).await?;
     let mut catalog =
         loading.await.map_err(|_| Failure::new(Kind::Unavailable, "the server is stopping"))?;

@@ -20,7 +20,7 @@ use super::{Answer, Call, Exchange, negotiate};
 use crate::failure::Failure;
 use crate::gzip_cache::{self, Key};
 use crate::json::{self, unmark};
-use crate::store::{Reader, WHOLE_MAX, noted};
+use crate::store::{Reader, WHOLE_MAX, noted, read_body};
 use crate::text::hex;
 
 /// Shorter documents fit into one packet anyway.
@@ -43,13 +43,8 @@ impl Rendered {
         &self.0.info
     }
 
-    pub(crate) async fn bytes(self) -> Result<Bytes, Failure> {
-        let mut read = self.0;
-        let mut bytes = Vec::with_capacity(usize::try_from(read.info.size).unwrap_or(0));
-        while let Some(piece) = read.body.try_next().await? {
-            bytes.extend_from_slice(&piece);
-        }
-        Ok(bytes.into())
+    pub(crate) async fn bytes(mut self) -> Result<Bytes, Failure> {
+        read_body(&mut self.0).await
     }
 }
 

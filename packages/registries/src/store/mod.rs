@@ -11,6 +11,7 @@ mod records;
 use bytes::{Bytes, BytesMut};
 pub use coffer_access::REPOSITORY_MARKER as MARKER;
 use coffer_access::RepositoryReader;
+use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::list::ListEntry;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, VersionInfo};
 use futures::TryStreamExt;
@@ -86,17 +87,7 @@ impl Reader {
             if read.info.size > WHOLE_MAX {
                 return Err(foreign(path));
             }
-            let first = read.body.try_next().await?.unwrap_or_default();
-            if first.len() as u64 == read.info.size {
-                return Ok(Some((first, read.info)));
-            }
-            let mut bytes =
-                BytesMut::with_capacity(usize::try_from(read.info.size).expect("bounded"));
-            bytes.extend_from_slice(&first);
-            while let Some(piece) = read.body.try_next().await? {
-                bytes.extend_from_slice(&piece);
-            }
-            Ok(Some((bytes.freeze(), read.info)))
+            Ok(Some((read_body(&mut read).await?, read.info)))
         })
     }
 
@@ -175,4 +166,18 @@ pub(crate) fn noted<'i>(info: &'i VersionInfo, name: &str) -> Option<&'i str> {
 pub(crate) fn content_type(info: &VersionInfo) -> &str {
     let found = info.headers.iter().find(|header| header.name == "content-type");
     found.map_or("application/octet-stream", |header| header.value.as_str())
+}
+
+/// The whole body. One that arrives in a single piece is not copied.
+pub(crate) async fn read_body(read: &mut ObjectRead) -> Result<Bytes, Failure> {
+    let first = read.body.try_next().await?.unwrap_or_default();
+    if first.len() as u64 == read.info.size {
+        return Ok(first);
+    }
+    let mut bytes = BytesMut::with_capacity(usize::try_from(read.info.size).unwrap_or(0));
+    bytes.extend_from_slice(&first);
+    while let Some(piece) = read.body.try_next().await? {
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(bytes.freeze())
 }
