@@ -64,9 +64,15 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
     if let Some(advice) = line.advice(&root) {
         return Err(Error::raw(ErrorKind::InvalidSubcommand, advice));
     }
+    let exclusion_advice = line.exclusion_advice();
     let implied = line.implied_verb();
     let words = line.in_order(implied);
     let matches = root.try_get_matches_from(words).map_err(|mut error| {
+        // `-http` begins with the flag for help.
+        let is_flag = matches!(error.kind(), ErrorKind::UnknownArgument | ErrorKind::DisplayHelp);
+        if let Some(advice) = exclusion_advice.filter(|_| is_flag) {
+            return Error::raw(ErrorKind::UnknownArgument, advice);
+        }
         // An unknown flag is rarely meant as a value, which clap would explain how to pass.
         if error.kind() == ErrorKind::UnknownArgument {
             error.remove(clap::error::ContextKind::Suggested);
@@ -152,6 +158,20 @@ impl<'a> Line<'a> {
             ["backup"] => Some("create"),
             _ => None,
         }
+    }
+
+    /// A package search excludes words with a dash, which clap would read as short flags.
+    fn exclusion_advice(&self) -> Option<String> {
+        let mut words = self.rest.iter().map_while(|word| word.to_str().filter(|it| *it != "--"));
+        let is_exclusion = |word: &&str| {
+            word.strip_prefix('-')
+                .is_some_and(|it| !it.starts_with('-') && !["", "h"].contains(&it))
+        };
+        let word = words.find(is_exclusion).filter(|_| self.path == ["registry", "search"])?;
+        Some(format!(
+            "\"{word}\" would be read as a flag: put the flags first, then `--`, then the text, as \
+             in `coffer registry search -- http -tag:net`"
+        ))
     }
 
     /// What to use instead of a word that is no command here, if that is known.

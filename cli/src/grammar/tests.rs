@@ -103,6 +103,18 @@ fn a_line_with_two_meanings_is_rejected() {
 }
 
 #[test]
+fn a_search_that_excludes_words_is_told_how() {
+    for (text, word) in [("-sys", "-sys"), ("http -tag:net --mine", "-tag:net"), ("-http", "-http")]
+    {
+        let message = message(&format!("registry search {text}"));
+        assert!(message.contains(&format!("\"{word}\"")) && message.contains("`--`"), "{message}");
+        parsed(&format!("registry search -- {word}")).expect(word);
+    }
+    assert!(message("registry search --mien").contains("--mine"));
+    assert_eq!(parsed("registry search -h").expect_err("help").exit_code(), 0);
+}
+
+#[test]
 fn habits_from_other_tools_name_the_right_command() {
     for (guess, meant) in [
         ("s3 ls s3://photos", "object list"),
