@@ -120,7 +120,10 @@ pub struct Drives {
     pub lacks_room: bool,
     /// Whether large index files are still being verified after startup.
     pub unchecked: bool,
-    /// The size of those whose verification has not ended.
+    /// An estimate of how far the verification after startup is. Absent once it has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index_verification_percent: Option<u8>,
+    /// The size of the index files whose verification has not ended.
     #[serde(default)]
     pub unchecked_bytes: u64,
     /// The bytes that verification has read so far. It reads some pages several times.

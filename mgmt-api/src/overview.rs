@@ -33,6 +33,13 @@ pub struct Overview {
     /// When the TLS certificate expires, if ACME has issued it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_expires_at: Option<Timestamp>,
+    /// How far the verification of the indexes after startup is, on the node that is furthest
+    /// behind. Absent once it has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index_verification_percent: Option<u8>,
+    /// Whether any node slows writes down, because index checkpoints are behind.
+    #[serde(default)]
+    pub writes_slowed: bool,
     /// Alerts, most urgent first.
     pub needs: Vec<Need>,
 }
@@ -74,6 +81,10 @@ pub struct Drive {
     pub available: u64,
     /// Raw space used by objects, including parity and copies.
     pub stored: u64,
+    /// Raw space used by indexes, their snapshots and the WAL, and by deleted data until it is
+    /// reclaimed.
+    #[serde(default)]
+    pub overhead: u64,
     /// Free space for object data, after parity and reserves.
     #[serde(default)]
     pub usable: u64,

@@ -32,11 +32,15 @@ pub struct CancelScrub {
 /// The scrub status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
 pub struct Scrub {
     /// The last completed scrub.
     pub last: Option<ScrubPass>,
     /// The running scrub.
     pub running: Option<ScrubPass>,
+    /// Present while the indexes are verified after startup. A scrub waits for that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index_verification_percent: Option<u8>,
 }
 
 /// Statistics of one scrub.

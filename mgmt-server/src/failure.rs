@@ -160,8 +160,8 @@ impl Failure {
     }
 
     /// The engine is not open yet.
-    pub(crate) fn starting() -> Self {
-        Self::unavailable("the server is starting: try again in a moment")
+    pub(crate) fn starting(state: &str) -> Self {
+        Self::unavailable(format!("{state}: try again in a moment"))
             .specifically("ServerStarting", "Server is starting")
     }
 

@@ -136,9 +136,9 @@ pub fn sign_in_url(console: &str, link: &Link) -> Hidden {
     Hidden::new(format!("{console}/signin#{}", link.secret.expose()))
 }
 
-/// The response while the engine is not open yet.
-pub fn starting(id: RequestId) -> Response {
-    Failure::starting().answer(id)
+/// The response while the engine is not open yet. `state` says what the server is doing.
+pub fn starting(id: RequestId, state: &str) -> Response {
+    Failure::starting(state).answer(id)
 }
 
 /// The response of a node that cannot serve a request at the moment.

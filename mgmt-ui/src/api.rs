@@ -46,6 +46,11 @@ impl Failed {
         matches!(self, Self::Problem(problem) if problem.kind == code || problem.is(code))
     }
 
+    /// Whether the store is not open yet.
+    pub(crate) fn is_starting(&self) -> bool {
+        matches!(self, Self::Problem(problem) if problem.code == "ServerStarting")
+    }
+
     /// The status of the answer; 0 without one.
     pub(crate) fn status(&self) -> u16 {
         match self {

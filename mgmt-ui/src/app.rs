@@ -15,12 +15,13 @@ use crate::live::Pulse;
 use crate::pages::{
     audit, backups, bucket, buckets, connect, diagnostics, encryption, first, gallery, imports,
     jobs, keys, limits, live_requests, manual, metrics, not_found, overview, packages, people,
-    policies, sessions, settings, shares, shell, sign_in, storage, targets, unreadable, welcome,
+    policies, sections, sessions, settings, shares, shell, sign_in, storage, targets, unreadable,
+    welcome,
 };
-use crate::parts::{anew, coming, gone};
+use crate::parts::{self, anew, coming, gone};
 use crate::session::Session;
 use crate::uploads::{Uploads, tray};
-use crate::{scroll, unsaved};
+use crate::{scroll, text, unsaved};
 
 /// A page and the paths that lead to it. Both are type-erased, so the router's generic code is
 /// compiled once rather than once per route.
@@ -152,15 +153,19 @@ impl Route {
         let is_active = Memo::new(move |_| {
             path.with(|path| pattern.test(path).is_some_and(|matched| matched.is_complete()))
         });
+        let session = Session::get();
+        let missing = Memo::new(move |_| sections::missing_permission(&path.get(), session));
         anew(move || {
             if !is_active.get() {
                 // The router disposes of a page only after pending effects have run. Those would
                 // act on the next page's query, or poll a bucket that was just deleted.
                 ().into_any()
-            } else if is_public || signed_in.get() {
-                untrack(page)
-            } else {
+            } else if !is_public && !signed_in.get() {
                 coming()
+            } else if let Some(action) = missing.get() {
+                parts::head(text::load_denied(), text::bucket_requires(action), ().into_any())
+            } else {
+                untrack(page)
             }
         })
     }

@@ -12,8 +12,8 @@ use crate::{browser, text, way};
 pub(crate) struct Session {
     /// Who is signed in; `None` until the server has said it, and if nobody is.
     pub(crate) me: RwSignal<Option<Me>>,
-    /// Whether the server did not answer the last time.
-    pub(crate) away: RwSignal<bool>,
+    /// Why the server did not serve the last request.
+    pub(crate) away: RwSignal<Option<Failed>>,
     /// Where to go; `app` goes there.
     pub(crate) next: RwSignal<Option<String>>,
     /// Counts every time that somebody begins to sign in, and every end of that. So it is odd
@@ -26,7 +26,7 @@ impl Session {
     pub(crate) fn new() -> Self {
         Self {
             me: RwSignal::new(None),
-            away: RwSignal::new(false),
+            away: RwSignal::new(None),
             next: RwSignal::new(None),
             turn: RwSignal::new(0),
         }
@@ -69,7 +69,7 @@ impl Session {
 
     /// Somebody is signed in.
     pub(crate) fn enter(self, me: Me) {
-        self.away.set(false);
+        self.away.set(None);
         if self.me.with_untracked(|known| known.as_ref() != Some(&me)) {
             self.me.set(Some(me));
         }
@@ -96,9 +96,10 @@ impl Session {
         }
         let status = answer.as_ref().err().map(Failed::status);
         // 503: it has started, but is not ready yet.
-        let away = matches!(status, Some(0 | 503));
-        if self.away.get_untracked() != away {
-            self.away.set(away);
+        let away = answer.as_ref().err().filter(|_| matches!(status, Some(0 | 503)));
+        // Each response has another request ID, and screen readers would repeat the same words.
+        if self.away.get_untracked().as_ref().map(Failed::words) != away.map(Failed::words) {
+            self.away.set(away.cloned());
         }
         if status == Some(401) {
             self.leave();

@@ -18,6 +18,7 @@ async fn open() -> (Engine, TempDir) {
         sizes: Sizes::Given(limits),
         accept_loss: false,
         protection: coffer_storage_engine::Protection::default(),
+        progress: coffer_storage_engine::StartProgress::default(),
     };
     let (engine, _) = Engine::open(config, system_world()).await.expect("an empty folder opens");
     (engine, folder)

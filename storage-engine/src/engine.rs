@@ -27,7 +27,7 @@ use futures::future::BoxFuture;
 
 use crate::attributes::{ChangeAttributes, FoundAttributes, LockConfiguration, UploadAttributes};
 use crate::audit::{AuditCursor, AuditEntry, AuditStream, Retention, StoredEntry, Trail};
-use crate::background::{scrub, unreadable};
+use crate::background::{index_check, scrub, unreadable};
 use crate::backup::{
     self, Backup, BackupError, Progress, Replaced, RestoreObjects, RestoredObjects, Snapshot,
 };
@@ -68,7 +68,9 @@ pub use crate::format::scrub::{Pass, Scrub};
 pub use crate::model::{Asker, ClockHistory, ClockJump};
 pub use crate::object::get::{ByteStream, ObjectRead};
 pub use crate::start::life::{Drain, DriveChangeError};
-pub use crate::start::{EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
+pub use crate::start::{
+    EngineConfig, Protection, Sizes, StartPhase, StartProgress, StartReport, StoreKeySource,
+};
 pub use crate::status::{DriveReport, DriveState, EngineFailure, EngineStatus, Safety};
 
 /// A running storage engine. Cheap to clone.
@@ -222,6 +224,12 @@ impl Engine {
     /// How the scrub stands.
     pub fn scrub(&self) -> Result<Scrub, MetadataError> {
         scrub::state(&self.store)
+    }
+
+    /// How far the verification of the indexes after the start is, in percent; `None` once it has
+    /// ended. Scrubs wait for that.
+    pub fn index_check_percent(&self) -> Option<u8> {
+        index_check::percent_done(&self.store)
     }
 
     /// Asks for a pass of the scrub now. One that was asked for before goes on.

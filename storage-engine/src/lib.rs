@@ -57,7 +57,9 @@ pub mod watch;
 
 pub use check::{CheckReport, check, rebuild_index};
 pub use damage::DamagedVersion;
-pub use engine::{Engine, EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
+pub use engine::{
+    Engine, EngineConfig, Protection, Sizes, StartPhase, StartProgress, StartReport, StoreKeySource,
+};
 pub use error::ErrorKind;
 pub use limits::Limits;
 pub use planted::{Planted, PlantedBug};

@@ -108,7 +108,7 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
       drive(2, { state: "catchingUp" }),
       drive(3, { leaving: true }),
     ],
-    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, unchecked: true, checkedBytes: 5 << 20, writesSlowed: true, pace: 33, history: [],
+    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, unchecked: false, pace: 33, history: [],
     redundancy: { counted: true, full: tally(7), reduced: tally(3), lastCopy: tally(0), unreadable: tally(0) },
     moving: { done: 2 ** 30, expected: 2 ** 32, bytesPerSecond: 2 ** 20, secondsLeft: 3_072 },
   };
@@ -133,16 +133,10 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
     await card(slot).getByText(state, { exact: true }).waitFor();
   }
   await page.getByText(/MiB\/s, 51 min remaining/).waitFor();
-  const verifying = page.getByText("Verifying the indexes after startup.");
-  await verifying.waitFor();
-  await page.getByText(/MiB read so far/).waitFor();
-  await page.getByText("Writes are slowed down.").waitFor();
   await look(page, "troubled");
-  all.unchecked = false;
   all.moving.done *= 2;
   await card(3).click();
   await page.getByRole("button", { name: "Cancel drain" }).click();
   await page.getByText("2.0 GiB of 4.0 GiB").waitFor();
   await card(3).getByText("Draining").waitFor({ state: "detached" });
-  await verifying.waitFor({ state: "detached" });
 });

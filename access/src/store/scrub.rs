@@ -16,6 +16,11 @@ impl Store {
         self.engine.scrub()
     }
 
+    /// How far the verification of the indexes is, while scrubs wait for it.
+    pub fn index_check_percent<A: action::Action>(&self, _: &Authorized<A, Server>) -> Option<u8> {
+        self.engine.index_check_percent()
+    }
+
     /// A page of the unreadable versions of all accounts.
     pub fn list_unreadable(
         &self,

@@ -10,7 +10,7 @@ use coffer_server::shared_devices;
 use coffer_server::units::bytes;
 
 use super::RemoteArgs;
-use super::drive_facts::{PAUSED, drive_table, facts, progress};
+use super::drive_facts::{PAUSED, drive_table, facts, progress, waiting_for_indexes};
 use super::status::StatusArgs;
 use crate::output::{json, print};
 use crate::progress::{POLL_INTERVAL, ProgressLine};
@@ -129,8 +129,11 @@ impl DrainArgs {
                      status`",
                 ));
             }
+            let verifying = all.index_verification_percent.map(waiting_for_indexes);
             let waits = if all.pace == 0 {
                 PAUSED
+            } else if let Some(verifying) = &verifying {
+                verifying
             } else if all.drives.iter().any(|drive| !drive.leaving && !drive.state.serves()) {
                 "another drive is offline, which can delay the drain: see `coffer drive list`"
             } else {

@@ -23,12 +23,11 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         let limit = if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) };
         facts.push(("Rebuild limit", limit));
     }
-    if all.unchecked {
-        let (read, left) = (bytes(all.checked_bytes), bytes(all.unchecked_bytes));
-        let progress = format!("{read} read, files of {left} unfinished");
+    if all.unchecked || all.index_verification_percent.is_some() {
+        // Older servers report no percentage.
+        let done = optional_percent(all.index_verification_percent);
         let waiting = "scrubs, backups and drains wait for it";
-        facts
-            .push(("Index", format!("still being verified after startup ({progress}); {waiting}")));
+        facts.push(("Index", format!("still being verified after startup{done}; {waiting}")));
     }
     facts.extend(
         all.writes_slowed
@@ -36,6 +35,18 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
     );
     facts.extend(all.moving.map(|moving| ("Moving data", progress(moving))));
     facts
+}
+
+fn optional_percent(percent: Option<u8>) -> String {
+    percent.map(|percent| format!(" (about {percent} % done)")).unwrap_or_default()
+}
+
+/// Why a scrub or a drain makes no progress.
+pub(super) fn waiting_for_indexes(percent: u8) -> String {
+    format!(
+        "waiting until the indexes are verified after startup{}",
+        optional_percent(Some(percent))
+    )
 }
 
 fn parity(all: &Drives) -> String {

@@ -13,6 +13,7 @@ use coffer_storage_engine::backup::Stage;
 
 use super::RemoteArgs;
 use super::drive::only_node;
+use super::drive_facts::waiting_for_indexes;
 use super::status::{StatusArgs, status};
 use crate::output::note;
 use crate::progress::{POLL_INTERVAL, ProgressLine};
@@ -105,6 +106,9 @@ fn wait(
     let mut line = ProgressLine::new();
     let mut rate_meter = RateMeter::default();
     let mut last_complete = Instant::now();
+    if verification_percent(before).is_some() {
+        note("The scrub begins once the indexes are verified after startup.");
+    }
     loop {
         thread::sleep(POLL_INTERVAL);
         let now = read()?;
@@ -125,10 +129,21 @@ fn wait(
         if before.keys().all(|node| finished(node).is_some()) {
             return Ok(passes);
         }
+        if let Some(percent) = verification_percent(&now) {
+            // The time of the wait must not count towards the scrub's rate.
+            rate_meter = RateMeter::default();
+            line.show(&waiting_for_indexes(percent));
+            continue;
+        }
         line.show(&rate_meter.describe(ProgressSample {
             stage: Stage::Bytes,
             done: passes.iter().map(|pass| pass.done).sum(),
             expected: passes.iter().map(|pass| pass.expected).sum(),
         }));
     }
+}
+
+/// How far the slowest node is that still verifies its indexes.
+fn verification_percent(scrubs: &Scrubs) -> Option<u8> {
+    scrubs.values().filter_map(|scrub| scrub.index_verification_percent).min()
 }

@@ -10,7 +10,7 @@ use coffer_server::units::{bytes, count, date_time};
 use coffer_types::Timestamp;
 use serde::Serialize;
 
-use super::drive_facts::{drive_table, facts};
+use super::drive_facts::{drive_table, facts, waiting_for_indexes};
 use super::{RemoteArgs, deliveries};
 use crate::output::{json, print};
 use crate::table::details;
@@ -81,9 +81,10 @@ fn text(status: Status) -> String {
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));
-    if let Some(Scrub { last, running }) = status.scrub {
+    if let Some(Scrub { last, running, index_verification_percent }) = status.scrub {
         fields.push(("Last scrub", last.map_or_else(never, pass)));
-        fields.extend(running.map(|running| ("Scrubbing", pass(running))));
+        let state = |running| index_verification_percent.map_or(pass(running), waiting_for_indexes);
+        fields.extend(running.map(|running| ("Scrubbing", state(running))));
     }
     fields.extend(status.needs.into_iter().flat_map(alerts).map(|alert| ("Alert", alert)));
     fields.extend(status.delivery_alerts.into_iter().map(|alert| ("Alert", alert)));
@@ -133,4 +134,29 @@ pub(super) fn alerts(need: Need) -> Vec<String> {
         }
     };
     vec![alert]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_verification_has_a_percentage_and_a_scrub_waits_for_it() {
+        let index_verification_percent = Some(40);
+        let began = Timestamp::from_millis(0);
+        let running = Some(ScrubPass { began, done: 0, expected: 1 << 30, damaged: 0 });
+        let text = text(Status {
+            healthy: true,
+            state: State::Serving,
+            drives: Some(Drives { index_verification_percent, ..Drives::default() }),
+            stored: None,
+            backup: None,
+            certificate_expires_at: None,
+            scrub: Some(Scrub { last: None, running, index_verification_percent }),
+            needs: Vec::new(),
+            delivery_alerts: Vec::new(),
+        });
+        assert!(text.contains("still being verified after startup (about 40 % done)"), "{text}");
+        assert!(text.contains("waiting until the indexes") && !text.contains("0 B of"), "{text}");
+    }
 }

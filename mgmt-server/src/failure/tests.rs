@@ -124,7 +124,8 @@ async fn what_may_pass_says_when_to_try_again() {
         assert_eq!(status, 503, "{problem:?}");
         assert_eq!(headers[header::RETRY_AFTER], "1");
     }
-    for busy in [Failure::starting(), SignInError::Busy.into(), PeopleError::Busy.into()] {
+    for busy in [Failure::starting("starting"), SignInError::Busy.into(), PeopleError::Busy.into()]
+    {
         assert_eq!(told(busy).await.0, 503);
     }
 }

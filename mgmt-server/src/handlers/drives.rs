@@ -116,6 +116,7 @@ pub fn shown_drives(EngineStatus { drives, safety, totals, .. }: &EngineStatus) 
         }),
         lacks_room: safety.lacks_room,
         unchecked: safety.is_unchecked,
+        index_verification_percent: safety.checked_percent,
         unchecked_bytes: safety.unchecked_bytes,
         checked_bytes: safety.checked_bytes,
         writes_slowed: safety.is_throttled,

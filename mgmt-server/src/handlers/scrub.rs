@@ -17,7 +17,8 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for GetScrub {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Scrub>, Failure> {
         let allowed = asked.may(action::GetOverview, Server)?;
-        Ok(Reply::new(shown_scrub(api.store.scrub(&allowed)?)))
+        let percent = api.store.index_check_percent(&allowed);
+        Ok(Reply::new(shown_scrub(api.store.scrub(&allowed)?, percent)))
     }
 }
 
@@ -25,8 +26,9 @@ impl Handled for BeginScrub {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Scrub>, Failure> {
         let allowed = asked.may(action::BeginScrub, Server)?;
         let others = on_others(api, asked.what.all_nodes, ScrubCommand::Begin(&allowed)).await;
+        let percent = api.store.index_check_percent(&allowed);
         let scrub = api.store.begin_scrub(allowed).await?;
-        others.map(|()| Reply::new(shown_scrub(scrub)))
+        others.map(|()| Reply::new(shown_scrub(scrub, percent)))
     }
 }
 
@@ -76,7 +78,7 @@ async fn on_others(api: &Api, all_nodes: bool, command: ScrubCommand<'_>) -> Res
 }
 
 /// The scrub of one node, as the API shows it.
-pub fn shown_scrub(scrub: engine::Scrub) -> Scrub {
+pub fn shown_scrub(scrub: engine::Scrub, index_verification_percent: Option<u8>) -> Scrub {
     let pass = |Pass { began, bytes, damaged }, expected: u64| ScrubPass {
         began,
         done: bytes,
@@ -86,5 +88,6 @@ pub fn shown_scrub(scrub: engine::Scrub) -> Scrub {
     Scrub {
         last: scrub.last.map(|last| pass(last, 0)),
         running: scrub.running.map(|running| pass(running.pass, running.expected)),
+        index_verification_percent,
     }
 }

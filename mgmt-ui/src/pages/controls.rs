@@ -61,8 +61,10 @@ pub(crate) fn load_once<T: Clone + Send + Sync + 'static>(
 
 /// Says that something could not be read, and why. It must not be mistaken for "not configured".
 pub(crate) fn load_failure(why: &Failed, pulse: Pulse) -> AnyView {
-    let (badge, why) = (parts::badge(Mood::Bad, text::not_loaded()), parts::words(&why.words().0));
-    let retry = parts::button("btn", text::try_again(), move || pulse.now());
+    let is_denied = why.status() == 403;
+    let label = if is_denied { text::load_denied() } else { text::not_loaded() };
+    let (badge, why) = (parts::badge(Mood::Bad, label), parts::words(&why.words().0));
+    let retry = (!is_denied).then(|| parts::button("btn", text::try_again(), move || pulse.now()));
     view! { <p>{badge}" "{why}</p>{retry} }.into_any()
 }
 

@@ -74,6 +74,14 @@ pub(crate) const PARTS: &[Section] = &[
     of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits_quotas, ""),
 ];
 
+/// The permission that a page about the server requires, if the user lacks it. Other pages have
+/// parts that need less.
+pub(crate) fn missing_permission(path: &str, session: Session) -> Option<&'static str> {
+    let section = SERVER.iter().find(|section| section.path == path)?;
+    let Needs::Action(action) = section.needs else { return None };
+    (!section.is_for(session)).then_some(action)
+}
+
 /// All pages.
 pub(crate) fn all() -> impl Iterator<Item = &'static Section> {
     [MAIN, ACCESS, SERVER, HELP].into_iter().flatten()

@@ -37,9 +37,11 @@ fn states(
 ) -> AnyView {
     let view = move || {
         show().unwrap_or_else(|| match failed.get() {
-            // The bar on top says that the server does not answer.
-            None | Some(Failed::Away) => coming(),
-            Some(failed) => broken(&failed, pulse),
+            // Otherwise the bar on top says that the server does not respond, or is starting.
+            Some(failed) if failed != Failed::Away && !failed.is_starting() => {
+                broken(&failed, pulse)
+            }
+            _ => coming(),
         })
     };
     anew(view)
@@ -61,6 +63,7 @@ fn broken(failed: &Failed, pulse: Pulse) -> AnyView {
     let hint = hint.map(|hint| view! { <p>{words(&hint)}</p> });
     let retry = || button("btn", text::try_again(), move || pulse.now());
     let (title, retry) = match failed.status() {
+        400 => (text::load_invalid(), None),
         403 => (text::load_denied(), None),
         404 => (text::load_not_found(), None),
         _ => (text::not_loaded(), Some(retry())),
@@ -101,12 +104,13 @@ fn old(
 /// The bar that is there as long as the server does not answer.
 pub(crate) fn gone(session: Session) -> AnyView {
     let bar = move || {
-        session.away.get().then(|| {
-            view! {
-                <p class="gone" role="status" aria-label=text::gone()>
-                    {icon(icon::WARNING)}{text::gone()}
-                </p>
-            }
+        session.away.get().map(|why| {
+            let (label, text) = if why.is_starting() {
+                (text::server_starting(), words(&why.words().0))
+            } else {
+                (text::gone(), text::gone().into_any())
+            };
+            view! { <p class="gone" role="status" aria-label=label>{icon(icon::WARNING)}{text}</p> }
         })
     };
     anew(bar)

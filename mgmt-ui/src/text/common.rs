@@ -206,9 +206,11 @@ texts! {
     // Errors.
     gone = "Cannot reach the server. Retrying.";
     no_answer = "cannot reach the server";
+    server_starting = "The server is starting";
     not_loaded = "Failed to load";
     load_denied = "Access denied";
     load_not_found = "Not found";
+    load_invalid = "Invalid request";
     try_again = "Retry";
     as_of(time) = "As of {time}";
     cancel = "Cancel";

@@ -20,8 +20,9 @@ texts! {
     failed_of(failed, all, seconds) = "{failed} of {all} failed in {seconds} s";
     capacity = "Capacity";
     free_of(free, total) = "{free} free of {total}";
-    objects_take(size) = "Used {size}";
-    others_take(size) = "Indexes, WAL and other files {size}";
+    objects_take(size) = "Objects {size}";
+    others_take(size) = "Other files {size}";
+    overhead_takes(size) = "Indexes, WAL and deleted data {size}";
     free(size) = "Free {size}";
     not_soon = "Not full within 5 years";
     no_forecast = "Forecast after 24 hours";
@@ -204,7 +205,7 @@ texts! {
     parity_withheld(usual) = "Not enough free space for parity {usual}. Parity increases once the \
         data would fill at most half of the capacity.";
     indexes_verifying = "Verifying the indexes after startup.";
-    indexes_verifying_why(read) = "{read} read so far. Requests are served meanwhile. Scrubs, \
+    indexes_verifying_why(percent) = "About {percent}% done. Requests are served meanwhile. Scrubs, \
         backups and drains wait.";
     writes_slowed = "Writes are slowed down.";
     writes_slowed_why = "They arrive faster than the index can be updated. More memory for the \
@@ -254,6 +255,7 @@ texts! {
     keep_drive(path) = "Cancel drain of {path}";
     scrub_now = "Start scrub";
     scrubbing = "Verifying all data.";
+    scrub_waiting = "The scrub begins once the indexes are verified.";
     scrubbed(when) = "Last full scrub: {when}.";
     not_scrubbed = "No scrub has completed yet.";
     scrub_found(count) = "Corruption errors found: {count}.";

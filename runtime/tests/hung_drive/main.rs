@@ -46,6 +46,7 @@ impl Site {
             sizes: Sizes::Given(limits),
             accept_loss: false,
             protection: Protection::default(),
+            progress: coffer_storage_engine::StartProgress::default(),
         };
         let file_system = Arc::new(self.disk.clone());
         let world = World { file_system, ..coffer_runtime::system_world() };

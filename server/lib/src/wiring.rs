@@ -30,7 +30,9 @@ use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig, StoreHealth};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
-use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
+use coffer_storage_engine::{
+    Engine, EngineConfig, Sizes, StartProgress, StartReport, StoreKeySource,
+};
 use coffer_transfer::{Deliveries, Imports};
 use coffer_types::{AccountId, BucketName};
 use futures::future::BoxFuture;
@@ -112,11 +114,14 @@ struct Foundation {
 }
 
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
-pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
+pub(crate) async fn open(
+    settings: &Settings,
+    progress: StartProgress,
+) -> Result<OpenStore, Failure> {
     let begun = Instant::now();
-    let (engine, report) = Engine::open(engine_config(settings), system_world())
-        .await
-        .map_err(|error| Failure::of_start(&error))?;
+    let config = EngineConfig { progress, ..engine_config(settings) };
+    let (engine, report) =
+        Engine::open(config, system_world()).await.map_err(|error| Failure::of_start(&error))?;
     if let Err(failure) = configure_engine(&engine, settings).await {
         // The setting is the cause to report, whether or not the store closes cleanly.
         let _ = engine.close().await;
@@ -289,6 +294,7 @@ pub(crate) fn engine_config(settings: &Settings) -> EngineConfig {
         },
         accept_loss: settings.accept_loss,
         protection: settings.protection,
+        progress: StartProgress::default(),
     }
 }
 

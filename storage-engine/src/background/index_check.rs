@@ -20,6 +20,7 @@ use crate::index::{Index, OpenIndexError};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::store::Store;
+use crate::sync::lock;
 
 /// The name of a drive index.
 const SHARDS: &str = "shards";
@@ -39,18 +40,23 @@ pub(crate) fn start(store: &Store) {
     let check = async move {
         let mut pause = PAUSES[0];
         while !own.is_closing() {
-            let (indexes, left) =
-                (groups.iter().map(|it| own.index(*it)), &own.checkpoints().unchecked_bytes);
+            let indexes = groups.iter().map(|it| own.index(*it));
             let indexes = indexes.chain(drives.iter().map(|it| it.shards().index()));
             let sizes: Vec<u64> = indexes.map(|it| it.file_len().unwrap_or(0)).collect();
-            left.store(sizes.iter().sum(), Ordering::Relaxed);
+            let progress = || lock(&own.checkpoints().check_progress);
+            progress().expect(sizes.iter().sum());
             let mut sizes = sizes.into_iter();
-            let mut remains = |is_done: bool| {
-                left.fetch_sub(sizes.next().filter(|_| is_done).unwrap_or(0), Ordering::Relaxed);
+            let mut remains = |index: &Index, check: &dyn Fn() -> bool| {
+                progress().begin_file(index, sizes.next().unwrap_or(0));
+                let is_done = check();
+                progress().end_file(is_done);
                 !is_done
             };
-            groups.retain(|group| remains(after_start(&own, *group)));
-            drives.retain(|drive| remains(of_drive(&own, drive) || drive.pool().has_failed()));
+            groups.retain(|group| remains(own.index(*group), &|| after_start(&own, *group)));
+            drives.retain(|drive| {
+                let check = || of_drive(&own, drive) || drive.pool().has_failed();
+                remains(drive.shards().index(), &check)
+            });
             if groups.is_empty() && drives.is_empty() {
                 own.checkpoints().checked.turn(true);
                 return tracing::info!("the long index files have been checked");
@@ -62,8 +68,13 @@ pub(crate) fn start(store: &Store) {
     store.world().runtime.spawn_writer("index-check", Box::pin(check));
 }
 
-/// Shows that the check of one large file advances. It has no known total: redb reads pages several
-/// times, and skips the free ones.
+/// How far the check after the start is; `None` once it has ended.
+pub(crate) fn percent_done(store: &Store) -> Option<u8> {
+    let state = store.checkpoints();
+    (!state.checked.is_on()).then(|| lock(&state.check_progress).percent())
+}
+
+/// It has no known total: redb reads pages several times, and skips the free ones.
 pub(crate) fn bytes_read(store: &Store) -> u64 {
     let drives = store.drives().serving();
     let indexes = all_groups().map(|it| store.index(it));

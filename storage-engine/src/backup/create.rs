@@ -79,6 +79,9 @@ impl Snapshot {
     ) -> BoxFuture<'a, Result<Made, BackupError>> {
         Box::pin(async move {
             let store = self.store.clone();
+            if index_check::percent_done(&store).is_some() {
+                progress.begin(Stage::Waiting, 0);
+            }
             index_check::passed(&store).await.map_err(|reason| match reason {
                 NotPassed::Damaged(why) => BackupError::Index(why),
                 NotPassed::DrivesFailed => BackupError::Index(
@@ -86,6 +89,7 @@ impl Snapshot {
                 ),
                 NotPassed::Closing => BackupError::Stopped,
             })?;
+            progress.begin(Stage::Preparing, 0);
             // Both write documents.
             let mut writer =
                 self.term.scope(Writer::open(repository, &store, !options.continues)).await?;

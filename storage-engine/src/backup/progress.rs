@@ -5,6 +5,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// What is being done.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
+    /// A backup waits until the indexes have been verified after the start.
+    Waiting,
     /// The target is looked at.
     #[default]
     Preparing,

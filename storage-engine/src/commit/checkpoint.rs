@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 use super::throttle::Throttle;
 use crate::drive::set::DriveSet;
 use crate::error::chain;
-use crate::index::{Checkpoint, CheckpointError, Index};
+use crate::index::{CheckProgress, Checkpoint, CheckpointError, Index};
 use crate::limits::{Limits, PAGE_LEN};
 use crate::metadata::state_machine::{BatchEnd, Group, StateMachines};
 use crate::ports::Runtime;
@@ -39,8 +39,7 @@ pub(crate) struct CheckpointState {
     pub(crate) throttle: Throttle,
     /// On once the indexes that the start has left unchecked were checked, too.
     pub(crate) checked: Switch,
-    /// The size of the index files that this check has yet to finish.
-    pub(crate) unchecked_bytes: AtomicU64,
+    pub(crate) check_progress: Mutex<CheckProgress>,
 }
 
 impl CheckpointState {
@@ -53,7 +52,7 @@ impl CheckpointState {
             failure: OnceLock::new(),
             crowded: Switch::default(),
             throttle: Throttle::default(),
-            unchecked_bytes: AtomicU64::new(0),
+            check_progress: Mutex::default(),
             checked: Switch::default(),
         })
     }

@@ -77,6 +77,8 @@ pub(crate) struct Mirror {
     is_adopted: bool,
     /// The bytes that checks and comparisons have read.
     pub(crate) checked_bytes: AtomicU64,
+    /// The length that was last read or set.
+    known_len: AtomicU64,
 }
 
 impl Mirror {
@@ -102,6 +104,7 @@ impl Mirror {
             successor,
             is_adopted: false,
             checked_bytes: AtomicU64::new(0),
+            known_len: AtomicU64::new(0),
         }
     }
 
@@ -113,6 +116,11 @@ impl Mirror {
     /// The drives that have a whole copy.
     pub(crate) fn slots(&self) -> Vec<Slot> {
         self.copies.load().iter().filter(|it| it.is_whole).filter_map(|it| it.slot).collect()
+    }
+
+    /// The size of all copies together. No drive is asked, so one that hangs delays nothing.
+    pub(crate) fn size_of_copies(&self) -> u64 {
+        self.known_len.load(Ordering::Relaxed) * self.slots().len() as u64
     }
 
     /// What the operator has to do, if the index was found damaged in every copy.
@@ -388,6 +396,7 @@ impl File for Mirror {
         let _changing = self.change(len, u64::MAX);
         self.pages.forget(len, u64::MAX);
         self.all(|file| file.set_len(len))
+            .inspect(|()| self.known_len.store(len, Ordering::Relaxed))
     }
 
     fn sync_data(&self) -> io::Result<()> {
@@ -417,6 +426,6 @@ impl File for Mirror {
     }
 
     fn len(&self) -> io::Result<u64> {
-        self.any(|file| file.len())
+        self.any(|file| file.len()).inspect(|len| self.known_len.store(*len, Ordering::Relaxed))
     }
 }

@@ -28,6 +28,7 @@
 
 mod backend;
 mod changed_keys;
+mod check_progress;
 mod checkpoint;
 mod compact;
 mod database;
@@ -56,6 +57,7 @@ mod tests;
 
 pub use crate::format::Position;
 pub(crate) use changed_keys::ChangedKeys;
+pub(crate) use check_progress::CheckProgress;
 pub use checkpoint::Checkpoint;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::progress::StartProgress;
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 
@@ -47,6 +48,8 @@ pub struct EngineConfig {
     pub accept_loss: bool,
     /// How several drives protect each other.
     pub protection: Protection,
+    /// Where the start reports its phase.
+    pub progress: StartProgress,
 }
 
 /// How several drives protect each other.

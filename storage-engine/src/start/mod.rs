@@ -25,6 +25,7 @@ mod lineage;
 pub(crate) mod loss;
 mod member;
 mod only;
+mod progress;
 mod replay;
 mod restored;
 mod retry;
@@ -84,6 +85,7 @@ use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
 
 pub use config::{EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
+pub use progress::{StartPhase, StartProgress};
 pub use versions::CheckReport;
 
 pub(crate) use member::Member;
@@ -178,7 +180,8 @@ async fn open_once(
 ) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
     let (load_world, asked) = (world.clone(), config.clone());
-    let peers = links.clone();
+    let (peers, progress) = (links.clone(), config.progress.clone());
+    progress.enter(StartPhase::OpeningDrives);
     let expects = if peers.is_some() { Expects::Store } else { Expects::StoreOrNothing };
     let may_resume = peers.is_none() && !config.accept_loss;
     let load = move || {
@@ -189,6 +192,7 @@ async fn open_once(
     if !loaded.losses.is_empty() {
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
     }
+    progress.enter(StartPhase::PreparingWrites);
     let joining = loaded.joining.clone();
     let clean_stop = loaded.clean_stop.take().filter(|_| loaded.is_unchanged());
     let unmarked = loaded.unmarked.take().and_then(|it| it.finish(&loaded));
@@ -225,7 +229,9 @@ async fn open_once(
     }
     background::index_check::start(&store);
     store.drives().all().iter().for_each(|drive| background::start_drive(&store, drive));
+    progress.enter(StartPhase::CopyingIndexes);
     complete_drives(&store, &joining, &mut report).await;
+    progress.finish();
     background::start(&store, !report.accepted_loss);
     background::when_many(&store, "returns", life::watch(store.clone()));
     Ok((store, report))
@@ -285,6 +291,7 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),
         accept_loss: config.accept_loss,
         only_checks,
+        progress: &config.progress,
     };
     let replay::Replayed { states, mut end, mut losses, unmarked } =
         replay.run(rebuild, &mut report)?;

@@ -15,7 +15,7 @@ use super::lineage::Lineage;
 use super::loss::{self, Applied, Loss, SegmentPlace};
 use super::only::OnlyDrive;
 use super::unmarked::Unmarked;
-use super::{Member, StartReport, refused};
+use super::{Member, StartPhase, StartProgress, StartReport, refused};
 use crate::commit;
 use crate::drive::layout;
 use crate::drive::log::recovery::{Damage, Entry, From, ReadBatch, Recovered, RecoveryError, read};
@@ -40,6 +40,7 @@ pub(super) struct Replay<'a> {
     pub(super) after_clean_stop: bool,
     pub(super) accept_loss: bool,
     pub(super) only_checks: bool,
+    pub(super) progress: &'a StartProgress,
 }
 
 pub(super) struct Replayed {
@@ -112,7 +113,9 @@ impl Replay<'_> {
         let anew = asked.into_iter().map(why).collect();
         let mut attempt = Attempt { anew, ..Attempt::default() };
         loop {
+            self.progress.enter(StartPhase::OpeningIndexes);
             let mut states = self.open_groups(&mut attempt, report)?;
+            self.progress.enter(StartPhase::Replaying { commands: 0 });
             let applied = Applied::of(&states);
             let read = match self.replay(&mut states, attempt.gaps, &applied, report) {
                 Ok(read) => read,
@@ -332,6 +335,7 @@ impl Replay<'_> {
                 }
                 let end = BatchEnd::from(place);
                 commands += states.replay(&logged, end, gaps).map_err(BatchRefused::Commands)?;
+                self.progress.enter(StartPhase::Replaying { commands: commands as u64 });
                 // After a loss that was not accepted, nothing may become durable: the next start
                 // must find the loss again.
                 lost |= stepping || !applied.lacks(&batch.damage[judged..]).is_empty();

@@ -1,6 +1,5 @@
 //! The state of each drive, and what they protect together. Nothing here waits for one of several.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::ExtentId;
@@ -15,6 +14,7 @@ use crate::format::roster::Slot;
 use crate::metadata::tables::EXTENTS;
 use crate::ports::{Device, Drive};
 use crate::store::Store;
+use crate::sync::lock;
 
 /// Damaged fragments of one drive are counted up to here.
 const DAMAGED_MAX: usize = 1_000;
@@ -91,6 +91,8 @@ pub struct Safety {
     pub lacks_room: bool,
     /// Whether long index files are still being checked after the start.
     pub is_unchecked: bool,
+    /// How far their check is; `None` once it has ended. Scrubs wait for that.
+    pub checked_percent: Option<u8>,
     /// The size of those whose check has not ended.
     pub unchecked_bytes: u64,
     /// The bytes that checks have read from the index files in use.
@@ -224,6 +226,7 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
     let is_sound = |drive: &DriveReport| {
         drive.state == DriveState::InService && drive.damaged == 0 && !drive.needs_scrub
     };
+    let unchecked_bytes = lock(&store.checkpoints().check_progress).unfinished_bytes();
     let is_spread = || members.roster.parity >= parity && keepers::have_all(store);
     Safety {
         parity,
@@ -240,7 +243,8 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         // A restored count relies on drive indexes that this process may not have read yet.
         is_unchecked: store.is_unchecked()
             || (census.is_restored && !store.checkpoints().checked.is_on()),
-        unchecked_bytes: store.checkpoints().unchecked_bytes.load(Ordering::Relaxed),
+        checked_percent: index_check::percent_done(store),
+        unchecked_bytes,
         checked_bytes: index_check::bytes_read(store),
         is_throttled: store.checkpoints().crowded.is_on()
             || store.checkpoints().throttle.is_active(store.world().clock.monotonic()),

@@ -13,7 +13,7 @@ use crate::format::segment::Stream;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{Row, StatsRow};
-use crate::model::{BucketStats, ClockJump};
+use crate::model::{BucketStats, ClockJump, all_groups};
 use crate::object::find;
 use crate::ports::WriteClass;
 use crate::store::Store;
@@ -50,6 +50,8 @@ pub struct EngineStatus {
     pub segments_free: u64,
     /// Bytes in segments that something still refers to.
     pub live_bytes: u64,
+    /// Bytes of the index files and dumps, and of the segments in use beyond `live_bytes`.
+    pub overhead_bytes: u64,
     /// Commands applied since the start.
     pub commands_applied: u64,
     /// Log flushes since the start.
@@ -117,7 +119,9 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         Err(_) if store.drives().is_many() => Scrub::default(),
         scrub => scrub?,
     };
+    let mut segment_bytes = 0;
     for info in store.drives().serving().iter().flat_map(|drive| drive.pool().segments()) {
+        segment_bytes += if info.free { 0 } else { info.len };
         match info.header.map(|header| header.stream) {
             _ if info.free => status.segments_free += 1,
             Ok(Some(Stream::Log)) => status.segments_log += 1,
@@ -126,6 +130,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
             Err(_) => {}
         }
     }
+    status.overhead_bytes = segment_bytes.saturating_sub(status.live_bytes) + metadata_bytes(store);
     let counted = crate::commit::lock(&store.local().log.machines);
     status.commands_applied = counted.states.applied();
     status.log_flushes = counted.checkpoints.batches();
@@ -140,6 +145,17 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         }
     }
     Ok(status)
+}
+
+/// The size of all index files and dumps.
+fn metadata_bytes(store: &Store) -> u64 {
+    let mut bytes: u64 = all_groups().map(|it| store.index(it).mirror().size_of_copies()).sum();
+    for drive in store.drives().serving() {
+        let dumps = all_groups().map(|group| store.dump_book().on(drive.slot(), group));
+        bytes += dumps.map(|kept| kept.bytes + kept.older_bytes).sum::<u64>();
+        bytes += drive.shards().index().mirror().size_of_copies();
+    }
+    bytes
 }
 
 /// By their slots, because anybody may read this.

@@ -113,6 +113,9 @@ class Founding(unittest.TestCase):
             first.launch()
             second.launch()
             wait_for_log(first, f"{third.address} (the node cannot be reached")
+            # Clients that retry until the start has ended do not fill the log.
+            with self.assertRaisesRegex(ClientError, "ServiceUnavailable"):
+                first.s3().list_buckets()
 
             third.write_keys(secrets.token_hex(32))
             third.launch()
@@ -129,6 +132,7 @@ class Founding(unittest.TestCase):
             third.launch()
             wait_for_log(first, f"{third.address} (its peers differ")
             self.assertFalse(any(is_formatted(node) or node.is_ready() for node in cluster.nodes))
+            self.assertNotIn('"status":503', first.log())
             third.kill()
 
             third.peers = cluster.peers

@@ -26,6 +26,7 @@ const FIRST_USER_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 5;
+const STATE_TESTS: usize = 5;
 const PACKAGE_TESTS: usize = 5;
 const DECLARATIVE_TESTS: usize = 6;
 const ZIG_TESTS: usize = 4;
@@ -124,6 +125,11 @@ fn navigation() {
 #[test]
 fn overview() {
     plays("overview", OVERVIEW_TESTS);
+}
+
+#[test]
+fn states() {
+    plays("states", STATE_TESTS);
 }
 
 #[test]

@@ -40,6 +40,7 @@ async fn main() -> anyhow::Result<()> {
         sizes: Sizes::ByDrive { segment_len: Some(4 << 20), open_segments: 64, memory: None },
         accept_loss: false,
         protection: coffer_storage_engine::Protection::default(),
+        progress: coffer_storage_engine::StartProgress::default(),
     };
     let (engine, _) = Engine::open(config, system_world()).await?;
 

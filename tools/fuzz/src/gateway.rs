@@ -144,6 +144,7 @@ impl Stand {
             sizes: Sizes::Given(limits),
             accept_loss: false,
             protection: coffer_storage_engine::Protection::default(),
+            progress: coffer_storage_engine::StartProgress::default(),
         };
         let ports = world.ports();
         let (rand, runtime) = (Arc::clone(&ports.rand), Arc::clone(&ports.runtime));

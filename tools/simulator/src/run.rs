@@ -320,6 +320,7 @@ impl Run {
             sizes: Sizes::Given(self.limits.clone()),
             accept_loss: false,
             protection: coffer_storage_engine::Protection::default(),
+            progress: coffer_storage_engine::StartProgress::default(),
         };
         self.fleet.iter().fold(config, |config, fleet| fleet.lock().config(config))
     }

@@ -120,6 +120,7 @@ fn config() -> EngineConfig {
         sizes: Sizes::Given(limits),
         accept_loss: false,
         protection: coffer_storage_engine::Protection::default(),
+        progress: coffer_storage_engine::StartProgress::default(),
     }
 }
 

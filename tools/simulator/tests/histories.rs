@@ -91,6 +91,7 @@ fn a_folder_that_a_killed_start_has_made_outlives_a_power_cut() {
         sizes: Sizes::Given(Limits::for_drive(1 << 30)),
         accept_loss: false,
         protection: coffer_storage_engine::Protection::default(),
+        progress: coffer_storage_engine::StartProgress::default(),
     };
     for seed in 0..12 {
         let world = SimWorld::new(seed, DiskFaults::default());

@@ -20,7 +20,7 @@ pub(crate) fn page() -> AnyView {
     // The parts below belong to somebody who may do everything.
     let somebody = Session::new();
     somebody.me.set(Some(sample::me()));
-    somebody.away.set(true);
+    somebody.away.set(Some(Failed::Away));
     provide_context(somebody);
     let traffic = sample::metrics();
     let axis = crate::plot::Axis::ending(traffic.until, TimeRange::Hour.seconds());

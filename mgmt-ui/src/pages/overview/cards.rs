@@ -35,10 +35,13 @@ pub(super) fn throughput(recent: Option<Recent>, cursor: Cursor) -> AnyView {
 
 /// How full the drive is, and when it will be full.
 pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
-    let Some(Drive { total, available, stored, usable, full }) = drive else {
+    let Some(Drive { total, available, stored, overhead, usable, full }) = drive else {
         return parts::card("c5", text::capacity(), ().into_any(), unknown());
     };
-    let others = total.saturating_sub(available).saturating_sub(stored);
+    let beside_objects = total.saturating_sub(available).saturating_sub(stored);
+    // Sparse or compressed files take less than their length.
+    let overhead = overhead.min(beside_objects);
+    let others = beside_objects - overhead;
     let used = format::share(total.saturating_sub(available), total, 100);
     let forecast = match full {
         Forecast::Unknown => text::no_forecast(),
@@ -46,7 +49,7 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
         Forecast::Within { days } => format::forecast(days),
     };
     let (figure, unit) = format::size(usable);
-    let (ours, rest) = (format::share(stored, total, 1_000), format::share(others, total, 1_000));
+    let [ours, rest] = [stored + overhead, others].map(|bytes| format::share(bytes, total, 1_000));
     let inside = view! {
         <div class="in">
             <p class="fig"><span data-server="">{figure}" "{unit}</span>" "
@@ -54,6 +57,7 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
             {parts::meter(text::percent_used(used), ours, rest)}
             <p class="legend">
                 {parts::swatch("s1", text::objects_take(format::bytes(stored)))}
+                {parts::swatch("s1", text::overhead_takes(format::bytes(overhead)))}
                 {parts::swatch("other", text::others_take(format::bytes(others)))}
                 {parts::swatch("free", text::free(format::bytes(available)))}
             </p>

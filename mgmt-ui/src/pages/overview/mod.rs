@@ -60,6 +60,7 @@ pub(crate) fn view(overview: Overview, age: Option<AnyView>, sources: Sources) -
         Some(_) => (text::state_unknown(), Mood::Warning, text::no_news()),
         None => state(&overview),
     };
+    let load = storage::Load::of(&overview);
     let Overview { began, start, drive, traffic, stored, backup, scrubbed, needs, .. } = overview;
     let up = browser::now().as_millis().saturating_sub(began.as_millis());
     let start = start.map(|start| text::last_start(format::count(start.milliseconds)));
@@ -78,7 +79,7 @@ pub(crate) fn view(overview: Overview, age: Option<AnyView>, sources: Sources) -
             {cards::capacity(drive)}
             {cards::requests(traffic, recent.as_ref())}
             {cards::answer_time(traffic, recent.as_ref())}
-            {needs::card(needs, sources)}
+            {needs::card(needs, load, sources)}
             {cards::throughput(recent, sources.cursor)}
             {cards::largest(stored.as_ref())}
             {cards::store(stored.as_ref(), backup, scrubbed)}

@@ -9,15 +9,15 @@ use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
 /// The card with all alerts.
-pub(super) fn card(needs: Vec<Need>, sources: Sources) -> AnyView {
+pub(super) fn card(needs: Vec<Need>, load: storage::Load, sources: Sources) -> AnyView {
     let messages: Vec<_> = needs.iter().filter_map(storage::message_of).cloned().collect();
     let link = parts::link_button("btn", text::show_drives(), storage::PATH.to_owned());
     let mut combined = sources.nodes.with(|nodes| storage::alert(nodes.as_ref(), &messages, link));
     let notes =
         needs.into_iter().filter_map(|need| note(need, sources.help).or_else(|| combined.take()));
     let destinations = sources.deliveries.get().map(|it| it.destinations).unwrap_or_default();
-    let notes: Vec<_> =
-        notes.chain(destinations.iter().filter_map(bucket::delivery_alert)).collect();
+    let notes = notes.chain(destinations.iter().filter_map(bucket::delivery_alert));
+    let notes: Vec<_> = notes.chain(load.slowed_writes()).collect();
     let badge = match notes.len() {
         0 => parts::badge(Mood::Good, text::nothing_needs_you()),
         1 => parts::badge(Mood::Warning, text::one_thing_needs_you()),
@@ -27,6 +27,7 @@ pub(super) fn card(needs: Vec<Need>, sources: Sources) -> AnyView {
         <section class="card c12" aria-label=text::what_needs_you()>
             <header><h2 class="sr">{text::what_needs_you()}</h2>{badge}</header>
             {notes}
+            {load.verification()}
         </section>
     }
     .into_any()

@@ -44,11 +44,14 @@ pub(crate) fn page() -> AnyView {
         beside.push(parts::button("btn main", text::new_repository(), create));
     }
     let listed = parts::loaded(all, move |all| repositories::table(all, page));
+    let has_repositories =
+        Memo::new(move |_| all.value.with(|all| all.iter().any(|it| !it.repositories.is_empty())));
+    let search = || search::card(None, Box::new(|| parts::nothing(text::no_packages())));
     vec![
         parts::head(text::packages(), text::packages_why(), beside.into_any()),
         secret.view(),
         parts::card("", text::repositories(), ().into_any(), listed),
-        search::card(None, Box::new(|| parts::nothing(text::no_packages()))),
+        parts::anew(move || has_repositories.get().then(|| untrack(search))),
         parts::anew(move || creates.get().then(|| repositories::create(creates, page))),
         parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]

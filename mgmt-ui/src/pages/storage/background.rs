@@ -131,15 +131,21 @@ fn of_all_nodes(list: &Nodes) -> Scrub {
     Scrub {
         last: completed.into_iter().flatten().reduce(sum),
         running: scrubs().filter_map(|scrub| scrub.running).reduce(sum),
+        index_verification_percent: scrubs().filter_map(|it| it.index_verification_percent).min(),
     }
 }
 
-fn scrub(Scrub { last, running }: Scrub, all_nodes: bool, page: Dialogs) -> AnyView {
+fn scrub(state: Scrub, all_nodes: bool, page: Dialogs) -> AnyView {
+    let Scrub { last, running, index_verification_percent } = state;
+    let is_waiting = running.is_some() && index_verification_percent.is_some();
     let found = |pass: ScrubPass| text::scrub_found(format::count(pass.damaged));
     let running = running.map(|pass| {
         let request = Question::of(&(), &CancelScrub { all_nodes });
         let stop =
             page.session.may::<CancelScrub>().then(|| page.send_action(text::stop(), request));
+        if is_waiting {
+            return parts::note(Mood::Plain, text::scrub_waiting(), ().into_any(), stop.into_any());
+        }
         progress(text::scrubbing(), (pass.done, pass.expected), found(pass), stop.into_any())
     });
     let mood = if last.is_some_and(|pass| pass.damaged > 0) { Mood::Warning } else { Mood::Plain };
@@ -147,7 +153,7 @@ fn scrub(Scrub { last, running }: Scrub, all_nodes: bool, page: Dialogs) -> AnyV
         text::scrubbed(format::ago(browser::now(), pass.began))
     });
     let request = Question::of(&(), &BeginScrub { all_nodes });
-    let begin =
-        page.session.may::<BeginScrub>().then(|| page.send_action(text::scrub_now(), request));
+    let may_begin = running.is_none() && page.session.may::<BeginScrub>();
+    let begin = may_begin.then(|| page.send_action(text::scrub_now(), request));
     (running, parts::note(mood, what, last.map(found).into_any(), begin.into_any())).into_any()
 }

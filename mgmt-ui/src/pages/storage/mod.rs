@@ -6,12 +6,14 @@
 mod background;
 mod drives;
 mod grid;
+mod load;
 mod nodes;
 mod summary;
 
 use coffer_mgmt_api::{GetOverview, GetScrub, ListDrives, ListNodes, Nodes};
 use leptos::prelude::*;
 
+pub(super) use self::load::Load;
 pub(super) use self::summary::{alert, message_of};
 use super::dialogs::Dialogs;
 use crate::{live, parts, text};
@@ -35,8 +37,9 @@ pub(crate) fn page() -> AnyView {
         parts::head(title, text::drives_why(), vec![parts::age(list), actions].into_any()),
         parts::alert(page.sending.failed),
         parts::loaded(store, move |store| {
-            let alerts = overview.get().map(|overview| overview.needs).unwrap_or_default();
-            list.value.get().map(|list| summary::view(&list, &store, &alerts)).into_any()
+            let overview = overview.get().map(|it| (Load::of(&it), it.needs));
+            let (load, alerts) = overview.unwrap_or_default();
+            list.value.get().map(|list| summary::view(&list, &store, load, &alerts)).into_any()
         }),
         parts::loaded(list, move |list| grid::view(&list, page)),
         parts::anew(move || {

@@ -3,34 +3,22 @@
 use coffer_mgmt_api::{Drives, Need, NodeState, Nodes};
 use leptos::prelude::*;
 
-use super::{accepts_changes, drives};
+use super::{Load, accepts_changes, drives};
 use crate::parts::{self, Mood};
 use crate::{format, text};
 
 /// How many failures the alert names.
 const NAMED_MAX: usize = 3;
 
-pub(super) fn view(list: &Nodes, store: &Drives, alerts: &[Need]) -> AnyView {
+pub(super) fn view(list: &Nodes, store: &Drives, load: Load, alerts: &[Need]) -> AnyView {
     let messages: Vec<_> = alerts.iter().filter_map(message_of).cloned().collect();
     let mut notes = Vec::from_iter(alert(Some(list), &messages, ().into_any()));
     let note =
         |mood, what, why: Option<AnyView>| parts::note(mood, what, why.into_any(), ().into_any());
     notes
         .extend(store.withheld_parity.map(|it| note(Mood::Plain, text::parity_withheld(it), None)));
-    if store.unchecked {
-        notes.push(note(
-            Mood::Plain,
-            text::indexes_verifying(),
-            Some(text::indexes_verifying_why(format::bytes(store.checked_bytes)).into_any()),
-        ));
-    }
-    if store.writes_slowed {
-        notes.push(note(
-            Mood::Warning,
-            text::writes_slowed(),
-            Some(text::writes_slowed_why().into_any()),
-        ));
-    }
+    notes.extend(load.verification());
+    notes.extend(load.slowed_writes());
     if !list.advice.is_empty() {
         notes.push(note(Mood::Plain, text::cluster_advice(), parts::folded_messages(&list.advice)));
     }

@@ -73,6 +73,7 @@ impl RateMeter {
 
 fn progress_line(stage: Stage, done: u64, expected: u64, rate: u64) -> String {
     let mut parts = vec![match stage {
+        Stage::Waiting => return "Waiting until the indexes are verified after startup".to_owned(),
         Stage::Preparing => return "Checking the target".to_owned(),
         Stage::Pruning => return "Removing old backups".to_owned(),
         Stage::Rows => format!("Metadata: {}", bytes(done)),

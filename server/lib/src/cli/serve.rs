@@ -46,7 +46,7 @@ use crate::observability::health::Lifecycle;
 use crate::observability::metrics::Metrics;
 use crate::observability::traces::Traces;
 use crate::observability::traffic::Counters;
-use crate::observability::{logging, supervisor};
+use crate::observability::{logging, starting, supervisor};
 use crate::routes::console_assets::Packed;
 use crate::routes::management::{ManagementConfig, ManagementHandler};
 use crate::routes::s3::{S3Handler, S3HandlerConfig};
@@ -282,6 +282,7 @@ async fn serve(
     }
     let lifecycle = Arc::new(lifecycle);
     let listening = listen(settings, shares, &lifecycle, console, log).await?;
+    tokio::spawn(starting::log_phases(Arc::clone(&lifecycle)));
     let served = match &settings.cluster {
         Some(cluster) => member::serve(settings, cluster, listening, stop).await,
         None => serve_alone(settings, listening, stop).await,
@@ -301,7 +302,7 @@ async fn serve_alone(
     let Listening { handlers, s3, management } = listening;
     let lifecycle = Arc::clone(&handlers.lifecycle);
 
-    let store = wiring::open(settings).await?;
+    let store = wiring::open(settings, lifecycle.start_progress.clone()).await?;
     let engine = store.engine.clone();
     let mut running = Running::start(settings, store, &handlers, &stop)?;
     let out = running.announce(settings, &handlers).await;

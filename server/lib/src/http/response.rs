@@ -87,6 +87,10 @@ impl S3Error {
         Self { message, ..Self::STARTING }
     }
 
+    pub(crate) fn message(self) -> &'static str {
+        self.message
+    }
+
     /// The response with this error, for a package tool or for an S3 client. For HEAD, hyper leaves
     /// the body out.
     pub(crate) fn into_response(self, id: RequestId, is_registry: bool) -> Response<ResponseBody> {

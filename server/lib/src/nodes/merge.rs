@@ -22,9 +22,13 @@ pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
         sum.total += drive.total;
         sum.available += drive.available;
         sum.stored += drive.stored;
+        sum.overhead += drive.overhead;
         sum.full = earlier(sum.full, drive.full);
     }
     total.scrubbed = total.scrubbed.min(other.scrubbed);
+    total.writes_slowed |= other.writes_slowed;
+    let verifying = [total.index_verification_percent, other.index_verification_percent];
+    total.index_verification_percent = verifying.into_iter().flatten().min();
     if matches!(other.state, State::Degraded | State::Failed) {
         degrade(total);
     }

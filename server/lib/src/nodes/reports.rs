@@ -135,7 +135,7 @@ pub(super) fn local_drives(node: &Node) -> Vec<DriveInfo> {
 }
 
 pub(super) fn local_scrub(node: &Node) -> Option<Scrub> {
-    node.engine().scrub().ok().map(shown_scrub)
+    Some(shown_scrub(node.engine().scrub().ok()?, node.engine().index_check_percent()))
 }
 
 async fn respond(

@@ -23,6 +23,7 @@ use crate::http::body::{Ending, Progress};
 use crate::observability::live_requests::LiveRequests;
 use crate::observability::logging;
 use crate::observability::metrics::Metrics;
+use crate::observability::starting::RejectedWhileStarting;
 use crate::observability::traces::{Outcome, RequestSpan, Traces};
 use crate::observability::traffic::{Counters, FinishedRequest};
 
@@ -82,6 +83,7 @@ pub(crate) struct Exchange {
     error: Option<String>,
     is_served_elsewhere: bool,
     is_rate_limited: bool,
+    is_before_start: bool,
     span: Option<Box<RequestSpan>>,
     bucket_line: Option<Box<BucketLine>>,
 }
@@ -124,6 +126,7 @@ impl Exchange {
             error: None,
             is_served_elsewhere: false,
             is_rate_limited: false,
+            is_before_start: false,
             span: None,
             bucket_line: None,
         }
@@ -180,6 +183,8 @@ impl Exchange {
         let extensions = response.extensions_mut();
         self.is_served_elsewhere = extensions.get::<ServedElsewhere>().is_some();
         self.is_rate_limited = extensions.get::<RateLimited>().is_some();
+        self.is_before_start = self.status == Some(StatusCode::SERVICE_UNAVAILABLE)
+            && extensions.get::<RejectedWhileStarting>().is_some();
         let op = extensions.get::<Operation>().map(|op| op.0);
         self.op = op.or_else(|| extensions.get::<Line>().map(|line| line.name)).unwrap_or(self.op);
         self.registry_code = extensions.get::<ErrorCode>().map(|code| code.0);
@@ -247,7 +252,8 @@ impl Exchange {
 
     fn write_line(&self) {
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
-        let is_server_error = (500..600).contains(&status) && !self.is_rate_limited;
+        let is_server_error =
+            (500..600).contains(&status) && !self.is_rate_limited && !self.is_before_start;
         if self.error.is_none() && !is_server_error && !logs_every_request() {
             return;
         }

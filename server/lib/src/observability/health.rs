@@ -34,10 +34,10 @@ use coffer_access::job::JobStats;
 use coffer_cluster::Node;
 use coffer_mgmt_api::{DeliveryStatus, Drives, StopCheck};
 use coffer_package_registries::{DeclarativeStats, RegistryMetrics};
-use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::keys::EncryptionCounters;
 use coffer_storage_engine::lifecycle::LifecycleCounters;
+use coffer_storage_engine::{StartProgress, StartReport};
 use coffer_transfer::{DeliveryStats, ImportStats};
 use coffer_types::Timestamp;
 use hyper::header::{CONNECTION, HeaderValue};
@@ -130,6 +130,7 @@ pub(crate) struct Lifecycle {
     /// `None` without a collector.
     pub(crate) traces: Option<Traces>,
     pub(crate) live_requests: Arc<LiveRequests>,
+    pub(crate) start_progress: StartProgress,
 }
 
 /// The current state of the process.
@@ -153,6 +154,9 @@ pub(crate) enum State {
 pub(crate) struct Health {
     /// The current state of the process.
     pub(crate) state: State,
+    /// What the start is doing, in words, while the engine opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) start_phase: Option<String>,
     /// The names of the checks that fail.
     pub(crate) failing_checks: Vec<&'static str>,
     /// The result of each check.
@@ -242,6 +246,8 @@ pub(crate) struct StoreHealth {
     pub(crate) drive_available: u64,
     /// Bytes that something refers to.
     pub(crate) live_bytes: u64,
+    /// Bytes of indexes, their snapshots, the log, and deleted data that is not reclaimed yet.
+    pub(crate) overhead_bytes: u64,
     /// Buckets.
     pub(crate) buckets: u64,
     /// Keys with a current version.
@@ -265,6 +271,7 @@ impl Lifecycle {
             certificate: None,
             traces: None,
             live_requests: Arc::default(),
+            start_progress: StartProgress::default(),
         }
     }
 
@@ -462,6 +469,7 @@ impl Lifecycle {
         };
         let mut health = Health {
             state,
+            start_phase: self.start_progress.phase().map(|phase| phase.to_string()),
             failing_checks: Vec::new(),
             checks: Vec::new(),
             version: env!("CARGO_PKG_VERSION"),
@@ -514,6 +522,7 @@ impl StoreHealth {
             drive_total: status.drive_total,
             drive_available: status.drive_available + status.drive_reusable,
             live_bytes: status.live_bytes,
+            overhead_bytes: status.overhead_bytes,
             buckets: status.buckets,
             objects: status.totals.objects,
             bytes: status.totals.bytes,

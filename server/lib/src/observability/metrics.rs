@@ -325,6 +325,11 @@ impl MetricWriter<'_, '_> {
                 "Free space reserved for deletes and index snapshots, unavailable to uploads",
                 status.drive_reserved,
             ),
+            (
+                "overhead_bytes",
+                "Space of indexes, their snapshots, the WAL, and deleted data until it is reclaimed",
+                status.overhead_bytes,
+            ),
             ("segments_log", "Segment files of the write-ahead log (WAL)", status.segments_log),
             (
                 "segments_bulk",
@@ -421,6 +426,11 @@ impl MetricWriter<'_, '_> {
             "safe",
             "1 if the store can lose `parity` drives without data loss; 0 while it is degraded",
             all.safe.into(),
+        )?;
+        self.gauge(
+            "index_verification_percent",
+            "Estimated progress of the index verification after startup; 100 once it has ended",
+            all.index_verification_percent.unwrap_or(100).into(),
         )?;
         self.gauge(
             "write_tolerance",
@@ -578,6 +588,7 @@ mod tests {
 
         let mut status = EngineStatus { log_flushes: 9, ..EngineStatus::default() };
         status.totals.objects = 3;
+        status.safety.checked_percent = Some(40);
         lifecycle.serving(vitals(status, &[]));
         let (operation, took) = ("PutObject", Duration::from_millis(2));
         metrics.requests().count(FinishedRequest {
@@ -591,6 +602,7 @@ mod tests {
         for line in [
             "coffer_ready 1\n",
             "coffer_objects 3\n",
+            "coffer_index_verification_percent 40\n",
             "coffer_log_flushes_total 9\n",
             "coffer_s3_requests_total{op=\"PutObject\",status=\"200\"} 1\n",
             "coffer_s3_request_seconds_bucket{le=\"0.0025\",op=\"PutObject\"} 1\n",

@@ -8,6 +8,7 @@ pub(crate) mod metrics;
 pub(crate) mod overview;
 pub(crate) mod process;
 pub mod speed;
+pub(crate) mod starting;
 pub(crate) mod supervisor;
 pub(crate) mod traces;
 pub(crate) mod traffic;

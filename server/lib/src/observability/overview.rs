@@ -68,13 +68,14 @@ impl Overviews {
     /// The state now. `growth` is the stored bytes at two times, as far apart as they are known.
     pub(crate) fn read(&self, traffic: Traffic, growth: Option<[UsageSample; 2]>) -> Overview {
         let health = self.lifecycle.health();
-        let store = health.store.as_ref();
+        let (store, drives) = (health.store.as_ref(), health.protection.as_ref());
         // A drive without a size is one whose size could not be read.
         let drive = store.filter(|store| store.drive_total > 0).map(|store| Drive {
             total: store.drive_total,
             available: store.drive_available,
             stored: store.live_bytes,
-            usable: health.protection.as_ref().map_or(0, |drives| drives.usable),
+            overhead: store.overhead_bytes,
+            usable: drives.map_or(0, |drives| drives.usable),
             full: growth.map_or(Forecast::Unknown, |[first, last]| {
                 forecast(first, last, store.drive_available)
             }),
@@ -92,6 +93,8 @@ impl Overviews {
             backup: health.backup.as_ref().and_then(|backup| backup.good),
             scrubbed: store.and_then(|store| store.scrubbed),
             certificate_expires_at: health.certificate.as_ref().and_then(|own| own.expires_at),
+            index_verification_percent: drives.and_then(|it| it.index_verification_percent),
+            writes_slowed: drives.is_some_and(|it| it.writes_slowed),
             needs: needs(&health, self.lifecycle.is_ephemeral),
         }
     }

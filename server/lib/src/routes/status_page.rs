@@ -47,7 +47,7 @@ pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<Respon
 
 fn render(health: &Health, addresses: &Addresses) -> String {
     let state = match health.state {
-        State::Starting => "Starting: replaying the write-ahead log",
+        State::Starting => "Starting",
         State::Serving => "Healthy",
         State::Degraded => "Degraded: requests are served, but see below",
         State::Failed => "Failed: read-only until restarted",
@@ -64,7 +64,7 @@ fn render(health: &Health, addresses: &Addresses) -> String {
             }
             body { main {
                 h1 { "Coffer" }
-                p { span.state { (state) } }
+                p { span.state { (state) @if let Some(phase) = &health.start_phase { ": " (phase) } } }
                 @if let Some(refusal) = &health.write_refusal {
                     p.bad { "Writes are rejected or delayed: " (Escaped(refusal)) }
                 }

@@ -7,8 +7,8 @@ use std::time::Instant;
 use coffer_access::Access;
 use coffer_cluster::{Node, NodeConfig};
 use coffer_runtime::system_world;
-use coffer_storage_engine::StoreKeySource;
 use coffer_storage_engine::ports::network::Network;
+use coffer_storage_engine::{StartProgress, StoreKeySource};
 
 use super::{Foundation, OpenStore, cluster_accounts, store_key};
 use crate::config::{ClusterSettings, Settings};
@@ -30,12 +30,14 @@ pub(crate) async fn start_node(
     settings: &Settings,
     cluster: &ClusterSettings,
     network: Arc<dyn Network>,
+    progress: StartProgress,
 ) -> Result<Node, Failure> {
     let mut config = NodeConfig::new(cluster.peers.clone(), cluster.advertise.clone());
     config.settings_digest = Some(cluster_accounts::digest(settings));
     config.zone.clone_from(&cluster.zone);
     config.lifecycle_day = settings.buckets.lifecycle_day;
     let mut engine = super::engine_config(settings);
+    engine.progress = progress;
     // The key may have been rotated since this process started.
     if let Some(key) = store_key::configured(settings).await {
         engine.store_key = StoreKeySource::Given(key);

@@ -121,6 +121,7 @@ pub(crate) fn engine_config(limits: Limits) -> EngineConfig {
         sizes: Sizes::Given(limits),
         accept_loss: false,
         protection: crate::Protection::default(),
+        progress: crate::StartProgress::default(),
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use super::memory::Memory;
 use super::*;
 use crate::index::prefetch::WINDOW;
-use crate::index::{IndexError, OpenIndexError};
+use crate::index::{CheckProgress, IndexError, OpenIndexError};
 
 /// Overwrites all rows.
 fn fill(writer: &mut IndexWriter, index: u64) {
@@ -33,6 +33,33 @@ fn checkpoints_meanwhile_do_not_disturb_a_check() {
     index.check((&fs, path()), before_each_read, || true).expect("it is intact");
     assert_eq!(index.status().checkpointed, at(11));
     assert_eq!(fs.list_dir(Path::new("idx")).expect("listed"), ["group-1"]);
+}
+
+#[test]
+fn the_progress_of_a_check_rises_within_a_file_and_stays_below_100() {
+    let (_, fs) = Memory::new();
+    let (index, mut writer) = create(&fs);
+    fill(&mut writer, 1);
+    let size = index.file_len().expect("known");
+    let progress = Arc::new(Mutex::new(CheckProgress::default()));
+    let progress_now = || progress.lock().expect("whole");
+    progress_now().expect(2 * size);
+    for (first, last) in [(0, 50), (50, 99)] {
+        progress_now().begin_file(&index, size);
+        let seen = Arc::new(Mutex::new(Vec::new()));
+        let (watched, samples) = (Arc::clone(&progress), Arc::clone(&seen));
+        let sample = move || {
+            samples.lock().expect("whole").push(watched.lock().expect("whole").percent());
+            true
+        };
+        index.check((&fs, path()), sample, || true).expect("it is intact");
+        progress_now().end_file(true);
+        let seen = seen.lock().expect("whole");
+        assert!(seen.is_sorted() && seen[0] == first, "{seen:?}");
+        assert!((first + 1..=last).contains(&seen[seen.len() - 1]), "{seen:?}");
+        assert_eq!(progress_now().percent(), last);
+    }
+    assert_eq!(progress_now().unfinished_bytes(), 0);
 }
 
 #[test]

@@ -83,6 +83,7 @@ impl<H: Harm> LocalBench<H> {
             sizes: Sizes::Given(limits()),
             accept_loss: false,
             protection: start::Protection::default(),
+            progress: start::StartProgress::default(),
         };
         let (store, _) = start::open(config, self.world.ports()).await.expect("a store opens");
         self.store.insert(store)

@@ -4,7 +4,7 @@ use super::*;
 use crate::background::scrub;
 use crate::limits::PAGE_LEN;
 use crate::model::all_groups;
-use crate::start::StartReport;
+use crate::start::{Load, StartPhase, StartReport, load};
 
 /// Opens a store whose indexes are all checked in the background, as large ones are.
 pub(super) fn open_on(world: &TestWorld, drives: u8) -> (Store, StartReport) {
@@ -94,4 +94,26 @@ fn a_corrupt_index_page_makes_only_its_drive_need_a_scrub() {
         world.runtime.run_for(Duration::from_secs(30));
         assert!(status().safety.is_safe);
     }
+}
+
+#[test]
+fn a_start_reports_its_replay_and_then_the_verification() {
+    let world = TestWorld::new();
+    let _killed = with_small_objects(&world, 1, 3);
+    let world = world.after_kill();
+    let limits = Limits { index_check_max: 0, ..small_limits() };
+    let config = EngineConfig { drives: vec!["/drive-0".into()], ..engine_config(limits) };
+    let copy = world.copied(1);
+    let loaded = load(Load::of(copy.ports.clone(), config.clone())).expect("it loads");
+    let commands = loaded.report.replayed_commands;
+    assert!(commands >= 3);
+    assert_eq!(config.progress.phase(), Some(StartPhase::Replaying { commands }));
+
+    let (store, _) = world.runtime.run(open(config.clone(), world.ports.clone())).expect("opens");
+    assert_eq!(config.progress.phase(), None);
+    world.runtime.run_for(Duration::from_secs(3));
+    let percent = || crate::status::read(&store).expect("read").safety.checked_percent;
+    assert_eq!(percent(), None);
+    store.checkpoints().checked.turn(false);
+    assert_eq!(percent(), Some(99));
 }

@@ -44,6 +44,7 @@ impl Coffer {
             sizes: Sizes::ByDrive { segment_len: None, open_segments: 384, memory: None },
             accept_loss: false,
             protection: coffer_storage_engine::Protection::default(),
+            progress: coffer_storage_engine::StartProgress::default(),
         };
         let began = Instant::now();
         let (engine, report) = Engine::open(config, system_world()).await?;

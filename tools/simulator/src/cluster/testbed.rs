@@ -200,6 +200,7 @@ impl Testbed {
             sizes: Sizes::Given(self.limits.clone()),
             accept_loss: false,
             protection: Protection { heal_after: self.heal_after, ..Protection::default() },
+            progress: coffer_storage_engine::StartProgress::default(),
         }
     }
 

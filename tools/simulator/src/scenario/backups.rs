@@ -148,6 +148,7 @@ async fn compare_restored(source: &Process, backup: &Backup) -> Checked {
         sizes: Sizes::Given(site.limits.clone()),
         accept_loss: false,
         protection: Protection::default(),
+        progress: coffer_storage_engine::StartProgress::default(),
     };
     let ports = site.ports();
     let restored = backup.restore_drives(config.clone(), true, &ports, &Progress::default()).await;

@@ -253,6 +253,7 @@ impl Rig {
             }),
             accept_loss: false,
             protection: Protection { parity, heal_after, ..Protection::default() },
+            progress: coffer_storage_engine::StartProgress::default(),
         }
     }
 

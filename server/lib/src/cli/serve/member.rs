@@ -91,7 +91,9 @@ impl Process<'_> {
     async fn run(&mut self) -> Result<(), Failure> {
         loop {
             let begun = Instant::now();
-            let start = member::start_node(self.settings, self.cluster, Arc::clone(&self.network));
+            let (network, progress) =
+                (Arc::clone(&self.network), self.handlers.lifecycle.start_progress.clone());
+            let start = member::start_node(self.settings, self.cluster, network, progress);
             let node = tokio::select! {
                 biased;
                 _ = self.stop.wait() => return Ok(()),

@@ -14,6 +14,7 @@ use arc_swap::ArcSwapOption;
 use coffer_access::Client;
 use coffer_mgmt_server::ManagementApi;
 use coffer_s3_gateway::Visitor;
+use coffer_types::RequestId;
 use http_body_util::BodyExt;
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -29,6 +30,7 @@ use crate::http::response::{self, RequestIds};
 use crate::observability::access_log::Exchange;
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::observability::starting::{self, RejectedWhileStarting};
 use crate::routes::cluster::Router;
 use crate::routes::console_assets::Packed;
 use crate::routes::console_s3;
@@ -107,6 +109,13 @@ impl<F: Backend> ManagementHandler<F> {
         self.open.store(None);
     }
 
+    fn starting(&self, id: RequestId) -> Response<ResponseBody> {
+        let state = starting::describe(&self.lifecycle.start_progress);
+        let mut response = boxed(coffer_mgmt_server::starting(id, &state));
+        response.extensions_mut().insert(RejectedWhileStarting);
+        response
+    }
+
     /// `running` is `None` for a request that another node has forwarded.
     async fn call(
         &self,
@@ -120,7 +129,7 @@ impl<F: Backend> ManagementHandler<F> {
         exchange.trace(self.lifecycle.traces.as_ref(), &request);
         let response = match (known, self.open.load_full()) {
             (Err(not), _) => boxed(coffer_mgmt_server::not_here(id, not.status(), not.to_string())),
-            (Ok(()), None) => boxed(coffer_mgmt_server::starting(id)),
+            (Ok(()), None) => self.starting(id),
             (Ok(()), Some(open)) => {
                 let progress = Arc::clone(exchange.progress());
                 let request = request.map(|body| {
@@ -145,11 +154,11 @@ impl<F: Backend> ManagementHandler<F> {
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
         let visitor = match api {
-            None => Err(Box::new(coffer_mgmt_server::starting(id))),
-            Some(api) => api.visitor(&request, id, client),
+            None => Err(self.starting(id)),
+            Some(api) => api.visitor(&request, id, client).map_err(|refusal| boxed(*refusal)),
         };
         match visitor {
-            Err(refusal) => logged(boxed(*refusal), Exchange::management(&request, id, client)),
+            Err(refusal) => logged(refusal, Exchange::management(&request, id, client)),
             Ok((visitor, session)) => {
                 // Without a body there is nothing to guard, and the console reads the headers.
                 let reads_headers = request.method() == Method::HEAD;
@@ -301,6 +310,16 @@ mod tests {
         {
             assert_eq!(status(&Method::GET, path), starting, "{path}");
             assert_eq!(status(&Method::POST, path), 405, "{path}");
+        }
+        lifecycle
+            .start_progress
+            .enter(coffer_storage_engine::StartPhase::Replaying { commands: 7 });
+        let phase = "replaying the write-ahead log, 7 commands so far";
+        let pages = ["/healthz", "/"].map(|path| port.respond(&Method::GET, path, &headers));
+        for response in pages.into_iter().chain([port.starting(RequestId(1))]) {
+            let body = futures::FutureExt::now_or_never(response.into_body().collect());
+            let body = body.expect("in memory").expect("complete").to_bytes();
+            assert!(String::from_utf8_lossy(&body).contains(phase), "{body:?}");
         }
         lifecycle.serving(vitals(EngineStatus::default(), &[]));
         for path in ["/livez", "/readyz", "/healthz", "/metrics", "/"] {

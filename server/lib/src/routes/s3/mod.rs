@@ -8,6 +8,8 @@
 //! Every response, except those of probes, carries a request id, is counted, and is logged in one
 //! line.
 
+mod waiting_page;
+
 use std::future::Future;
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
@@ -33,6 +35,7 @@ use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
 use crate::observability::access_log::{Addressing, Exchange, Operation};
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::observability::starting::RejectedWhileStarting;
 use crate::reports::logs::BucketLogs;
 use crate::routes::cluster::{Origin, Port, Router};
 use crate::routes::shares::{self, ShareErrorCode};
@@ -168,7 +171,14 @@ impl<F: Backend> S3Handler<F> {
         if head_bytes(&request) > self.config.header_bytes {
             return refuse(S3Error::HEADERS_TOO_LARGE);
         }
-        let Some(backend) = backend else { return refuse(S3Error::STARTING) };
+        let unavailable = |error: S3Error, wants_page: bool| {
+            if wants_page { waiting_page::respond(error.message()) } else { refuse(error) }
+        };
+        let Some(backend) = backend else {
+            let mut response = unavailable(S3Error::STARTING, waiting_page::is_wanted(&request));
+            response.extensions_mut().insert(RejectedWhileStarting);
+            return response;
+        };
         let body_limits = self.config.body_limits;
         let mut request =
             request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
@@ -183,9 +193,12 @@ impl<F: Backend> S3Handler<F> {
                     boxed_in_place(|| backend.call(request, protocol)) as BoxFuture<'_, _>
                 };
                 let origin = Origin { port: Port::S3, client };
+                let wants_page = waiting_page::is_wanted(&request);
                 router
                     .route(request, origin, |request| self.needs_leader(request), serve)
-                    .unwrap_or_else(|error| refuse(S3Error::unavailable(error.message())))
+                    .unwrap_or_else(move |error| {
+                        unavailable(S3Error::unavailable(error.message()), wants_page)
+                    })
                     .boxed()
             }
         };

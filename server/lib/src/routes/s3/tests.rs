@@ -194,6 +194,19 @@ async fn probes_answer_before_the_store_is_open_and_requests_wait_politely() {
         assert!(port.get(path, "bucket.s3.test").await.contains("<Code>ServiceUnavailable"));
     }
 
+    for (accept, is_page) in [
+        ("text/html,application/xhtml+xml,*/*;q=0.8", true),
+        ("application/vnd.pypi.simple.v1+json, text/html; q=0.01", false),
+    ] {
+        for path in ["/r/tools/-/web/", "/s/secret", "/bucket/key"] {
+            let head = format!("GET {path} HTTP/1.1\r\nhost: x\r\naccept: {accept}\r\n");
+            let response = port.ask(&format!("{head}connection: close\r\n\r\n")).await;
+            assert!(response.starts_with("HTTP/1.1 503 "), "{response}");
+            assert_eq!(response.contains("<p>The store is starting."), is_page, "{response}");
+            assert_eq!(response.contains("refresh: 5\r\n"), is_page, "{response}");
+        }
+    }
+
     port.lifecycle.serving(vitals(EngineStatus::default(), &[]));
     port.s3_handler.open(port.dummy.clone());
     assert!(port.get("/-/ready", "x").await.starts_with("HTTP/1.1 200 "));
