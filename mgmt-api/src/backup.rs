@@ -43,6 +43,9 @@ pub struct BackupJob {
     pub title: String,
     /// The state of the job.
     pub state: JobState,
+    /// Whether it has failed because it was canceled.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub canceled: bool,
     /// Its progress, with rate and remaining time, or its result.
     pub message: String,
     /// Bytes processed in the current stage.

@@ -41,12 +41,12 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   await page.getByRole("link", { name: "Overview" }).click();
   const capacity = page.getByRole("region", { name: "Capacity" });
   const usable = async () => Number.parseFloat(await capacity.locator(".fig").innerText());
-  await capacity.getByText("Used 10.5 MiB").waitFor();
+  await capacity.getByText("Objects 10.5 MiB").waitFor();
   // Other tests write to the same file system meanwhile.
   assert.ok(Math.abs((await usable()) / onDrivesPage - 1) < 0.2, "both pages show the same figure");
 
   await rename(`${folder}/b`, `${folder}/away`);
-  await heading(page, "Degraded: redundancy is reduced");
+  await heading(page, "Degraded: redundancy is reduced or not verified yet");
   await page.getByText(`Drive 1 (${folder}/b): offline.`).waitFor();
   await look(page, "overview");
   await page.getByRole("link", { name: "View nodes and drives" }).click();

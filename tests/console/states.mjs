@@ -32,7 +32,7 @@ walk("a user without permissions is told so once on each page", async (open) => 
     const denials = await main.getByRole("heading", { name: "Access denied" }).count();
     assert.ok(denials <= 1, `${path}: ${denials} denials`);
     assert.equal(await button(main, "Retry").count(), 0, path);
-    if (["cluster", "diagnostics"].includes(name)) {
+    if (["cluster", "diagnostics", "audit", "imports"].includes(name)) {
       await main.getByText(/^Requires the \S+ permission\.$/).waitFor();
       assert.equal(await main.getByRole("button").count(), 0, path);
     } else if (name === "packages") {
@@ -50,7 +50,7 @@ walk("a start shows its phase once, and the page follows when it has ended", asy
   const json = { type: "unavailable", code: "ServerStarting", title: "", status: 503, detail, requestId: "1" };
   await page.route("**/api/v1/**", (route) => route.fulfill({ status: 503, json }));
   await go(page, "/cluster");
-  const bar = page.getByRole("status", { name: "The server is starting" });
+  const bar = page.getByRole("status", { name: "The server is unavailable" });
   await bar.getByText("opening the drives").waitFor();
   assert.equal(await page.getByText("Failed to load").count(), 0);
   await page.unrouteAll({ behavior: "wait" });
@@ -69,7 +69,7 @@ walk("verification, slowed writes and a waiting scrub are shown", async (open) =
   const running = { began: Date.now(), done: 0, expected: GIB, damaged: 0 };
   await amend(page, "scrub", { indexVerificationPercent: 40, running });
   await page.goto(process.env.CONSOLE);
-  await card(page, "Capacity").getByText("Indexes, WAL and deleted data 2.0 GiB").waitFor();
+  await card(page, "Capacity").getByText("Objects 1.0 GiB; indexes, WAL and deleted data 2.0 GiB").waitFor();
   await card(page, "Capacity").getByText("Other files 3.0 GiB").waitFor();
   for (const path of ["/", "/cluster"]) {
     await go(page, path);
@@ -98,9 +98,13 @@ walk("a long key leaves room on a phone", async (open) => {
   const key = "k".repeat(1_000);
   await put(page, "logs", key, "text");
   await page.goto(`${process.env.CONSOLE}/buckets/logs`);
+  const isShort = async (element) => assert.ok((await element.boundingBox()).height < PHONE.height / 4);
   const link = page.getByRole("link", { name: key });
-  assert.ok((await link.boundingBox()).height < PHONE.height / 4);
+  await isShort(link);
   await link.click();
-  assert.ok((await page.getByRole("heading", { name: key }).boundingBox()).height < PHONE.height / 4);
-  await page.getByText(`s3://logs/${key}`).waitFor();
+  await isShort(page.getByRole("heading", { name: key }));
+  await isShort(page.getByText(`s3://logs/${key}`));
+  await call(page, "POST", "/api/v1/buckets/logs/shares", { kind: "file", key });
+  await go(page, "/shares");
+  await isShort(page.getByRole("cell").getByText(`logs/${key}`));
 });

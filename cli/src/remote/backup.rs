@@ -135,6 +135,7 @@ fn status(BackupState { target, next, remote, jobs, .. }: BackupState) -> String
             JobState::Running => "Running",
             JobState::Done => "Succeeded",
             JobState::Damaged => "Problems found",
+            JobState::Failed if job.canceled => "Canceled",
             JobState::Failed => "Failed",
         };
         [date_time(job.began), status.to_owned(), job.title, job.message]

@@ -176,7 +176,9 @@ impl RemoteArgs {
 /// Fails unless a server has published its address there: the usual port may be another store's.
 fn settings_of(directory: &str) -> Result<Settings, Failure> {
     if !Endpoints::are_published(Path::new(directory)) {
-        return Err(Failure::failed(format!("no server is running on {directory}")));
+        return Err(Failure::failed(format!(
+            "no server is running on {directory}, or it is still opening its drives"
+        )));
     }
     let flags = Flags { config: None, values: vec![("drives", vec![directory.to_owned()])] };
     Ok(load(&flags)?.settings)

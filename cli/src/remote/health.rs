@@ -23,6 +23,7 @@ const TIMEOUT: Duration = Duration::from_secs(4);
 #[derive(Deserialize)]
 struct Health {
     state: String,
+    start_phase: Option<String>,
     write_refusal: Option<String>,
     damaged: u64,
     #[serde(default)]
@@ -70,7 +71,7 @@ fn probe(url: &str, json: bool) -> Result<(), Failure> {
         Ok(answer) => answer?,
         Err(_) => return Err(CallError::TimedOut(url.to_owned(), TIMEOUT.as_secs()).into()),
     };
-    let Health { state, write_refusal, damaged, failing_checks, checks } =
+    let Health { state, start_phase, write_refusal, damaged, failing_checks, checks } =
         serde_json::from_slice(&body).map_err(|_| {
             Failure::failed(format!(
                 "{url} is not a Coffer server: specify the server's data directory"
@@ -83,7 +84,7 @@ fn probe(url: &str, json: bool) -> Result<(), Failure> {
     let cluster =
         checks.into_iter().find(|check| check.name == "cluster").and_then(|check| check.message);
     let words =
-        [state].into_iter().chain(cluster).chain(write_refusal).chain(damage).chain(failing);
+        [Some(state), start_phase, cluster, write_refusal, damage, failing].into_iter().flatten();
     let words = words.collect::<Vec<_>>().join("; ");
     if json {
         print(&format!("{}\n", String::from_utf8_lossy(&body)))?;

@@ -2,8 +2,8 @@
 
 use clap::Args;
 use coffer_mgmt_api::{
-    Drives, GetOverview, GetScrub, ListDeliveries, ListDrives, Need, Overview, Scrub, ScrubPass,
-    State, Stored,
+    Drives, GetOverview, GetScrub, ListDeliveries, ListDrives, ListNodes, Need, Overview, Scrub,
+    ScrubPass, State, Stored,
 };
 use coffer_server::failure::Failure;
 use coffer_server::units::{bytes, count, date_time};
@@ -37,6 +37,9 @@ struct Status {
     certificate_expires_at: Option<Timestamp>,
     /// `None` if it cannot be read.
     scrub: Option<Scrub>,
+    /// The running scrubs of other nodes, in words.
+    #[serde(skip)]
+    other_scrubs: Vec<String>,
     needs: Vec<Need>,
     /// Empty if the caller may not list deliveries.
     #[serde(rename = "deliveryAlerts", skip_serializing_if = "Vec::is_empty")]
@@ -45,9 +48,14 @@ struct Status {
 
 /// Runs the command.
 pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
-    let Overview { state, stored, backup, certificate_expires_at, needs, .. } =
-        args.server.call(&GetOverview {})?;
+    let overview = args.server.call(&GetOverview {})?;
+    // In a cluster, only the overview has these of all nodes.
+    let Overview { index_verification_percent, writes_slowed, .. } = overview;
+    let Overview { state, stored, backup, certificate_expires_at, needs, .. } = overview;
     let drives = args.server.call(&ListDrives {}).ok();
+    let drives = drives.map(|own| Drives { index_verification_percent, writes_slowed, ..own });
+    let other_scrubs = drives.as_ref().and_then(|it| it.node.as_deref()).filter(|_| !args.json);
+    let other_scrubs = other_scrubs.map(|own| scrubs_of_others(&args.server, own));
     let healthy = state == State::Serving && drives.as_ref().is_some_and(Drives::are_healthy);
     let scrub = args.server.call(&GetScrub {}).ok();
     let destinations = args.server.call(&ListDeliveries {}).map(|it| it.destinations);
@@ -60,6 +68,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
         backup,
         certificate_expires_at,
         scrub,
+        other_scrubs: other_scrubs.unwrap_or_default(),
         needs,
         delivery_alerts,
     };
@@ -81,15 +90,28 @@ fn text(status: Status) -> String {
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));
-    if let Some(Scrub { last, running, index_verification_percent }) = status.scrub {
-        fields.push(("Last scrub", last.map_or_else(never, pass)));
-        let state = |running| index_verification_percent.map_or(pass(running), waiting_for_indexes);
-        fields.extend(running.map(|running| ("Scrubbing", state(running))));
+    if let Some(scrub) = status.scrub {
+        fields.push(("Last scrub", scrub.last.map_or_else(never, pass)));
+        fields.extend(running(scrub).map(|running| ("Scrubbing", running)));
     }
+    fields.extend(status.other_scrubs.into_iter().map(|running| ("Scrubbing", running)));
     fields.extend(status.needs.into_iter().flat_map(alerts).map(|alert| ("Alert", alert)));
     fields.extend(status.delivery_alerts.into_iter().map(|alert| ("Alert", alert)));
     let drives = status.drives.map(|drives| format!("\n{}", drive_table(&drives)));
     details(fields) + &drives.unwrap_or_default()
+}
+
+fn running(scrub: Scrub) -> Option<String> {
+    Some(scrub.index_verification_percent.map_or(pass(scrub.running?), waiting_for_indexes))
+}
+
+fn scrubs_of_others(server: &RemoteArgs, own: &str) -> Vec<String> {
+    let nodes = server.call(&ListNodes { details: true }).map(|list| list.nodes);
+    let described = nodes.unwrap_or_default().into_iter().filter_map(|node| {
+        let address = node.address.filter(|address| address != own)?;
+        Some(format!("node {address}: {}", running(node.scrub?)?))
+    });
+    described.collect()
 }
 
 fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
@@ -153,10 +175,12 @@ mod tests {
             backup: None,
             certificate_expires_at: None,
             scrub: Some(Scrub { last: None, running, index_verification_percent }),
+            other_scrubs: vec!["node b: waiting".to_owned()],
             needs: Vec::new(),
             delivery_alerts: Vec::new(),
         });
         assert!(text.contains("still being verified after startup (about 40 % done)"), "{text}");
         assert!(text.contains("waiting until the indexes") && !text.contains("0 B of"), "{text}");
+        assert!(text.contains("node b: waiting"), "{text}");
     }
 }

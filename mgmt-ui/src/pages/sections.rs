@@ -74,10 +74,11 @@ pub(crate) const PARTS: &[Section] = &[
     of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits_quotas, ""),
 ];
 
-/// The permission that a page about the server requires, if the user lacks it. Other pages have
-/// parts that need less.
+/// The permission that a page requires, if the user lacks it and no part of the page needs less.
 pub(crate) fn missing_permission(path: &str, session: Session) -> Option<&'static str> {
-    let section = SERVER.iter().find(|section| section.path == path)?;
+    let is_whole =
+        [audit::PATH, imports::PATH].contains(&path) || SERVER.iter().any(|it| it.path == path);
+    let section = all().find(|section| is_whole && section.path == path)?;
     let Needs::Action(action) = section.needs else { return None };
     (!section.is_for(session)).then_some(action)
 }

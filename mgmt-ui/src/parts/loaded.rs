@@ -105,10 +105,9 @@ fn old(
 pub(crate) fn gone(session: Session) -> AnyView {
     let bar = move || {
         session.away.get().map(|why| {
-            let (label, text) = if why.is_starting() {
-                (text::server_starting(), words(&why.words().0))
-            } else {
-                (text::gone(), text::gone().into_any())
+            let (label, text) = match why {
+                Failed::Problem(problem) => (text::server_unavailable(), words(&problem.detail)),
+                Failed::Away => (text::gone(), text::gone().into_any()),
             };
             view! { <p class="gone" role="status" aria-label=label>{icon(icon::WARNING)}{text}</p> }
         })

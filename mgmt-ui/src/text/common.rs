@@ -206,7 +206,7 @@ texts! {
     // Errors.
     gone = "Cannot reach the server. Retrying.";
     no_answer = "cannot reach the server";
-    server_starting = "The server is starting";
+    server_unavailable = "The server is unavailable";
     not_loaded = "Failed to load";
     load_denied = "Access denied";
     load_not_found = "Not found";

@@ -56,7 +56,7 @@ texts! {
     parity_is(parity) = "Parity {parity}";
     usable_space = "Usable free space";
     drives_online = "Drives online";
-    drives_online_count(count) = "With {count} drives online";
+    drives_online_count(count) = "Drives online: {count}";
     nodes_online = "Nodes online";
     some_of(some, all) = "{some} of {all}";
     nodes_can_fail = "Nodes that can fail";

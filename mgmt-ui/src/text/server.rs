@@ -9,7 +9,7 @@ texts! {
     it_is_stopping = "Shutting down";
     state_unknown = "Status unknown";
     server_online = "Online";
-    no_news = "Unreachable";
+    no_news = "Unavailable";
     up(time) = "Uptime: {time}";
     last_start(milliseconds) = "last startup took {milliseconds} ms";
     check_storage = "Online, but the storage needs attention";
@@ -20,9 +20,9 @@ texts! {
     failed_of(failed, all, seconds) = "{failed} of {all} failed in {seconds} s";
     capacity = "Capacity";
     free_of(free, total) = "{free} free of {total}";
-    objects_take(size) = "Objects {size}";
+    objects_take(size) = "Used {size}";
     others_take(size) = "Other files {size}";
-    overhead_takes(size) = "Indexes, WAL and deleted data {size}";
+    store_takes(objects, overhead) = "Objects {objects}; indexes, WAL and deleted data {overhead}";
     free(size) = "Free {size}";
     not_soon = "Not full within 5 years";
     no_forecast = "Forecast after 24 hours";
@@ -195,7 +195,7 @@ texts! {
     drives_why = "Each drive is a directory on the server, ideally on its own disk.";
     show_drives = "View nodes and drives";
     drive_path = "Path";
-    redundancy_degraded = "Degraded: redundancy is reduced";
+    redundancy_degraded = "Degraded: redundancy is reduced or not verified yet";
     usable_space_why = "After parity and reserves";
     drain_needs_no_space = "The other drives need no additional space.";
     protection = "Redundancy";

@@ -161,7 +161,17 @@ fn try_out(
 /// The slot of the member that has returned to a folder; `None` if the folder can join.
 fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, DriveChangeError> {
     let (root, ours) = (folder.root, store.identity());
-    let found = match folder.content()? {
+    let is_file = || {
+        let id = store.world().file_system.folder_id(root);
+        id.is_err_and(|error| error.kind() == std::io::ErrorKind::NotADirectory)
+    };
+    let content = match folder.content() {
+        Err(DriveRefused::IdentityLost { .. }) if is_file() => {
+            return refuse(root, "is not a directory: name an empty directory");
+        }
+        content => content?,
+    };
+    let found = match content {
         Content::Absent => {
             return refuse(root, "does not exist on the server's machine: create or mount it");
         }

@@ -22,6 +22,7 @@ fn wrong_folders() {
     for (line, words) in [
         ("add other", "belongs to another store"),
         ("add mine", "name an empty directory"),
+        ("add mine/letter", "is not a directory"),
         ("add b", "a drive of this store already"),
         ("add nowhere", "create or mount it"),
         ("add a/inner", "in the directory of another drive"),

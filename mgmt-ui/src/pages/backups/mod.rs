@@ -129,7 +129,8 @@ fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView 
 fn running_or_failed(job: BackupJob, page: Page) -> AnyView {
     let (title, message) = (job.title + ".", parts::words(&job.message));
     if job.state != JobState::Running {
-        return parts::note(Mood::Bad, title, message, ().into_any());
+        let mood = if job.canceled { Mood::Plain } else { Mood::Bad };
+        return parts::note(mood, title, message, ().into_any());
     }
     let meter = parts::meter(job.message, format::share(job.done, job.expected, 1_000), 0);
     let stop = page.session.may::<CancelBackupJob>();
@@ -143,6 +144,7 @@ fn activity(jobs: Vec<BackupJob>) -> Option<AnyView> {
             JobState::Running => parts::badge(Mood::Plain, text::job_running()),
             JobState::Done => parts::badge(Mood::Good, text::job_succeeded()),
             JobState::Damaged => parts::badge(Mood::Bad, text::backup_damaged()),
+            JobState::Failed if job.canceled => parts::badge(Mood::Plain, text::job_canceled()),
             JobState::Failed => parts::badge(Mood::Bad, text::failed()),
         };
         let result = parts::folded(job.title.clone(), parts::words(&job.message));

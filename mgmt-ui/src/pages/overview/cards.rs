@@ -56,8 +56,7 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
                 <small>{text::usable_free()}</small></p>
             {parts::meter(text::percent_used(used), ours, rest)}
             <p class="legend">
-                {parts::swatch("s1", text::objects_take(format::bytes(stored)))}
-                {parts::swatch("s1", text::overhead_takes(format::bytes(overhead)))}
+                {parts::swatch("s1", text::store_takes(format::bytes(stored), format::bytes(overhead)))}
                 {parts::swatch("other", text::others_take(format::bytes(others)))}
                 {parts::swatch("free", text::free(format::bytes(available)))}
             </p>

@@ -58,7 +58,10 @@ fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
         disabled_button("link", text::share_revoke(), text::share_revoke_denied())
     };
     parts::row(vec![
-        parts::cell("wrap", parts::data("", vec![name.into_any(), summary].into_any())),
+        parts::cell(
+            "wrap",
+            parts::data("", vec![parts::within("clamped", name.into_any()), summary].into_any()),
+        ),
         parts::cell("dim wide", kind.into_any()),
         parts::datum("wrap dim wider", creator),
         parts::cell("dim wide", usage.into_any()),

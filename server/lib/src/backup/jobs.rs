@@ -38,7 +38,16 @@ impl Job {
         let ProgressSample { done, expected, .. } = sample;
         let running = || JobOutcome::new(JobState::Running, self.rate_meter.describe(sample));
         let JobOutcome { state, message } = self.ended.clone().unwrap_or_else(running);
-        BackupJob { began: self.began, title: self.title.clone(), state, message, done, expected }
+        let canceled = state == JobState::Failed && self.abort.is_aborted();
+        BackupJob {
+            began: self.began,
+            title: self.title.clone(),
+            state,
+            canceled,
+            message,
+            done,
+            expected,
+        }
     }
 }
 

@@ -30,6 +30,7 @@ use crate::cli::banner::{self, Console, StartupInfo};
 use crate::config::{self, Flags, ListenerLimits, Loaded, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
+use crate::host::drive_files;
 use crate::host::ephemeral::EphemeralDrive;
 use crate::host::open_files::{self, Shares};
 use crate::host::shutdown::{
@@ -293,6 +294,18 @@ async fn serve(
     served
 }
 
+impl Handlers {
+    /// Runs the start of the engine, during which commands on this machine can find the ports.
+    fn starting<T>(
+        &self,
+        settings: &Settings,
+        start: impl Future<Output = T>,
+    ) -> impl Future<Output = T> {
+        let (progress, drives) = (self.lifecycle.start_progress.clone(), settings.drives.clone());
+        drive_files::publish_during(start, progress, self.endpoints.clone(), drives)
+    }
+}
+
 async fn serve_alone(
     settings: &Settings,
     listening: Listening,
@@ -302,7 +315,9 @@ async fn serve_alone(
     let Listening { handlers, s3, management } = listening;
     let lifecycle = Arc::clone(&handlers.lifecycle);
 
-    let store = wiring::open(settings, lifecycle.start_progress.clone()).await?;
+    let store = handlers
+        .starting(settings, wiring::open(settings, lifecycle.start_progress.clone()))
+        .await?;
     let engine = store.engine.clone();
     let mut running = Running::start(settings, store, &handlers, &stop)?;
     let out = running.announce(settings, &handlers).await;

@@ -1,7 +1,7 @@
 //! The addresses of a running server, and the file from which other commands read them.
 //!
-//! A server that is ready writes `endpoints` into the directory of its drive, and removes it when
-//! it stops. It holds a lock on the file while it runs. So a file that a killed server left behind,
+//! A server writes `endpoints` into the directory of its drive when it is ready, or earlier in a long
+//! start, and removes it when it stops. It holds a lock on the file while it runs. So a file that a killed server left behind,
 //! or one in a copy of the directory, is not mistaken for that of a running server. It is TOML:
 //!
 //! ```text
@@ -18,6 +18,7 @@
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use coffer_connectors::endpoint::Endpoint;
@@ -52,7 +53,7 @@ pub struct Endpoints {
 pub(crate) struct Published {
     path: PathBuf,
     /// Holds the lock.
-    _file: File,
+    file: File,
 }
 
 impl Endpoints {
@@ -110,13 +111,16 @@ impl Endpoints {
         file.write_all(format!("{COMMENT}{text}").as_bytes())?;
         let path = drive.join(FILE);
         fs::rename(temporary, &path)?;
-        Ok(Published { path, _file: file })
+        Ok(Published { path, file })
     }
 }
 
 impl Published {
-    /// Removes the file, because the server stops.
+    /// Removes the file, unless a later one has replaced it.
     pub(crate) fn remove(self) {
+        if self.file.metadata().is_ok_and(|own| own.nlink() == 0) {
+            return;
+        }
         if let Err(error) = fs::remove_file(&self.path) {
             // Without the lock the file is ignored.
             tracing::debug!(file = %self.path.display(), %error, "the file could not be removed");
@@ -195,7 +199,10 @@ mod tests {
         drop(published);
         assert_eq!(read(&drive).expect("read"), None);
 
-        endpoints().publish(&drive).expect("written again").remove();
+        let [replaced, newer] = [(); 2].map(|()| endpoints().publish(&drive).expect("written"));
+        replaced.remove();
+        assert!(Endpoints::are_published(&drive));
+        newer.remove();
         assert_eq!(fs::read_dir(&drive).expect("read").count(), 0);
     }
 

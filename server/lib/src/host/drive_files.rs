@@ -8,8 +8,8 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use coffer_access::{Access, Credentials, KeyOrigin, is_retired_root_key};
-use coffer_storage_engine::Engine;
 use coffer_storage_engine::drive::layout::DrivePaths;
+use coffer_storage_engine::{Engine, StartPhase, StartProgress};
 
 use crate::failure::Failure;
 use crate::host::address_file::{Endpoints, Published};
@@ -27,6 +27,37 @@ pub fn best(drives: &[PathBuf]) -> Option<&Path> {
 /// Directories in a sentence.
 pub fn names(drives: &[PathBuf]) -> String {
     drives.iter().map(|drive| drive.to_string_lossy()).collect::<Vec<_>>().join(", ")
+}
+
+/// Runs a start. If it takes long, the drives get `endpoints` meanwhile, so that commands find the
+/// server and can say what it is doing.
+pub(crate) async fn publish_during<T>(
+    start: impl Future<Output = T>,
+    progress: StartProgress,
+    endpoints: Endpoints,
+    drives: Vec<PathBuf>,
+) -> T {
+    let (stop, stopped) = mpsc::sync_channel::<()>(0);
+    let publishing = tokio::task::spawn_blocking(move || {
+        let mut published = Vec::new();
+        while stopped.recv_timeout(SECOND / 2) == Err(RecvTimeoutError::Timeout) {
+            // Before that, the drives may belong to another process, or have an unknown format.
+            let owns_drives = progress.phase().is_some_and(|it| it != StartPhase::OpeningDrives);
+            if owns_drives && published.is_empty() {
+                let lacks_file = |drive: &&PathBuf| {
+                    DrivePaths::new(drive).id().exists() && !Endpoints::are_published(drive)
+                };
+                // Failures are reported when the files are written for good.
+                let files = drives.iter().filter(lacks_file).map(|drive| endpoints.publish(drive));
+                published.extend(files.flatten());
+            }
+        }
+        published.into_iter().for_each(Published::remove);
+    });
+    let started = start.await;
+    drop(stop);
+    let _ = tokio::time::timeout(SECOND, publishing).await;
+    started
 }
 
 /// What the files say.
@@ -122,5 +153,32 @@ impl DriveFiles {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_long_start_is_found_once_it_owns_its_drives() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (drive, empty) = (folder.path().to_owned(), tempfile::tempdir().expect("a folder"));
+        std::fs::write(DrivePaths::new(&drive).id(), "").expect("written");
+        let progress = StartProgress::default();
+        let start = async {
+            progress.enter(StartPhase::OpeningDrives);
+            tokio::time::sleep(SECOND).await;
+            assert!(!Endpoints::are_published(&drive));
+            progress.enter(StartPhase::OpeningIndexes);
+            while !Endpoints::are_published(&drive) {
+                tokio::time::sleep(SECOND / 20).await;
+            }
+            assert_eq!(empty.path().read_dir().expect("read").count(), 0);
+        };
+        let endpoints = toml::from_str("s3 = 'a'\nmanagement = 'b'\nregion = 'c'").expect("valid");
+        let drives = vec![empty.path().to_owned(), drive.clone()];
+        let start = publish_during(start, progress.clone(), endpoints, drives);
+        tokio::time::timeout(60 * SECOND, start).await.expect("the file was written");
     }
 }

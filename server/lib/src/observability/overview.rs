@@ -253,6 +253,10 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
         "the rebuild is paused: resume it with `coffer drive throttle 33`".to_owned()
     } else if refuses_writes {
         "redundancy is restored once writes are accepted again".to_owned()
+    } else if count.reduced.extents + count.last_copy.extents == 0
+        && all.drives.iter().any(|drive| drive.leaving && drive.state.serves())
+    {
+        "a drive is being drained: `coffer status` shows the progress".to_owned()
     } else {
         "redundancy is being verified and rebuilt: `coffer status` shows the progress".to_owned()
     };
@@ -360,6 +364,16 @@ mod tests {
         assert_eq!(needs[0], Need::WritesRefused { why: "the drive is full".to_owned() });
         let Need::Damaged { found, count } = &needs[1] else { panic!("{needs:?}") };
         assert_eq!((found.len(), *count, found[0].as_str()), (100, 101, "photos/a: rot"));
+    }
+
+    #[test]
+    fn a_drain_with_full_redundancy_is_not_called_a_rebuild() {
+        use coffer_storage_engine::engine::{DriveReport, Redundancy};
+        let drives = vec![DriveReport { is_leaving: true, ..DriveReport::default() }];
+        let mut status = EngineStatus { drives, ..EngineStatus::default() };
+        (status.safety.redundancy, status.safety.pace) = (Some(Redundancy::default()), 33);
+        let needs = needs_of(status, &[]);
+        assert!(matches!(&needs[0], Need::Drives { why } if why.contains("drained")), "{needs:?}");
     }
 
     #[test]

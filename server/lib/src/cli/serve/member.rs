@@ -94,6 +94,7 @@ impl Process<'_> {
             let (network, progress) =
                 (Arc::clone(&self.network), self.handlers.lifecycle.start_progress.clone());
             let start = member::start_node(self.settings, self.cluster, network, progress);
+            let start = self.handlers.starting(self.settings, start);
             let node = tokio::select! {
                 biased;
                 _ = self.stop.wait() => return Ok(()),
