@@ -256,7 +256,7 @@ fn a_target_that_hangs_holds_up_neither_a_cancel_nor_a_stop() {
     let mut it = Relayed::stalled("");
     it.site.run("backup cancel", 0, "");
     it.ends(Way::Stalled, "was stopped before its end");
-    it.site.run("backup status --json", 0, r#""canceled": true"#);
+    it.site.run("backup status --json", 0, r#""canceled":true"#);
     it.site.run(r#"api POST /api/v1/backups {"target":"s3://far"}"#, 0, "running");
     until(|| it.packs() == 3);
     it.site.server.stop();
