@@ -74,6 +74,12 @@ pub const DELIVERIES: u64 = 1 << 13;
 pub const SOURCES: u64 = 1 << 14;
 /// The store may have a standby, paused deliveries or rejected events, and targets may have limits.
 pub const SITES: u64 = 1 << 15;
+/// Index files may keep their large tables as sorted runs.
+pub const RUNS: u64 = 1 << 16;
+/// Small extents may lie inside erasure-coded packs.
+pub const PACKS: u64 = 1 << 17;
+/// Objects may be compressed, and buckets may have a setting for that.
+pub const COMPRESSION: u64 = 1 << 18;
 
 /// The bits of the features that a cluster uses only from level 2 on.
 pub const LEVEL_2: u64 = TRANSITIONS;
@@ -85,8 +91,10 @@ pub const LEVEL_5: u64 = DELIVERIES;
 pub const LEVEL_6: u64 = SOURCES;
 /// The same for level 7.
 pub const LEVEL_7: u64 = SITES;
+/// The same for level 8.
+pub const LEVEL_8: u64 = RUNS | PACKS | COMPRESSION;
 /// The bits of all levels.
-pub const LEVELS: u64 = LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6 | LEVEL_7;
+pub const LEVELS: u64 = LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6 | LEVEL_7 | LEVEL_8;
 
 /// The incompatible feature bits that a start sets before it writes to the log.
 pub const SET_AT_START: u64 =
