@@ -67,6 +67,9 @@ pub struct Limits {
     pub checkpoint_log_bytes: u64,
     /// Cache of one index.
     pub index_cache: usize,
+    /// From so many rows in the tables that can be sorted runs, an index is converted to them.
+    /// Smaller indexes gain nothing, and older versions can still open them.
+    pub runs_min_rows: u64,
     /// Cache of one drive index, if this is less.
     pub drive_index_cache: usize,
     /// Length of an index file up to which a start verifies every page of it. Pages of a longer one
@@ -157,6 +160,7 @@ impl Limits {
             overlay_max: 128 << 20,
             checkpoint_log_bytes: 256 << 20,
             index_cache: 32 << 20,
+            runs_min_rows: 100_000,
             drive_index_cache: DRIVE_INDEX_CACHES,
             index_check_max: 16 << 20,
             marked_extents_min: 20_000,
@@ -235,6 +239,12 @@ impl Limits {
     pub(crate) fn ordered_command_max(&self) -> usize {
         let shortest = usize::try_from(self.segment_len).unwrap_or(usize::MAX).min(4 << 20);
         shortest.saturating_sub(self.log_batch_max + SEGMENT_HEADS)
+    }
+
+    /// The bytes of a sorted run. However few rows a checkpoint has, it may rewrite about ten runs in
+    /// each level of each table, and those must fit into the reserve.
+    pub(crate) fn run_len(&self) -> usize {
+        (self.checkpoint_bytes / 64).max(256)
     }
 
     /// File system space that is reserved for checkpoints. What dumps need depends on the size of

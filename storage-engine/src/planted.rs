@@ -111,6 +111,8 @@ pub enum PlantedBug {
     CollectedUnderBackup,
     /// Writers are not slowed down while compaction is behind.
     WritersNotSlowed,
+    /// A removal is dropped from a sorted run although lower levels still have its key.
+    TombstoneDroppedEarly,
     /// A node sends zeros in place of a damaged block.
     DamagedBlockSent,
 }

@@ -1,5 +1,5 @@
 //! Decides when an index file is compacted, so that the space of deleted rows returns to the file
-//! system.
+//! system, and when it is converted to sorted runs.
 //!
 //! Counting rows costs nothing, while measuring their bytes reads them. So an index is measured only
 //! after it has lost a quarter of its rows, and once after a start. One index is compacted at a time.
@@ -10,10 +10,12 @@ use std::sync::Arc;
 use super::JobError;
 use crate::drive::pool::SegmentPool;
 use crate::error::chain;
+use crate::format::identity::RUNS;
 use crate::format::roster::Slot;
-use crate::index::{CompactError, Index};
+use crate::index::{CompactError, Index, RowCount};
 use crate::jobs::{self, Step};
 use crate::model::all_groups;
+use crate::model::topology::SPACE_LEVEL;
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -36,6 +38,9 @@ struct History {
     /// The most rows that it had since it was last measured.
     peak_rows: u64,
     is_measured: bool,
+    /// The bytes of its rows, if a conversion has measured them and then failed. Measuring reads all
+    /// rows, and a drive can lack the space for weeks.
+    bytes_to_convert: Option<u64>,
     /// Compactions in a row that did not finish.
     failures: u32,
     turns_to_skip: u32,
@@ -61,8 +66,9 @@ pub(super) async fn run(store: Store) {
         let mut failure = None;
         for (owner, index) in groups.chain(drives).collect::<Vec<_>>() {
             let (own, mut history) = (store.clone(), histories.remove(&owner).unwrap_or_default());
+            let needs_runs = needs_runs(&store, &index).await;
             let work = move || {
-                history.turn(&Candidate { store: own, owner, index });
+                history.turn(&Candidate { store: own, owner, index, needs_runs });
                 history
             };
             let history = blocking(store.world(), work).await.unwrap_or_default();
@@ -74,6 +80,17 @@ pub(super) async fn run(store: Store) {
             None => step.succeed(),
         }
     }
+}
+
+/// Whether an index is to be converted to sorted runs. If so, the drives have the feature bit.
+async fn needs_runs(store: &Store, index: &Index) -> bool {
+    let is_large = |rows: RowCount| rows.convertible >= store.limits().runs_min_rows.max(1);
+    let drives = store.drives().set();
+    // A cluster's member needs the bit too: a start that rebuilds an index does not know the level.
+    let has_bit = || (store.identity().incompatible | drives.features()) & RUNS != 0;
+    index.row_count().is_ok_and(is_large)
+        && store.level() >= SPACE_LEVEL
+        && (has_bit() || drives.require_feature(RUNS).await.is_ok())
 }
 
 impl History {
@@ -99,11 +116,17 @@ impl History {
     }
 
     fn compact_if_due(&mut self, candidate: &Candidate) -> Result<(), JobError> {
-        let Candidate { store, owner, index } = candidate;
+        let Candidate { store, owner, index, needs_runs } = candidate;
         let (rows, len) = (index.row_count()?, index.file_len()?);
         self.peak_rows = self.peak_rows.max(rows.stored);
         let gain_min = GAIN_MIN.min(2 * store.limits().checkpoint_bytes as u64);
-        if len <= gain_min || store.checkpoints().is_unchecked(index) || !candidate.goes_on() {
+        if store.checkpoints().is_unchecked(index) || !candidate.goes_on() {
+            return Ok(());
+        }
+        if *needs_runs {
+            return self.convert(candidate);
+        }
+        if len <= gain_min {
             return Ok(());
         }
         if let Owner::Group(group) = owner
@@ -121,11 +144,26 @@ impl History {
         };
         let goes_on = || candidate.goes_on();
         if let Some(bytes) = index.stored_bytes((len - gain_min) / ratio, &goes_on)? {
-            candidate.compact(bytes)?;
+            candidate.make_room(bytes)?;
+            index.compact(&goes_on)?;
             let (name, now) = (&index.options().name, index.file_len()?);
             tracing::info!(index = name, before = len, after = now, "an index was compacted");
         }
         (self.peak_rows, self.is_measured) = (rows.stored, true);
+        Ok(())
+    }
+
+    fn convert(&mut self, candidate: &Candidate) -> Result<(), JobError> {
+        let (index, goes_on) = (&candidate.index, || candidate.goes_on());
+        if self.bytes_to_convert.is_none() {
+            self.bytes_to_convert = index.stored_bytes(u64::MAX, &goes_on)?;
+        }
+        candidate.make_room(self.bytes_to_convert.ok_or(CompactError::Interrupted)?)?;
+        let before = index.file_len()?;
+        index.convert_to_runs(&goes_on)?;
+        let (name, after) = (&index.options().name, index.file_len()?);
+        tracing::info!(index = name, before, after, "an index was converted to sorted runs");
+        *self = Self { is_measured: true, ..Self::default() };
         Ok(())
     }
 }
@@ -134,6 +172,7 @@ struct Candidate {
     store: Store,
     owner: Owner,
     index: Index,
+    needs_runs: bool,
 }
 
 impl Candidate {
@@ -153,13 +192,13 @@ impl Candidate {
             && !self.pools().iter().any(|pool| pool.has_failed())
     }
 
-    /// Compacts it, if each of its drives has space for rows of this many bytes. Free segments are
-    /// given up for that, since more space returns afterwards.
-    fn compact(&self, bytes: u64) -> Result<(), JobError> {
+    /// Fails unless each of its drives has space for a new file with rows of this many bytes. Free
+    /// segments are given up for that, since more space returns afterwards.
+    fn make_room(&self, bytes: u64) -> Result<(), CompactError> {
         let (pools, needed) = (self.pools(), bytes + bytes / 4);
         if !pools.iter().all(|pool| pool.make_room(needed)) {
-            return Err(CompactError::Interrupted.into());
+            return Err(CompactError::Interrupted);
         }
-        Ok(self.index.compact(&|| self.goes_on())?)
+        Ok(())
     }
 }

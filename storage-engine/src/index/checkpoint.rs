@@ -105,9 +105,10 @@ impl Checkpoint {
             .readers
             .as_deref()
             .filter(|_| self.shared.file.load().len().is_ok_and(exceeds_cache));
+        let mut layout = before.layout.clone();
         let written = self.release_pages(database).and_then(|()| {
             database::commit(database, |transaction| {
-                database::put_overlay(
+                layout.put_overlay(
                     transaction,
                     options,
                     &self.frozen.overlay,
@@ -116,10 +117,10 @@ impl Checkpoint {
                         readers.map_or(rows.len(), |it| preload::leaves(it, before, table, rows))
                     },
                 )?;
-                database::put_header(transaction, options, self.frozen.position)
+                layout.put_header(transaction, options, self.frozen.position)
             })
         });
-        let base = written.and_then(|()| before.next(database));
+        let base = written.and_then(|()| before.next(database, layout));
         // redb may hide that the drive is full behind a later error, or ignore it.
         state.first_error().map_or(base, |error| Err(redb::Error::Io(error)))
     }

@@ -1,4 +1,5 @@
-//! Rewrites an index into a new, dense file while it is in use.
+//! Rewrites an index into a new, dense file while it is in use. That is also how its large tables
+//! become sorted runs, so a file has either form, and never a mix of both.
 //!
 //! redb reuses free pages, but can only give back those at the end of its file, and its own
 //! compaction needs a database without readers.
@@ -11,14 +12,15 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use redb::{Database, ReadableTableMetadata, WriteTransaction};
+use redb::{Database, WriteTransaction};
 
 use super::TableId;
 use super::backend::{BackendState, FileBackend};
-use super::database::{self, Base, Retired};
+use super::database::{self, Base, Layout, Retired};
 use super::error::{CompactError, IndexError};
 use super::mirror::Replacement;
 use super::open::start_database;
+use super::overlay::Row;
 use super::shared::{Frozen, Index, Phase, Shared, Snapshot, Store};
 
 /// What a row takes in a page besides its key and value.
@@ -33,15 +35,22 @@ pub(crate) struct RowCount {
     pub(crate) stored: u64,
     /// Removals that the next checkpoint will write.
     pub(crate) removed: u64,
+    /// In its file, in tables that could be sorted runs but are not.
+    pub(crate) convertible: u64,
 }
 
 impl Index {
     /// Counts its rows, without reading them.
     pub(crate) fn row_count(&self) -> Result<RowCount, IndexError> {
         let now = self.shared().snapshot();
-        let mut count = RowCount { stored: 0, removed: 0 };
+        let mut count = RowCount { stored: 0, removed: 0, convertible: 0 };
         for table in tables(&now.base) {
-            count.stored += now.base.table(table)?.len().map_err(IndexError::read)?;
+            let (stored, options) = (now.base.table(table)?, self.options());
+            let rows = stored.len().map_err(IndexError::read)?;
+            count.stored += rows;
+            if stored.levels.is_none() && options.runs.tables.contains(&options.tables[table.at()]) {
+                count.convertible += rows;
+            }
             count.removed +=
                 now.active.rows(table).filter(|it| it.value().is_none()).count() as u64;
         }
@@ -61,7 +70,7 @@ impl Index {
             if cursor.is_at_end(&base) {
                 return Ok(Some(total));
             }
-            total += cursor.advance(&base, |_, _| Ok(()))? as u64;
+            total += cursor.advance(&base, |_, _| ())? as u64;
         }
         Ok(None)
     }
@@ -70,6 +79,16 @@ impl Index {
     /// file, whose space returns with the last of them. After an error the index is unchanged. Only
     /// one compaction may run at a time. Blocks.
     pub(crate) fn compact(&self, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
+        let has_runs = self.shared().snapshot().base.layout.has_runs();
+        self.rewrite(has_runs, goes_on)
+    }
+
+    /// Like [`Self::compact`], but the new file has sorted runs, so older versions cannot open it.
+    pub(crate) fn convert_to_runs(&self, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
+        self.rewrite(true, goes_on)
+    }
+
+    fn rewrite(&self, with_runs: bool, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
         let shared = self.shared();
         let replacement = Replacement::begin(&self.mirror()).map_err(redb::Error::Io)?;
         let replacement = replacement.ok_or(CompactError::Interrupted)?;
@@ -78,7 +97,7 @@ impl Index {
         let (database, _) =
             start_database(backend, shared.options.cache_bytes).map_err(redb::Error::from)?;
         shared.store().journal = Some(Vec::new());
-        let compaction = Compaction { shared, replacement, state: Arc::clone(&state) };
+        let compaction = Compaction { shared, replacement, state: Arc::clone(&state), with_runs };
         let done = compaction.run(database, goes_on);
         shared.store().journal = None;
         // redb may report a later error than the one that caused it.
@@ -90,6 +109,7 @@ struct Compaction<'a> {
     shared: &'a Shared,
     replacement: Replacement,
     state: Arc<BackendState>,
+    with_runs: bool,
 }
 
 /// The newest checkpoint, and the overlays that were written since the step before.
@@ -101,15 +121,16 @@ struct Progress {
 impl Compaction<'_> {
     fn run(mut self, database: Database, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
         let (shared, mut cursor) = (self.shared, Cursor::default());
+        let mut layout = Layout::default();
         database::commit(&database, |transaction| {
-            database::create_tables(transaction, &shared.options)?;
+            layout = Layout::create(transaction, &shared.options, self.with_runs)?;
             while goes_on() {
                 let Progress { base, journal } = self.progress(&mut shared.store())?;
-                cursor.catch_up(transaction, &base, &journal)?;
+                cursor.catch_up(transaction, &mut layout, &base, &journal)?;
                 if cursor.is_at_end(&base) {
                     return Ok(());
                 }
-                cursor.copy(transaction, &base)?;
+                cursor.copy(transaction, &mut layout, &base)?;
             }
             Err(CompactError::Interrupted)
         })?;
@@ -119,10 +140,10 @@ impl Compaction<'_> {
         let mut store = shared.store();
         let Progress { base: old, journal } = self.progress(&mut store)?;
         database::commit(&database, |transaction| {
-            cursor.catch_up(transaction, &old, &journal)?;
-            database::put_header(transaction, &shared.options, old.position)
+            cursor.catch_up(transaction, &mut layout, &old, &journal)?;
+            layout.put_header(transaction, &shared.options, old.position)
         })?;
-        let base = Base::read(&database, &shared.options, Arc::default())?;
+        let base = Base::read(&database, &shared.options, Some(layout))?;
         if self.state.drive_error().is_some() || !self.replacement.is_complete() {
             return Err(CompactError::Interrupted);
         }
@@ -164,17 +185,16 @@ impl Cursor {
     fn advance(
         &mut self,
         base: &Base,
-        mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), redb::Error>,
+        mut visit: impl FnMut(&[u8], &[u8]),
     ) -> Result<usize, CompactError> {
         let from = self.key.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-        let rows = base.table(TableId(self.table))?.range::<&[u8]>((from, Bound::Unbounded));
-        let mut bytes = 0;
-        for row in rows.map_err(IndexError::read)? {
-            let (key, value) = row.map_err(IndexError::read)?;
-            visit(key.value(), value.value())?;
-            bytes += key.value().len() + value.value().len() + ROW_OVERHEAD;
+        let rows = base.table(TableId(self.table))?.range(from, Bound::Unbounded);
+        let (mut rows, mut bytes) = (rows.map_err(IndexError::read)?, 0);
+        while let Some((key, value)) = rows.next(Bound::Unbounded).map_err(IndexError::read)? {
+            visit(&key, &value);
+            bytes += key.len() + value.len() + ROW_OVERHEAD;
             if bytes >= base.options.cache_bytes / 32 {
-                self.key = Some(key.value().to_vec());
+                self.key = Some(key.to_vec());
                 return Ok(bytes);
             }
         }
@@ -183,26 +203,29 @@ impl Cursor {
     }
 
     /// Appends the next rows to the new file.
-    fn copy(&mut self, transaction: &WriteTransaction, base: &Base) -> Result<(), CompactError> {
-        let definition = database::definition(base.options.tables[usize::from(self.table)]);
-        let mut table = transaction.open_table(definition).map_err(redb::Error::from)?;
-        let mut end =
-            table.upper_bound_mut(Bound::<&[u8]>::Unbounded).map_err(redb::Error::from)?;
-        self.advance(base, |key, value| Ok(end.insert_before(key, value)?))?;
-        Ok(end.close().map_err(redb::Error::from)?)
+    fn copy(
+        &mut self,
+        transaction: &WriteTransaction,
+        layout: &mut Layout,
+        base: &Base,
+    ) -> Result<(), CompactError> {
+        let (table, mut rows) = (TableId(self.table), Vec::new());
+        self.advance(base, |key, value| rows.push(Row::new(key, Some(value))))?;
+        Ok(layout.append(transaction, &base.options, table, &rows)?)
     }
 
     /// Applies the changes of checkpoints to the rows that were copied already.
     fn catch_up(
         &self,
         transaction: &WriteTransaction,
+        layout: &mut Layout,
         base: &Base,
         journal: &[Arc<Frozen>],
     ) -> Result<(), redb::Error> {
         let is_passed =
             |table: TableId, key: &[u8]| (table.0, Some(key)) <= (self.table, self.key.as_deref());
         journal.iter().try_for_each(|frozen| {
-            database::put_overlay(
+            layout.put_overlay(
                 transaction,
                 &base.options,
                 &frozen.overlay,

@@ -1,16 +1,17 @@
 //! What an index keeps in redb, and the only function that begins a write transaction.
 //!
-//! redb tables: one per table of the index, keys and values plain bytes; and `coffer.index` with a
-//! single row under the key `header`:
+//! redb tables: one per table of the index, keys and values plain bytes; and `coffer.index`. That has
+//! an empty row `runs:NAME` for each table that is stored as [`super::runs`], and the row `header`:
 //!
 //! | offset | bytes | what |
 //! |---|---|---|
-//! | 0 | 2 | version of this format, big-endian: 1 |
+//! | 0 | 2 | version of this format, big-endian: 1, or 2 if a table is stored as runs |
 //! | 2 | 40 | position up to which the index is durable ([`Position::to_bytes`]) |
 //! | 42 | rest | name of the index, UTF-8 |
 //!
 //! A reader refuses a newer version, another name, and a malformed row.
 
+use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use redb::{
@@ -22,11 +23,15 @@ use super::error::{IndexError, OpenIndexError};
 use super::merge::merge;
 use super::open::IndexOptions;
 use super::overlay::{Overlay, Row};
+use super::runs::{Levels, RunWriter};
+use super::stored::StoredTable;
 use super::{Position, TableId};
 use crate::sync::lock;
 
 /// The newest version of the format.
-pub(super) const VERSION: u16 = 1;
+pub(super) const VERSION: u16 = 2;
+/// The version of a file without runs, which older programs can open.
+const VERSION_PLAIN: u16 = 1;
 
 const HEADER: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("coffer.index");
 const HEADER_KEY: &str = "header";
@@ -34,11 +39,99 @@ const HEADER_KEY: &str = "header";
 /// One table as a checkpoint left it. It keeps its read transaction alive.
 pub(super) type Stored = ReadOnlyTable<&'static [u8], &'static [u8]>;
 
+/// How each table of a file is stored: as these runs, or else directly in redb.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Layout(Vec<Option<Levels>>);
+
+impl Layout {
+    /// Creates the tables of a new file.
+    pub(super) fn create(
+        transaction: &WriteTransaction,
+        options: &IndexOptions,
+        with_runs: bool,
+    ) -> Result<Self, redb::Error> {
+        create_tables(transaction, options)?;
+        let mut tables = Vec::new();
+        for name in options.tables {
+            let has_runs = with_runs && options.runs.tables.contains(name);
+            if has_runs {
+                transaction.open_table(HEADER)?.insert(runs_key(name).as_str(), &[][..])?;
+            }
+            tables.push(has_runs.then(Levels::default));
+        }
+        Ok(Self(tables))
+    }
+
+    pub(super) fn has_runs(&self) -> bool {
+        self.0.iter().any(Option::is_some)
+    }
+
+    /// Writes an overlay's rows in order, in each table for as long as they are `wanted`.
+    pub(super) fn put_overlay(
+        &mut self,
+        transaction: &WriteTransaction,
+        options: &IndexOptions,
+        overlay: &Overlay,
+        wanted: impl Fn(TableId, &[u8]) -> bool,
+        preload: impl Fn(TableId, &[&Row]) -> usize,
+    ) -> Result<(), redb::Error> {
+        for (id, name) in (0..).map(TableId).zip(options.tables) {
+            let rows: Vec<_> = overlay.rows(id).take_while(|row| wanted(id, row.key())).collect();
+            if rows.is_empty() {
+                continue;
+            }
+            let mut table = transaction.open_table(definition(name))?;
+            match &mut self.0[id.at()] {
+                Some(levels) => RunWriter { table, levels, options: &options.runs }.write(&rows)?,
+                None => merge(&mut table, &rows, &|rows| preload(id, rows))?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends rows whose keys ascend, and are above all keys that their table has had.
+    pub(super) fn append(
+        &mut self,
+        transaction: &WriteTransaction,
+        options: &IndexOptions,
+        id: TableId,
+        rows: &[Row],
+    ) -> Result<(), redb::Error> {
+        let mut table = transaction.open_table(definition(options.tables[id.at()]))?;
+        if let Some(levels) = &mut self.0[id.at()] {
+            return RunWriter { table, levels, options: &options.runs }.append(rows);
+        }
+        let mut end = table.upper_bound_mut(Bound::<&[u8]>::Unbounded)?;
+        for row in rows {
+            end.insert_before(row.key(), row.value().unwrap_or_default())?;
+        }
+        Ok(end.close()?)
+    }
+
+    /// Writes the header row.
+    pub(super) fn put_header(
+        &self,
+        transaction: &WriteTransaction,
+        options: &IndexOptions,
+        position: Position,
+    ) -> Result<(), redb::Error> {
+        let version = if self.has_runs() { VERSION } else { VERSION_PLAIN };
+        let row = encode_header(version, position, &options.name);
+        transaction.open_table(HEADER)?.insert(HEADER_KEY, row.as_slice())?;
+        Ok(())
+    }
+}
+
+fn runs_key(table: &str) -> String {
+    format!("runs:{table}")
+}
+
 /// All tables as one checkpoint left them.
 pub(super) struct Base {
     pub(super) options: Arc<IndexOptions>,
     /// Empty if the file is damaged.
     tables: Vec<Stored>,
+    pub(super) layout: Layout,
     pub(super) position: Position,
     /// Held while a failed write may end the reads from this database, until `successor` is set.
     changing: Mutex<()>,
@@ -84,27 +177,30 @@ impl Base {
         let _ = self.retired.set(database);
     }
 
-    /// Reads the next checkpoint of the same database.
-    pub(super) fn next(&self, database: &Database) -> Result<Self, redb::Error> {
-        Self::read(database, &self.options, Arc::clone(&self.retired))
+    /// Reads the next checkpoint of the same database, whose layout the writer knows.
+    pub(super) fn next(&self, database: &Database, layout: Layout) -> Result<Self, redb::Error> {
+        let retired = Arc::clone(&self.retired);
+        Ok(Self { retired, ..Self::read(database, &self.options, Some(layout))? })
     }
 
-    pub(super) fn table(&self, table: TableId) -> Result<&Stored, IndexError> {
-        self.tables.get(table.at()).ok_or(IndexError::Damaged)
+    pub(super) fn table(&self, id: TableId) -> Result<StoredTable<'_>, IndexError> {
+        let table = self.tables.get(id.at()).ok_or(IndexError::Damaged)?;
+        Ok(StoredTable { table, levels: self.layout.0[id.at()].as_ref() })
     }
 
     /// In place of one whose rows must not be read any more.
     pub(super) fn damaged(base: &Self) -> Self {
-        let (tables, changing, successor, retired) = Default::default();
+        let (tables, layout, changing, successor, retired) = Default::default();
         let (options, position) = (Arc::clone(&base.options), base.position);
-        Self { options, tables, position, changing, successor, retired }
+        Self { options, tables, layout, position, changing, successor, retired }
     }
 
-    /// Reads the header and opens every table in one read transaction.
+    /// Reads the header and opens every table in one read transaction. Reads the layout too,
+    /// unless it is given.
     pub(super) fn read(
         database: &Database,
         options: &Arc<IndexOptions>,
-        retired: Arc<OnceLock<Retired>>,
+        layout: Option<Layout>,
     ) -> Result<Self, redb::Error> {
         let transaction = database.begin_read()?;
         let header = transaction.open_table(HEADER)?;
@@ -112,13 +208,21 @@ impl Base {
         let position = row
             .and_then(|row| decode_header(row.value()).map(|header| header.position))
             .ok_or_else(|| redb::Error::Corrupted("the header of the index is gone".to_owned()))?;
-        let tables = options
+        let tables: Vec<_> = options
             .tables
             .iter()
             .map(|name| transaction.open_table(definition(name)))
             .collect::<Result<_, _>>()?;
-        let (changing, successor) = Default::default();
-        Ok(Self { options: Arc::clone(options), tables, position, changing, successor, retired })
+        let levels_of = |(name, table): (&&str, &Stored)| {
+            header.get(runs_key(name).as_str())?.map(|_| Levels::read(table)).transpose()
+        };
+        let layout = match layout {
+            Some(layout) => layout,
+            None => Layout(options.tables.iter().zip(&tables).map(levels_of).collect::<Result<_, _>>()?),
+        };
+        let (changing, successor, retired) = Default::default();
+        let options = Arc::clone(options);
+        Ok(Self { options, tables, layout, position, changing, successor, retired })
     }
 }
 
@@ -135,8 +239,8 @@ struct Header {
     name: String,
 }
 
-fn encode_header(position: Position, name: &str) -> Vec<u8> {
-    let mut bytes = VERSION.to_be_bytes().to_vec();
+fn encode_header(version: u16, position: Position, name: &str) -> Vec<u8> {
+    let mut bytes = version.to_be_bytes().to_vec();
     bytes.extend_from_slice(&position.to_bytes());
     bytes.extend_from_slice(name.as_bytes());
     bytes
@@ -174,43 +278,13 @@ pub(super) fn commit<E: From<redb::Error>>(
     Ok(())
 }
 
-/// Writes the header row.
-pub(super) fn put_header(
-    transaction: &WriteTransaction,
-    options: &IndexOptions,
-    position: Position,
-) -> Result<(), redb::Error> {
-    let row = encode_header(position, &options.name);
-    transaction.open_table(HEADER)?.insert(HEADER_KEY, row.as_slice())?;
-    Ok(())
-}
-
 /// Creates missing tables.
-pub(super) fn create_tables(
+fn create_tables(
     transaction: &WriteTransaction,
     options: &IndexOptions,
 ) -> Result<(), redb::Error> {
     for name in options.tables {
         transaction.open_table(definition(name))?;
-    }
-    Ok(())
-}
-
-/// Writes an overlay's rows in order, in each table for as long as they are `wanted`.
-pub(super) fn put_overlay(
-    transaction: &WriteTransaction,
-    options: &IndexOptions,
-    overlay: &Overlay,
-    wanted: impl Fn(TableId, &[u8]) -> bool,
-    preload: impl Fn(TableId, &[&Row]) -> usize,
-) -> Result<(), redb::Error> {
-    for (id, name) in (0..).map(TableId).zip(options.tables) {
-        let rows: Vec<_> = overlay.rows(id).take_while(|row| wanted(id, row.key())).collect();
-        if !rows.is_empty() {
-            merge(&mut transaction.open_table(definition(name))?, &rows, &|rows| {
-                preload(id, rows)
-            })?;
-        }
     }
     Ok(())
 }
@@ -230,7 +304,7 @@ pub(super) fn load(
 ) -> Result<Loaded, OpenIndexError> {
     let base = check_header(&database, options).and_then(|()| {
         complete_tables(&database, options)
-            .and_then(|()| Base::read(&database, options, Arc::default()))
+            .and_then(|()| Base::read(&database, options, None))
             .map_err(|error| refusal(&error, state))
     });
     match base {
@@ -299,7 +373,7 @@ mod tests {
     #[test]
     fn header_row_keeps_its_bytes() {
         let position = Position { term: 1, index: 2, segment: 3, offset: 4, sequence: 5 };
-        let bytes = encode_header(position, "group-1");
+        let bytes = encode_header(VERSION_PLAIN, position, "group-1");
         let mut golden = vec![0, 1];
         for field in 1..=5 {
             golden.extend_from_slice(&[0, 0, 0, 0, 0, 0, 0, field]);

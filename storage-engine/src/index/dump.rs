@@ -13,18 +13,16 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use redb::WriteTransaction;
-
-use super::database;
 use super::error::{OpenIndexError, RestoreError, TakeDumpError};
 use super::files::{replace, with_suffix};
 use super::open::build;
+use super::overlay::Row;
 use super::shared::Index;
 use super::view::IndexView;
 use super::writer::IndexWriter;
 use super::{IndexOptions, Position, TableId};
 use crate::format::dump::{
-    Block, DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer,
+    DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer,
     trailer_len,
 };
 use crate::limits::UNFLUSHED_MAX;
@@ -310,14 +308,17 @@ pub fn restore(
         return Err(OpenIndexError::Foreign { found, expected }.into());
     }
     let position = header.position;
-    let tables = table_names(header, options)?;
+    let tables = table_ids(header, options)?;
     let mut refusal = None;
-    let built = build(file_system, path, options, |transaction| {
-        database::create_tables(transaction, options)?;
+    let built = build(file_system, path, options, position, |transaction, layout| {
         loop {
             match reader.next_block() {
-                Ok(Some(block)) => put_block(transaction, &tables, &block)?,
-                Ok(None) => return database::put_header(transaction, options, position),
+                Ok(Some(block)) => {
+                    let rows: Vec<_> =
+                        block.rows().map(|(key, value)| Row::new(key, Some(value))).collect();
+                    layout.append(transaction, options, tables[usize::from(block.table)], &rows)?;
+                }
+                Ok(None) => return Ok(()),
                 Err(error) => {
                     refusal = Some(error);
                     return Err(redb::Error::Corrupted(
@@ -330,31 +331,13 @@ pub fn restore(
     built.map_err(|error| refusal.map_or(RestoreError::Open(error), RestoreError::Dump))
 }
 
-/// The names of a dump's tables. Fails if this program does not know one of them.
-fn table_names(
-    header: &DumpHeader,
-    options: &IndexOptions,
-) -> Result<Vec<&'static str>, RestoreError> {
+/// The ids of a dump's tables. Fails if this program does not know one of them.
+fn table_ids(header: &DumpHeader, options: &IndexOptions) -> Result<Vec<TableId>, RestoreError> {
     let known = |name: &String| {
-        let found = options.tables.iter().find(|known| *known == name);
-        found.copied().ok_or_else(|| RestoreError::UnknownTable { name: name.clone() })
+        let found = (0..).map(TableId).zip(options.tables).find(|(_, known)| *known == name);
+        found.map(|(id, _)| id).ok_or_else(|| RestoreError::UnknownTable { name: name.clone() })
     };
     header.tables.iter().map(known).collect()
-}
-
-/// Appends the rows of a block to their table. They are in ascending order, so no search is needed.
-fn put_block(
-    transaction: &WriteTransaction,
-    tables: &[&'static str],
-    block: &Block,
-) -> Result<(), redb::Error> {
-    let name = tables[usize::from(block.table)];
-    let mut table = transaction.open_table(database::definition(name))?;
-    let mut cursor = table.upper_bound_mut(Bound::<&[u8]>::Unbounded)?;
-    for (key, value) in block.rows() {
-        cursor.insert_before(key, value)?;
-    }
-    Ok(cursor.close()?)
 }
 
 fn reader(file: &Arc<dyn File>) -> Result<DumpReader<BufReader<Source>>, DumpError> {

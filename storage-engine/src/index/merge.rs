@@ -1,7 +1,7 @@
 //! Merges the sorted rows of an overlay into a table of redb.
 //!
-//! Extent ids ascend, and so do the keys of many uploads. Such rows form *runs*: no stored key lies
-//! between them. A cursor writes a run as whole, full leaves. Inserted one by one, each row would
+//! Extent ids ascend, and so do the keys of many uploads. Such rows form *spans*: no stored key lies
+//! between them. A cursor writes a span as whole, full leaves. Inserted one by one, each row would
 //! descend the tree, and leaves in the middle of a table would stay half empty.
 
 use std::ops::Bound;
@@ -10,10 +10,10 @@ use redb::{ReadableTable, Table};
 
 use super::overlay::Row;
 
-/// Rows that are tested together for being a run. A test costs about as much as one insertion.
-const RUN_MIN: usize = 64;
+/// Rows that are tested together for being a span. A test costs about as much as one insertion.
+const SPAN_MIN: usize = 64;
 
-type WritableTable<'t> = Table<'t, &'static [u8], &'static [u8]>;
+pub(super) type WritableTable<'t> = Table<'t, &'static [u8], &'static [u8]>;
 
 /// Writes rows and removals whose keys ascend. `preload` is called with the remaining rows before
 /// scattered ones are written, and returns how many of them it has prepared.
@@ -24,12 +24,12 @@ pub(super) fn merge(
 ) -> Result<(), redb::Error> {
     let mut unprepared = rows.len();
     while !rows.is_empty() {
-        let run = run_len(table, rows)?;
-        let (next, rest) = rows.split_at(run.max(RUN_MIN).min(rows.len()));
-        if run >= RUN_MIN {
-            write_run(table, next)?;
+        let span = span_len(table, rows)?;
+        let (next, rest) = rows.split_at(span.max(SPAN_MIN).min(rows.len()));
+        if span >= SPAN_MIN {
+            write_span(table, next)?;
         } else {
-            if (RUN_MIN..=unprepared).contains(&rows.len()) {
+            if (SPAN_MIN..=unprepared).contains(&rows.len()) {
                 unprepared = rows.len() - preload(rows);
             }
             write_each(table, next)?;
@@ -40,7 +40,7 @@ pub(super) fn merge(
 }
 
 /// How many of the first rows fall into the same gap between stored keys.
-fn run_len(table: &WritableTable<'_>, rows: &[&Row]) -> Result<usize, redb::Error> {
+fn span_len(table: &WritableTable<'_>, rows: &[&Row]) -> Result<usize, redb::Error> {
     let mut gap = table.lower_bound(Bound::Included(rows[0].key()))?;
     Ok(match gap.peek_next()? {
         Some((stored, _)) => rows.partition_point(|row| row.key() < stored.value()),
@@ -48,9 +48,9 @@ fn run_len(table: &WritableTable<'_>, rows: &[&Row]) -> Result<usize, redb::Erro
     })
 }
 
-fn write_run(table: &mut WritableTable<'_>, run: &[&Row]) -> Result<(), redb::Error> {
-    let mut cursor = table.lower_bound_mut(Bound::Included(run[0].key()))?;
-    for row in run {
+fn write_span(table: &mut WritableTable<'_>, span: &[&Row]) -> Result<(), redb::Error> {
+    let mut cursor = table.lower_bound_mut(Bound::Included(span[0].key()))?;
+    for row in span {
         // A gap has nothing to remove.
         if let Some(value) = row.value() {
             cursor.insert_before(row.key(), value)?;
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_end_at_stored_keys_which_are_replaced_or_removed() {
+    fn spans_end_at_stored_keys_which_are_replaced_or_removed() {
         with_table(|table| {
             let mut model = BTreeMap::new();
             let rounds = [(300..900).step_by(101), (0..1_200).step_by(1), (0..2_000).step_by(3)];
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_in_the_middle_of_a_table_fills_its_leaves() {
+    fn a_span_in_the_middle_of_a_table_fills_its_leaves() {
         with_table(|table| {
             let row = |key| (key, Some(vec![0; 100]));
             write(table, [0, u32::MAX].into_iter().map(row));

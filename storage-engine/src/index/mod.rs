@@ -10,7 +10,8 @@
 //! Only checkpoints are written to redb. Everything newer is kept in memory, in ordered maps that
 //! readers share without copying. After a crash the log is replayed from the position of the last
 //! checkpoint into an empty overlay, so every command takes effect exactly once.
-//! `docs/decisions/0001-index-overlay.md` says why.
+//! `docs/decisions/0001-index-overlay.md` says why. In a large index, redb holds the largest tables
+//! as sorted [`runs`].
 //!
 //! Invariants:
 //! - A view never changes, and all its tables have the same position.
@@ -45,9 +46,12 @@ mod prefetch;
 mod preload;
 mod range;
 mod recover;
+mod runs;
 mod saved;
 mod shared;
+mod stored;
 mod tree;
+mod value;
 mod verifier;
 mod view;
 mod writer;
@@ -58,6 +62,7 @@ mod tests;
 pub use crate::format::Position;
 pub(crate) use changed_keys::ChangedKeys;
 pub(crate) use check_progress::CheckProgress;
+pub(crate) use compact::RowCount;
 pub use checkpoint::Checkpoint;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
@@ -66,7 +71,9 @@ pub(crate) use error::{CompactError, reports_damage};
 pub use files::make_room;
 pub(crate) use mirror::IndexCopy;
 pub use open::{IndexOptions, check, position, put_back, set_aside};
-pub use range::{Key, Range, Value};
+pub use range::Range;
+pub use runs::RunOptions;
+pub use value::{Key, Value};
 pub use shared::{Index, IndexStatus, OverlaySize};
 pub use view::IndexView;
 pub use writer::{IndexWriter, Transaction};

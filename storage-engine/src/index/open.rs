@@ -14,11 +14,12 @@ use redb::{Builder, Database, DatabaseError, StorageBackend, WriteTransaction};
 
 use super::Position;
 use super::backend::{BackendState, FileBackend};
-use super::database::{self, Base, Loaded};
+use super::database::{self, Base, Layout, Loaded};
 use super::error::{OpenIndexError, is_full};
 use super::files::{Place, replace, sync_parent, with_suffix};
 use super::mirror::Mirror;
 use super::prefetch::Prefetcher;
+use super::runs::RunOptions;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
 use crate::limits::PAGE_LEN;
@@ -35,6 +36,8 @@ pub struct IndexOptions {
     pub tables: &'static [&'static str],
     /// Memory for pages of the database.
     pub cache_bytes: usize,
+    /// The tables that can be stored as sorted runs.
+    pub runs: RunOptions,
 }
 
 impl Index {
@@ -45,10 +48,7 @@ impl Index {
         path: &Path,
         options: &IndexOptions,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
-        build(file_system, path, options, |transaction| {
-            database::create_tables(transaction, options)?;
-            database::put_header(transaction, options, Position::default())
-        })
+        build(file_system, path, options, Position::default(), |_, _| Ok(()))
     }
 
     /// Opens an index where its last checkpoint left it. The caller has to replay the log from
@@ -259,8 +259,14 @@ pub(super) fn build(
     file_system: &Arc<dyn FileSystem>,
     path: &Path,
     options: &IndexOptions,
-    fill: impl FnOnce(&WriteTransaction) -> Result<(), redb::Error>,
+    position: Position,
+    put_rows: impl FnOnce(&WriteTransaction, &mut Layout) -> Result<(), redb::Error>,
 ) -> Result<(Index, IndexWriter), OpenIndexError> {
+    let fill = |transaction: &WriteTransaction| {
+        let mut layout = Layout::create(transaction, options, options.runs.from_the_start)?;
+        put_rows(transaction, &mut layout)?;
+        layout.put_header(transaction, options, position)
+    };
     let unfinished = with_suffix(path, ".tmp");
     let created = replace(file_system, &unfinished).map_err(OpenIndexError::Io)?;
     let created = Mirror::of(created, Place::new(file_system, path));
@@ -275,7 +281,7 @@ pub(super) fn build(
     let (database, _) =
         start_database(backend, options.cache_bytes).map_err(|error| refused(error.into()))?;
     let base = database::commit(&database, fill)
-        .and_then(|()| Base::read(&database, &Arc::new(options.clone()), Arc::default()))
+        .and_then(|()| Base::read(&database, &Arc::new(options.clone()), None))
         .map_err(refused)?;
     let name = || {
         file_system.rename(&unfinished, path)?;

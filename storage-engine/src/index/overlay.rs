@@ -31,7 +31,7 @@ impl Row {
     /// allocation.
     const OVERHEAD: usize = 64;
 
-    fn new(key: &[u8], value: Option<&[u8]>) -> Self {
+    pub(super) fn new(key: &[u8], value: Option<&[u8]>) -> Self {
         let mut bytes = Vec::with_capacity(key.len() + value.map_or(0, <[u8]>::len));
         bytes.extend_from_slice(key);
         bytes.extend_from_slice(value.unwrap_or_default());

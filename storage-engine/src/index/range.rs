@@ -2,54 +2,15 @@
 
 use std::cmp::Ordering;
 use std::fmt;
-use std::ops::{Bound, Deref};
-
-use redb::AccessGuard;
+use std::ops::Bound;
 
 use super::database::Base;
 use super::error::IndexError;
 use super::overlay::{Overlay, Row, Rows};
 use super::shared::Snapshot;
+use super::stored::{StoredRow, StoredRows};
+use super::value::{Key, Value};
 use super::{Position, TableId};
-
-type Guard = AccessGuard<'static, &'static [u8]>;
-type StoredRange = redb::Range<'static, &'static [u8], &'static [u8]>;
-
-/// Bytes of a row. They are not copied out of the overlay or the database page that holds them.
-pub struct Value<'a>(Bytes<'a>);
-
-/// The key of a row.
-pub type Key<'a> = Value<'a>;
-
-enum Bytes<'a> {
-    Overlay(&'a [u8]),
-    // The lifetime of the enum keeps the snapshot borrowed, and with it the read transaction
-    // that keeps the page.
-    Stored(Guard),
-}
-
-impl Deref for Value<'_> {
-    type Target = [u8];
-
-    fn deref(&self) -> &[u8] {
-        match &self.0 {
-            Bytes::Overlay(bytes) => bytes,
-            Bytes::Stored(guard) => guard.value(),
-        }
-    }
-}
-
-impl AsRef<[u8]> for Value<'_> {
-    fn as_ref(&self) -> &[u8] {
-        self
-    }
-}
-
-impl fmt::Debug for Value<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (**self).fmt(f)
-    }
-}
 
 /// The layers, newest first.
 #[derive(Clone, Copy)]
@@ -77,7 +38,7 @@ impl<'a> Sources<'a> {
 
     /// After a read has failed: moves on to the database that has replaced this one, if a checkpoint
     /// found the drive full meanwhile. Otherwise returns the error.
-    fn recover(&mut self, error: impl Into<redb::Error>) -> Result<(), IndexError> {
+    fn recover(&mut self, error: redb::Error) -> Result<(), IndexError> {
         self.base = self.base.successor(self.position).ok_or_else(|| IndexError::read(error))?;
         Ok(())
     }
@@ -90,11 +51,11 @@ impl<'a> Sources<'a> {
         let layered = self.active.get(table, key);
         let layered = layered.or_else(|| self.frozen.and_then(|frozen| frozen.get(table, key)));
         if let Some(row) = layered {
-            return Ok(row.value().map(|bytes| Value(Bytes::Overlay(bytes))));
+            return Ok(row.value().map(Value::in_overlay));
         }
         loop {
             match self.base.table(table)?.get(key) {
-                Ok(stored) => return Ok(stored.map(|guard| Value(Bytes::Stored(guard)))),
+                Ok(stored) => return Ok(stored),
                 Err(error) => self.recover(error)?,
             }
         }
@@ -156,11 +117,11 @@ pub struct Range<'a> {
     active: Layer<'a>,
     frozen: Layer<'a>,
     /// The rows of the database that were not read yet; `None` after the last one.
-    stored: Option<StoredRange>,
+    stored: Option<StoredRows<'a>>,
     /// Where those rows begin, in case the database is replaced.
     unread: Bound<Vec<u8>>,
     /// The next row of the database, if it was read ahead.
-    ahead: Option<(Guard, Guard)>,
+    ahead: Option<StoredRow<'a>>,
     error: Option<IndexError>,
 }
 
@@ -185,9 +146,16 @@ impl<'a> Range<'a> {
             Err(error) => return self.fail(error),
         }
         if let Some((next, _)) = &self.ahead
-            && next.value() < key
+            && **next < *key
         {
-            self.start_stored(from);
+            // Runs keep their open blocks. After an error, starting again meets it too.
+            if let Some(StoredRows::Runs(rows)) = &mut self.stored
+                && rows.seek(key).is_ok()
+            {
+                (self.unread, self.ahead) = (from.map(<[u8]>::to_vec), None);
+            } else {
+                self.start_stored(from);
+            }
         }
     }
 
@@ -207,9 +175,9 @@ impl<'a> Range<'a> {
     }
 
     fn open_stored(&mut self) -> Result<(), IndexError> {
-        let bounds = (self.unread.as_ref().map(Vec::as_slice), self.to.as_ref().map(Vec::as_slice));
+        let (from, to) = (self.unread.as_ref().map(Vec::as_slice), self.to.as_ref().map(Vec::as_slice));
         loop {
-            match self.sources.base.table(self.table)?.range::<&[u8]>(bounds) {
+            match self.sources.base.table(self.table)?.range(from, to) {
                 Ok(range) => {
                     self.stored = Some(range);
                     return Ok(());
@@ -230,22 +198,22 @@ impl<'a> Range<'a> {
     }
 
     /// The next row of the database, without the overlays.
-    fn next_stored(&mut self) -> Result<Option<(Guard, Guard)>, IndexError> {
+    fn next_stored(&mut self) -> Result<Option<StoredRow<'a>>, IndexError> {
         if let Some(row) = self.ahead.take() {
             return Ok(Some(row));
         }
         while let Some(rows) = &mut self.stored {
-            match rows.next() {
-                None => self.stored = None,
-                Some(Ok(row)) => {
+            match rows.next(self.to.as_ref().map(Vec::as_slice)) {
+                Ok(None) => self.stored = None,
+                Ok(Some(row)) => {
                     if let Bound::Excluded(key) = &mut self.unread {
-                        row.0.value().clone_into(key);
+                        (*row.0).clone_into(key);
                     } else {
-                        self.unread = Bound::Excluded(row.0.value().to_vec());
+                        self.unread = Bound::Excluded(row.0.to_vec());
                     }
                     return Ok(Some(row));
                 }
-                Some(Err(error)) => {
+                Err(error) => {
                     self.sources.recover(error)?;
                     self.open_stored()?;
                 }
@@ -266,15 +234,15 @@ impl<'a> Range<'a> {
     fn merge(&mut self) -> Result<Option<(Key<'a>, Value<'a>)>, IndexError> {
         loop {
             let newest = match (self.active.next, self.frozen.next) {
-                (None, None) => return Ok(self.next_stored()?.map(stored_row)),
+                (None, None) => return self.next_stored(),
                 (Some(row), None) | (None, Some(row)) => row,
                 (Some(active), Some(frozen)) if active.key() <= frozen.key() => active,
                 (Some(_), Some(frozen)) => frozen,
             };
             self.look_ahead()?;
             if let Some((stored, _)) = &self.ahead {
-                match stored.value().cmp(newest.key()) {
-                    Ordering::Less => return Ok(self.ahead.take().map(stored_row)),
+                match (**stored).cmp(newest.key()) {
+                    Ordering::Less => return Ok(self.ahead.take()),
                     Ordering::Equal => self.ahead = None,
                     Ordering::Greater => {}
                 }
@@ -285,15 +253,10 @@ impl<'a> Range<'a> {
                 }
             }
             if let Some(value) = newest.value() {
-                let key = Value(Bytes::Overlay(newest.key()));
-                return Ok(Some((key, Value(Bytes::Overlay(value)))));
+                return Ok(Some((Value::in_overlay(newest.key()), Value::in_overlay(value))));
             }
         }
     }
-}
-
-fn stored_row<'a>((key, value): (Guard, Guard)) -> (Key<'a>, Value<'a>) {
-    (Value(Bytes::Stored(key)), Value(Bytes::Stored(value)))
 }
 
 impl<'a> Iterator for Range<'a> {

@@ -4,8 +4,9 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use super::error::IndexError;
-use super::range::{Range, Sources, Value};
+use super::range::{Range, Sources};
 use super::shared::Snapshot;
+use super::value::Value;
 use super::{IndexOptions, Position, TableId};
 
 /// The state of an index at one position. Cheap to clone; it never changes.

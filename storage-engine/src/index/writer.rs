@@ -7,7 +7,8 @@ use super::changed_keys::{ChangedKeys, KeyList};
 use super::checkpoint::Checkpoint;
 use super::error::{CheckpointError, IndexError};
 use super::overlay::Overlay;
-use super::range::{Range, Sources, Value};
+use super::range::{Range, Sources};
+use super::value::Value;
 use super::shared::{Frozen, Phase, Shared, Snapshot};
 use super::{Position, TableId};
 

@@ -83,6 +83,11 @@ tables! {
     AUDIT = 24 "audit",
 }
 
+/// The tables that grow with the number of objects, and change at scattered keys. A large index
+/// keeps them as sorted runs.
+pub(crate) const RUN_TABLES: &[&str] =
+    &["objects", "versions", "nulls", "manifests", "attributes", "extents"];
+
 /// Key of `objects` and `nulls`.
 pub(crate) fn object_key(bucket: BucketId, key: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(BucketId::LEN + key.len());

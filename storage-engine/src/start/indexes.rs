@@ -12,12 +12,13 @@ use super::{Member, StartReport, refused};
 use crate::commit::group_name;
 use crate::drive::pool::SegmentPool;
 use crate::error::OpenError;
+use crate::format::identity::RUNS;
 use crate::index::{
-    self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, dump, set_aside,
+    self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, RunOptions, dump, set_aside,
 };
 use crate::limits::Limits;
 use crate::metadata::state_machine::Group;
-use crate::metadata::tables::TABLES;
+use crate::metadata::tables::{RUN_TABLES, TABLES};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::ports::FileSystem;
@@ -26,6 +27,8 @@ use crate::ports::FileSystem;
 pub(super) struct Indexes<'a> {
     members: &'a [Member],
     limits: &'a Limits,
+    /// The incompatible feature bits of the drives.
+    features: u64,
     /// The drive on which each index is opened, unless its copies are adopted.
     homes: RefCell<BTreeMap<GroupId, &'a SegmentPool>>,
     /// The copies that a clean stop left identical. That holds only until the index is first opened.
@@ -51,10 +54,11 @@ impl<'a> Indexes<'a> {
     pub(super) fn find(
         members: &'a [Member],
         limits: &'a Limits,
+        features: u64,
         stop: Option<&CleanStop>,
     ) -> Self {
         let mut found =
-            Self { members, limits, homes: RefCell::default(), identical: RefCell::default() };
+            Self { members, limits, features, homes: RefCell::default(), identical: RefCell::default() };
         for group in all_groups() {
             let copies = stop.map(|stop| found.copies(stop, group)).unwrap_or_default();
             if !copies.is_empty() {
@@ -112,6 +116,12 @@ impl<'a> Indexes<'a> {
             name: group_name(group),
             tables: TABLES,
             cache_bytes: self.limits.index_cache,
+            runs: RunOptions {
+                tables: RUN_TABLES,
+                run_len: self.limits.run_len(),
+                from_the_start: self.features & RUNS != 0,
+                planted: self.limits.planted,
+            },
         }
     }
 

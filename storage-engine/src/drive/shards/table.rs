@@ -123,6 +123,7 @@ impl ShardIndex {
             name: "shards".to_owned(),
             tables: TABLES,
             cache_bytes: limits.index_cache.min(limits.drive_index_cache),
+            runs: crate::index::RunOptions::default(),
         };
         let opened = open(&options).and_then(|(index, writer)| {
             let filled = index.view().get(META, FILLED).map(|row| row.is_some());

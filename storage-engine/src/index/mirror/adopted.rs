@@ -9,7 +9,6 @@ use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use redb::ReadableTableMetadata;
 
 use super::{Copy, Mirror, Mismatch};
 use crate::format::roster::Slot;
@@ -66,7 +65,7 @@ impl Index {
         Self::open_mirror(Arc::new(mirror), options, check_max)
     }
 
-    /// How many rows a table had at the last checkpoint. Reads none of them.
+    /// About how many rows a table had at the last checkpoint. Reads none of them.
     pub(crate) fn stored_rows(&self, table: TableId) -> Result<u64, IndexError> {
         self.shared().snapshot().base.table(table)?.len().map_err(IndexError::read)
     }

@@ -185,3 +185,26 @@ fn every_copy_is_compacted_unless_one_leaves_or_is_full() {
         assert_eq!(contents(&open(&fs).0.view()), subject.model);
     }
 }
+
+#[test]
+fn an_index_is_converted_to_runs_while_it_changes() {
+    let (memory, fs) = Memory::new();
+    let runs = RunOptions { from_the_start: false, ..options().runs };
+    let options = IndexOptions { cache_bytes: 128 << 10, runs, ..options() };
+    let (index, writer) = Index::create(&fs, path(), &options).expect("a new index");
+    let mut subject = Subject { index: index.clone(), writer, model: Model::new() };
+    subject.change((0..300).map(|row| (row, true)));
+    index.compact(&|| true).expect("compacted");
+    assert_eq!(index.row_count().expect("counted").convertible, 200, "compaction keeps the form");
+    let state = RefCell::new((subject, Dice(5)));
+    let between_steps = || {
+        let (subject, dice) = &mut *state.borrow_mut();
+        let mut row = || u16::try_from(dice.below(300)).expect("small");
+        subject.change((0..5).map(|_| (row(), row() % 2 == 0)));
+        true
+    };
+    index.convert_to_runs(&between_steps).expect("converted");
+    let (reopened, _) = open(&memory.cut(&mut Dice(1)).1);
+    assert_eq!(reopened.row_count().expect("counted").convertible, 0);
+    assert_eq!(contents(&reopened.view()), state.into_inner().0.model);
+}

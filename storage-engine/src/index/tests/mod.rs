@@ -16,7 +16,7 @@ use std::ops::Bound;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::{Index, IndexOptions, IndexView, IndexWriter, Position, TableId};
+use super::{Index, IndexOptions, IndexView, IndexWriter, Position, RunOptions, TableId};
 use crate::ports::FileSystem;
 
 const PATH: &str = "idx/group-1";
@@ -32,6 +32,8 @@ fn options() -> IndexOptions {
         name: "group-1".to_owned(),
         tables: &["names", "objects", "versions"],
         cache_bytes: 1 << 20,
+        // So every test sees both forms of a table, and a few rows make several levels.
+        runs: RunOptions { tables: &["objects"], run_len: 256, from_the_start: true, ..RunOptions::default() },
     }
 }
 

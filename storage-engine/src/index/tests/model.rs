@@ -32,6 +32,7 @@ enum Step {
     Dump,
     Restore,
     KeepView,
+    Compact,
     /// Table, bounds, and for each row to read an optional key to seek first.
     Walk(usize, Bound<Key>, Bound<Key>, Vec<Option<Key>>),
 }
@@ -66,6 +67,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => Just(Step::Dump),
         1 => Just(Step::Restore),
         2 => Just(Step::KeepView),
+        1 => Just(Step::Compact),
         8 => walk.prop_map(|(table, from, to, seeks)| Step::Walk(table, from, to, seeks)),
     ]
 }
@@ -131,6 +133,7 @@ impl World {
                 self.dumped = Some((self.applied, self.rows.clone()));
             }
             Step::Restore => self.restore(),
+            Step::Compact => self.index.compact(&|| true).expect("the drive works"),
             Step::KeepView => {
                 self.views.push((self.index.view(), self.applied, self.rows.clone()));
             }
