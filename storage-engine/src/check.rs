@@ -185,7 +185,7 @@ fn unnamed_bytes(loaded: &Loaded) -> Result<u64, MetadataError> {
     for (group, view) in loaded.states.views() {
         for row in query::with_prefix(&view, EXTENTS, &[]) {
             let (key, value) = row?;
-            let extent = Extent::of_row(group, &key, &value)?;
+            let Some(extent) = Extent::of_row(group, &key, &value)? else { continue };
             let here = extent.layout.drives.iter().filter_map(|slot| drives.get(*slot));
             left = left.saturating_sub(here.count() as u64 * extent.shard_len());
         }

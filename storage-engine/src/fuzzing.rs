@@ -16,16 +16,17 @@ use crate::metadata::command::{
 };
 use crate::metadata::lifecycle::{ConfigurationRow, HintRow, PurgeRow, StateRow};
 use crate::metadata::rows::{
-    AttributesRow, AuditRow, BucketRow, CompletionDueRow, CompletionRow, DocumentRow, ExtentRow,
-    GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, QueuedReceiptRow, ReceiptQueueRow,
-    ReceiptRow, RefRow, Row, StatsRow, SweepRow, TrailRow, UploadRow, VersionRow,
+    AttributesRow, AuditRow, BucketRow, CompletionDueRow, CompletionRow, DeletedMemberRow,
+    DocumentRow, ExtentRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PackRow, PartRow,
+    QueuedReceiptRow, ReceiptQueueRow, ReceiptRow, RefRow, Row, StatsRow, SweepRow, TrailRow,
+    UploadRow, VersionRow,
 };
 use crate::metadata::tables;
 use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 32;
+pub const ROW_KINDS: u8 = 34;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -92,6 +93,7 @@ fn touched_by(command: Command) -> Touched {
         Command::Collected { .. }
         | Command::Lifecycle(_)
         | Command::MoveExtents(_)
+        | Command::Pack(_)
         | Command::Noop
         | Command::FoundCluster(_)
         | Command::ChangeTopology(_)
@@ -154,6 +156,8 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         29 => again::<ChangeTimes>(bytes),
         30 => again::<ReplicaRecord>(bytes),
         31 => again::<FailureRow>(bytes),
+        32 => again::<PackRow>(bytes),
+        33 => again::<DeletedMemberRow>(bytes),
         _ => None,
     }
 }

@@ -81,6 +81,8 @@ pub struct Limits {
     /// How much log may be held for dumps. A group is dumped when the log that waits for its next
     /// dump is more than half of this, and more than the size of its newest dump.
     pub held_log_max: u64,
+    /// The time between two rounds of packing. Small objects are packed once they are older.
+    pub packing_delay: Duration,
     /// Idle time after which a durable mark is written.
     pub mark_after: Duration,
     /// How often to check that the drive is still in its folder.
@@ -165,6 +167,7 @@ impl Limits {
             index_check_max: 16 << 20,
             marked_extents_min: 20_000,
             held_log_max: (total / 32).clamp(2 * segment_len, 1 << 30),
+            packing_delay: Duration::from_secs(30),
             mark_after: Duration::from_secs(1),
             look_every: Duration::from_secs(1),
             part_min: 5 << 20,

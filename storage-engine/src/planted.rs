@@ -113,6 +113,10 @@ pub enum PlantedBug {
     WritersNotSlowed,
     /// A removal is dropped from a sorted run although lower levels still have its key.
     TombstoneDroppedEarly,
+    /// The bytes of a pack's member are not compared with its checksum.
+    MemberNotVerified,
+    /// A member of a pack loses its place when it is deleted, although it may still be read.
+    DeletedMemberForgotten,
     /// A node sends zeros in place of a damaged block.
     DamagedBlockSent,
 }

@@ -12,9 +12,10 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId};
 
 use crate::jobs::Step;
-use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
+use crate::metadata::rows::{DeletedMemberRow, GcReason, GcRow, Row};
 use crate::metadata::tables::{GC, gc_key, parse_gc_key};
+use crate::metadata::{MetadataError, query};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::store::Store;
@@ -97,10 +98,15 @@ pub(super) fn due(
     let nodes = store.cluster().map_or(1, |cluster| cluster.topology().nodes.len() as u64);
     let (view, mut rows) = (store.view(group), Vec::new());
     for row in view.range(GC, after, Bound::Unbounded) {
-        let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
+        let (key, value) = row?;
+        let row = parse_gc_key(&key).ok_or(MetadataError::Row { table: "gc" })?;
         match &mut hold {
-            Some(hold) if hold.needs(group, row) => {
-                hold.keep(group, row, store.drives().stored(row.1) * nodes);
+            Some(hold)
+                if hold.needs(group, row) && GcRow::decode(&value)?.reason != GcReason::Packed =>
+            {
+                let in_pack = query::get::<DeletedMemberRow>(&view, &DeletedMemberRow::key(row.1))?;
+                let in_pack = in_pack.map_or(0, |deleted| deleted.member.len);
+                hold.keep(group, row, store.drives().stored(row.1) * nodes + in_pack);
             }
             _ if store.extents().is_leased(row.1) || leased_elsewhere.contains(&row.1) => {}
             _ => rows.push(row),

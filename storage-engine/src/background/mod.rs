@@ -1,7 +1,7 @@
 //! The background jobs: dumps, sweeping of deleted rows, collection of extents that nothing refers
 //! to, compaction of indexes,
 //! the scrub, naming of damaged objects, checks that the drives are still there, and with several
-//! drives the copies of indexes and the mover. In a [`cluster`], the jobs that delete or move shards
+//! drives the copies of indexes, the mover and the packer. In a [`cluster`], the jobs that delete or move shards
 //! work differently.
 //!
 //! Every job can be interrupted anywhere and continues after the next start: what remains to be
@@ -18,6 +18,7 @@ pub(crate) mod keepers;
 mod marks;
 pub(crate) mod mover;
 pub(crate) mod orphans;
+pub(crate) mod packer;
 pub(crate) mod presence;
 mod reclaim;
 mod roster;
@@ -68,6 +69,9 @@ pub(crate) fn start(store: &Store, collects: bool) {
     when_many(store, move |store| {
         store.spawn_job(rebalancer_spec(), mover::run);
         store.spawn_job(JobSpec::every_node("redundancy-marks"), marks::run);
+        if collects && !store.drives().set().is_read_only() {
+            store.spawn_job(packer_spec(), packer::run);
+        }
         store.job(failures, presence::watch_all)
     });
 }
@@ -76,6 +80,11 @@ pub(crate) fn start(store: &Store, collects: bool) {
 fn rebalancer_spec() -> JobSpec {
     let spec = JobSpec::leader("rebalancer").blocking().stops_server_on_panic();
     spec.stalls_after(STALL_AFTER_WHOLE_INDEX)
+}
+
+/// Most of its turns only find that no round is due.
+fn packer_spec() -> JobSpec {
+    JobSpec::leader("packing").blocking().event_driven()
 }
 
 /// Starts a job once the store has several drives.

@@ -13,7 +13,7 @@ use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::jobs::Step;
 use crate::metadata::MetadataError;
-use crate::metadata::tables::EXTENTS;
+use crate::metadata::query;
 use crate::ports::Drive;
 use crate::store::Store;
 
@@ -83,7 +83,7 @@ async fn drop_unknown(
 ) -> Result<(), MetadataError> {
     let mut unknown = Vec::new();
     for (extent, group) in extents {
-        if store.view(*group).get(EXTENTS, &extent.to_bytes())?.is_none() {
+        if !query::has_shards(&store.view(*group), *extent)? {
             unknown.push(*extent);
         }
     }

@@ -14,8 +14,8 @@ use crate::format::{Position, crc64};
 use crate::index::{IndexError, IndexView, Key, TableId, Value};
 use crate::metadata::MetadataError;
 use crate::metadata::cluster::is_cluster_row;
-use crate::metadata::rows::{ExtentRow, Row};
-use crate::metadata::tables::{DOCUMENTS, EXTENTS, document_key, table_name};
+use crate::metadata::rows::{ExtentRow, GcReason, GcRow, Packing, Row};
+use crate::metadata::tables::{DOCUMENTS, EXTENTS, GC, PACKS, document_key, table_name};
 use crate::store::store_keys::{HANDOVER, KIND};
 
 /// A chunk also ends after so many bytes of rows.
@@ -33,8 +33,29 @@ pub(super) fn rows_after<'v>(
     let handover = document_key(KIND, HANDOVER);
     let is_left_out =
         move |key: &[u8]| is_cluster_row(table, key) || (table == DOCUMENTS && *key == *handover);
-    view.range(table, from, Bound::Unbounded)
-        .filter(move |row| !row.as_ref().is_ok_and(|(key, _)| is_left_out(key)))
+    // A backup has each extent by itself, so that packing changes none of its bytes.
+    let to = if table == PACKS { Bound::Excluded(&[][..]) } else { Bound::Unbounded };
+    view.range(table, from, to).filter_map(move |row| match row {
+        Ok((key, _)) if is_left_out(&key) => None,
+        Ok((key, value)) => without_packing(table, value).map(|value| Ok((key, value))),
+        Err(error) => Some(Err(error)),
+    })
+}
+
+/// A row as it would be in a store without packs; `None` if that would not have it.
+fn without_packing(table: TableId, value: Value<'_>) -> Option<Value<'_>> {
+    // In a restored store, such a row would have the only shards of its extent deleted.
+    if table == GC && GcRow::decode(&value).is_ok_and(|row| row.reason == GcReason::Packed) {
+        return None;
+    }
+    match (table == EXTENTS).then(|| ExtentRow::decode(&value)) {
+        Some(Ok(row)) if row.packing == Packing::Pack => None,
+        Some(Ok(row)) if row.member().is_some() => {
+            let row = ExtentRow { drives: vec![0], packing: Packing::None, ..row };
+            Some(Value::owned(row.encode()))
+        }
+        _ => Some(value),
+    }
 }
 
 /// The next chunk of a table, of about `rows` rows, and its file; `None` at the end.

@@ -1,8 +1,6 @@
 //! Making a backup. The rows are copied first, because an index file grows as long as an old view of
 //! it exists; the extents to copy are then read from those copies.
 
-use std::ops::Bound;
-
 use coffer_types::{ExtentId, GroupId};
 use futures::future::BoxFuture;
 use zeroize::Zeroizing;
@@ -265,7 +263,7 @@ impl Snapshot {
         let counter = if self.next_epoch.is_some() { 0 } else { last.newer.counter };
         let (from, mut bytes) = (ExtentId { counter, ..last.newer }.to_bytes(), 0);
         for group in self.store.data_groups() {
-            for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {
+            for row in chunks::rows_after(&self.view(group)?, EXTENTS, Some(&from)) {
                 let (key, value) = row.map_err(MetadataError::from)?;
                 bytes += chunks::extent(&key, &value)?.len;
             }

@@ -219,7 +219,10 @@ impl<'a, 'w> Packer<'a, 'w> {
         }
         let members = Arc::clone(&store.drives().members());
         // An extent that was deleted since the snapshot has no row, and may have been on any drive.
-        let slots = match extents::Extent::get(&store.view(group), group, extent.id) {
+        let view = store.view(group);
+        let place = extents::Place::get(&view, group, extent.id).ok().flatten();
+        let id = place.and_then(|place| place.pack()).unwrap_or(extent.id);
+        let slots = match extents::Extent::get(&view, group, id) {
             Ok(Some(row)) => row.layout.drives,
             _ => members.roster.slots().collect(),
         };

@@ -48,6 +48,8 @@ pub(super) struct Plan<'a> {
     /// By slot.
     drives: Vec<DriveSpace>,
     is_scarce: bool,
+    /// From this length on, small extents are coded too.
+    coded_min: u64,
 }
 
 impl<'a> Plan<'a> {
@@ -55,9 +57,17 @@ impl<'a> Plan<'a> {
     pub(super) fn new(limits: &'a Limits, parity: u8, free: &[u64], bytes: u64) -> Self {
         let is_scarce = bytes.saturating_mul(PLENTY) > placement::usable(free.to_vec(), parity);
         let drives = vec![DriveSpace::default(); free.len()];
-        let mut plan = Self { limits, parity, drives, is_scarce };
+        let mut plan = Self { limits, parity, drives, is_scarce, coded_min: u64::MAX };
         plan.measured(free);
         plan
+    }
+
+    /// The store had its small extents in packs, so copies of them may not fit.
+    pub(super) fn expect_packs(&mut self) {
+        if self.is_scarce {
+            // Below this, the additional shards cost more than coding saves.
+            self.coded_min = 2 * SHARD_OVERHEAD;
+        }
     }
 
     /// The geometry of an extent that is stored as full copies.
@@ -128,8 +138,8 @@ impl<'a> Plan<'a> {
         loop {
             let slots: Vec<_> = candidates.iter().map(|(slot, _)| *slot).collect();
             let targets = Targets::new(self.parity, slots.clone(), candidates.clone(), self.limits);
-            let mut layout =
-                targets.place(extent.id, extent.len).expect("there is a drive for each copy");
+            let len = if extent.len >= self.coded_min { u64::MAX } else { extent.len };
+            let mut layout = targets.place(extent.id, len).expect("there is a drive for each copy");
             let (width, cost) = (layout.drives.len(), cost(&layout, extent));
             let fits = |slot: &Slot| free(self.drives[usize::from(*slot)]) >= cost;
             if self.is_scarce || !layout.drives.iter().all(fits) {

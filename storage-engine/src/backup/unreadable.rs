@@ -10,14 +10,15 @@ use coffer_types::{ExtentId, GroupId};
 
 use super::saved::SavedExtents;
 use super::{Backup, BackupError, Progress, Stage};
-use crate::background::damaged;
 use crate::background::mover::is_readable;
 use crate::background::unreadable::{Unreadable, UnreadableError, UnreadableVersion};
+use crate::background::{damaged, packer};
 use crate::bucket::BucketInfo;
-use crate::extents::{Extent, ExtentSet};
+use crate::extents::{Extent, ExtentSet, Place};
 use crate::format::crc64;
-use crate::metadata::MetadataError;
+use crate::metadata::rows::{ExtentRow, ExtentRun};
 use crate::metadata::tables::version_key_stem;
+use crate::metadata::{MetadataError, query};
 use crate::ports::Drive;
 use crate::remote::first;
 use crate::store::Store;
@@ -133,8 +134,9 @@ impl<'a> Repair<'a> {
         saved: &SavedExtents<'_>,
         id: ExtentId,
     ) -> Result<Option<Bytes>, BackupError> {
-        let Some(extent) = self.row(id)?.filter(|_| self.tried.insert(id)) else { return Ok(None) };
-        match saved.read(extent.whole()).await {
+        let row = query::get::<ExtentRow>(&self.store.view(self.group), &id.to_bytes())?;
+        let Some(extent) = row.filter(|_| self.tried.insert(id)) else { return Ok(None) };
+        match saved.read(ExtentRun { extent: id, offset: 0, len: extent.len }).await {
             // The backup of another store may have other bytes under the same id.
             Ok(bytes) if crc64(&bytes) == extent.crc64 => Ok(Some(bytes)),
             Ok(_) | Err(BackupError::Damaged(_)) => {
@@ -146,7 +148,8 @@ impl<'a> Repair<'a> {
     }
 
     /// Writes new shards, and reads them back.
-    async fn write(&mut self, batch: BTreeMap<ExtentId, Bytes>) -> Result<(), BackupError> {
+    async fn write(&mut self, mut batch: BTreeMap<ExtentId, Bytes>) -> Result<(), BackupError> {
+        self.write_members(&mut batch).await?;
         if batch.is_empty() {
             return Ok(());
         }
@@ -161,6 +164,33 @@ impl<'a> Repair<'a> {
                 && !is_readable(self.store, &extent).await.unwrap_or(false)
             {
                 self.not_written.insert(id);
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the members of packs out of a batch, and writes new packs for them.
+    async fn write_members(
+        &mut self,
+        batch: &mut BTreeMap<ExtentId, Bytes>,
+    ) -> Result<(), MetadataError> {
+        /// So many members of any size fit into one command and one extent.
+        const MEMBERS_MAX: usize = 32;
+        let mut members = Vec::new();
+        for (id, bytes) in std::mem::take(batch) {
+            match Place::get(&self.store.view(self.group), self.group, id)?.and_then(|it| it.pack())
+            {
+                from @ Some(_) => {
+                    members.push(packer::write::Member { id, from, bytes: bytes.into() })
+                }
+                None => drop(batch.insert(id, bytes)),
+            }
+        }
+        while !members.is_empty() {
+            let some = members.split_off(members.len().saturating_sub(MEMBERS_MAX));
+            let ids: Vec<_> = some.iter().map(|member| member.id).collect();
+            if packer::write::pack(self.store, self.group, some).await.is_err() {
+                ids.into_iter().for_each(|id| _ = self.not_written.insert(id));
             }
         }
         Ok(())

@@ -213,6 +213,10 @@ impl Drive for LocalDrive {
         Box::pin(self.reader.read(range))
     }
 
+    fn read_unverified(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {
+        Box::pin(self.reader.read_unverified(range))
+    }
+
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>> {
         self.reader.stream(ranges).boxed()
     }

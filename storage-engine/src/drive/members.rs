@@ -230,10 +230,14 @@ impl Members {
         if self.are_enough(|pool| pool.admits(class)) { Ok(()) } else { Err(DriveError::Full) }
     }
 
-    /// The drive whose space limits the log: the fullest of those that it would best be on.
+    /// The drive whose space limits the log: the fullest of those that it would best be on. `None`
+    /// if several drives have plenty.
     pub(crate) fn limiting_log(&self) -> Option<Pool> {
         if !self.roster.is_many() {
             return self.pools().next().cloned();
+        }
+        if self.are_enough(|pool| !pool.slows_writers()) {
+            return None;
         }
         let mut order: Vec<_> = self.targets().map(|pool| (pool.room(), pool)).collect();
         order.sort_unstable_by_key(|(room, _)| Reverse(*room));
@@ -245,7 +249,7 @@ impl Members {
         if !self.roster.is_many() {
             return self.pools().take(1).all(holds);
         }
-        self.targets().filter(|pool| holds(pool)).count() >= self.copies()
+        self.targets().filter(|pool| holds(pool)).nth(self.copies() - 1).is_some()
     }
 
     /// The drives of the next log segment.

@@ -69,6 +69,18 @@ impl Reader {
         Ok(whole.into())
     }
 
+    /// Reads a range inside one fragment, without the rest of its blocks.
+    pub(crate) async fn read_unverified(&self, range: ShardRange) -> Result<Bytes, ReadError> {
+        let ShardRange { extent, shard, offset, len } = range;
+        let found = self.shards.locate(extent, shard, offset)?;
+        let found = found.filter(|(_, location)| len > 0 && location.holds(offset + len - 1));
+        let (_, location) = found.ok_or(ReadError::Absent { extent, offset })?;
+        let len = usize::try_from(len).expect("no longer than a fragment");
+        let cut = Cut { start: offset - u64::from(location.shard_offset), len, skip: 0, take: len };
+        let bytes = self.blocks(&location, &cut, self.buffers.lend(len)).await;
+        Ok(cut.trim(bytes.map_err(|error| read_error(extent, &error))?))
+    }
+
     /// The runs one after the other, in pieces of up to 1 MiB, each verified.
     pub(crate) fn stream(
         &self,

@@ -79,14 +79,14 @@ impl Engine {
         Ok(problems)
     }
 
-    /// Every extent that has a row.
+    /// Every extent that has a row and shards of its own.
     pub fn inspect_extents(&self) -> Result<Vec<ExtentPlacement>, MetadataError> {
         let mut extents = Vec::new();
         for group in all_groups() {
             let view = self.store.view(group);
             for row in query::with_prefix(&view, EXTENTS, &[]) {
                 let (key, value) = row?;
-                let extent = Extent::of_row(group, &key, &value)?;
+                let Some(extent) = Extent::of_row(group, &key, &value)? else { continue };
                 extents.push(ExtentPlacement {
                     id: extent.id,
                     needed: extent.layout.geometry.data.into(),

@@ -46,17 +46,17 @@ pub(crate) struct Extent {
 }
 
 impl Extent {
-    /// From the row of a group's view; `None` if it has none.
+    /// From the row of a group's view; `None` if it has none, or is inside a pack.
     pub(crate) fn get(
         view: &IndexView,
         group: GroupId,
         id: ExtentId,
     ) -> Result<Option<Self>, MetadataError> {
         let key = id.to_bytes();
-        view.get(ExtentRow::TABLE, &key)?.map(|row| Self::of_row(group, &key, &row)).transpose()
+        view.get(ExtentRow::TABLE, &key)?.map_or(Ok(None), |row| Self::of_row(group, &key, &row))
     }
 
-    /// The next ones in a group's view: at most `rows`, and none after `bytes` are reached.
+    /// The next ones with shards in a group's view: at most `rows`, and none after `bytes` are reached.
     pub(crate) fn page(
         view: &IndexView,
         group: GroupId,
@@ -66,30 +66,40 @@ impl Extent {
         let (after, before) = (after.map(ExtentId::to_bytes), before.to_bytes());
         let after = after.as_ref().map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_slice()));
         let (mut page, mut sum) = (Vec::new(), 0);
-        for row in view.range(ExtentRow::TABLE, after, Bound::Excluded(&before)).take(rows as usize)
-        {
+        for row in view.range(ExtentRow::TABLE, after, Bound::Excluded(&before)) {
             let (key, value) = row?;
-            let extent = Self::of_row(group, &key, &value)?;
+            let Some(extent) = Self::of_row(group, &key, &value)? else { continue };
             sum += extent.len;
             page.push(extent);
-            if sum >= bytes {
+            if sum >= bytes || page.len() >= rows as usize {
                 break;
             }
         }
         Ok(page)
     }
 
-    pub(crate) fn of_row(group: GroupId, key: &[u8], row: &[u8]) -> Result<Self, MetadataError> {
-        let ExtentRow { geometry, code, drives, len, crc64, .. } = ExtentRow::decode(row)?;
-        let parts = key.try_into().ok().zip(Geometry::of_row(geometry, code, drives.len()));
-        let (id, geometry) = parts.ok_or(MetadataError::Row { table: "extents" })?;
-        Ok(Self {
-            group,
-            id: ExtentId::from_bytes(id),
-            len,
-            crc64,
-            layout: Layout { geometry, drives },
-        })
+    /// `None` if it is inside a pack, and so has no shards.
+    pub(crate) fn of_row(
+        group: GroupId,
+        key: &[u8],
+        row: &[u8],
+    ) -> Result<Option<Self>, MetadataError> {
+        let id = key.try_into().map_err(|_| MetadataError::Row { table: "extents" })?;
+        Self::with_row(group, ExtentId::from_bytes(id), ExtentRow::decode(row)?)
+    }
+
+    pub(super) fn with_row(
+        group: GroupId,
+        id: ExtentId,
+        row: ExtentRow,
+    ) -> Result<Option<Self>, MetadataError> {
+        if row.member().is_some() {
+            return Ok(None);
+        }
+        let ExtentRow { geometry, code, drives, len, crc64, .. } = row;
+        let geometry = Geometry::of_row(geometry, code, drives.len());
+        let geometry = geometry.ok_or(MetadataError::Row { table: "extents" })?;
+        Ok(Some(Self { group, id, len, crc64, layout: Layout { geometry, drives } }))
     }
 
     /// From a command that names it.
@@ -192,6 +202,11 @@ impl Targets {
         let is_small = len <= self.small_max;
         let data = if is_small { 1 } else { placement::data_shards(drives, self.parity) };
         Geometry::new(data, self.parity, self.unit)
+    }
+
+    /// The geometry of a large extent, if all drives have room.
+    pub(super) fn widest(&self) -> Geometry {
+        self.geometry(self.width(self.all.iter().copied()), u64::MAX)
     }
 
     /// The layout of a new extent of up to this length; `None` if too few drives have room.

@@ -9,6 +9,7 @@ mod cluster;
 mod code;
 mod layout;
 mod leases;
+mod member;
 mod nodes;
 mod pieces;
 mod read;
@@ -22,13 +23,14 @@ mod write;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-use coffer_types::{ExtentId, WriterEpoch};
+use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use futures::future::join_all;
 
 use self::leases::Leases;
 use self::supply::Supply;
 use crate::drive::port_set::DrivePorts;
-use crate::index::Index;
+use crate::format::geometry::Geometry;
+use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::ports::{Drive, DriveError, Runtime, WriteClass};
 use crate::remote::ClusterDrives;
@@ -37,6 +39,7 @@ use crate::sync::lock;
 pub(crate) use census::{Census, ExtentSet};
 pub use census::{Moved, Moving, Redundancy, Tally};
 pub(crate) use layout::{Extent, Layout, Targets};
+pub(crate) use member::Place;
 pub(crate) use pieces::Pieces;
 pub(crate) use read::{Opened, RunReader};
 pub(crate) use reinforce::large_extents;
@@ -68,6 +71,8 @@ pub(crate) struct Extents {
     doubtful_before: AtomicU64,
     needs_count: AtomicBool,
     had_request: AtomicBool,
+    /// Without peers, the free bytes of each drive that uploads leave to packing.
+    headroom: AtomicU64,
 }
 
 impl Extents {
@@ -94,11 +99,20 @@ impl Extents {
             doubtful_before: 0.into(),
             needs_count: false.into(),
             had_request: false.into(),
+            headroom: 0.into(),
         })
     }
 
     pub(crate) fn drive_ports(&self) -> &DrivePorts {
         &self.drives
+    }
+
+    fn view(&self, group: GroupId) -> IndexView {
+        self.indexes[usize::from(group.0)].view()
+    }
+
+    fn row(&self, group: GroupId, id: ExtentId) -> Option<Extent> {
+        Extent::get(&self.view(group), group, id).ok()?
     }
 
     /// An id that is higher than those of all extents so far.
@@ -115,8 +129,37 @@ impl Extents {
 
     /// Fails if new extents would be refused now.
     pub(crate) fn admit(&self) -> Result<(), DriveError> {
-        self.drives.members().admit(WriteClass::Normal)?;
+        let members = self.drives.members();
+        members.admit(WriteClass::Normal)?;
+        if self.headroom() > 0 && !members.are_enough(|pool| pool.room() >= self.headroom()) {
+            return Err(DriveError::Full);
+        }
         self.cluster().map_or(Ok(()), |cluster| self.admit_in(&cluster.view()))
+    }
+
+    /// The free bytes of each drive that only urgent writers may use. A cluster's nodes have their own.
+    pub(crate) fn headroom(&self) -> u64 {
+        self.headroom.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_headroom(&self, bytes: u64) {
+        self.headroom.store(bytes, Ordering::Relaxed);
+    }
+
+    /// The geometry that a pack would get if all drives had room; `None` if nothing can be written.
+    pub(crate) fn pack_geometry(&self) -> Option<Geometry> {
+        Some(self.targets().ok()?.widest())
+    }
+
+    /// Whether all drives are in service, and none is joining or leaving.
+    pub(crate) fn has_all_drives(&self) -> bool {
+        match self.cluster().map(|cluster| cluster.view()) {
+            Some(view) => {
+                view.topology.is_formed
+                    && view.drives.values().all(|it| it.is_serving && !it.is_draining)
+            }
+            None => self.drives.members().is_stable(),
+        }
     }
 
     /// Where shards may go now.

@@ -5,6 +5,7 @@
 //! all drives are asked what they have: the extent may have been moved, or deleted, since its row
 //! was read. So the mover waits for no reader.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
 use std::sync::{Arc, Weak};
@@ -13,13 +14,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use futures::StreamExt;
-use futures::future::{Either, join_all, select};
+use futures::future::{BoxFuture, Either, join_all, select};
 use futures::stream::{self, BoxStream};
 
 use super::cluster::ClusterReader;
 use super::code::Decoder;
 use super::{Extent, Extents, Layout, Pieces, UNIT_MAX};
-use crate::format::geometry::{COPY, Geometry, Stripe};
+use crate::format::geometry::{COPY, Geometry, Stripe, UnitRange};
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::ExtentRun;
 use crate::planted::PlantedBug;
@@ -27,7 +28,7 @@ use crate::ports::{Drive, Fault, ReadError, ShardRange};
 use crate::remote::ClusterDrives;
 
 /// How long one drive is waited for while others may answer.
-const PATIENCE: Duration = Duration::from_millis(250);
+pub(super) const SLOW_AFTER: Duration = Duration::from_millis(250);
 /// How often all drives are asked for one stripe: it may move while they are.
 const SEARCHES: usize = 2;
 
@@ -60,23 +61,19 @@ impl Extents {
         if let &[run @ ExtentRun { extent, offset, len }] = runs
             && len <= BLOCK_LEN as u64
         {
-            if let Some(cluster) = self.cluster() {
-                let reader = ClusterReader::new(self, cluster, group, run, None, true);
-                return Box::pin(reader.read_small()).await.map(Opened::Whole);
-            }
-            if !self.drives.is_many() {
+            if self.is_one_drive() {
                 let read =
                     self.drives.first().read(ShardRange { extent, shard: COPY, offset, len }).await;
-                if read.is_ok() || !self.drives.is_many() {
+                if read.is_ok() || self.is_one_drive() {
                     return read.map(Opened::Whole);
                 }
             }
-            return Box::pin(self.local_reader(group, run).all()).await.map(Opened::Whole);
+            return Box::pin(self.read_small(group, run, true)).await.map(Opened::Whole);
         }
         let leases: Vec<_> = runs.iter().map(|run| self.leases.hold(run.extent)).collect();
         let (extents, runs) = (Arc::clone(self), Vec::from(runs));
         let readers =
-            runs.into_iter().map(move |run| extents.reader_for(group, run, true)).peekable();
+            runs.into_iter().map(move |run| extents.reader_for_client(group, run)).peekable();
         let pieces =
             stream::try_unfold((Box::new(readers), leases), |(mut readers, leases)| async {
                 while let Some(reader) = readers.peek_mut() {
@@ -90,7 +87,35 @@ impl Extents {
         Ok(Opened::Pieces(pieces.boxed()))
     }
 
-    /// A reader without a lease.
+    fn is_one_drive(&self) -> bool {
+        self.cluster().is_none() && !self.drives.is_many()
+    }
+
+    fn reader_for_client(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
+        if run.len > BLOCK_LEN as u64 || self.is_one_drive() {
+            return self.reader_for(group, run, true);
+        }
+        let extents = Arc::clone(self);
+        RunReader::Small(Some(Box::pin(async move { extents.read_small(group, run, true).await })))
+    }
+
+    /// Reads a run of at most one block from the shards of its extent, whose row may be `known`.
+    pub(super) async fn read_whole(
+        self: &Arc<Self>,
+        group: GroupId,
+        run: ExtentRun,
+        known: Option<&Extent>,
+        is_client: bool,
+    ) -> Result<Bytes, ReadError> {
+        match self.cluster() {
+            Some(cluster) => {
+                ClusterReader::new(self, cluster, group, run, known, is_client).read_small().await
+            }
+            None => self.local_reader(run, known).all().await,
+        }
+    }
+
+    /// A reader of an extent's own shards, without a lease.
     pub(crate) fn reader(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
         self.reader_for(group, run, false)
     }
@@ -108,7 +133,10 @@ impl Extents {
             Some(cluster) => {
                 RunReader::Cluster(ClusterReader::new(self, cluster, group, run, None, is_client))
             }
-            None => RunReader::Local(self.local_reader(group, run)),
+            None => {
+                let row = self.drives.is_many().then(|| self.row(group, run.extent)).flatten();
+                RunReader::Local(self.local_reader(run, row.as_ref()))
+            }
         }
     }
 
@@ -122,12 +150,9 @@ impl Extents {
         RunReader::Cluster(ClusterReader::new(self, cluster, extent.group, run, Some(extent), true))
     }
 
-    fn local_reader(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> LocalReader {
-        let row =
-            || Extent::get(&self.indexes[usize::from(group.0)].view(), group, run.extent).ok()?;
-        let row = self.drives.is_many().then(row).flatten();
-        let (shard_len, layout) =
-            row.map_or_else(|| (0, Layout::only()), |it| (it.shard_len(), it.layout));
+    fn local_reader(self: &Arc<Self>, run: ExtentRun, row: Option<&Extent>) -> LocalReader {
+        let layout = row.map_or_else(|| Cow::Owned(Layout::only()), |it| Cow::Borrowed(&it.layout));
+        let shard_len = row.map_or(0, Extent::shard_len);
         let shards = layout.shards().filter_map(|(slot, shard)| {
             let serves = |drive: &Arc<dyn Drive>| drive.fault().is_none() || !self.drives.is_many();
             let drive = self.drives.get(slot).filter(serves)?;
@@ -170,7 +195,7 @@ impl Extents {
         }
         // Polled after the work, so it allocates nothing if the bytes are in memory.
         let give_up = async {
-            if is_brief { self.runtime.sleep(PATIENCE) } else { drive.until_failed() }.await;
+            if is_brief { self.runtime.sleep(SLOW_AFTER) } else { drive.until_failed() }.await;
         };
         match select(pin!(work), pin!(give_up)).await {
             Either::Left((done, _)) => Some(done),
@@ -184,6 +209,8 @@ pub(crate) enum RunReader {
     Local(LocalReader),
     Cluster(ClusterReader),
     Supplied(Option<Bytes>),
+    /// Of a run that may be inside a pack.
+    Small(Option<BoxFuture<'static, Result<Bytes, ReadError>>>),
 }
 
 impl RunReader {
@@ -200,6 +227,7 @@ impl RunReader {
             Self::Local(reader) => reader.next().await,
             Self::Cluster(reader) => reader.next().await,
             Self::Supplied(bytes) => bytes.take().map(Ok),
+            Self::Small(read) => Some(read.take()?.await),
         }
     }
 }
@@ -309,18 +337,12 @@ type Units = BTreeMap<usize, Bytes>;
 
 impl Sources {
     /// Which source holds the first byte of a run, and how much of the run follows it there.
-    fn holder(
-        &self,
-        ExtentRun { extent, mut offset, mut len }: ExtentRun,
-    ) -> Option<(usize, ShardRange)> {
-        let mut index = 0;
-        if self.geometry.is_coded() {
-            let Stripe { start, shard_offset, unit } =
-                self.geometry.stripe(offset, self.shard_len)?;
-            let within = (offset - start) % unit;
-            index = usize::try_from((offset - start) / unit).ok()?;
-            (offset, len) = (shard_offset + within, len.min(unit - within));
-        }
+    fn holder(&self, ExtentRun { extent, offset, len }: ExtentRun) -> Option<(usize, ShardRange)> {
+        let UnitRange { index, offset, len } = if self.geometry.is_coded() {
+            self.geometry.unit_range(offset, len, self.shard_len)?
+        } else {
+            UnitRange { index: 0, offset, len }
+        };
         let at = self.shards.iter().position(|(own, _)| *own == index)?;
         Some((at, ShardRange { extent, shard: self.geometry.shard(index), offset, len }))
     }

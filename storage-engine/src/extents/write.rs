@@ -88,11 +88,13 @@ impl Extents {
         self.reader_for_move(extent).copy_into(stripes, extent).await
     }
 
-    fn place(&self, id: ExtentId) -> Result<Layout, DriveError> {
+    fn place(&self, id: ExtentId, is_urgent: bool) -> Result<Layout, DriveError> {
         if !self.drives.is_many() {
             return Ok(Layout::only());
         }
-        let mut layout = self.targets()?.place(id, EXTENT_MAX).ok_or(DriveError::Full)?;
+        let mut targets = self.targets()?;
+        targets.rooms.retain(|(_, room)| is_urgent || *room >= self.headroom());
+        let mut layout = targets.place(id, EXTENT_MAX).ok_or(DriveError::Full)?;
         if self.limits.planted.is(PlantedBug::TwoShardsOnOneDrive) {
             layout.drives[0] = layout.drives[layout.drives.len() - 1];
         }
@@ -127,7 +129,7 @@ impl Extents {
     /// is not full, and the client should send it again.
     fn lost_shards(&self, id: ExtentId, error: DriveError) -> DriveError {
         match error {
-            DriveError::Full if self.drives.is_many() && self.place(id).is_ok() => {
+            DriveError::Full if self.drives.is_many() && self.place(id, false).is_ok() => {
                 DriveError::NotNow("a drive has filled up".to_owned())
             }
             error => error,
@@ -166,7 +168,7 @@ impl RunReader {
 }
 
 impl ExtentWriter {
-    /// In a cluster, an urgent writer may use the space that shards leave to the log.
+    /// An urgent writer may use the space that uploads leave to packing, or in a cluster to the log.
     pub(crate) fn urgent(self, is_urgent: bool) -> Self {
         Self { is_urgent, ..self }
     }
@@ -197,8 +199,13 @@ impl ExtentWriter {
             }
             (None, None) => {
                 let id = extents.next_id();
-                let extent =
-                    Extent { group: self.group, id, len: 0, crc64: 0, layout: extents.place(id)? };
+                let extent = Extent {
+                    group: self.group,
+                    id,
+                    len: 0,
+                    crc64: 0,
+                    layout: extents.place(id, self.is_urgent)?,
+                };
                 ids.push(id);
                 let stripes = Stripes::new(extents, &extent, &[]);
                 (extent, stripes, Crc64::new())

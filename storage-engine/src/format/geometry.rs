@@ -21,7 +21,7 @@ pub const SHARDS_MAX: u8 = 16;
 /// The number of a shard that is the whole extent.
 pub const COPY: u16 = 0;
 /// Units are multiples of this.
-const GRAIN: u64 = 64;
+pub(crate) const GRAIN: u64 = 64;
 const REED_SOLOMON: u8 = 1;
 
 /// The shape of an extent.
@@ -43,6 +43,16 @@ pub struct Stripe {
     pub shard_offset: u64,
     /// The length of its units.
     pub unit: u64,
+}
+
+/// Bytes inside one unit of a shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct UnitRange {
+    /// The index of the shard.
+    pub(crate) index: usize,
+    /// In the shard.
+    pub(crate) offset: u64,
+    pub(crate) len: u64,
 }
 
 impl Geometry {
@@ -114,6 +124,30 @@ impl Geometry {
             shard_offset,
             unit,
         })
+    }
+
+    /// Where the first bytes of a range of a coded extent are, up to the end of their unit.
+    pub(crate) fn unit_range(self, offset: u64, len: u64, shard_len: u64) -> Option<UnitRange> {
+        let Stripe { start, shard_offset, unit } = self.stripe(offset, shard_len)?;
+        let (index, within) =
+            (usize::try_from((offset - start) / unit).ok()?, (offset - start) % unit);
+        Some(UnitRange { index, offset: shard_offset + within, len: len.min(unit - within) })
+    }
+
+    /// Where all bytes of such a range are, in order.
+    pub(crate) fn unit_ranges(
+        self,
+        offset: u64,
+        len: u64,
+        shard_len: u64,
+    ) -> Option<Vec<UnitRange>> {
+        let (mut ranges, mut done) = (Vec::new(), 0);
+        while done < len {
+            let range = self.unit_range(offset + done, len - done, shard_len)?;
+            done += range.len;
+            ranges.push(range);
+        }
+        Some(ranges)
     }
 }
 

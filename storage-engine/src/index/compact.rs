@@ -48,7 +48,8 @@ impl Index {
             let (stored, options) = (now.base.table(table)?, self.options());
             let rows = stored.len().map_err(IndexError::read)?;
             count.stored += rows;
-            if stored.levels.is_none() && options.runs.tables.contains(&options.tables[table.at()]) {
+            if stored.levels.is_none() && options.runs.tables.contains(&options.tables[table.at()])
+            {
                 count.convertible += rows;
             }
             count.removed +=
@@ -225,13 +226,9 @@ impl Cursor {
         let is_passed =
             |table: TableId, key: &[u8]| (table.0, Some(key)) <= (self.table, self.key.as_deref());
         journal.iter().try_for_each(|frozen| {
-            layout.put_overlay(
-                transaction,
-                &base.options,
-                &frozen.overlay,
-                is_passed,
-                |_, rows| rows.len(),
-            )
+            layout.put_overlay(transaction, &base.options, &frozen.overlay, is_passed, |_, rows| {
+                rows.len()
+            })
         })
     }
 }

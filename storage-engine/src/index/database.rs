@@ -218,7 +218,9 @@ impl Base {
         };
         let layout = match layout {
             Some(layout) => layout,
-            None => Layout(options.tables.iter().zip(&tables).map(levels_of).collect::<Result<_, _>>()?),
+            None => {
+                Layout(options.tables.iter().zip(&tables).map(levels_of).collect::<Result<_, _>>()?)
+            }
         };
         let (changing, successor, retired) = Default::default();
         let options = Arc::clone(options);

@@ -22,8 +22,7 @@ use super::view::IndexView;
 use super::writer::IndexWriter;
 use super::{IndexOptions, Position, TableId};
 use crate::format::dump::{
-    DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer,
-    trailer_len,
+    DumpError, DumpHeader, DumpReader, DumpSummary, DumpWriter, Part, rows_in_trailer, trailer_len,
 };
 use crate::limits::UNFLUSHED_MAX;
 use crate::ports::{File, FileSystem, OpenMode};

@@ -62,8 +62,8 @@ mod tests;
 pub use crate::format::Position;
 pub(crate) use changed_keys::ChangedKeys;
 pub(crate) use check_progress::CheckProgress;
-pub(crate) use compact::RowCount;
 pub use checkpoint::Checkpoint;
+pub(crate) use compact::RowCount;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
 };
@@ -73,8 +73,8 @@ pub(crate) use mirror::IndexCopy;
 pub use open::{IndexOptions, check, position, put_back, set_aside};
 pub use range::Range;
 pub use runs::RunOptions;
-pub use value::{Key, Value};
 pub use shared::{Index, IndexStatus, OverlaySize};
+pub use value::{Key, Value};
 pub use view::IndexView;
 pub use writer::{IndexWriter, Transaction};
 

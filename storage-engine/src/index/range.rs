@@ -175,7 +175,8 @@ impl<'a> Range<'a> {
     }
 
     fn open_stored(&mut self) -> Result<(), IndexError> {
-        let (from, to) = (self.unread.as_ref().map(Vec::as_slice), self.to.as_ref().map(Vec::as_slice));
+        let (from, to) =
+            (self.unread.as_ref().map(Vec::as_slice), self.to.as_ref().map(Vec::as_slice));
         loop {
             match self.sources.base.table(self.table)?.range(from, to) {
                 Ok(range) => {

@@ -16,7 +16,7 @@ enum Bytes<'a> {
     // The lifetime of the enum keeps the snapshot borrowed, and with it the read transaction
     // that keeps the page.
     Page(AccessGuard<'static, &'static [u8]>),
-    /// Decoded from a block of a run.
+    /// Decoded from a block of a run, or made by a caller.
     Owned(Vec<u8>),
 }
 
@@ -29,7 +29,7 @@ impl<'a> Value<'a> {
         Self(Bytes::Page(guard))
     }
 
-    pub(super) fn owned(bytes: Vec<u8>) -> Self {
+    pub(crate) fn owned(bytes: Vec<u8>) -> Self {
         Self(Bytes::Owned(bytes))
     }
 }

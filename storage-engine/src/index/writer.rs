@@ -8,8 +8,8 @@ use super::checkpoint::Checkpoint;
 use super::error::{CheckpointError, IndexError};
 use super::overlay::Overlay;
 use super::range::{Range, Sources};
-use super::value::Value;
 use super::shared::{Frozen, Phase, Shared, Snapshot};
+use super::value::Value;
 use super::{Position, TableId};
 
 /// The one writer of an index.

@@ -21,6 +21,7 @@ mod extras;
 mod lifecycle;
 mod ordered;
 mod outcome;
+mod pack;
 mod requested;
 mod restore_version;
 mod settings;
@@ -44,6 +45,7 @@ pub(crate) use lifecycle::{
 };
 pub(crate) use ordered::Order;
 pub use outcome::Outcome;
+pub(crate) use pack::{NewMember, NewPack};
 pub(crate) use restore_version::{RestoreVersion, Restored, staging_key};
 pub(crate) use settings::{BucketSetting, SetAttribute};
 pub(crate) use write_batch::{DocumentWrite, Write};
@@ -409,6 +411,8 @@ pub enum Command {
     ImportAttribute(Box<SetAttribute>),
     /// Data group: the feed of a bucket is changed.
     BucketFeed(BucketId, Box<FeedCommand>),
+    /// Data group: the bytes of small extents are in a pack from now on.
+    Pack(Box<NewPack>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -529,6 +533,7 @@ impl Command {
                     put.extents.iter_mut().for_each(visit);
                 }
             }
+            Self::Pack(pack) => visit(&mut pack.extent),
             Self::WriteBatch(writes) => {
                 writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
             }
@@ -568,6 +573,7 @@ impl Command {
             | Self::DeleteGoverned { .. }
             | Self::Collected { .. }
             | Self::MoveExtents(_)
+            | Self::Pack(_)
             | Self::Noop
             | Self::FoundCluster(_)
             | Self::ChangeTopology(_)

@@ -20,7 +20,7 @@
 //! | `uploads` | bucket id ‖ escaped key ‖ 0x00 0x00 ‖ upload |
 //! | `parts` | bucket id ‖ upload, or the version of a copy ‖ part number |
 //! | `lifecycle_due` | rules, their state and hints: see [`super::lifecycle`] |
-//! | `repair` | extent id ‖ shard |
+//! | `repair` | packs: `p` or, if it is sparse, `s` ‖ extent id; `d` ‖ id of a deleted member |
 //! | `gc` | sequence ‖ extent id |
 //! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint. `p`, `t`: see [`super::cluster`] |
 //! | `completions` | bucket id ‖ upload |
@@ -71,7 +71,8 @@ tables! {
     UPLOADS = 12 "uploads",
     PARTS = 13 "parts",
     LIFECYCLE_DUE = 14 "lifecycle_due",
-    REPAIR = 15 "repair",
+    // Likewise.
+    PACKS = 15 "repair",
     GC = 16 "gc",
     COMMANDS_SEEN = 17 "commands_seen",
     COMPLETIONS = 18 "completions",

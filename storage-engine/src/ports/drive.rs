@@ -80,6 +80,10 @@ pub trait Drive: Send + Sync + Debug + 'static {
     /// the end of the range is past the end of the shard.
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>>;
 
+    /// Reads exactly a range inside one fragment, and verifies nothing: the bytes may be damaged, or
+    /// belong to something else if compaction has just moved them. The caller needs its own checksum.
+    fn read_unverified(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>>;
+
     /// Reads runs one after the other, in verified pieces of up to 1 MiB. Together, the
     /// pieces are exactly the bytes of the runs. The stream ends after an error; the pieces before
     /// the error are valid.

@@ -23,6 +23,8 @@ use crate::sync::lock;
 const SMALL_QUEUE_LEN: usize = 512;
 /// The longest read: the largest unit that a geometry can have.
 const READ_MAX: u64 = 2 << 20;
+/// The longest unverified read: a member of a pack, rounded up for decoding.
+const UNVERIFIED_MAX: u64 = 2 * crate::limits::BLOCK_LEN as u64;
 
 pub(super) struct Host {
     pub(super) context: Arc<Context>,
@@ -58,24 +60,31 @@ impl Host {
         })
     }
 
-    pub(super) async fn read(&self, drive: DriveId, range: ShardRange) -> Result<Bytes, ReadError> {
+    pub(super) async fn read(
+        &self,
+        drive: DriveId,
+        range: ShardRange,
+        is_verified: bool,
+    ) -> Result<Bytes, ReadError> {
         let unavailable =
             |why: &str| ReadError::NotNow { extent: range.extent, why: why.to_owned() };
-        if !(1..=READ_MAX).contains(&range.len) || range.offset > u32::MAX.into() {
+        let most = if is_verified { READ_MAX } else { UNVERIFIED_MAX };
+        if !(1..=most).contains(&range.len) || range.offset > u32::MAX.into() {
             return Err(unavailable("the range is invalid"));
         }
         let drive = self.context.drives.by_id(drive).filter(|drive| is_readable(drive));
         let drive = drive.ok_or_else(|| unavailable("its drive is out of service"))?;
+        let read = if is_verified { drive.read(range) } else { drive.read_unverified(range) };
         if drive.fault().is_some() {
             // It may still have the last copy, but its errors say nothing about the bytes.
-            return drive.read(range).await.map_err(|_| unavailable("its drive has failed"));
+            return read.await.map_err(|_| unavailable("its drive has failed"));
         }
         let failure = async {
             drive.until_failed().await;
             Err(unavailable("its drive has failed"))
         };
         let sends_zeros = self.context.limits.planted.is(PlantedBug::DamagedBlockSent);
-        match first(drive.read(range), failure).await {
+        match first(read, failure).await {
             Err(ReadError::Corrupt { .. }) if sends_zeros => {
                 Ok((0..range.len).map(|_| 0).collect())
             }

@@ -223,18 +223,41 @@ impl ClusterDrives {
     }
 
     /// Reads up to one unit of a shard. The node that has it verifies it.
-    pub(crate) async fn read(
+    pub(crate) fn read(
+        &self,
+        address: DriveAddress,
+        range: ShardRange,
+    ) -> impl Future<Output = Result<Bytes, ReadError>> {
+        self.read_shard(address, range, true)
+    }
+
+    /// See [`crate::ports::Drive::read_unverified`]. Only for packs, which no older node can have.
+    pub(crate) fn read_unverified(
+        &self,
+        address: DriveAddress,
+        range: ShardRange,
+    ) -> impl Future<Output = Result<Bytes, ReadError>> {
+        self.read_shard(address, range, false)
+    }
+
+    async fn read_shard(
         &self,
         DriveAddress { node, drive }: DriveAddress,
         range: ShardRange,
+        is_verified: bool,
     ) -> Result<Bytes, ReadError> {
         if node == self.node() {
-            return self.host.read(drive, range).await;
+            return self.host.read(drive, range, is_verified).await;
         }
         let traffic =
             if range.len <= BLOCK_LEN as u64 { Traffic::Small } else { Traffic::Downloads };
         let unavailable = |why| ReadError::NotNow { extent: range.extent, why };
-        let reply = self.links.get(node, traffic).call(Request::Read { drive, range }).await;
+        let request = if is_verified {
+            Request::Read { drive, range }
+        } else {
+            Request::ReadUnverified { drive, range }
+        };
+        let reply = self.links.get(node, traffic).call(request).await;
         let reply = reply.map_err(|lost| unavailable(lost.to_string()))?;
         match reply.body {
             Response::Done if reply.payload.len() as u64 == range.len => Ok(reply.payload),

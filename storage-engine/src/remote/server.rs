@@ -107,9 +107,10 @@ impl Session {
             reply(result.map_or_else(Response::WriteFailed, |()| Response::Done))
         };
         let queued = match body {
-            Request::Read { drive, range } => {
+            Request::Read { drive, range } | Request::ReadUnverified { drive, range } => {
+                let is_verified = matches!(body, Request::Read { .. });
                 return Box::pin(async move {
-                    match host.read(drive, range).await {
+                    match host.read(drive, range, is_verified).await {
                         Ok(payload) => Reply { id, body: Response::Done, payload },
                         Err(error) => reply(Response::ReadFailed(error)),
                     }

@@ -13,6 +13,7 @@ use super::{Rejection, Replica, Topology, TopologyChange};
 use crate::format::batch::BatchBuilder;
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
+use crate::model::topology::SPACE_LEVEL;
 use crate::model::{CommandActor, all_groups};
 use crate::planted::PlantedBug;
 
@@ -130,6 +131,7 @@ impl Admission {
             Command::Orphans(extents) => {
                 extents.iter().all(|extent| self.projected.is_closed(extent.epoch))
             }
+            Command::Pack(_) => self.projected.level >= SPACE_LEVEL,
             _ => true,
         }
     }

@@ -14,7 +14,8 @@ use crate::drive::pool::SegmentPool;
 use crate::error::OpenError;
 use crate::format::identity::RUNS;
 use crate::index::{
-    self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, RunOptions, dump, set_aside,
+    self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, RunOptions, dump,
+    set_aside,
 };
 use crate::limits::Limits;
 use crate::metadata::state_machine::Group;
@@ -57,8 +58,13 @@ impl<'a> Indexes<'a> {
         features: u64,
         stop: Option<&CleanStop>,
     ) -> Self {
-        let mut found =
-            Self { members, limits, features, homes: RefCell::default(), identical: RefCell::default() };
+        let mut found = Self {
+            members,
+            limits,
+            features,
+            homes: RefCell::default(),
+            identical: RefCell::default(),
+        };
         for group in all_groups() {
             let copies = stop.map(|stop| found.copies(stop, group)).unwrap_or_default();
             if !copies.is_empty() {
@@ -119,7 +125,7 @@ impl<'a> Indexes<'a> {
             runs: RunOptions {
                 tables: RUN_TABLES,
                 run_len: self.limits.run_len(),
-                from_the_start: self.features & RUNS != 0,
+                from_the_start: self.features & RUNS != 0 || self.limits.runs_min_rows == 0,
                 planted: self.limits.planted,
             },
         }

@@ -290,7 +290,12 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let replay = replay::Replay {
         limits: &limits,
         members: &members,
-        indexes: indexes::Indexes::find(&members, &limits, identity.incompatible, clean_stop.as_ref()),
+        indexes: indexes::Indexes::find(
+            &members,
+            &limits,
+            identity.incompatible,
+            clean_stop.as_ref(),
+        ),
         after_clean_stop: clean_stop.is_some(),
         segments: &segments,
         only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),

@@ -1,6 +1,8 @@
 //! Reads and verifies the bytes of the versions in a loaded store, for the offline check and to
 //! report what a loss would leave.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use coffer_types::{ExtentId, GroupId, VersionSeq};
@@ -9,12 +11,13 @@ use super::{Loaded, Member};
 use crate::damage::DamagedVersion;
 use crate::drive::shards::Location;
 use crate::error::chain;
-use crate::extents::{Extent, Layout};
-use crate::format::crc64;
+use crate::extents::{Extent, Layout, Place};
+use crate::format::geometry::UnitRange;
 use crate::format::roster::Slot;
+use crate::format::{Crc64, crc64};
 use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
-use crate::metadata::rows::{ExtentRun, Row, VersionRow};
+use crate::metadata::rows::{self, ExtentRun, Row, VersionRow};
 use crate::metadata::{MetadataError, cluster, query};
 use crate::model::topology::{DrivePhase, Topology};
 
@@ -46,12 +49,17 @@ pub(crate) struct DrivesBySlot<'a> {
     loaded: &'a Loaded,
     /// `None` without peers.
     pub(crate) topology: Option<Topology>,
+    checked_packs: RefCell<BTreeMap<ExtentId, Result<(), String>>>,
 }
 
 impl<'a> DrivesBySlot<'a> {
     pub(crate) fn of(loaded: &'a Loaded) -> Result<Self, MetadataError> {
         let topology = loaded.states.views().next().map(|(_, system)| cluster::topology(&system));
-        Ok(Self { loaded, topology: topology.transpose()?.flatten() })
+        Ok(Self {
+            loaded,
+            topology: topology.transpose()?.flatten(),
+            checked_packs: RefCell::default(),
+        })
     }
 
     /// `None` if it is missing, or on another node.
@@ -143,7 +151,11 @@ fn check_run(
     run: &ExtentRun,
     report: &mut CheckReport,
 ) -> Result<(), String> {
-    let row = Extent::get(view, group, run.extent).map_err(|error| chain(&error))?;
+    let row = match Place::get(view, group, run.extent).map_err(|error| chain(&error))? {
+        Some(Place::InPack(member)) => return check_member(drives, (group, view), member, report),
+        Some(Place::Shards(extent)) => Some(extent),
+        None => None,
+    };
     let (len, layout) = row
         .map_or_else(|| (run.offset + run.len, Layout::only()), |it| (it.shard_len(), it.layout));
     let (mut flaws, mut flawed) = (Vec::new(), 0);
@@ -167,6 +179,37 @@ fn check_run(
     }
     report.healable += flawed;
     Ok(())
+}
+
+/// A member can be read if its pack can, or if its own bytes are intact.
+fn check_member(
+    drives: &DrivesBySlot<'_>,
+    (group, view): (GroupId, &IndexView),
+    member: rows::Member,
+    report: &mut CheckReport,
+) -> Result<(), String> {
+    let pack = Extent::get(view, group, member.pack).map_err(|error| chain(&error))?;
+    let pack = pack.ok_or("its pack has no row")?;
+    // Each pack is read once, and counts once in the report.
+    let known = drives.checked_packs.borrow().get(&pack.id).cloned();
+    let verdict = known.unwrap_or_else(|| check_run(drives, (group, view), &pack.whole(), report));
+    drives.checked_packs.borrow_mut().insert(pack.id, verdict.clone());
+    let Err(why) = verdict else { return Ok(()) };
+    let (geometry, mut crc) = (pack.layout.geometry, Crc64::new());
+    let mut read = |range: &UnitRange| {
+        let drive = drives.get(*pack.layout.drives.get(range.index)?)?;
+        let shard = geometry.shard(range.index);
+        let (_, location) = drive.shards.locate(pack.id, shard, range.offset).ok()??;
+        let mut bytes = vec![0; range.len.try_into().ok()?];
+        let at = location.offset + range.offset - u64::from(location.shard_offset);
+        drive.pool.file(location.segment).ok()?.read_exact_at(&mut bytes, at).ok()?;
+        crc.update(&bytes);
+        Some(())
+    };
+    let ranges = geometry.unit_ranges(member.offset, member.len, pack.shard_len());
+    let is_read =
+        geometry.is_coded() && ranges.is_some_and(|it| it.iter().all(|it| read(it).is_some()));
+    if is_read && crc.finalize() == member.crc64 { Ok(()) } else { Err(why) }
 }
 
 /// The ranges of a shard that cannot be read, and why.

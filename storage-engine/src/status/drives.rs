@@ -11,7 +11,7 @@ use crate::drive::health::Fault;
 use crate::drive::{LocalDrive, capacity, placement};
 use crate::extents::{Moved, Moving, Redundancy};
 use crate::format::roster::Slot;
-use crate::metadata::tables::EXTENTS;
+use crate::metadata::query;
 use crate::ports::{Device, Drive};
 use crate::store::Store;
 use crate::sync::lock;
@@ -203,7 +203,7 @@ fn damaged_fragments(store: &Store, drive: &LocalDrive) -> u64 {
     let is_orphan = |extent: ExtentId, group| {
         store.cluster().map_or(extent.epoch < store.epoch(), |cluster| {
             cluster.topology().is_closed(extent.epoch)
-        }) && store.view(group).get(EXTENTS, &extent.to_bytes()).is_ok_and(|row| row.is_none())
+        }) && query::has_shards(&store.view(group), extent).is_ok_and(|has| !has)
     };
     listed.iter().filter(|(key, location)| !is_orphan(key.extent, location.group)).count() as u64
 }

@@ -62,6 +62,8 @@ pub struct EngineStatus {
     pub delayed_commands: u64,
     /// Writes to a drive that have waited for compaction since the start.
     pub space_waits: u64,
+    /// Small extents that this node has moved into packs since the start.
+    pub packed_extents: u64,
     /// Dumps since the start.
     pub dumps: u64,
     /// How the scrub stands.
@@ -101,6 +103,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         status.damage = store.drives().first().shards().gone();
     }
     status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
+    status.packed_extents = store.maintenance().packed.load(Ordering::Relaxed);
     status.clock_jump = store.clock_history().alert();
     status.drives = drives::reports(store);
     status.safety = drives::safety(store, &status.drives);
@@ -164,7 +167,9 @@ fn metadata_bytes(store: &Store) -> u64 {
 /// By their slots, because anybody may read this.
 fn without_room(store: &Store) -> String {
     let members = store.drives().members();
-    let full = members.targets().filter(|pool| !pool.admits(WriteClass::Normal));
+    let full = members.targets().filter(|pool| {
+        !pool.admits(WriteClass::Normal) || pool.room() < store.extents().headroom()
+    });
     format!(
         "too few drives have space; these are full: {}. Delete something or add a drive",
         full.map(|pool| pool.slot().to_string()).collect::<Vec<_>>().join(", ")

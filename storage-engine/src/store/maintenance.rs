@@ -24,6 +24,8 @@ pub(crate) struct MaintenanceState {
     pub(crate) missed_releases: AtomicU64,
     /// Whether this node's last count as a leader skipped the extents under a mark.
     pub(crate) relies_on_mark: AtomicBool,
+    /// How many extents this node has moved into packs.
+    pub(crate) packed: AtomicU64,
     epoch_floor: AtomicU32,
 }
 

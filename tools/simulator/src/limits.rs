@@ -49,7 +49,7 @@ pub(crate) fn draw_for_node(rng: &mut Rng) -> Limits {
 #[allow(clippy::needless_update)] // what a run does not care about stays as on a real drive
 pub(crate) fn draw(rng: &mut Rng) -> Limits {
     let segment_len: u64 = *rng.pick(&[64 << 10, 64 << 10, 128 << 10, 256 << 10]);
-    Limits {
+    let limits = Limits {
         segment_len,
         pool_target: 1 + rng.index(3),
         small_max: SMALL_MAX,
@@ -77,5 +77,13 @@ pub(crate) fn draw(rng: &mut Rng) -> Limits {
         pack_max: 48 << 10,
         chunk_rows: 4,
         ..Limits::for_drive(1 << 30)
+    };
+    // Derived from another draw, so that a seed keeps all its other choices.
+    let variant = usize::try_from(limits.checkpoint_commands).expect("a small number");
+    Limits {
+        // Sorted runs from the start, after a conversion, and never.
+        runs_min_rows: [0, 30, u64::MAX][variant % 3],
+        packing_delay: Duration::from_millis([1, 2_000, 30_000][variant / 3 % 3]),
+        ..limits
     }
 }

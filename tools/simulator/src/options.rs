@@ -85,11 +85,13 @@ pub enum Scenario {
     Replicas,
     /// Each background job panics in turn.
     Panics,
+    /// Small objects are packed, deleted, backed up and damaged.
+    Packs,
 }
 
 impl Scenario {
     /// The scenarios of `all`. Adding one changes which of them each seed runs.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Full,
         Self::CopyOnWrite,
         Self::Grow,
@@ -102,6 +104,7 @@ impl Scenario {
         Self::Backups,
         Self::CleanStop,
         Self::Overwrites,
+        Self::Packs,
     ];
 
     /// Its name on the command line.
@@ -123,6 +126,7 @@ impl Scenario {
             Self::Feed => "feed",
             Self::Replicas => "replicas",
             Self::Panics => "panics",
+            Self::Packs => "packs",
         }
     }
 

@@ -16,7 +16,8 @@ pub const SEEDS_MAX: u64 = 200;
 const TRIALS: u64 = 5;
 
 /// The bugs that show with one drive.
-pub const BUGS: [PlantedBug; 14] = [
+pub const BUGS: [PlantedBug; 15] = [
+    PlantedBug::TombstoneDroppedEarly,
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
     PlantedBug::TailPageRewritten,
@@ -49,7 +50,9 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
 ];
 
 /// Those that take a scenario.
-pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 11] = [
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 13] = [
+    (PlantedBug::MemberNotVerified, Scenario::Packs),
+    (PlantedBug::DeletedMemberForgotten, Scenario::Packs),
     (PlantedBug::OlderIndexCopyAdopted, Scenario::Crash),
     (PlantedBug::StaleMarkTrusted, Scenario::Crash),
     (PlantedBug::ExtentsAfterMarkSkipped, Scenario::Crash),

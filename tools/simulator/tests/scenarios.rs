@@ -110,3 +110,12 @@ fn a_start_after_a_crash_counts_only_the_newest_extents() {
     assert_eq!(reports.iter().find_map(|report| report.failure.as_ref()), None);
     assert!(reports.iter().any(|report| report.drive_events.contains_key("start from marks")));
 }
+
+#[test]
+fn small_objects_are_packed_repacked_and_restored() {
+    let reports: Vec<_> = (0..4).map(|seed| play(Scenario::Packs, seed)).collect();
+    assert_eq!(reports.iter().find_map(|report| report.failure.as_ref()), None);
+    for event in ["packs lost", "full store repacked", "backup restored"] {
+        assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");
+    }
+}

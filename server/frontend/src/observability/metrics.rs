@@ -409,6 +409,11 @@ impl MetricWriter<'_, '_> {
                 "Writes to a nearly full drive that waited for compaction since startup",
                 status.space_waits,
             ),
+            (
+                "packed_objects",
+                "Small objects and parts that this node has moved into erasure-coded packs since startup",
+                status.packed_extents,
+            ),
             ("dumps", "Index snapshots written since startup", status.dumps),
             (
                 "returned_bytes",

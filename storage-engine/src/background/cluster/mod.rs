@@ -40,7 +40,7 @@ use futures::future::{Either, join, select};
 use self::monitor::Monitor;
 use self::protocol::GroupPosition;
 use self::server::Server;
-use super::{STALL_AFTER_WHOLE_INDEX, rebalancer_spec};
+use super::{STALL_AFTER_WHOLE_INDEX, packer, packer_spec, rebalancer_spec};
 use crate::jobs::JobSpec;
 use crate::peers::ClusterView;
 use crate::remote::ClusterDrives;
@@ -113,6 +113,7 @@ pub(super) fn start(member: &MemberStore) {
     store.spawn_job(release, move |_| release::run(own.clone()));
     let own = Arc::clone(&server);
     store.spawn_job(JobSpec::leader("garbage-collection"), move |_| gc::run(Arc::clone(&own)));
+    store.spawn_job(packer_spec(), packer::run);
     store.spawn_job(rebalancer_spec(), move |_| rebalance(Arc::clone(&server)));
 }
 

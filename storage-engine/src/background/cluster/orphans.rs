@@ -18,7 +18,7 @@ use crate::background::orphans::rest;
 use crate::drive::LocalDrive;
 use crate::error::{ErrorKind, chain};
 use crate::jobs::Step;
-use crate::metadata::tables::EXTENTS;
+use crate::metadata::query;
 use crate::metadata::{Command, MetadataError};
 use crate::planted::PlantedBug;
 use crate::store::Store;
@@ -96,7 +96,7 @@ async fn search(
         for group in store.data_groups() {
             let mut orphans = Vec::new();
             for (extent, _) in page.extents.iter().filter(|(_, owner)| *owner == group) {
-                if store.view(group).get(EXTENTS, &extent.to_bytes())?.is_none() {
+                if !query::has_shards(&store.view(group), *extent)? {
                     orphans.push(*extent);
                 }
             }

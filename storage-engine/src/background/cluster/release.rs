@@ -11,7 +11,7 @@ use super::MemberStore;
 use crate::background::gc::ROWS_MAX;
 use crate::jobs::Step;
 use crate::metadata::MetadataError;
-use crate::metadata::tables::EXTENTS;
+use crate::metadata::query;
 use crate::store::Store;
 
 /// Releases until it is dropped.
@@ -48,9 +48,9 @@ async fn release(store: &Store, collected: &[ExtentId]) -> Result<(), MetadataEr
     for page in collected.chunks(ROWS_MAX) {
         let mut garbage = Vec::with_capacity(page.len());
         for &extent in page {
-            // No extent has rows in both `gc` and `extents`, unless a command was committed twice.
+            // No extent with shards has rows in both `gc` and `extents`, unless a command was committed twice.
             // Such a bug must not cost the bytes on all nodes at once.
-            if has_row(store, extent)? {
+            if has_shards(store, extent)? {
                 tracing::warn!(?extent, "a collected extent is still in use, and is kept");
             } else {
                 garbage.push(extent);
@@ -63,9 +63,9 @@ async fn release(store: &Store, collected: &[ExtentId]) -> Result<(), MetadataEr
     Ok(())
 }
 
-fn has_row(store: &Store, extent: ExtentId) -> Result<bool, MetadataError> {
+fn has_shards(store: &Store, extent: ExtentId) -> Result<bool, MetadataError> {
     for group in store.data_groups() {
-        if store.view(group).get(EXTENTS, &extent.to_bytes())?.is_some() {
+        if query::has_shards(&store.view(group), extent)? {
             return Ok(true);
         }
     }

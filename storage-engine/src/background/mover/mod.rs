@@ -27,7 +27,7 @@ use self::budget::Reserve;
 use self::damage::KnownDamage;
 use self::packed::PackedShards;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
-use self::tally::{Level, Tallies};
+use self::tally::{Content, Level, Tallies};
 pub(crate) use self::unmarked::count_unmarked;
 use super::{JobError, damaged, headless, reclaim, roster};
 use crate::drive::members::Stamp;
@@ -36,7 +36,7 @@ use crate::extents::{Census, Extent, Layout, Moved, Moving};
 use crate::format::roster::Slot;
 use crate::jobs::{self, Step};
 use crate::metadata::command::MovedExtent;
-use crate::metadata::{Command, MetadataError, query};
+use crate::metadata::{Command, MetadataError};
 use crate::planted::PlantedBug;
 use crate::ports::ReadError;
 use crate::store::Store;
@@ -259,9 +259,8 @@ impl Mover {
         let shards = situation.shards(extent).await;
         let mut urgency = situation.urgency(&shards);
         let is_readable = shards.spare.is_some() || is_readable(&self.store, extent).await?;
-        let holders = query::holders(&self.store.view(extent.group), extent.id)?;
-        if holders.is_empty() {
-            // It was deleted meanwhile.
+        let contents = Content::of(&self.store.view(extent.group), extent.id)?;
+        if contents.is_empty() {
             return Ok(());
         }
         let is_skipped = self.store.limits().planted.is(PlantedBug::SkipCountedAsHealed);
@@ -279,15 +278,17 @@ impl Mover {
             Urgency::Reduced => Level::Reduced,
             Urgency::Safe => Level::Full,
         };
-        let holders = holders.into_iter().map(|(_, position)| position);
-        count.tallies.add(level, extent.len, extent.group, holders);
+        let lost = count.tallies.add_contents(level, extent, &shards.whole, contents);
         count.census.needs_rescue |= is_readable && shards.spare.is_none();
         count.census.named.extend(&extent.layout.drives);
         if !is_readable {
             Arc::make_mut(&mut count.census.unreadable).insert(extent.id);
         }
-        if !is_readable && count.unreadable.len() < damaged::SHARDS_MAX {
-            count.unreadable.insert(extent.id, extent.group);
+        for id in lost {
+            Arc::make_mut(&mut count.census.unreadable).insert(id);
+            if count.unreadable.len() < damaged::SHARDS_MAX {
+                count.unreadable.insert(id, extent.group);
+            }
         }
         Ok(())
     }

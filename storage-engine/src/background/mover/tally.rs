@@ -2,10 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use coffer_types::GroupId;
+use coffer_types::{ExtentId, GroupId};
 use roaring::RoaringTreemap;
 
-use crate::extents::{Redundancy, Tally};
+use crate::extents::{Extent, Redundancy, Tally};
+use crate::format::roster::Slot;
+use crate::index::IndexView;
+use crate::metadata::rows::{ExtentRow, Packing};
+use crate::metadata::{MetadataError, query};
 
 /// How many more drives an extent could lose; the worst first.
 #[derive(Clone, Copy)]
@@ -14,6 +18,44 @@ pub(crate) enum Level {
     LastCopy,
     Reduced,
     Full,
+}
+
+/// Bytes of an extent that objects refer to: all of it, or one member of a pack.
+pub(crate) struct Content {
+    id: ExtentId,
+    offset: u64,
+    len: u64,
+    /// The positions of those objects.
+    holders: Vec<u64>,
+}
+
+impl Content {
+    /// All of an extent. There is none if it was deleted or moved into a pack meanwhile.
+    pub(crate) fn of(view: &IndexView, extent: ExtentId) -> Result<Vec<Self>, MetadataError> {
+        let content = |id, offset, row: &ExtentRow| {
+            let holders = query::holders_of_row(view, id, row)?;
+            let holders = holders.into_iter().map(|(_, position)| position).collect();
+            Ok(Self { id, offset, len: row.len, holders })
+        };
+        match query::get::<ExtentRow>(view, &extent.to_bytes())? {
+            Some(row) if row.packing == Packing::None => Ok(vec![content(extent, 0, &row)?]),
+            Some(row) if row.packing == Packing::Pack => {
+                let members = query::members(view, extent)?;
+                members.iter().map(|it| content(it.id, it.place.offset, &it.row)).collect()
+            }
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// Whether it is a member that lies on `whole` shards, and so can be read without the others.
+    fn survives(&self, pack: &Extent, whole: &[(Slot, u16)]) -> bool {
+        let geometry = pack.layout.geometry;
+        let is_whole = |index| whole.iter().any(|(_, shard)| *shard == geometry.shard(index));
+        self.id != pack.id
+            && geometry.is_coded()
+            && (geometry.unit_ranges(self.offset, self.len, pack.shard_len()))
+                .is_some_and(|ranges| ranges.iter().all(|range| is_whole(range.index)))
+    }
 }
 
 /// By level. Objects are known by their positions in the log of their group, which takes one or two
@@ -25,14 +67,28 @@ pub(crate) struct Tallies {
 }
 
 impl Tallies {
-    /// Counts an extent, with the positions of all that refer to it.
-    pub(crate) fn add(
+    /// Counts the contents of an extent at its level, and returns those that cannot be read.
+    pub(crate) fn add_contents(
         &mut self,
         level: Level,
-        len: u64,
-        group: GroupId,
-        holders: impl Iterator<Item = u64>,
-    ) {
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+        contents: Vec<Content>,
+    ) -> Vec<ExtentId> {
+        let mut lost = Vec::new();
+        for content in contents {
+            let level = match level {
+                Level::Unreadable if content.survives(extent, whole) => Level::LastCopy,
+                level => level,
+            };
+            lost.extend(matches!(level, Level::Unreadable).then_some(content.id));
+            self.add(level, content.len, extent.group, content.holders.into_iter());
+        }
+        lost
+    }
+
+    /// Counts an extent, with the positions of all that refer to it.
+    fn add(&mut self, level: Level, len: u64, group: GroupId, holders: impl Iterator<Item = u64>) {
         self.extents[level as usize].extents += 1;
         self.extents[level as usize].bytes += len;
         self.objects.entry(group).or_default()[level as usize].extend(holders);

@@ -94,13 +94,17 @@ impl Signals {
 impl SegmentPool {
     /// Waits until this many bytes of new data may be written.
     pub(crate) async fn wait_for_space(&self, bytes: usize) {
-        if self.write_rate().is_some() && !self.planted.is(PlantedBug::WritersNotSlowed) {
+        if self.slows_writers() && !self.planted.is(PlantedBug::WritersNotSlowed) {
             // Boxed, so that the futures of writes stay small.
             Box::pin(async {
                 select(pin!(self.take_turn(bytes)), self.world.runtime.sleep(WAIT_MAX)).await;
             })
             .await;
         }
+    }
+
+    pub(crate) fn slows_writers(&self) -> bool {
+        self.write_rate().is_some()
     }
 
     async fn take_turn(&self, bytes: usize) {

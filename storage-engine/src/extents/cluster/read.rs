@@ -225,12 +225,6 @@ impl Locator {
     }
 }
 
-impl Extents {
-    fn row(&self, group: GroupId, id: ExtentId) -> Option<Extent> {
-        Extent::get(&self.indexes[usize::from(group.0)].view(), group, id).ok()?
-    }
-}
-
 fn unavailable(extent: ExtentId, why: &str) -> ReadError {
     ReadError::NotNow { extent, why: why.to_owned() }
 }

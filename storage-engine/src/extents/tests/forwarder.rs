@@ -92,6 +92,10 @@ impl Drive for Forwarder {
         self.send("read", self.target.read(range))
     }
 
+    fn read_unverified(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {
+        self.send("read_unverified", self.target.read_unverified(range))
+    }
+
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>> {
         let pieces = self.target.stream(ranges);
         self.send("stream", async { pieces }.boxed()).flatten_stream().boxed()

@@ -9,7 +9,6 @@ use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-
 use super::{Copy, Mirror, Mismatch};
 use crate::format::roster::Slot;
 use crate::index::files::{Place, sync_parent};

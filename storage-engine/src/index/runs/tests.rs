@@ -30,7 +30,8 @@ impl Subject {
         let options = RunOptions { run_len: 2 << 10, ..RunOptions::default() };
         let mut most = 0;
         for keys in keys.collect::<Vec<_>>().chunks(usize::try_from(BATCH).expect("small")) {
-            let mut rows: Vec<_> = keys.iter().map(|it| Row::new(&it.to_be_bytes(), value)).collect();
+            let mut rows: Vec<_> =
+                keys.iter().map(|it| Row::new(&it.to_be_bytes(), value)).collect();
             rows.sort();
             for row in &rows {
                 match value {

@@ -33,7 +33,12 @@ fn options() -> IndexOptions {
         tables: &["names", "objects", "versions"],
         cache_bytes: 1 << 20,
         // So every test sees both forms of a table, and a few rows make several levels.
-        runs: RunOptions { tables: &["objects"], run_len: 256, from_the_start: true, ..RunOptions::default() },
+        runs: RunOptions {
+            tables: &["objects"],
+            run_len: 256,
+            from_the_start: true,
+            ..RunOptions::default()
+        },
     }
 }
 

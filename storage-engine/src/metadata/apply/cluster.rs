@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_types::ExtentId;
 
-use super::{LogPoint, Tables};
+use super::{LogPoint, Tables, pack};
 use crate::metadata::MetadataError;
 use crate::metadata::cluster::{LAST_ENTRY_KEY, LastEntryRow, TOPOLOGY_KEY};
 use crate::metadata::command::{Command, Order, Outcome};
@@ -47,14 +47,19 @@ pub(super) fn change_topology(
 }
 
 /// Marks the extents that have no row for collection. Their epochs are closed, so none will get one.
+/// The shards of those that are in a pack by now are collected too.
 pub(super) fn orphans(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     extents: &[ExtentId],
 ) -> Result<Outcome, MetadataError> {
     for extent in extents {
-        if tables.get::<ExtentRow>(&extent.to_bytes())?.is_none() {
-            tables.put(&gc_key(at.index, *extent), &GcRow { reason: GcReason::Unreferenced });
+        match tables.get::<ExtentRow>(&extent.to_bytes())? {
+            None => {
+                tables.put(&gc_key(at.index, *extent), &GcRow { reason: GcReason::Unreferenced })
+            }
+            Some(row) if row.member().is_some() => pack::discard_shards(tables, at, *extent),
+            Some(_) => {}
         }
     }
     Ok(Outcome::Done)

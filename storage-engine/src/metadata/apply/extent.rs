@@ -6,10 +6,10 @@
 
 use coffer_types::ExtentId;
 
-use super::{LogPoint, Tables};
+use super::{LogPoint, Tables, pack};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{MovedExtent, NewExtent, Outcome};
-use crate::metadata::rows::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow};
+use crate::metadata::rows::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, Packing, RefRow};
 use crate::metadata::tables::{REFS, gc_key, parse_ref_key, ref_key};
 
 /// All of a new extent.
@@ -19,7 +19,11 @@ pub(super) fn whole(new: &NewExtent) -> ExtentRun {
 
 /// Creates the row of a new extent.
 pub(super) fn adopt(tables: &mut Tables<'_, '_>, new: &NewExtent, owner: Owner) {
-    let row = ExtentRow {
+    tables.put(&new.id.to_bytes(), &first_row(new, owner));
+}
+
+pub(super) fn first_row(new: &NewExtent, owner: Owner) -> ExtentRow {
+    ExtentRow {
         geometry: new.geometry,
         code: new.code,
         drives: new.drives.clone(),
@@ -28,8 +32,8 @@ pub(super) fn adopt(tables: &mut Tables<'_, '_>, new: &NewExtent, owner: Owner) 
         owner,
         shared: 0,
         live: new.len,
-    };
-    tables.put(&new.id.to_bytes(), &row);
+        packing: Packing::None,
+    }
 }
 
 /// Marks the extents of a refused command for collection: nothing will ever refer to them.
@@ -109,7 +113,7 @@ fn covered(runs: &[ExtentRun]) -> Vec<(ExtentId, u64)> {
     sums
 }
 
-fn get(tables: &Tables<'_, '_>, extent: ExtentId) -> Result<ExtentRow, MetadataError> {
+pub(super) fn get(tables: &Tables<'_, '_>, extent: ExtentId) -> Result<ExtentRow, MetadataError> {
     let row = tables.get::<ExtentRow>(&extent.to_bytes())?;
     row.ok_or(MetadataError::Row { table: "extents" })
 }
@@ -159,6 +163,9 @@ fn release_one(
             tables.remove::<ExtentRow>(&key);
             let gc = gc_key(at.index, extent);
             tables.put(&gc, &GcRow { reason: GcReason::Unreferenced });
+            if let Some(member) = row.member() {
+                pack::delete_member(tables, at, extent, member)?;
+            }
         }
     }
     Ok(())
@@ -178,8 +185,8 @@ fn next_owner(
     Ok(Some((key, Owner { bucket, version, part })))
 }
 
-/// Gives extents their new layouts. One that was deleted meanwhile is collected once more, because
-/// its new shards may have been written after the first time.
+/// Gives extents their new layouts. One that was deleted or packed meanwhile is collected once more,
+/// because its new shards may have been written after the first time.
 pub(super) fn moved(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
@@ -187,6 +194,7 @@ pub(super) fn moved(
 ) -> Result<Outcome, MetadataError> {
     for MovedExtent { from, to } in moves {
         match tables.get::<ExtentRow>(&to.id.to_bytes())? {
+            Some(row) if row.member().is_some() => pack::discard_shards(tables, at, to.id),
             Some(row) if (row.geometry, &row.drives) == (from.0, &from.1) => {
                 let NewExtent { id, geometry, code, drives, .. } = to.clone();
                 tables.put(&id.to_bytes(), &ExtentRow { geometry, code, drives, ..row });
@@ -199,9 +207,14 @@ pub(super) fn moved(
 }
 
 /// Forgets extents whose shards are gone.
-pub(super) fn collected(tables: &mut Tables<'_, '_>, rows: &[(u64, ExtentId)]) -> Outcome {
+pub(super) fn collected(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    rows: &[(u64, ExtentId)],
+) -> Result<Outcome, MetadataError> {
     for &(sequence, extent) in rows {
         tables.remove::<GcRow>(&gc_key(sequence, extent));
+        pack::collect_member(tables, at, sequence, extent)?;
     }
-    Outcome::Done
+    Ok(Outcome::Done)
 }

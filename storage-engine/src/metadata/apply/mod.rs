@@ -17,6 +17,7 @@ mod drop;
 mod events;
 mod extent;
 mod lifecycle;
+mod pack;
 mod quota;
 mod receipt;
 mod rejected;
@@ -120,7 +121,8 @@ fn change(
             let deletion = Deletion { version: Some(*version), condition, bypass_governance: true };
             version::delete(tables, at, *bucket, key, deletion)
         }
-        Command::Collected { rows } => Ok(extent::collected(tables, rows)),
+        Command::Collected { rows } => extent::collected(tables, at, rows),
+        Command::Pack(new) => pack::create(tables, at, new),
         Command::MoveExtents(moves) => extent::moved(tables, at, moves),
         &Command::PutDocument { ref kind, ref name, expected_revision, sealed, ref bytes } => {
             let (kind, name, bytes) = (kind.clone(), name.clone(), bytes.clone());

@@ -244,3 +244,18 @@ fn commands_of_settings_and_locks() {
     assert_golden(&delete, &[&[2, 30, 3, 0xac, 2, 1, b'a', 0, 0, 0, 0, 0]]);
     assert!(delete.frees_space());
 }
+
+#[test]
+fn a_pack_keeps_its_bytes() {
+    let id = |counter| ExtentId { epoch: WriterEpoch(1), counter };
+    let extent =
+        NewExtent { id: id(9), geometry: 1, code: 1, drives: vec![2, 0, 1], len: 7, crc64: 5 };
+    let members = vec![
+        NewMember { id: id(2), len: 3, from: None },
+        NewMember { id: id(3), len: 4, from: Some(id(8)) },
+    ];
+    let command = Command::Pack(Box::new(NewPack { extent, members }));
+    let golden = [2, 39, 1, 9, 1, 1, 3, 2, 0, 1, 7, 5, 2, 1, 2, 3, 0, 1, 3, 4, 1, 1, 8];
+    assert_eq!(command.encode(), golden);
+    assert_eq!(Command::decode(&golden).expect("golden bytes decode"), command);
+}

@@ -5,7 +5,7 @@ use coffer_types::{ExtentId, VersionSeq};
 use super::{Holder, Walk};
 use crate::metadata::MetadataError;
 use crate::metadata::query;
-use crate::metadata::rows::{ExtentRow, RefRow, Row};
+use crate::metadata::rows::{ExtentRow, Packing, RefRow, Row};
 use crate::metadata::tables::{GC, parse_gc_key, parse_ref_key, ref_key};
 
 pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
@@ -35,10 +35,10 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
         }
     }
     for row in query::with_prefix(walk.view, ExtentRow::TABLE, &[]) {
-        let (key, _) = row?;
+        let (key, value) = row?;
         let damaged = |_| MetadataError::Row { table: "extents" };
         let id = ExtentId::from_bytes((*key).try_into().map_err(damaged)?);
-        if !held.contains_key(&id) {
+        if !held.contains_key(&id) && ExtentRow::decode(&value)?.packing != Packing::Pack {
             walk.findings.push(format!("extent {id:?} belongs to no version"));
         }
     }
@@ -75,7 +75,7 @@ fn check_gc(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     for row in query::with_prefix(walk.view, GC, &[]) {
         let (key, _) = row?;
         let (_, extent) = parse_gc_key(&key).ok_or(MetadataError::Row { table: "gc" })?;
-        if walk.view.get(ExtentRow::TABLE, &extent.to_bytes())?.is_some() {
+        if query::has_shards(walk.view, extent)? {
             let text = format!("extent {extent:?} awaits collection but is referred to");
             walk.findings.push(text);
         }

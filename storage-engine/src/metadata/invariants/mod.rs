@@ -8,6 +8,7 @@ mod attributes;
 mod extents;
 mod lifecycle;
 mod names;
+mod packs;
 mod parts;
 mod versions;
 
@@ -85,6 +86,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
     parts::check(&mut walk)?;
     check_counters(&mut walk)?;
     extents::check(&mut walk)?;
+    packs::check(&mut walk)?;
     Ok(walk.findings)
 }
 

@@ -8,7 +8,9 @@ use super::{bucket_name, get, parts_after, with_prefix};
 use crate::damage::DamagedVersion;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
-use crate::metadata::rows::{ExtentRow, ExtentRun, NameRow, RefRow, Row, UploadRow, VersionRow};
+use crate::metadata::rows::{
+    ExtentRow, ExtentRun, NameRow, Packing, RefRow, Row, UploadRow, VersionRow,
+};
 use crate::metadata::tables::{parse_ref_key, parse_upload_key, parse_version_key};
 
 /// The names of all buckets.
@@ -44,6 +46,18 @@ pub(crate) fn holders(
     extent: ExtentId,
 ) -> Result<Vec<(BucketId, u64)>, MetadataError> {
     let Some(row) = get::<ExtentRow>(view, &extent.to_bytes())? else { return Ok(Vec::new()) };
+    holders_of_row(view, extent, &row)
+}
+
+/// The same, given the extent's row. Nothing refers to a pack itself.
+pub(crate) fn holders_of_row(
+    view: &IndexView,
+    extent: ExtentId,
+    row: &ExtentRow,
+) -> Result<Vec<(BucketId, u64)>, MetadataError> {
+    if row.packing == Packing::Pack {
+        return Ok(Vec::new());
+    }
     let mut holders = vec![(row.owner.bucket, row.owner.version.0)];
     if row.shared == 0 {
         return Ok(holders);

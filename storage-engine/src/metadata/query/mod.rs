@@ -3,6 +3,7 @@
 
 mod damaged;
 mod objects;
+mod packs;
 mod parts;
 mod sweeps;
 mod uploads;
@@ -23,8 +24,9 @@ use super::tables::{
 use crate::index::{IndexView, Range, TableId};
 use crate::model::{ListBuckets, VersionName};
 
-pub(crate) use damaged::{bucket_names, holders, named_version, open_parts};
+pub(crate) use damaged::{bucket_names, holders, holders_of_row, named_version, open_parts};
 pub(crate) use objects::list_objects;
+pub(crate) use packs::{has_shards, members, next_pack};
 pub(crate) use parts::{list_parts, parts_after, runs, stored_runs};
 pub(crate) use sweeps::{completion_due, has_sweeps, sweeps};
 pub(crate) use uploads::{completion, list_uploads, upload};

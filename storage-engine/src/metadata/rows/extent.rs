@@ -3,7 +3,7 @@
 use coffer_types::{BucketId, ExtentId, VersionSeq};
 use serde::{Deserialize, Serialize};
 
-use super::Row;
+use super::{Member, Row};
 use crate::index::TableId;
 use crate::metadata::tables;
 
@@ -58,12 +58,58 @@ pub(crate) struct ExtentRow {
     pub(crate) owner: Owner,
     /// The number of other references, each a row of `refs`.
     pub(crate) shared: u32,
-    /// Bytes that all references cover together.
+    /// Bytes that all references cover together. Of a pack, those of its members.
     pub(crate) live: u64,
+    /// Follows the other fields in version 2. Other extents keep version 1, which older programs read.
+    #[serde(skip)]
+    pub(crate) packing: Packing,
+}
+
+/// What an extent has to do with packs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Packing {
+    #[default]
+    None,
+    /// It is a pack. It has no owner.
+    Pack,
+    /// Its bytes are in a pack. It has no drives.
+    Member { pack: ExtentId, offset: u64 },
+}
+
+impl ExtentRow {
+    const WITH_PACKING: u8 = 2;
+
+    /// Its place in a pack, if it is in one.
+    pub(crate) fn member(&self) -> Option<Member> {
+        let Packing::Member { pack, offset } = self.packing else { return None };
+        Some(Member { pack, offset, len: self.len, crc64: self.crc64 })
+    }
+
+    /// Whether a pack has lost more than a quarter of its bytes.
+    pub(crate) fn is_sparse(&self) -> bool {
+        self.live < self.len - self.len / 4
+    }
 }
 
 impl Row for ExtentRow {
     const TABLE: TableId = tables::EXTENTS;
+
+    fn encode(&self) -> Vec<u8> {
+        let mut buffer = Vec::with_capacity(128);
+        let encoded = if self.packing == Packing::None {
+            buffer.push(Self::VERSION);
+            postcard::to_extend(self, buffer)
+        } else {
+            buffer.push(Self::WITH_PACKING);
+            postcard::to_extend(&(self, self.packing), buffer)
+        };
+        encoded.expect("rows hold only what postcard encodes")
+    }
+
+    fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
+        let (row, packing) = (version == Self::WITH_PACKING).then(|| super::whole(bytes))??;
+        (packing != Packing::None).then_some(Self { packing, ..row })
+    }
 }
 
 /// `refs`: a reference to an extent, besides that of its owner.
@@ -84,6 +130,8 @@ pub(crate) enum GcReason {
     Unreferenced,
     /// Its command was refused.
     Refused,
+    /// Its bytes have moved to a pack, or it is a pack without members. No backup needs its shards.
+    Packed,
 }
 
 /// `gc`: an extent whose shards may be deleted.

@@ -7,6 +7,7 @@
 mod attributes;
 mod audit;
 mod extent;
+mod pack;
 mod receipt;
 mod sweep;
 mod upload;
@@ -26,7 +27,8 @@ use crate::model::{BucketEncryption, BucketStats, LockConfiguration, Versioning}
 
 pub(crate) use attributes::AttributesRow;
 pub(crate) use audit::{AuditRow, TrailRow};
-pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow, cut};
+pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, Packing, RefRow, cut};
+pub(crate) use pack::{DeletedMemberRow, Member, PackRow, SPARSE_PACKS, SparsePackRow};
 pub(crate) use receipt::{QueuedReceiptRow, ReceiptQueueRow, ReceiptRow};
 pub(crate) use sweep::{PartsSweep, PrefixSweep, SweepRow};
 pub(crate) use upload::{CompletionDueRow, CompletionRow, PartRow, UploadRow};

@@ -255,3 +255,32 @@ fn counters_of_both_versions() {
     assert_eq!(StatsRow::decode(&[1, 1, 2, 3, 0xac, 2, 4]).expect("decodes"), row);
     assert_eq!(bytes(&StatsRow { written: 5, ..row }), [2, 1, 2, 3, 0xac, 2, 4, 5]);
 }
+
+#[test]
+fn only_packs_and_their_members_have_extent_rows_of_version_2() {
+    let owner = Owner { bucket: BUCKET, version: VersionSeq(9), part: 0 };
+    let (drives, packing) = (Vec::new(), Packing::None);
+    let plain = ExtentRow {
+        geometry: 0,
+        code: 0,
+        drives,
+        len: 4,
+        crc64: 5,
+        owner,
+        shared: 0,
+        live: 4,
+        packing,
+    };
+    let fields = b"\0\0\0\x04\x05\x03\xac\x02\x09\0\0\x04";
+    assert_eq!(bytes(&plain), [&[1], &fields[..]].concat());
+    let pack = ExtentRow { packing: Packing::Pack, ..plain.clone() };
+    assert_eq!(bytes(&pack), [&[2], &fields[..], &[1]].concat());
+    let member = ExtentRow { packing: Packing::Member { pack: run().extent, offset: 7 }, ..plain };
+    assert_eq!(bytes(&member), [&[2], &fields[..], &[2, 1, 2, 7]].concat());
+
+    let deleted = DeletedMemberRow { sequence: 8, member: member.member().expect("it is one") };
+    assert_eq!(bytes(&deleted), [1, 8, 1, 2, 7, 4, 5]);
+    assert_eq!(bytes(&PackRow { members: vec![run().extent] }), [1, 1, 1, 2]);
+    assert_eq!(bytes(&SparsePackRow), [1]);
+    assert_eq!(bytes(&GcRow { reason: GcReason::Packed }), [1, 2]);
+}

@@ -19,7 +19,7 @@ pub use policy::{FailureDomain, PlacementPolicy};
 /// The highest [`Topology::level`] that this version supports.
 pub const LEVEL: u32 = 8;
 /// The level from which sorted runs, packs and compression can be used.
-pub const SPACE_LEVEL: u32 = 8;
+pub(crate) const SPACE_LEVEL: u32 = 8;
 /// The level from which the features of the bit `SITES` can be used.
 pub(crate) const SITES_LEVEL: u32 = 7;
 /// The level from which voters record that another continues on fewer drives.

@@ -36,7 +36,9 @@ pub(crate) async fn readability(
         for (group, view) in views {
             for row in view.range(EXTENTS, Bound::Unbounded, Bound::Unbounded) {
                 let (key, value) = row?;
-                let Extent { layout, len, .. } = Extent::of_row(group, &key, &value)?;
+                let Some(Extent { layout, len, .. }) = Extent::of_row(group, &key, &value)? else {
+                    continue;
+                };
                 let shards = layout.drives.iter().filter(|slot| slots.contains(slot)).count();
                 found.extents += 1;
                 if shards < layout.geometry.data.into() {

@@ -117,13 +117,23 @@ fn needs(manifest: &Manifest, path: &Path) -> bool {
     files.any(|file| path.ends_with(file.name()))
 }
 
-/// Makes a backup, and checks its rows after older ones were pruned.
-async fn back_up(store: &Process, target: &str) -> Checked<Backup> {
+pub(super) async fn back_up(store: &Process, target: &str) -> Checked<Backup> {
+    back_up_after(store, target, async { Ok(()) }).await
+}
+
+/// Makes a backup of the store as it was before `changes`, and checks its rows after older ones were
+/// pruned.
+pub(super) async fn back_up_after(
+    store: &Process,
+    target: &str,
+    changes: impl Future<Output = Checked>,
+) -> Checked<Backup> {
     let site = &store.site;
     let folder = FolderTarget::new(site.ports().file_system, PathBuf::from(target));
     let repository = Repository::new(Arc::new(folder));
     let snapshot = store.engine.snapshot(u64::MAX).map_err(failed)?;
     let expected = snapshot.rows_digest().map_err(failed)?;
+    changes.await?;
     let options = BackupOptions { keep: site.pick(&[1, 2]), ..BackupOptions::default() };
     let made = Box::pin(snapshot.back_up(&repository, options, &Progress::default())).await;
     let number = made.map_err(failed)?.number;
@@ -132,13 +142,17 @@ async fn back_up(store: &Process, target: &str) -> Checked<Backup> {
         return wrong(format!("backup {number} in {target} differs from its snapshot"));
     }
     let manifest = newest_manifest(store, target);
+    let chunks = manifest.iter().flat_map(Manifest::chunks);
+    if chunks.filter_map(|chunk| chunk.packed.as_ref()).any(|packed| packed.lacking > 0) {
+        return wrong(format!("backup {number} in {target} lacks some extents"));
+    }
     let has_deltas = manifest.iter().flat_map(Manifest::chunks).any(|chunk| chunk.delta.is_some());
     site.count(if has_deltas { "backup with deltas" } else { "backup without deltas" });
     Ok(backup)
 }
 
 /// Restores a backup after which nothing has changed, and compares all versions and objects.
-async fn compare_restored(source: &Process, backup: &Backup) -> Checked {
+pub(super) async fn compare_restored(source: &Process, backup: &Backup) -> Checked {
     let site = &source.site;
     let key = site.disk().bytes_of(&site.drives()[0].join("store.key")).unwrap_or_default();
     let key = *StoreKey::parse(&key).map_err(failed)?.as_bytes();

@@ -101,7 +101,12 @@ fn start_with_older_copies(rig: &mut Rig) -> Checked {
         site.disk().files_below(&root).iter().filter(|(path, _)| older.contains_key(path))
     {
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let options = IndexOptions { name, tables: &[], cache_bytes: 1 << 20, runs: index::RunOptions::default() };
+        let options = IndexOptions {
+            name,
+            tables: &[],
+            cache_bytes: 1 << 20,
+            runs: index::RunOptions::default(),
+        };
         let fs = site.ports().file_system;
         if let Ok(Err(error)) = site.world.run(async { index::check(&fs, path, &options) }) {
             return wrong(format!("{} after a start: {error}", path.display()));

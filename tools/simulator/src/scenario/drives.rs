@@ -236,7 +236,7 @@ impl Process {
         self.eventually("a drive that has returned is not used", is_back).await
     }
 
-    async fn scrub(&self) -> Checked {
+    pub(super) async fn scrub(&self) -> Checked {
         self.site.note("scrub");
         self.engine.start_scrubbing(None);
         self.engine.begin_scrub().map(drop).or_else(|error| wrong(format!("no scrub: {error}")))?;

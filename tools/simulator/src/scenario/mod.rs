@@ -14,6 +14,7 @@ mod crash;
 mod deliveries;
 mod drives;
 mod ledger;
+mod packs;
 pub(crate) mod panics;
 mod process;
 mod retention;
@@ -60,6 +61,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Crash => crash::changes_after_crash(rig),
         Scenario::Feed => deliveries::feed::readers(rig),
         Scenario::Replicas => deliveries::replicas::converge(rig),
+        Scenario::Packs => packs::small_objects(rig),
         Scenario::Panics => panics::in_each_job(rig),
     }
 }

@@ -34,7 +34,7 @@ use crate::workload::{OWNER, body};
 pub(super) const RECOVERY_TIME: Duration = Duration::from_mins(3);
 
 /// A key belongs to the bucket that its last byte selects, so that several groups are in use.
-const BUCKETS: [&str; 2] = ["first", "second"];
+pub(super) const BUCKETS: [&str; 2] = ["first", "second"];
 
 /// The outcome of a write. One that was rejected may still take effect.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -267,7 +267,7 @@ impl Process {
     }
 
     /// Writes new objects until the store is full or holds `limit` bytes.
-    async fn fill(&self, prefix: &str, limit: u64, blob: fn(&Site) -> Blob) -> Checked {
+    pub(super) async fn fill(&self, prefix: &str, limit: u64, blob: fn(&Site) -> Blob) -> Checked {
         let stored = Cell::new(self.site.ledger.borrow().bytes());
         self.concurrently(async |_| {
             let mut rejections = 0;
@@ -302,7 +302,7 @@ impl Process {
     }
 
     /// Requires the store to accept this many bytes of new objects.
-    async fn write_bytes(&self, prefix: &str, bytes: u64) -> Checked {
+    pub(super) async fn write_bytes(&self, prefix: &str, bytes: u64) -> Checked {
         self.site.note(format!("write {} KiB", bytes >> 10));
         let mut written = 0;
         for number in 0.. {

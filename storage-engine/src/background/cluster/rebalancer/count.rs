@@ -9,11 +9,11 @@ use super::plan::Planner;
 use crate::background::damaged;
 use crate::background::mover::budget::Reserve;
 use crate::background::mover::plan::{Balance, Plan, Shards, Urgency};
-use crate::background::mover::tally::{Level, Tallies};
+use crate::background::mover::tally::{Content, Level, Tallies};
 use crate::background::mover::{bytes, is_readable};
 use crate::extents::{Extent, ExtentSet, Layout, Redundancy, Tally};
 use crate::format::redundancy_mark::ClusterMark;
-use crate::metadata::{MetadataError, query};
+use crate::metadata::MetadataError;
 use crate::store::Store;
 use crate::store::maintenance::ClusterCount;
 
@@ -70,9 +70,8 @@ impl Count {
             None if out_of_reach > extent.layout.geometry.parity.into() => None,
             None => is_readable(store, extent).await.ok(),
         };
-        let holders = query::holders(&store.view(extent.group), extent.id)?;
-        if holders.is_empty() {
-            // It was deleted meanwhile.
+        let contents = Content::of(&store.view(extent.group), extent.id)?;
+        if contents.is_empty() {
             return Ok(());
         }
         let urgency = planner.urgency(shards);
@@ -92,8 +91,7 @@ impl Count {
         {
             self.oldest_degraded = Some(extent.id.epoch);
         }
-        let positions = holders.into_iter().map(|(_, position)| position);
-        self.tallies.add(level, extent.len, extent.group, positions);
+        let unreadable = self.tallies.add_contents(level, extent, &shards.whole, contents);
         let tolerates = planner.tolerance(shards).map_or(0, |tolerance| tolerance.nodes);
         self.result.tolerates = self.result.tolerates.min(tolerates);
         self.result.needs_rescue |= readable == Some(true) && shards.spare.is_none();
@@ -101,8 +99,12 @@ impl Count {
         if readable != Some(true) {
             self.unreadable.insert(extent.id);
         }
-        if readable == Some(false) && out_of_reach == 0 && self.lost.len() < damaged::SHARDS_MAX {
-            self.lost.insert(extent.id, extent.group);
+        for id in unreadable {
+            self.unreadable.insert(id);
+            if readable == Some(false) && out_of_reach == 0 && self.lost.len() < damaged::SHARDS_MAX
+            {
+                self.lost.insert(id, extent.group);
+            }
         }
         Ok(())
     }

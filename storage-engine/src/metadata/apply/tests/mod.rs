@@ -56,8 +56,12 @@ impl Machine {
     fn empty() -> Self {
         let folder = tempfile::tempdir().expect("a folder");
         let file_system: Arc<dyn FileSystem> = Arc::new(OsFileSystem);
-        let options =
-            IndexOptions { name: "group-1".to_owned(), tables: TABLES, cache_bytes: 1 << 20, runs: crate::index::RunOptions::default() };
+        let options = IndexOptions {
+            name: "group-1".to_owned(),
+            tables: TABLES,
+            cache_bytes: 1 << 20,
+            runs: crate::index::RunOptions::default(),
+        };
         let path: &Path = &folder.path().join("g.redb");
         let (index, writer) = Index::create(&file_system, path, &options).expect("creates");
         Self { index, writer, next: 1, _folder: folder }
