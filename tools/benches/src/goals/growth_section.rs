@@ -15,6 +15,7 @@ use super::backup_section::{back_up, bytes_in};
 use super::object_section::{clean_run, plan};
 use super::rounds::{median, spread, turns};
 use super::server::{Drive, Server};
+use super::space::DiskUse;
 use super::{Bench, Reading, Report, wait};
 use crate::load::{Kind, Order, Plan, prepare};
 use crate::process::Usage;
@@ -123,24 +124,9 @@ impl Store {
     }
 
     fn disk_use(&self, bench: &Bench) -> anyhow::Result<Reading> {
-        let mut drives = self.drive.further_drives(DRIVES)?;
-        drives.push(self.drive.store());
-        let used = |directory: &str| {
-            let sizes = drives.iter().map(|drive| allocated(&drive.join(directory)));
-            sizes.sum::<io::Result<u64>>().map(mib)
-        };
-        let total = used(".")?;
-        Ok(Reading {
-            name: "growth-disk",
-            value: total / mib(self.objects * bench.growth_size as u64),
-            scale: 1.0,
-            detail: format!(
-                "{total:.0} MiB; segments {:.0}, indexes {:.0}, index snapshots {:.0}",
-                used("seg")?,
-                used("idx")?,
-                used("dump")?,
-            ),
-        })
+        let used = DiskUse::of(&self.drive)?;
+        let value = mib(used.total()) / mib(self.objects * bench.growth_size as u64);
+        Ok(Reading { name: "growth-disk", value, scale: 1.0, detail: used.to_string() })
     }
 
     fn incremental_backup(&self, bench: &Bench) -> anyhow::Result<Reading> {
@@ -172,7 +158,11 @@ impl Store {
 }
 
 pub(super) fn start(bench: &Bench, drive: &Drive) -> anyhow::Result<Server> {
-    drive.start_with(&bench.binary, (&drive.further_drives(DRIVES)?, None), TIMEOUT)
+    start_binary(&bench.binary, drive)
+}
+
+pub(super) fn start_binary(binary: &Path, drive: &Drive) -> anyhow::Result<Server> {
+    drive.start_with(binary, (&drive.further_drives(DRIVES)?, None), TIMEOUT)
 }
 
 /// Writes or overwrites the objects with these numbers, whose keys are spread over the whole index.

@@ -28,6 +28,7 @@ mod link_section;
 mod million_section;
 mod object_section;
 mod packages_section;
+mod packs_section;
 mod parts_section;
 mod peers_section;
 mod policies_section;
@@ -38,6 +39,7 @@ mod scale_section;
 mod sdk_section;
 mod server;
 mod sessions_section;
+mod space;
 mod start_section;
 mod uploads_section;
 mod wait;
@@ -423,6 +425,15 @@ pub const GOALS: &[Goal] = &[
     goal("scale-small-cache", "the same, a quarter of the index cached", AtMost(2.0), "s"),
     goal("scale-fill-rate", "rate at 2.5 M objects: of the first 250,000", AtLeast(0.6), "x"),
     goal("scale-fill-memory", "while filling: highest resident memory", AtMost(400.0), "MiB"),
+    goal("scale-fill-last-rate", "rate at the end: of the first 250,000", AtLeast(0.5), "x"),
+    goal("scale-fill-written", "at 2.5 M objects: written for each PUT", AtMost(10.0), "KiB"),
+    goal("scale-fill-disk", "at rest: disk use for each object", AtMost(2.0), "kB"),
+    goal("scale-read-get", "GET of a random key: times the earlier CPU", AtMost(1.2), "x"),
+    goal("scale-read-list", "a page of 1,000 keys: times the earlier CPU", AtMost(1.2), "x"),
+    goal("scale-read-get-sparse", "that GET after 90 % were deleted", AtMost(1.2), "x"),
+    goal("scale-read-list-sparse", "that page after 90 % were deleted", AtMost(1.2), "x"),
+    goal("packs-disk", "32 KiB on six drives: disk use per byte stored", AtMost(1.7), "x"),
+    goal("packs-get", "their GETs: times the rate from copies", AtLeast(0.9), "x"),
     goal("scale-crash-ready", "kill -9, ten times the objects: CPU until ready", AtMost(2.0), "x"),
     goal("scale-crash-healthy", "the same until healthy", AtMost(2.0), "x"),
     goal(
@@ -541,6 +552,7 @@ impl Bench {
             ("deliveries", peers_section::delivery::NAMES, peers_section::delivery::measure),
             ("growth", growth_section::NAMES, growth_section::measure),
             ("millions of objects", scale_section::NAMES, scale_section::measure),
+            ("packs", packs_section::NAMES, packs_section::measure),
             ("requests of SDKs", sdk_section::NAMES, sdk_section::measure),
             ("instructions", instructions_section::NAMES, instructions_section::measure),
             ("full drives", full_section::NAMES, full_section::measure),
@@ -605,6 +617,7 @@ mod tests {
             peers_section::delivery::NAMES,
             growth_section::NAMES,
             scale_section::NAMES,
+            packs_section::NAMES,
             full_section::NAMES,
             sdk_section::NAMES,
             instructions_section::NAMES,

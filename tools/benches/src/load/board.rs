@@ -59,6 +59,11 @@ impl Board {
         }
     }
 
+    /// Leaves out the objects below this number, which were deleted.
+    pub(super) fn skip_below(&mut self, number: u64) {
+        self.floor = number;
+    }
+
     /// Makes PUTs replace objects `0..objects` at random.
     pub(super) fn replace_among(&mut self, objects: u64) {
         self.replaced = objects;

@@ -281,6 +281,7 @@ fn on_one_thread<T>(work: impl Future<Output = Result<T, LoadError>>) -> Result<
 async fn measure(client: &Client, plan: &Plan) -> Result<Measurement, LoadError> {
     let mut board =
         Board::new(plan.operation, plan.objects, plan.first, plan.count, plan.keys.seed ^ 0x51);
+    board.skip_below(plan.sending.deleted);
     if plan.sending.replaces {
         board.replace_among(plan.objects);
     }

@@ -37,6 +37,8 @@ pub struct Sending {
     pub distinct: bool,
     /// PUTs replace existing objects at random, instead of adding new ones.
     pub replaces: bool,
+    /// The objects below this number were deleted, and are not read.
+    pub deleted: u64,
 }
 
 impl Sending {

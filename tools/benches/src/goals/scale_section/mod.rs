@@ -1,26 +1,35 @@
 //! Fills six drives with millions of tiny objects under random keys: pauses, the decline of the write
-//! rate, memory, and starts after a crash.
+//! rate, bytes written, memory, disk space, reads, and starts after a crash.
 #![expect(clippy::cast_precision_loss, reason = "sizes are far below 2^52 bytes")]
 
 mod election;
 mod page_cache;
+mod reads;
 
-use std::time::Instant;
+use std::path::Path;
+use std::time::{Duration, Instant};
 
 use self::page_cache::PageCacheLimit;
-use super::growth_section::{DRIVES, TIMEOUT, allocated, mib, puts, start};
+use super::growth_section::{DRIVES, TIMEOUT, allocated, mib, puts, start_binary};
 use super::object_section::{clean_run, cpu_us};
 use super::rounds::{median, spread};
 use super::server::{Drive, Server};
-use super::{Bench, Reading, Report, wait};
+use super::{Bench, Reading, Report, space, wait};
 use crate::load::{Measurement, Plan, prepare};
 
 pub(super) const NAMES: &[&str] = &[
     "scale-fill-pause",
     "scale-fill-rate",
     "scale-fill-memory",
+    "scale-fill-written",
+    "scale-fill-last-rate",
+    "scale-fill-disk",
     "scale-crash-ready",
     "scale-crash-healthy",
+    reads::NAMES[0],
+    reads::NAMES[1],
+    reads::NAMES[2],
+    reads::NAMES[3],
     SMALL_CACHE,
     election::NAME,
 ];
@@ -28,6 +37,11 @@ const SMALL_CACHE: &str = "scale-small-cache";
 
 /// Rates and starts are compared after the first step and after the tenth.
 const STEP: u64 = 250_000;
+/// Bytes written and the last rate are those of this many steps, because only some steps have an index
+/// snapshot.
+const AVERAGED_STEPS: usize = 4;
+/// Longer than the pauses of the jobs that free space.
+const IDLE: Duration = Duration::from_secs(70);
 const OBJECT_BYTES: usize = 16;
 const INDEX_COPIES: u64 = 3;
 const CRASHES: u64 = 3;
@@ -51,11 +65,14 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
 }
 
 fn fill_and_crash(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
-    let mut fill = Fill::begin(bench)?;
+    let mut fill = Fill::begin(bench, &bench.binary)?;
     let first_rate = fill.write(STEP)?.all.per_second;
     let (mut fill, small) = fill.crash_repeatedly()?;
     fill.write_up_to(9 * STEP)?;
     let last_rate = fill.write(STEP)?.all.per_second;
+    let written = fill.last_steps(|it| it.server.as_ref().map_or(f64::NAN, |it| it.written_kib));
+    let detail = format!("mean of the last {AVERAGED_STEPS} steps");
+    report.add(Reading { name: "scale-fill-written", value: written, scale: 1.0, detail });
     let (mut fill, large) = fill.crash_repeatedly()?;
 
     let detail = format!("{last_rate:.0} against {first_rate:.0} a second");
@@ -68,9 +85,19 @@ fn fill_and_crash(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
     report.add(compare_starts("scale-crash-ready", &large.ready, &small.ready));
     report.add(compare_starts("scale-crash-healthy", &large.healthy, &small.healthy));
 
-    if bench.wants_any(&["scale-fill-pause", "scale-fill-memory"]) {
+    let at_the_end =
+        ["scale-fill-pause", "scale-fill-memory", "scale-fill-last-rate", "scale-fill-disk"];
+    if bench.wants_any(&at_the_end) || bench.wants_any(&reads::NAMES) {
         fill.write_up_to(bench.scale_objects)?;
     }
+    let rate = STEP as f64 / fill.last_steps(|it| it.seconds);
+    let detail = format!("{} objects: {rate:.0} against {first_rate:.0} a second", fill.objects);
+    report.add(Reading {
+        name: "scale-fill-last-rate",
+        value: rate / first_rate,
+        scale: 1.0,
+        detail,
+    });
     let pause = fill.pause("scale-fill-pause")?;
     let detail = pause.detail.clone();
     report.add(pause);
@@ -80,11 +107,17 @@ fn fill_and_crash(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
         scale: 1.0,
         detail,
     });
+    if bench.wants("scale-fill-disk") {
+        report.add(fill.disk_use()?);
+    }
+    if bench.wants_any(&reads::NAMES) {
+        reads::measure(&fill, report)?;
+    }
     Ok(())
 }
 
 fn fill_with_small_cache(bench: &Bench, limit: &PageCacheLimit) -> anyhow::Result<Reading> {
-    let mut fill = Fill::begin(bench)?;
+    let mut fill = Fill::begin(bench, &bench.binary)?;
     while fill.objects < bench.scale_objects {
         limit.hold(fill.server.pids()[0], fill.index_bytes()? / 4, || fill.write(STEP))?;
     }
@@ -112,21 +145,34 @@ struct Starts {
 /// A store that is being filled.
 struct Fill<'a> {
     bench: &'a Bench,
+    binary: &'a Path,
     server: Server,
     drive: Drive,
     objects: u64,
     seconds: f64,
     slowest_ms: f64,
     peak_memory: u64,
+    /// The runs of a whole step.
+    steps: Vec<Measurement>,
 }
 
 impl<'a> Fill<'a> {
-    fn begin(bench: &'a Bench) -> anyhow::Result<Self> {
+    fn begin(bench: &'a Bench, binary: &'a Path) -> anyhow::Result<Self> {
         let drive = Drive::new(&bench.dir)?;
-        let server = start(bench, &drive)?;
+        let server = start_binary(binary, &drive)?;
         wait::until_healthy(&server, TIMEOUT)?;
         prepare(server.endpoint(), &puts(bench, &server, 0..0))?;
-        Ok(Self { bench, server, drive, objects: 0, seconds: 0.0, slowest_ms: 0.0, peak_memory: 0 })
+        Ok(Self {
+            bench,
+            binary,
+            server,
+            drive,
+            objects: 0,
+            seconds: 0.0,
+            slowest_ms: 0.0,
+            peak_memory: 0,
+            steps: Vec::new(),
+        })
     }
 
     fn write(&mut self, count: u64) -> anyhow::Result<Measurement> {
@@ -145,7 +191,22 @@ impl<'a> Fill<'a> {
             cpu_us(&measured),
             mib(self.peak_memory),
         );
+        if count == STEP {
+            self.steps.push(measured.clone());
+        }
         Ok(measured)
+    }
+
+    fn last_steps(&self, figure: impl Fn(&Measurement) -> f64) -> f64 {
+        let last = &self.steps[self.steps.len().saturating_sub(AVERAGED_STEPS)..];
+        last.iter().map(figure).sum::<f64>() / last.len() as f64
+    }
+
+    fn disk_use(&self) -> anyhow::Result<Reading> {
+        let used = space::at_rest(&self.server, &self.drive, IDLE)?;
+        let value = used.total() as f64 / 1e3 / self.objects as f64;
+        let detail = format!("{} objects: {used}", self.objects);
+        Ok(Reading { name: "scale-fill-disk", value, scale: 1.0, detail })
     }
 
     fn write_up_to(&mut self, objects: u64) -> anyhow::Result<()> {
@@ -163,7 +224,7 @@ impl<'a> Fill<'a> {
             }
             drop(self.server);
             let began = Instant::now();
-            self.server = start(self.bench, &self.drive)?;
+            self.server = start_binary(self.binary, &self.drive)?;
             starts.ready.push(self.server.usage()?.cpu.as_secs_f64());
             wait::until_healthy(&self.server, TIMEOUT)?;
             starts.healthy.push(self.server.usage()?.cpu.as_secs_f64());
