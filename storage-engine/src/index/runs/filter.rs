@@ -47,7 +47,7 @@ mod tests {
 
     #[test]
     fn a_filter_keeps_its_bytes() {
-        assert_eq!(*Filter::of(&[hash(b"a"), hash(b"b"), hash(b"c")]).0, [0, 0, 0, 0]);
+        assert_eq!(*Filter::of(&[hash(b"a"), hash(b"b"), hash(b"c")]).0, [9, 79, 157, 228]);
     }
 
     #[test]

@@ -204,6 +204,8 @@ fn an_index_is_converted_to_runs_while_it_changes() {
         true
     };
     index.convert_to_runs(&between_steps).expect("converted");
+    // The next checkpoint makes the new file's name durable.
+    between_steps();
     let (reopened, _) = open(&memory.cut(&mut Dice(1)).1);
     assert_eq!(reopened.row_count().expect("counted").convertible, 0);
     assert_eq!(contents(&reopened.view()), state.into_inner().0.model);

@@ -32,10 +32,10 @@ fn options() -> IndexOptions {
         name: "group-1".to_owned(),
         tables: &["names", "objects", "versions"],
         cache_bytes: 1 << 20,
-        // So every test sees both forms of a table, and a few rows make several levels.
+        // So every test sees both forms of a table.
         runs: RunOptions {
             tables: &["objects"],
-            run_len: 256,
+            run_len: 32 << 10,
             from_the_start: true,
             ..RunOptions::default()
         },

@@ -9,8 +9,10 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::memory::{Dice, Memory};
-use super::{at, open, options, path};
-use crate::index::{Checkpoint, Index, IndexView, IndexWriter, TableId, Transaction, dump};
+use super::{at, path};
+use crate::index::{
+    Checkpoint, Index, IndexOptions, IndexView, IndexWriter, TableId, Transaction, dump,
+};
 use crate::ports::FileSystem;
 
 const TABLES: usize = 3;
@@ -35,6 +37,17 @@ enum Step {
     Compact,
     /// Table, bounds, and for each row to read an optional key to seek first.
     Walk(usize, Bound<Key>, Bound<Key>, Vec<Option<Key>>),
+}
+
+/// With runs so short that a few rows make several levels.
+fn options() -> IndexOptions {
+    let mut options = super::options();
+    options.runs.run_len = 64;
+    options
+}
+
+fn open(fs: &Arc<dyn FileSystem>) -> (Index, IndexWriter) {
+    Index::open(fs, path(), &options()).expect("the index opens")
 }
 
 fn key() -> impl Strategy<Value = Key> {
@@ -91,7 +104,7 @@ struct World {
 impl World {
     fn new() -> Self {
         let (memory, fs) = Memory::new();
-        let (index, writer) = super::create(&fs);
+        let (index, writer) = Index::create(&fs, path(), &options()).expect("a new index");
         Self {
             memory,
             fs,
