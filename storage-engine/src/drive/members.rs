@@ -272,7 +272,10 @@ impl Members {
         let mut order: Vec<_> = self.targets().collect();
         // By magnitude, because some file systems report another size all the time.
         let size = |pool: &Pool| pool.space().total.checked_ilog2();
-        order.sort_by_cached_key(|pool| (!pool.can_checkpoint(), Reverse(size(pool))));
+        // A full keeper recovers by deletes. One that can never take a dump would hold the log for ever.
+        order.sort_by_cached_key(|pool| {
+            (pool.is_too_full_for_indexes(), !pool.can_checkpoint(), Reverse(size(pool)))
+        });
         self.pick(order)
     }
 

@@ -118,9 +118,14 @@ impl Mirror {
         self.copies.load().iter().filter(|it| it.is_whole).filter_map(|it| it.slot).collect()
     }
 
-    /// The size of all copies together. No drive is asked, so one that hangs delays nothing.
+    /// The length of one copy. No drive is asked, so one that hangs delays nothing.
+    pub(crate) fn known_len(&self) -> u64 {
+        self.known_len.load(Ordering::Relaxed)
+    }
+
+    /// The size of all copies together.
     pub(crate) fn size_of_copies(&self) -> u64 {
-        self.known_len.load(Ordering::Relaxed) * self.slots().len() as u64
+        self.known_len() * self.slots().len() as u64
     }
 
     /// What the operator has to do, if the index was found damaged in every copy.

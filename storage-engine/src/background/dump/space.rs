@@ -22,7 +22,7 @@ use crate::drive::log::HeldSegment;
 use crate::drive::pool::SegmentPool;
 use crate::format::segment::Stream;
 use crate::index::IndexError;
-use crate::index::dump::most_rows;
+use crate::index::dump::{KEPT, most_rows};
 use crate::model::all_groups;
 use crate::ports::WriteClass;
 use crate::store::Store;
@@ -124,6 +124,14 @@ impl DumpSpace {
     pub(super) fn reserve(&self, store: &Store) {
         let expected: Vec<_> = all_groups().map(|it| (it, self.expected(store, it))).collect();
         let members = store.drives().members();
+        let mirrors: Vec<_> = all_groups().map(|group| store.index(group).mirror()).collect();
+        let to_begin = mirrors.iter().map(|mirror| mirror.known_len()).sum::<u64>()
+            + expected.iter().map(|(_, size)| KEPT as u64 * size).sum::<u64>();
+        for pool in members.pools() {
+            let has_some = mirrors.iter().any(|mirror| mirror.slots().contains(&pool.slot()))
+                || all_groups().any(|group| store.dump_book().on(pool.slot(), group).bytes > 0);
+            pool.note_space_for_indexes(if has_some { 0 } else { to_begin });
+        }
         let keepers = members.keepers();
         for pool in members.pools() {
             let is_keeper = keepers.iter().any(|keeper| keeper.slot() == pool.slot());

@@ -72,6 +72,16 @@ impl SegmentPool {
         self.state().space.keep_for_dumps(bytes);
     }
 
+    /// Says how much space the drive would need to begin keeping indexes and dumps; 0 if it has some.
+    pub(crate) fn note_space_for_indexes(&self, bytes: u64) {
+        let space = &mut self.state().space;
+        space.is_too_full_for_indexes = space.room() < bytes;
+    }
+
+    pub(crate) fn is_too_full_for_indexes(&self) -> bool {
+        self.state().space.is_too_full_for_indexes
+    }
+
     /// The free bytes that uploads may not take: those for deletes, compaction, checkpoints and dumps.
     pub(crate) fn reserved_bytes(&self) -> u64 {
         self.state().space.reserved()

@@ -60,6 +60,8 @@ pub(super) struct SpaceAccount {
     dumped: u64,
     is_dumping: bool,
     is_one_of_many: bool,
+    /// Whether it has no indexes or dumps, and no space for them.
+    pub(super) is_too_full_for_indexes: bool,
     /// How many of the log's reserved segments a restore may fill.
     lent: u64,
     /// Whether uploads get no segment, because the log has none yet.
@@ -82,6 +84,7 @@ impl SpaceAccount {
             dumped: 0,
             is_dumping: false,
             is_one_of_many: false,
+            is_too_full_for_indexes: false,
             lent: 0,
             uploads_wait: false,
             log_waits_until: None,
