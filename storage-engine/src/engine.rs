@@ -4,6 +4,7 @@
 //! awaits it, with that crate's optimisation level, and callers would copy its large state.
 
 mod cluster;
+mod compression;
 mod consensus_log;
 mod drive_reports;
 mod feeds;

@@ -7,6 +7,7 @@
 use coffer_types::BucketId;
 
 pub use crate::background::cluster::fuzzing::{maintenance_request, maintenance_response};
+use crate::compression::BodyDecompressor;
 use crate::drive::shards::SegmentRow;
 use crate::encryption::Sealer;
 use crate::metadata::bucket_feed::{FailureRow, HeadRow};
@@ -22,6 +23,7 @@ use crate::metadata::rows::{
     UploadRow, VersionRow,
 };
 use crate::metadata::tables;
+use crate::model::FrameIndex;
 use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
@@ -185,6 +187,23 @@ pub fn gc_key(bytes: &[u8]) -> Option<Vec<u8>> {
 /// A value that was sealed with a store key for a name; returns the decrypted value.
 pub fn sealed(key: &[u8; 32], name: &[u8], bytes: &[u8]) -> Option<Vec<u8>> {
     Sealer::new(key).open(name, bytes).ok().map(|value| value.to_vec())
+}
+
+/// A body of compressed frames, with an index that the first bytes of the input choose. Returns the
+/// plain bytes of a range.
+pub fn compressed_frames(bytes: &[u8]) -> Option<Vec<u8>> {
+    let ((index, size, first, len), frames): ((FrameIndex, u32, u32, u32), _) =
+        postcard::take_from_bytes(bytes).ok()?;
+    let wanted = u64::from(first)..u64::from(first) + u64::from(len);
+    let mut decompressor = BodyDecompressor::new(std::sync::Arc::default());
+    let read = decompressor.push(Some(&index), size.into(), wanted).ok()?;
+    let read = usize::try_from(read.start).ok()?..usize::try_from(read.end).ok()?;
+    let (mut frames, mut plain) = (bytes::Bytes::copy_from_slice(frames.get(read)?), Vec::new());
+    while !decompressor.is_done() {
+        plain.extend_from_slice(&decompressor.next(&mut frames).ok()??);
+    }
+    assert_eq!(plain.len(), len as usize, "a range has the requested length");
+    Some(plain)
 }
 
 /// A row of the drive index's `segments`.

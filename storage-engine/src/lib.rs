@@ -19,6 +19,7 @@ pub mod changes;
 mod check;
 mod cluster_drives;
 mod commit;
+mod compression;
 pub mod consensus_log;
 mod damage;
 pub mod documents;

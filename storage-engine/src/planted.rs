@@ -24,6 +24,8 @@ pub enum PlantedBug {
     SwallowedFlushError,
     /// A copy takes no references to the extents of its source: they are deleted with the source.
     CopyWithoutReference,
+    /// A part that is copied from a compressed version refers to its stored bytes.
+    CompressedRangeShared,
     /// A sweep also removes what was written after the drop.
     SweepBeyondDrop,
     /// A drop also deletes what was written after the moment that it names.

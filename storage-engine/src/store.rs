@@ -2,6 +2,7 @@
 
 mod clock;
 pub(crate) mod cluster;
+mod compression;
 pub(crate) mod fence;
 mod jobs;
 pub(crate) mod lifecycle;
@@ -17,6 +18,7 @@ use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
 use crate::commit::{Baselines, CheckpointState, DumpBook, Hold, LocalLog, OrderedLog};
+use crate::compression::Codec;
 use crate::consensus_log::CopyLocations;
 use crate::damage::FailedReads;
 use crate::drive::buffers::Buffers;
@@ -59,6 +61,7 @@ pub(crate) struct Shared {
     pub(crate) keys: Mutex<store_keys::CachedStoreKeys>,
     pub(crate) keyring: Keyring,
     pub(crate) frame_buffers: Arc<Buffers>,
+    pub(crate) codec: Arc<Codec>,
     /// By group number.
     pub(crate) indexes: Vec<Index>,
     pub(crate) log: Arc<dyn MetadataLog>,

@@ -1,7 +1,7 @@
 //! Brings objects of a backup back into a running store. They keep their bytes, parts, entity tags,
 //! dates, metadata, attributes and locks; their versions get new ids. Encrypted bytes are copied as
-//! they are, and the keys that the store lacks are taken from the backup. Other bytes are encrypted
-//! if the bucket or the store does that by default.
+//! they are, and the keys that the store lacks are taken from the backup. Other bytes are compressed
+//! and encrypted like a new upload to the bucket.
 //!
 //! Nothing that is there is replaced or hidden. So clients may write meanwhile, and a restore that
 //! was interrupted is finished by the next one.
@@ -15,20 +15,19 @@ use tokio::sync::Semaphore;
 
 use super::saved::{Contents, History, SavedBucket, SavedVersion};
 use super::{Backup, BackupError, Progress, Stage};
-use crate::bucket::{BucketInfo, Versioning};
+use crate::bucket::{BucketError, BucketInfo, Versioning};
 use crate::encryption::DataKey;
-use crate::encryption::frames::stored_size;
 use crate::keys::{self, ForeignKeys};
 use crate::metadata::command::{
-    Command, Completion, NewPart, NewUpload, Outcome, PartBytes, PutVersion, RestoreVersion,
-    Restored, Sealed, WriteExtras,
+    Command, Completion, Encoded, NewPart, NewUpload, Outcome, PartBytes, PutVersion,
+    RestoreVersion, Restored, WriteExtras,
 };
-use crate::metadata::rows::{ExtentRun, PartRow, PartsRef, VersionRow};
+use crate::metadata::rows::{ExtentRun, PartRow, PartsRef, Transform, VersionRow};
 use crate::metadata::tables::{
     PARTS, VERSIONS, parse_version_key, parts_prefix, version_key_stem, version_prefix,
 };
 use crate::metadata::{Applied, query};
-use crate::model::WriteCondition;
+use crate::model::{Compressed, WriteCondition};
 use crate::multipart::part::toggle_digests;
 use crate::object::intake::{self, Reception, Taken};
 use crate::object::{ObjectError, find};
@@ -127,9 +126,32 @@ fn size(versions: &[SavedVersion]) -> u64 {
     versions.iter().map(|version| version.row.size).sum()
 }
 
-/// What a completion says about saved parts that are encrypted as they are restored.
-fn seal_of_parts(parts: &PartsRef, envelope: Vec<u8>) -> Sealed {
-    Sealed { stored_size: parts.layout.iter().map(|part| stored_size(part.size)).sum(), envelope }
+/// The stored bytes of a saved version or part.
+struct SavedBytes<'r> {
+    extents: &'r [ExtentRun],
+    size: u64,
+    stored_size: u64,
+    transform: &'r Transform,
+    envelope: Option<&'r [u8]>,
+}
+
+impl<'r> SavedBytes<'r> {
+    fn of_version(row: &'r VersionRow) -> Self {
+        let VersionRow { ref extents, size, stored_size, ref transform, .. } = *row;
+        Self { extents, size, stored_size, transform, envelope: row.key_envelope.as_deref() }
+    }
+
+    fn of_part(row: &'r PartRow) -> Self {
+        let PartRow { ref extents, size, stored_size, ref transform, .. } = *row;
+        Self { extents, size, stored_size, transform, envelope: row.key_envelope.as_deref() }
+    }
+}
+
+/// A version's parts, after they were put into an upload.
+struct RestoredParts {
+    completion: Completion,
+    stored_size: u64,
+    compressed: Option<Compressed>,
 }
 
 /// What tells a version from the others of its key, without its id.
@@ -273,8 +295,8 @@ impl Restorer<'_> {
         let row = &saved.row;
         let (bucket, modified) = (self.into.id, row.modified);
         let attributes = self.contents.attributes(saved).cloned().map(Box::new);
-        let commit = |version, sealed, small| async move {
-            let extras = WriteExtras { attributes, sealed };
+        let commit = |version, encoded, small| async move {
+            let extras = WriteExtras { attributes, encoded };
             let command =
                 Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
             let applied = self.propose(command.with_extras(extras), small).await?;
@@ -285,15 +307,16 @@ impl Restorer<'_> {
         }
         let VersionRow { size, etag, headers, user_metadata, mut checksums, class, .. } =
             row.clone();
-        let saved_seal = self.saved_seal(row.stored_size, row.key_envelope.as_deref()).await?;
-        let new_key = if saved_seal.is_none() { self.default_key().await? } else { None };
+        let new_key = match &row.key_envelope {
+            Some(envelope) => self.require_key(envelope).await.map(|()| None)?,
+            None => self.default_key().await?,
+        };
         if let Some(new_key) = &new_key {
             new_key.toggle_checksums(&mut checksums, row.checksum_kind, &etag.to_etag());
         }
         let Some(parts) = &row.parts else {
-            let taken = self.take(&row.extents, row.stored_size, new_key).await?;
-            let sealed = saved_seal.or_else(|| taken.recorded().sealed);
-            let Taken { extents, small, written, .. } = taken;
+            let (Taken { extents, small, written, .. }, encoded) =
+                self.take(SavedBytes::of_version(row), new_key).await?;
             self.progress.advance(size);
             let _epoch = written.hand_over();
             let (key, condition) = (key.clone(), WriteCondition::default());
@@ -309,19 +332,20 @@ impl Restorer<'_> {
                 condition,
                 class,
             };
-            return commit(Restored::Whole(put), sealed, small).await;
+            return commit(Restored::Whole(put), encoded, small).await;
         };
         let new_envelope = new_key.map(|key| key.envelope().encode());
-        let sealed = saved_seal.or_else(|| Some(seal_of_parts(parts, new_envelope.clone()?)));
+        let envelope = row.key_envelope.clone().or_else(|| new_envelope.clone());
         let begin =
             NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
-        let extras = WriteExtras { attributes: None, sealed: sealed.clone() };
+        let extras =
+            WriteExtras { attributes: None, encoded: Encoded::new(0, envelope.clone(), None) };
         let begin = Command::BeginUpload(begin).with_extras(extras);
         let upload = UploadId(self.propose(begin, Vec::new()).await?.index);
         let added = match self.parts(key, upload, row, parts, new_envelope.as_deref()).await {
-            Ok(completion) => {
+            Ok(RestoredParts { completion, stored_size, compressed }) => {
                 let version = Restored::Parts(Completion { checksums, ..completion });
-                commit(version, sealed, Vec::new()).await
+                commit(version, Encoded::new(stored_size, envelope, compressed), Vec::new()).await
             }
             Err(error) => Err(error),
         };
@@ -341,21 +365,26 @@ impl Restorer<'_> {
         row: &VersionRow,
         parts: &PartsRef,
         new_envelope: Option<&[u8]>,
-    ) -> Result<Completion, BackupError> {
+    ) -> Result<RestoredParts, BackupError> {
         let (bucket, mut changed) = (self.into.id, upload.0);
+        let (mut stored_size, mut compressed) = (0, None);
         for number in parts.layout.iter().map(|part| part.number).collect::<Vec<_>>() {
             let mut saved = self.contents.part(parts.holder, number)?.clone();
-            let saved_seal =
-                self.saved_seal(saved.stored_size, saved.key_envelope.as_deref()).await?;
+            if let Some(envelope) = &saved.key_envelope {
+                self.require_key(envelope).await?;
+            }
             let new_key =
                 keys::for_part(self.store, new_envelope, None).map_err(BackupError::store)?;
             if let Some(new_key) = &new_key {
                 toggle_digests(&mut saved, new_key);
             }
-            let taken = self.take(&saved.extents, saved.stored_size, new_key).await?;
-            let sealed = saved_seal.or_else(|| taken.recorded().sealed);
-            let (extras, Taken { extents, small, written, .. }) =
-                (WriteExtras { attributes: None, sealed }, taken);
+            let (Taken { extents, small, written, .. }, encoded) =
+                self.take(SavedBytes::of_part(&saved), new_key).await?;
+            stored_size += encoded.as_ref().map_or(saved.size, |it| it.stored_size);
+            if encoded.as_ref().is_some_and(|it| it.compressed.is_some()) {
+                compressed = Some(Compressed::Parts);
+            }
+            let extras = WriteExtras { attributes: None, encoded };
             self.progress.advance(saved.size);
             let _epoch = written.hand_over();
             let PartRow { size, etag, crc64, checksums, .. } = saved;
@@ -367,7 +396,7 @@ impl Restorer<'_> {
         if !self.has_only(upload, parts)? {
             return Err(BackupError::store(ObjectError::Conflict));
         }
-        Ok(Completion {
+        let completion = Completion {
             bucket,
             key: key.clone(),
             upload,
@@ -380,7 +409,8 @@ impl Restorer<'_> {
             list: [0; 16],
             remember_ms: 0,
             condition: WriteCondition::default(),
-        })
+        };
+        Ok(RestoredParts { completion, stored_size, compressed })
     }
 
     /// Whether the parts of the upload are exactly the saved ones.
@@ -407,39 +437,47 @@ impl Restorer<'_> {
         keys::for_write(self.store, &bucket, request).await.map_err(BackupError::store)
     }
 
-    /// What commands say about saved bytes with this envelope, once the store has the key that
-    /// decrypts them.
-    async fn saved_seal(
-        &self,
-        stored_size: u64,
-        envelope: Option<&[u8]>,
-    ) -> Result<Option<Sealed>, BackupError> {
-        let Some(envelope) = envelope else { return Ok(None) };
+    /// Imports the key of saved bytes that are encrypted.
+    async fn require_key(&self, envelope: &[u8]) -> Result<(), BackupError> {
         match self.import_key(envelope).await {
             // The key was deleted before the backup. The version returns as unreadable as it was,
             // and an older backup may still supply the key.
-            Err(BackupError::KeyMissing(_)) if self.foreign.is_some() => {}
-            imported => imported?,
+            Err(BackupError::KeyMissing(_)) if self.foreign.is_some() => Ok(()),
+            imported => imported,
         }
-        Ok(Some(Sealed { stored_size, envelope: envelope.to_vec() }))
     }
 
-    /// Stores saved bytes as they are, or encrypted with `key`.
+    /// Stores saved bytes, and returns what a command says about them. Ciphertext stays as it is;
+    /// other bytes are encrypted with `key`, if there is one.
     async fn take(
         &self,
-        runs: &[ExtentRun],
-        size: u64,
+        saved: SavedBytes<'_>,
         key: Option<Box<DataKey>>,
-    ) -> Result<Taken, BackupError> {
-        let share = self.contents.longest(runs).min(self.store.limits().pack_max as u64);
+    ) -> Result<(Taken, Option<Encoded>), BackupError> {
+        let SavedBytes { extents, size, stored_size, transform, envelope } = saved;
+        let (store, group) = (self.store, self.into.group);
+        let share = self.contents.longest(extents).min(store.limits().pack_max as u64);
         let _memory = self.memory.acquire_many(share.try_into().expect("a pack is bounded")).await;
-        let body = pin!(self.contents.body(runs));
-        let (group, announced) = (self.into.group, Some(size));
-        let taken = if key.is_some() {
-            let how = Reception { group, announced, algorithms: Vec::new(), key };
-            intake::take_with(self.store, how, body).await
+        let taken = if let Some(envelope) = envelope {
+            let compressed = transform.compressed().cloned();
+            if compressed.is_some() && !store.use_compression().await? {
+                return Err(BackupError::store(BucketError::NeedsUpgrade("compression")));
+            }
+            let encoded = Encoded::new(stored_size, Some(envelope.to_vec()), compressed);
+            let body = pin!(self.contents.body(extents));
+            intake::take(store, group, Some(stored_size), body).await.map(|it| (it, encoded))
         } else {
-            intake::take(self.store, group, announced, body).await
+            let compression = find::target(store, &self.into.into())
+                .map(|target| store.compression_of(&target.row))
+                .map_err(BackupError::store)?;
+            let body =
+                self.contents.plain_body(store.codec(), extents, size, transform.frames())?;
+            let (announced, algorithms) = (Some(size), Vec::new());
+            let how = Reception { group, announced, algorithms, key, compression };
+            intake::take_with(store, how, pin!(body)).await.map(|taken| {
+                let encoded = taken.recorded().encoded;
+                (taken, encoded)
+            })
         };
         taken.map_err(|error| match error {
             ObjectError::Body(error) => *error.downcast().expect("the error of a saved body"),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
@@ -12,6 +13,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 use super::repository::{PACKS, PLACES, if_whole, path};
 use super::{Backup, BackupError};
 use crate::bucket::{BucketInfo, create};
+use crate::compression::{BodyDecompressor, Codec};
 use crate::format::backup::{Blob, Chunk, Extent};
 use crate::format::crc64;
 use crate::metadata::MetadataError;
@@ -24,6 +26,7 @@ use crate::metadata::tables::{
     version_key,
 };
 use crate::model::Attributes;
+use crate::model::FrameIndex;
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 
 /// A bucket in a backup.
@@ -161,6 +164,24 @@ impl<'a> Contents<'a> {
     /// The bytes of these runs. Its errors are [`BackupError`]s.
     pub(super) fn body<'b>(&'b self, runs: &[ExtentRun]) -> impl Body + use<'b, 'a> {
         SavedBody(stream::iter(runs.to_vec()).then(move |run| self.extents.read(run)).boxed())
+    }
+
+    /// The same for the `size` plain bytes of an unencrypted body, which may be compressed.
+    pub(super) fn plain_body<'b>(
+        &'b self,
+        codec: &Arc<Codec>,
+        runs: &[ExtentRun],
+        size: u64,
+        frames: Option<&FrameIndex>,
+    ) -> Result<impl Body + use<'b, 'a>, BackupError> {
+        let damaged = || BackupError::Damaged(PACKS.to_owned());
+        let stored = stream::iter(runs.to_vec()).then(move |run| self.extents.read(run)).boxed();
+        if frames.is_none() {
+            return Ok(SavedBody(stored));
+        }
+        let mut decompressor = BodyDecompressor::new(Arc::clone(codec));
+        decompressor.push(frames, size, 0..size).map_err(|_| damaged())?;
+        Ok(SavedBody(decompressor.stream(stored, damaged).boxed()))
     }
 }
 

@@ -3,7 +3,7 @@
 use coffer_types::{BucketName, GroupId};
 
 use super::{Backup, BackupError};
-use crate::bucket::{BucketInfo, BucketRef, read, settings};
+use crate::bucket::{BucketInfo, BucketRef, compression, read, settings};
 use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
 use crate::lifecycle::rules;
 use crate::metadata::lifecycle::ConfigurationRow;
@@ -11,9 +11,9 @@ use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::tables::{DOCUMENTS, document_key};
 use crate::store::Store;
 
-/// Gives a new bucket the lock and the default encryption of a saved one, and returns it as it is
-/// then. It gets the lifecycle rules only under the same name: a copy under another name is made
-/// to look at or to rescue objects, possibly from those very rules.
+/// Gives a new bucket the lock, the default encryption and the compression of a saved one, and
+/// returns it as it is then. It gets the lifecycle rules only under the same name: a copy under
+/// another name is made to look at or to rescue objects, possibly from those very rules.
 pub(crate) async fn restore_settings(
     store: &Store,
     backup: &Backup,
@@ -26,6 +26,9 @@ pub(crate) async fn restore_settings(
     }
     if let encryption @ Some(_) = saved.row.encryption {
         settings::set_encryption(store, &bucket, encryption).await.map_err(BackupError::store)?;
+    }
+    if let setting @ Some(_) = saved.row.compression {
+        compression::set(store, &bucket, setting).await.map_err(BackupError::store)?;
     }
     if *from == into.name {
         let row = backup

@@ -1,6 +1,7 @@
 //! Buckets: create, look up, list, configure, delete.
 
 pub(crate) mod adopt;
+pub(crate) mod compression;
 pub(crate) mod create;
 pub(crate) mod empty;
 pub(crate) mod quota;
@@ -18,7 +19,8 @@ use crate::error::ErrorKind;
 use crate::metadata::MetadataError;
 use crate::model::RetentionPeriod;
 
-pub use crate::model::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
+pub use crate::model::{BucketInfo, BucketRef, BucketStats, Compression, ListBuckets, Versioning};
+pub use compression::CompressionUsage;
 pub use empty::{BucketMoment, DropOnceOutcome, SweepProgress};
 pub use quota::QuotaUsage;
 

@@ -103,7 +103,7 @@ impl Plan {
                     condition,
                     class: 0,
                 })
-                .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed })
+                .with_extras(WriteExtras { attributes: None, encoded: recorded.encoded })
             }
             Change::Part { upload: (key, upload), number, body } => {
                 let taken = of_group(body, target);
@@ -120,7 +120,7 @@ impl Plan {
                     checksums: recorded.checksums,
                     bytes: PartBytes::New(extents),
                 })
-                .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed })
+                .with_extras(WriteExtras { attributes: None, encoded: recorded.encoded })
             }
             Change::Copy { key, from, etag, metadata, condition } => {
                 let copy = self.copy(target, (from, etag), (key, metadata, condition));

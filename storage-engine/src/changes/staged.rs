@@ -13,7 +13,7 @@ use crate::keys::{self, EncryptionInfo, EncryptionRequest, Span};
 use crate::metadata::rows::ExtentRun;
 use crate::object::body::Body;
 use crate::object::get::ByteStream;
-use crate::object::get::content::{Content, once};
+use crate::object::get::content::{Content, StoredBody, once};
 use crate::object::intake::{self, Reception, Taken};
 use crate::object::{ETag, ObjectError, find};
 use crate::store::Store;
@@ -37,9 +37,11 @@ pub(crate) async fn stage(
     store.admit_upload()?;
     let target = find::target(store, bucket)?;
     let (group, encryption) = (target.group, keys::effective(store, &target.row, encryption));
+    let compression = store.compression_of(&target.row);
     drop(target);
     let key = keys::for_write(store, bucket, encryption).await?;
-    let how = Reception { group, announced: length, algorithms: body.algorithms(), key };
+    let how =
+        Reception { group, announced: length, algorithms: body.algorithms(), key, compression };
     let taken = Box::new(intake::take_with(store, how, body).await?);
     Ok(Staged { store: store.clone(), group, taken })
 }
@@ -73,17 +75,13 @@ impl Staged {
     /// Opens at most `len` of its bytes, from `first` on. They can be read as long as it exists.
     pub fn read(&self, first: u64, len: u64) -> BoxFuture<'_, Result<ByteStream, ObjectError>> {
         Box::pin(async move {
-            let Taken { size, extents, small, key, .. } = &*self.taken;
+            let Taken { size, extents, small, key, frames, .. } = &*self.taken;
             let whole =
                 extents.iter().map(|new| ExtentRun { extent: new.id, offset: 0, len: new.len });
             let range = Span { first, len: len.min(size.saturating_sub(first)) };
-            let content = Content::of_body(
-                &self.store,
-                &whole.collect::<Vec<_>>(),
-                *size,
-                key.clone(),
-                range,
-            );
+            let (extents, frames) = (&whole.collect::<Vec<_>>(), frames.as_deref());
+            let body = StoredBody { extents, size: *size, key: key.clone(), frames };
+            let content = Content::of_body(&self.store, body, range)?;
             let stored = match (small.first(), content.runs.first()) {
                 (Some(small), Some(run)) => {
                     let [first, len] =
@@ -93,7 +91,7 @@ impl Staged {
                 _ => content.read(&self.store, self.group).await?,
             };
             let Some(stored) = stored else { return Ok(stream::empty().boxed()) };
-            Ok(match content.decrypt(&self.store, stored)? {
+            Ok(match content.decode(&self.store, stored)? {
                 Opened::Whole(bytes) => once(bytes),
                 Opened::Pieces(pieces) => pieces.map_err(ObjectError::from).boxed(),
             })

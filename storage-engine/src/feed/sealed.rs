@@ -14,7 +14,7 @@ use crate::metadata::rows::{ExtentRun, PartRow};
 use crate::metadata::tables::part_key;
 use crate::metadata::{MetadataError, query};
 use crate::model::{ETag, EncryptionInfo, VersionInfo};
-use crate::object::get::content::Content;
+use crate::object::get::content::{Content, StoredBody};
 use crate::object::get::{self, ByteStream};
 use crate::object::{ObjectError, find};
 
@@ -126,7 +126,8 @@ impl FeedReader {
             let size = version.stored_size();
             let span = Span { first: offset.min(size), len: size.saturating_sub(offset) };
             let group = find::target(store, bucket)?.group;
-            let content = Content::of_body(store, &runs, size, None, span);
+            let body = StoredBody { extents: &runs, size, key: None, frames: None };
+            let content = Content::of_body(store, body, span)?;
             get::open(store, group, content, || get::damage_name(bucket, info)).await
         })
     }

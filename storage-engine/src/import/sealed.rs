@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use super::version::{Committed, VersionImport};
 use crate::feed::{SealedBody, SealedPart, SealedVersion};
 use crate::metadata::command::{
-    Command, Completion, NewPart, NewUpload, Outcome, PartBytes, PutVersion, Restored, Sealed,
+    Command, Completion, Encoded, NewPart, NewUpload, Outcome, PartBytes, PutVersion, Restored,
     WriteExtras, staging_key,
 };
 use crate::model::{ChecksumKind, PartLayout, TagRow, WriteCondition};
@@ -19,8 +19,8 @@ use crate::object::put::PutObject;
 use crate::object::{self, ObjectError};
 
 impl SealedBody {
-    fn seal(&self) -> Sealed {
-        Sealed { stored_size: self.stored_size(), envelope: self.envelope.clone() }
+    fn seal(&self) -> Encoded {
+        Encoded::encrypted(self.stored_size(), self.envelope.clone())
     }
 }
 
@@ -64,7 +64,7 @@ impl VersionImport {
             let (key, checksum) = (staging_key(), None);
             let begin =
                 NewUpload { bucket: to.bucket, key, headers, user_metadata, checksum, class };
-            let extras = WriteExtras { attributes: None, sealed: Some(whole.seal()) };
+            let extras = WriteExtras { attributes: None, encoded: Some(whole.seal()) };
             let command = Command::BeginUpload(begin).with_extras(extras);
             let applied = self.store.propose_for_position(to.group, command, Vec::new()).await?;
             if !applied.outcome.took_effect() {
@@ -99,7 +99,7 @@ impl VersionImport {
                 checksums: part.body.checksums.clone(),
                 bytes: PartBytes::New(extents),
             })
-            .with_extras(WriteExtras { attributes: None, sealed: Some(part.body.seal()) });
+            .with_extras(WriteExtras { attributes: None, encoded: Some(part.body.seal()) });
             let _epoch = written.hand_over();
             let applied = self.store.propose_for_position(to.group, command, small).await?;
             self.changed = applied.index;
@@ -133,7 +133,7 @@ impl VersionImport {
                 remember_ms: 0,
                 condition: WriteCondition::default(),
             };
-            let seal = Sealed { stored_size: sealed.stored_size(), ..sealed.whole.seal() };
+            let seal = Encoded { stored_size: sealed.stored_size(), ..sealed.whole.seal() };
             self.commit(to, Restored::Parts(completion), Some(seal), Vec::new()).await
         })
     }

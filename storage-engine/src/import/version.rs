@@ -9,8 +9,8 @@ use super::replica::{self, Arrival, Planned};
 use crate::format::identity::IMPORTS;
 use crate::keys;
 use crate::metadata::command::{
-    Command, Completion, ExtendedWrite, ObjectWrite, Outcome, PutVersion, RestoreVersion, Restored,
-    Sealed, WriteExtras, staging_key,
+    Command, Completion, Encoded, ExtendedWrite, ObjectWrite, Outcome, PutVersion, RestoreVersion,
+    Restored, WriteExtras, staging_key,
 };
 use crate::metadata::query;
 use crate::model::{
@@ -97,15 +97,18 @@ impl VersionImport {
         Box::pin(async move {
             let (to, Self { store, put, origin, .. }) = (self.prepare().await?, self);
             let requested = put.options.encryption.as_ref();
-            let encryption =
-                keys::effective(store, &find::target(store, &put.bucket)?.row, requested);
+            let (encryption, compression) = {
+                let bucket = find::target(store, &put.bucket)?.row;
+                (keys::effective(store, &bucket, requested), store.compression_of(&bucket))
+            };
             let key = keys::for_write(store, &put.bucket, encryption).await?;
             let algorithms = body.algorithms();
-            let how = Reception { group: to.group, announced: put.length, algorithms, key };
+            let how =
+                Reception { group: to.group, announced: put.length, algorithms, key, compression };
             let taken = intake::take_with(store, how, body).await?;
 
-            let Recorded { etag, sealed, .. } = taken.recorded();
-            let Taken { size, mut verified, extents, small, written, key } = taken;
+            let Recorded { etag, encoded, .. } = taken.recorded();
+            let Taken { size, mut verified, extents, small, written, key, .. } = taken;
             if let Some(key) = key {
                 key.toggle_checksums(
                     &mut verified.checksums,
@@ -126,7 +129,7 @@ impl VersionImport {
                 class: put.class,
             });
             let _epoch = written.hand_over();
-            self.commit(to, version, sealed, small).await
+            self.commit(to, version, encoded, small).await
         })
     }
 
@@ -174,8 +177,8 @@ impl VersionImport {
     pub fn complete(&self, checksum: Option<ChecksumValue>) -> Committed<'_> {
         Box::pin(async move {
             let to = self.prepare().await?;
-            let (completion, sealed) = self.completion(checksum)?;
-            self.commit(to, Restored::Parts(completion), sealed, Vec::new()).await
+            let (completion, encoded) = self.completion(checksum)?;
+            self.commit(to, Restored::Parts(completion), encoded, Vec::new()).await
         })
     }
 
@@ -190,7 +193,7 @@ impl VersionImport {
     fn completion(
         &self,
         checksum: Option<ChecksumValue>,
-    ) -> Result<(Completion, Option<Sealed>), ObjectError> {
+    ) -> Result<(Completion, Option<Encoded>), ObjectError> {
         let Self { store, put, origin, .. } = self;
         let upload = self.upload.clone().ok_or(ObjectError::NoSuchUpload)?;
         let target = find::target(store, &put.bucket)?;
@@ -212,7 +215,7 @@ impl VersionImport {
             key.toggle_checksums(&mut checksums, plan.done.checksum_kind, &origin.etag);
         }
         let (key, etag) = (put.key.clone(), TagRow::Text(origin.etag.to_string()));
-        Ok((Completion { key, etag, checksums, ..plan.completion }, plan.extras.sealed))
+        Ok((Completion { key, etag, checksums, ..plan.completion }, plan.extras.encoded))
     }
 
     /// Copies take [`TagRow::Md5`] for the digest of the bytes, which the source's tag may not be.
@@ -237,12 +240,12 @@ impl VersionImport {
         &self,
         to: Destination,
         version: Restored,
-        sealed: Option<Sealed>,
+        encoded: Option<Encoded>,
         small: Vec<SmallShard>,
     ) -> Result<VersionSeq, ObjectError> {
         let Origin { id, modified, after, .. } = self.origin;
         let mut restore = Box::new(RestoreVersion { after, modified, version });
-        let extras = WriteExtras { attributes: self.put.options.attributes.clone(), sealed };
+        let extras = WriteExtras { attributes: self.put.options.attributes.clone(), encoded };
         let write = match self.arrival.clone() {
             None => ObjectWrite::Import(restore, id.into()),
             Some(arrival) => {

@@ -19,7 +19,7 @@ mod ring;
 mod seal;
 pub(crate) mod store_key;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 pub(crate) mod usage;
 
 use std::ops::RangeInclusive;

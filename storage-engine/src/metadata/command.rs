@@ -38,7 +38,7 @@ pub(crate) use bucket_feed::RejectedChange;
 pub use bucket_feed::RemoteChange;
 pub(crate) use bucket_feed::{FeedCommand, NewFeed, NewReplica, ReaderChange};
 pub(crate) use drop_up_to::{DropOnce, DropUpTo};
-pub(crate) use extras::{ExtendedWrite, ObjectWrite, Sealed, WriteExtras};
+pub(crate) use extras::{Encoded, ExtendedWrite, ObjectWrite, WriteExtras};
 pub(crate) use lifecycle::{
     ExpiryBatch, KeyVerdict, LifecycleCommand, LifecycleOutcome, Removal, RuleContext, Scan,
     Schedule,

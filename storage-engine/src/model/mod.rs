@@ -10,6 +10,7 @@ mod attributes;
 mod audit;
 mod bucket;
 mod clock;
+mod compression;
 mod encryption;
 mod foreign_id;
 mod group;
@@ -32,6 +33,8 @@ pub use audit::{AuditEntry, Trail};
 pub use bucket::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
 pub(crate) use clock::JUMPS_MAX;
 pub use clock::{ClockHistory, ClockJump};
+pub use compression::Compression;
+pub(crate) use compression::{Compressed, FrameIndex};
 pub use encryption::{
     BucketEncryption, CustomerKey, DefaultEncryption, EncryptionInfo, EncryptionRequest,
 };

@@ -4,7 +4,7 @@ use coffer_types::{ObjectKey, UploadId};
 
 use super::{BeginDone, BeginUpload, list};
 use crate::keys;
-use crate::metadata::command::{Command, NewUpload, Outcome, Sealed, WriteExtras};
+use crate::metadata::command::{Command, Encoded, NewUpload, Outcome, WriteExtras};
 use crate::metadata::query;
 use crate::model::{BucketRef, Expiration};
 use crate::object::{ObjectError, find};
@@ -29,8 +29,7 @@ pub(crate) async fn begin_described(
     let has_lifecycle = target.row.lifecycle.is_some();
     drop(target);
     let key = keys::for_write(store, &begin.bucket, encryption).await?;
-    let sealed =
-        key.as_ref().map(|key| Sealed { stored_size: 0, envelope: key.envelope().encode() });
+    let encoded = key.as_ref().map(|key| Encoded::encrypted(0, key.envelope().encode()));
     let command = Command::BeginUpload(NewUpload {
         bucket,
         key: begin.key.clone(),
@@ -39,7 +38,7 @@ pub(crate) async fn begin_described(
         checksum: begin.checksum,
         class: begin.class,
     })
-    .with_extras(WriteExtras { attributes: begin.options.attributes, sealed });
+    .with_extras(WriteExtras { attributes: begin.options.attributes, encoded });
     match store.propose(group, command).await? {
         Outcome::UploadBegun { upload } => Ok(BeginDone {
             upload,

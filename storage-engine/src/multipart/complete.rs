@@ -8,10 +8,10 @@ use super::{CompleteDone, CompleteUpload, ListedPart, UploadChecksum, UploadRef,
 use crate::encryption::DataKey;
 use crate::keys;
 use crate::md5::Md5;
-use crate::metadata::command::{Command, Completion, Outcome, Sealed, WriteExtras};
+use crate::metadata::command::{Command, Completion, Encoded, Outcome, WriteExtras};
 use crate::metadata::rows::{CompletionRow, PartRow, UploadRow};
 use crate::metadata::{condition, query};
-use crate::model::EncryptionInfo;
+use crate::model::{Compressed, EncryptionInfo};
 use crate::object::find::Target;
 use crate::object::put::Destination;
 use crate::object::{ObjectError, VersionId, find};
@@ -127,7 +127,7 @@ pub(crate) fn plan(
 ) -> Result<Plan, ObjectError> {
     check_kind(complete, upload_row.checksum)?;
     let key = upload_key(store, complete, upload_row)?;
-    let Listed { whole, leaves_parts, stored_size } =
+    let Listed { whole, leaves_parts, stored_size, compressed } =
         add_up(store, target, complete, upload_row, key.is_some())?;
     let (etag, checksum, checksum_kind, layout) = whole.finish();
     if let Some(expected) = complete.size.filter(|expected| *expected != layout.size()) {
@@ -168,8 +168,8 @@ pub(crate) fn plan(
             .unwrap_or(u64::MAX),
         condition: complete.condition.clone(),
     };
-    let sealed = envelope.map(|envelope| Sealed { stored_size, envelope });
-    Ok(Plan { completion, extras: WriteExtras { attributes: None, sealed }, done })
+    let encoded = Encoded::new(stored_size, envelope, compressed);
+    Ok(Plan { completion, extras: WriteExtras { attributes: None, encoded }, done })
 }
 
 /// The parts that a completion lists.
@@ -178,6 +178,7 @@ struct Listed {
     /// Whether the upload has others.
     leaves_parts: bool,
     stored_size: u64,
+    compressed: Option<Compressed>,
 }
 
 /// Checks the listed parts against the stored ones.
@@ -190,7 +191,7 @@ fn add_up(
 ) -> Result<Listed, ObjectError> {
     let mut whole = Composite::new(upload_row.checksum.unwrap_or(UploadChecksum::DEFAULT));
     let mut listed = complete.parts.iter().peekable();
-    let (mut leaves_parts, mut stored_size) = (false, 0);
+    let (mut leaves_parts, mut stored_size, mut compressed) = (false, 0, None);
     // All parts except the last have a minimum size.
     let mut small = None;
     let upload = complete.upload.upload;
@@ -213,6 +214,7 @@ fn add_up(
         }
         whole.push(wanted, &row)?;
         stored_size += row.stored_size;
+        compressed = compressed.or(row.transform.compressed().map(|_| Compressed::Parts));
         if let Some(error) = small {
             return Err(error);
         }
@@ -222,7 +224,7 @@ fn add_up(
     if let Some(missing) = listed.next() {
         return Err(ObjectError::InvalidPart { number: missing.number });
     }
-    Ok(Listed { whole, leaves_parts, stored_size })
+    Ok(Listed { whole, leaves_parts, stored_size, compressed })
 }
 
 /// The data key of an encrypted upload. The client's key is needed only for checksums, so a

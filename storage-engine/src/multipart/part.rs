@@ -11,12 +11,13 @@ use crate::limits::{OBJECT_MAX, ROWS_MAX};
 use crate::metadata::command::{Command, NewPart, Outcome, PartBytes, WriteExtras};
 use crate::metadata::rows::PartRow;
 use crate::metadata::{MetadataError, query};
-use crate::model::{CustomerKey, EncryptionInfo};
+use crate::model::{Compression, CustomerKey, EncryptionInfo};
 use crate::object::body::Body;
 use crate::object::copy::source::{Source, from_source, in_source};
 use crate::object::copy::{CopySource, TRIES};
 use crate::object::intake::{self, Reception, Recorded, Taken};
 use crate::object::{ChecksumKind, ObjectError, find};
+use crate::planted::PlantedBug;
 use crate::ports::SmallShard;
 use crate::store::Store;
 
@@ -28,6 +29,7 @@ struct Open<'a> {
     bucket: BucketId,
     group: GroupId,
     checksum: Option<UploadChecksum>,
+    compression: Compression,
 }
 
 /// Also returns a fresh key for the part, if the upload is encrypted.
@@ -43,7 +45,8 @@ fn find_open<'a>(
     target.check_part_quota(upload.upload, number, size)?;
     let key = keys::for_part(store, row.key_envelope.as_deref(), upload.customer_key.as_ref())?;
     let (bucket, group, checksum) = (target.bucket, target.group, row.checksum);
-    Ok((Open { upload, number, bucket, group, checksum }, key))
+    let compression = store.compression_of(&target.row);
+    Ok((Open { upload, number, bucket, group, checksum, compression }, key))
 }
 
 /// Puts a part. Its bytes are durable before the command or, if they are few, with it in the same
@@ -56,7 +59,8 @@ pub(crate) async fn put(
     store.admit_upload()?;
     let (open, key) = find_open(store, &put.upload, put.number, put.length)?;
     let algorithms = algorithms(open.checksum, body.algorithms())?;
-    let how = Reception { group: open.group, announced: put.length, algorithms, key };
+    let Open { group, compression, .. } = open;
+    let how = Reception { group, announced: put.length, algorithms, key, compression };
     let taken = intake::take_with(store, how, body).await?;
     commit_taken(store, open, taken).await
 }
@@ -155,7 +159,7 @@ async fn commit(
         checksums: recorded.checksums,
         bytes,
     })
-    .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed });
+    .with_extras(WriteExtras { attributes: None, encoded: recorded.encoded });
     match store.propose_with(open.group, command, small).await? {
         Outcome::PartPut { modified } => {
             let (source_version, encryption) = (None, None);
@@ -197,9 +201,11 @@ async fn try_copy(
     let content = source.content(store, Span { first, len })?;
     let algorithms: Vec<_> = open.checksum.map(|checksum| checksum.algorithm).into_iter().collect();
     let (version, source_version) = (source.version(), source.shown_version());
-    // Frames are numbered from the start of their body, so a range of ciphertext is not a body.
+    // Frames are numbered from the start of their body, so a range of them is not a body.
     let can_share = key.is_none()
         && source.key().is_none()
+        && (!source.is_compressed()
+            || store.limits().planted.is(PlantedBug::CompressedRangeShared))
         && source.group() == open.group
         && 2 * content.runs.len() < ROWS_MAX as usize / 2;
     let done = if can_share && !source.is_doubtful(store) {
@@ -214,7 +220,8 @@ async fn try_copy(
         commit(store, open, part).await?
     } else {
         let body = pin!(source.open(store, content, algorithms.clone()).await?);
-        let how = Reception { group: open.group, announced: Some(len), algorithms, key };
+        let Open { group, compression, .. } = open;
+        let how = Reception { group, announced: Some(len), algorithms, key, compression };
         let taken = intake::take_with(store, how, body).await.map_err(from_source)?;
         Some(commit_taken(store, open, taken).await?)
     };

@@ -219,7 +219,7 @@ pub(crate) async fn open(
     let Some(stored) = content.read(store, group).await.transpose() else {
         return Ok(stream::empty().boxed());
     };
-    let opened = stored.and_then(|stored| content.decrypt(store, stored));
+    let opened = stored.and_then(|stored| content.decode(store, stored));
     Ok(match opened.map_err(|error| failed(store, &version(), error))? {
         Opened::Whole(bytes) => once(bytes),
         Opened::Pieces(body) => {

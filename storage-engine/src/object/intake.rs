@@ -6,8 +6,8 @@
 //! before it is full, and a small body as if it were a large one. Nothing is committed here. The
 //! extents that were written for a failed body are released at once.
 //!
-//! Encryption happens between the digests and the writer, so the log and the drives get only
-//! ciphertext.
+//! Compression and then encryption happen between the digests and the writer, so the log and the
+//! drives get only ciphertext.
 
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
@@ -19,14 +19,15 @@ use super::ObjectError;
 use super::body::{Body, Next, next};
 use super::crc::CombinedCrc;
 use super::digest::{Digests, Verified};
+use crate::compression::BodyCompressor;
 use crate::encryption::DataKey;
-use crate::encryption::frames::{FRAME_LEN, STORED_FRAME_LEN, stored_len, stored_size};
+use crate::encryption::frames::{FRAME_LEN, STORED_FRAME_LEN, stored_size};
 use crate::extents::{ExtentWriter, Pieces, Written};
 use crate::keys::BodySealer;
 use crate::limits::OBJECT_MAX;
 use crate::metadata::MetadataError;
-use crate::metadata::command::{NewExtent, Sealed};
-use crate::model::{ChecksumKind, EncryptionInfo, TagRow};
+use crate::metadata::command::{Encoded, NewExtent};
+use crate::model::{ChecksumKind, Compressed, Compression, EncryptionInfo, FrameIndex, TagRow};
 use crate::ports::SmallShard;
 use crate::store::Store;
 
@@ -40,6 +41,8 @@ pub(crate) struct Taken {
     pub(crate) written: Written,
     /// The key that encrypts it, if one does.
     pub(crate) key: Option<Box<DataKey>>,
+    /// Its frames, if it is compressed.
+    pub(crate) frames: Option<Box<FrameIndex>>,
 }
 
 /// What a command stores about a body, apart from its extents.
@@ -47,14 +50,14 @@ pub(crate) struct Recorded {
     pub(crate) etag: TagRow,
     pub(crate) checksums: Vec<ChecksumValue>,
     pub(crate) crc64: u64,
-    pub(crate) sealed: Option<Sealed>,
+    pub(crate) encoded: Option<Encoded>,
 }
 
 impl Recorded {
-    /// For a body that is not encrypted.
+    /// For a body that is stored as it is.
     pub(crate) fn plain(verified: &Verified) -> Self {
         let Verified { md5, checksums, crc64 } = verified;
-        Self { etag: TagRow::Md5(*md5), checksums: checksums.clone(), crc64: *crc64, sealed: None }
+        Self { etag: TagRow::Md5(*md5), checksums: checksums.clone(), crc64: *crc64, encoded: None }
     }
 }
 
@@ -62,15 +65,16 @@ impl Taken {
     /// Its digests as they are stored, and its envelope.
     pub(crate) fn recorded(&self) -> Recorded {
         let mut recorded = Recorded::plain(&self.verified);
-        let Some(key) = &self.key else { return recorded };
-        if key.envelope().master.hides_digests() {
+        if let Some(key) = self.key.as_ref().filter(|key| key.envelope().master.hides_digests()) {
             recorded.etag = key.etag(self.verified.md5);
             let etag = recorded.etag.to_etag();
             key.toggle_checksums(&mut recorded.checksums, ChecksumKind::FullObject, &etag);
             recorded.crc64 = key.toggle_crc64(recorded.crc64, &etag);
         }
-        let (stored_size, envelope) = (stored_size(self.size), key.envelope().encode());
-        Recorded { sealed: Some(Sealed { stored_size, envelope }), ..recorded }
+        let stored_size = self.extents.iter().map(|extent| extent.len).sum();
+        let envelope = self.key.as_ref().map(|key| key.envelope().encode());
+        let compressed = self.frames.clone().map(Compressed::Body);
+        Recorded { encoded: Encoded::new(stored_size, envelope, compressed), ..recorded }
     }
 
     /// How it is encrypted, if it is.
@@ -103,9 +107,10 @@ pub(crate) async fn take(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Taken, ObjectError> {
     let algorithms = body.algorithms();
-    // Stored bytes may be ciphertext, which is longer than its object.
-    let limit = stored_size(OBJECT_MAX);
-    receive(store, Reception { group, announced, algorithms, key: None }, limit, body).await
+    // Stored bytes may be longer than their object: ciphertext, or frames that did not shrink.
+    let limit = stored_size(OBJECT_MAX + OBJECT_MAX / 16);
+    let how = Reception { group, announced, algorithms, key: None, compression: Compression::Off };
+    receive(store, how, limit, body).await
 }
 
 /// How to receive a body.
@@ -117,6 +122,18 @@ pub(crate) struct Reception {
     pub(crate) algorithms: Vec<ChecksumAlgorithm>,
     /// The key to encrypt it with, which must not have encrypted anything else.
     pub(crate) key: Option<Box<DataKey>>,
+    /// The setting of its bucket.
+    pub(crate) compression: Compression,
+}
+
+/// Whether a setting allows compression of a body with this key. One with a customer's key is never
+/// compressed: replication sends its ciphertext, whose length the receiver derives from its size.
+pub(crate) fn may_compress(setting: Compression, key: Option<&DataKey>) -> bool {
+    match setting {
+        Compression::Off => false,
+        Compression::Unencrypted => key.is_none(),
+        Compression::All => key.is_none_or(|key| key.envelope().master.stored().is_some()),
+    }
 }
 
 /// Receives the body of an object or a part.
@@ -130,11 +147,14 @@ pub(crate) fn take_with(
 
 async fn receive(
     store: &Store,
-    Reception { group, announced, algorithms, key }: Reception,
+    Reception { group, announced, algorithms, key, compression }: Reception,
     size_max: u64,
     mut body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Taken, ObjectError> {
-    let mut intake = Intake::new(store, group, Digests::new(algorithms), key);
+    let awaits_sample =
+        may_compress(compression, key.as_deref()) && store.use_compression().await?;
+    let mut intake =
+        Intake { awaits_sample, ..Intake::new(store, group, Digests::new(algorithms), key) };
     let limit = announced.unwrap_or(u64::MAX);
     // The last fragment of an extent has to be marked as the last. Only an announced length shows
     // whether it is, so without one a byte is kept back.
@@ -180,6 +200,15 @@ struct Intake<'s> {
     unhashed: usize,
     writer: ExtentWriter,
     sealing: Option<Box<Sealing>>,
+    /// Whether it may be compressed, and its first frame has yet to decide that.
+    awaits_sample: bool,
+    compressing: Option<Box<Compressing>>,
+}
+
+struct Compressing {
+    compressor: BodyCompressor,
+    /// Compressed bytes that do not fill a frame of the cipher yet.
+    unsealed: Pieces,
 }
 
 struct Sealing {
@@ -194,12 +223,34 @@ impl<'s> Intake<'s> {
             Box::new(Sealing { key, sealer })
         });
         let writer = store.extents().writer(group).urgent(store.is_urgent());
-        Self { store, digests, waiting: Pieces::default(), unhashed: 0, writer, sealing }
+        let (waiting, awaits_sample, compressing) = (Pieces::default(), false, None);
+        Self { store, digests, waiting, unhashed: 0, writer, sealing, awaits_sample, compressing }
+    }
+
+    /// The plain length of its compressed frames, as long as it may have any.
+    fn compressed_frame_len(&self) -> Option<usize> {
+        (self.awaits_sample || self.compressing.is_some())
+            .then(|| BodyCompressor::frame_len_for(self.store.limits().fragment_max))
+    }
+
+    /// Decides whether to compress, once the first frame or the whole body has arrived.
+    fn sample(&mut self, is_end: bool) {
+        let Some(frame_len) = self.compressed_frame_len() else { return };
+        if self.awaits_sample && (is_end || self.waiting.len >= frame_len) {
+            self.awaits_sample = false;
+            self.compressing =
+                BodyCompressor::try_new(self.store.codec(), frame_len, &self.waiting).map(
+                    |compressor| Box::new(Compressing { compressor, unsealed: Pieces::default() }),
+                );
+        }
     }
 
     /// The plaintext to write at once: what fills a fragment, but at least one frame.
     fn batch_len(&self) -> usize {
         let fragment_max = self.store.limits().fragment_max;
+        if let Some(frame_len) = self.compressed_frame_len() {
+            return (fragment_max / frame_len).max(1) * frame_len;
+        }
         match self.sealing {
             None => fragment_max,
             Some(_) => (fragment_max / STORED_FRAME_LEN).max(1) * FRAME_LEN,
@@ -210,6 +261,7 @@ impl<'s> Intake<'s> {
         self.digests.update(&piece);
         self.unhashed += piece.len();
         self.waiting.push(piece);
+        self.sample(false);
         let batch_len = self.batch_len();
         // The MD5 is the slowest stage, so it does not wait for a whole fragment.
         if self.unhashed >= self.store.limits().md5_apart_min || self.waiting.len > batch_len {
@@ -239,9 +291,11 @@ impl<'s> Intake<'s> {
     async fn write_early(&mut self, kept: usize, is_end: bool) -> Result<(), MetadataError> {
         self.hash().await?;
         self.digests.drain_md5();
+        self.sample(is_end);
         let mut len = self.waiting.len - kept;
-        if self.sealing.is_some() && !is_end {
-            len -= len % FRAME_LEN;
+        let frame_len = self.compressed_frame_len().or(self.sealing.as_ref().map(|_| FRAME_LEN));
+        if let Some(frame_len) = frame_len.filter(|_| !is_end) {
+            len -= len % frame_len;
         }
         let pieces = self.waiting.take(len);
         // A copy, so that the rest does not keep the memory of its whole pieces.
@@ -251,7 +305,7 @@ impl<'s> Intake<'s> {
     }
 
     async fn append(&mut self, pieces: Pieces, is_end: bool) -> Result<(), MetadataError> {
-        match self.seal(&pieces, is_end) {
+        match self.encode(&pieces, is_end) {
             None => Ok(self.writer.append(pieces.list, is_end).await?),
             Some(frames) => Box::pin(self.append_frames(frames, pieces, is_end)).await,
         }
@@ -273,6 +327,17 @@ impl<'s> Intake<'s> {
         Ok(())
     }
 
+    /// The stored form of the next plain bytes; `None` if they are stored as they are.
+    fn encode(&mut self, plain: &Pieces, is_end: bool) -> Option<Pieces> {
+        let Some(Compressing { compressor, unsealed }) = self.compressing.as_deref_mut() else {
+            return self.seal(plain, is_end);
+        };
+        compressor.compress(plain, unsealed);
+        let left = if self.sealing.is_some() && !is_end { unsealed.len % FRAME_LEN } else { 0 };
+        let compressed = unsealed.take(unsealed.len - left);
+        Some(self.seal(&compressed, is_end).unwrap_or(compressed))
+    }
+
     /// The frames of the next plaintext; `None` if the body is not encrypted.
     fn seal(&mut self, plain: &Pieces, is_end: bool) -> Option<Pieces> {
         let frames = self.sealing.as_mut()?.sealer.seal(plain, is_end);
@@ -287,21 +352,30 @@ impl<'s> Intake<'s> {
     ) -> Result<Taken, ObjectError> {
         self.hash().await?;
         self.digests.drain_md5();
+        self.sample(true);
         let rest = std::mem::take(&mut self.waiting);
-        let rest_len = if self.sealing.is_some() { stored_len(rest.len) } else { rest.len };
-        let is_small = self.writer.is_empty() && rest_len <= self.store.limits().small_max;
         let mut small = Vec::new();
-        if is_small && rest.len > 0 {
-            let bytes = self.seal(&rest, true).unwrap_or(rest).join();
-            small.push(self.writer.small(bytes));
-        } else if rest.len > 0 {
-            self.append(rest, true).await?;
+        if rest.len > 0 {
+            let encoded = self.encode(&rest, true);
+            let len = encoded.as_ref().unwrap_or(&rest).len;
+            if self.writer.is_empty() && len <= self.store.limits().small_max {
+                small.push(self.writer.small(encoded.unwrap_or(rest).join()));
+            } else if let Some(frames) = encoded {
+                Box::pin(self.append_frames(frames, rest, true)).await?;
+            } else {
+                self.writer.append(rest.list, true).await.map_err(MetadataError::from)?;
+            }
         }
         let (extents, written) = self.writer.flush().await.map_err(MetadataError::from)?;
-        let crc64 =
-            self.sealing.as_ref().map_or_else(|| crc64_of(&extents), |it| it.sealer.crc64());
+        let crc64 = match (&self.compressing, &self.sealing) {
+            (Some(compressing), _) => compressing.compressor.crc64(),
+            (None, Some(sealing)) => sealing.sealer.crc64(),
+            (None, None) => crc64_of(&extents),
+        };
         let verified = self.digests.verify(expected, crc64).await?;
-        Ok(Taken { size, verified, extents, small, written, key: self.sealing.map(|it| it.key) })
+        let key = self.sealing.map(|it| it.key);
+        let frames = self.compressing.map(|it| Box::new(it.compressor.into_index()));
+        Ok(Taken { size, verified, extents, small, written, key, frames })
     }
 }
 

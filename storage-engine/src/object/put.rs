@@ -93,7 +93,7 @@ pub(crate) async fn put(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<PutDone, ObjectError> {
     store.admit_upload()?;
-    let (to, encryption) = {
+    let (to, encryption, compression) = {
         let target = find::target(store, &put.bucket)?;
         target.check_attributes(store, put.options.attributes.as_deref())?;
         // This refuses a put early, before its body is received, and loads the index pages that
@@ -103,11 +103,11 @@ pub(crate) async fn put(
             .map_err(|outcome| super::refusal(outcome, &put.bucket))?;
         target.check_quota(&put.key, put.length)?;
         let encryption = keys::effective(store, &target.row, put.options.encryption.as_ref());
-        (Destination::of(&target), encryption)
+        (Destination::of(&target), encryption, store.compression_of(&target.row))
     };
     let key = keys::for_write(store, &put.bucket, encryption).await?;
-    let how =
-        Reception { group: to.group, announced: put.length, algorithms: body.algorithms(), key };
+    let algorithms = body.algorithms();
+    let how = Reception { group: to.group, announced: put.length, algorithms, key, compression };
     let taken = intake::take_with(store, how, body).await?;
     commit(store, to, put, taken, Origin::Put).await
 }
@@ -120,7 +120,7 @@ pub(super) async fn commit(
     taken: Taken,
     origin: Origin,
 ) -> Result<PutDone, ObjectError> {
-    let (Recorded { etag, checksums, sealed, .. }, encryption) =
+    let (Recorded { etag, checksums, encoded, .. }, encryption) =
         (taken.recorded(), taken.encryption());
     let Taken { size, verified, extents, small, written, .. } = taken;
     let key = to.has_lifecycle.then(|| put.key.clone());
@@ -128,7 +128,7 @@ pub(super) async fn commit(
         store,
         to.group,
         origin,
-        WriteExtras { attributes: put.options.attributes, sealed },
+        WriteExtras { attributes: put.options.attributes, encoded },
         PutVersion {
             bucket: to.bucket,
             key: put.key,

@@ -563,6 +563,7 @@ async fn serve(
         keys: Mutex::new(CachedStoreKeys::new(key)),
         keyring: Keyring::default(),
         frame_buffers: crate::keys::frame_buffers(),
+        codec: Arc::default(),
         lifecycle: LifecycleState::new(loaded.report.formatted),
         identity,
         hold: Mutex::default(),

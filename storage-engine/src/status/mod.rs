@@ -74,6 +74,8 @@ pub struct EngineStatus {
     pub buckets: u64,
     /// Sum of the counters of all buckets.
     pub totals: BucketStats,
+    /// How many fewer bytes than those of `totals` are stored because of compression.
+    pub compression_saved_bytes: u64,
 }
 
 /// Why the engine accepts no writes until the next start.
@@ -147,7 +149,9 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     for group in store.data_groups() {
         status.buckets += query::load(&store.view(GroupId::SYSTEM), group.0)?.buckets;
         for row in query::with_prefix(&store.view(group), StatsRow::TABLE, &[]) {
-            add(&mut status.totals, StatsRow::decode(&row?.1)?.counts);
+            let row = StatsRow::decode(&row?.1)?;
+            add(&mut status.totals, row.counts);
+            status.compression_saved_bytes += row.saved_bytes;
         }
     }
     Ok(status)
@@ -215,11 +219,12 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
 
 /// About how many bytes all extents have, without their copies and their parity.
 pub(crate) fn object_bytes(store: &Store) -> u64 {
+    let stored = |status: EngineStatus| status.totals.bytes - status.compression_saved_bytes;
     if store.cluster().is_some() {
-        return read(store).map_or(0, |status| status.totals.bytes);
+        return read(store).map_or(0, stored);
     }
     let counted = store.drives().is_many().then(|| read(store).ok()).flatten();
-    store.extents().live_bytes().min(counted.map_or(u64::MAX, |status| status.totals.bytes))
+    store.extents().live_bytes().min(counted.map_or(u64::MAX, stored))
 }
 
 /// The counters of all buckets together; `None` if they cannot be read.

@@ -32,7 +32,7 @@ const MINUTE: Duration = Duration::from_mins(1);
 
 /// A body whose memory is always short. Like the real budget, it sends its next piece only after the
 /// engine has let go of the one before.
-struct Scarce {
+pub(crate) struct Scarce {
     pieces: VecDeque<Vec<u8>>,
     held: Arc<()>,
 }
@@ -49,7 +49,7 @@ impl AsRef<[u8]> for Counted {
 }
 
 impl Scarce {
-    fn of(bytes: &[u8], piece_len: usize) -> Self {
+    pub(crate) fn of(bytes: &[u8], piece_len: usize) -> Self {
         Self { pieces: bytes.chunks(piece_len).map(<[u8]>::to_vec).collect(), held: Arc::default() }
     }
 }

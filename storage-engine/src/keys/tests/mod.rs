@@ -1,6 +1,6 @@
 //! Tests of frames and formats, and of encryption in a whole engine.
 
-mod engine;
+pub(crate) mod engine;
 mod formats;
 mod frames;
 

@@ -10,8 +10,8 @@ use super::events::Changed;
 use super::{LogPoint, Tables, key_changed};
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{replicates, times_key};
-use crate::metadata::command::{Outcome, Sealed, SetAttribute, WriteExtras};
-use crate::metadata::rows::{AttributesRow, BucketRow, ObjectRow, VersionRow};
+use crate::metadata::command::{Encoded, Outcome, SetAttribute, WriteExtras};
+use crate::metadata::rows::{AttributesRow, BucketRow, ObjectRow, Transform, VersionRow};
 use crate::metadata::tables::{object_key, version_key};
 use crate::model::{AttributeChange, Attributes, ChangeTimes, EventKind, LegalHold, VersionName};
 
@@ -19,7 +19,7 @@ use crate::model::{AttributeChange, Attributes, ChangeTimes, EventKind, LegalHol
 #[derive(Clone, Copy, Default)]
 pub(super) struct Extras<'c> {
     pub(super) attributes: Option<&'c Attributes>,
-    pub(super) sealed: Option<&'c Sealed>,
+    pub(super) encoded: Option<&'c Encoded>,
     /// The date of the version in a backup or another store, if it comes from there.
     pub(super) saved_date: Option<Timestamp>,
     /// Its id in another store, if it is imported.
@@ -31,8 +31,8 @@ pub(super) struct Extras<'c> {
 
 impl<'c> From<&'c WriteExtras> for Extras<'c> {
     fn from(extras: &'c WriteExtras) -> Self {
-        let (attributes, sealed) = (extras.attributes.as_deref(), extras.sealed.as_ref());
-        Self { attributes, sealed, ..Self::default() }
+        let (attributes, encoded) = (extras.attributes.as_deref(), extras.encoded.as_ref());
+        Self { attributes, encoded, ..Self::default() }
     }
 }
 
@@ -44,11 +44,16 @@ impl Extras<'_> {
 
     /// The bytes in the extents, for a plaintext of this size.
     pub(super) fn stored_size(&self, size: u64) -> u64 {
-        self.sealed.map_or(size, |sealed| sealed.stored_size)
+        self.encoded.map_or(size, |encoded| encoded.stored_size)
     }
 
     pub(super) fn envelope(&self) -> Option<Vec<u8>> {
-        self.sealed.map(|sealed| sealed.envelope.clone())
+        self.encoded?.envelope.clone()
+    }
+
+    pub(super) fn transform(&self) -> Transform {
+        let Some(Encoded { compressed, .. }) = self.encoded else { return Transform::None };
+        compressed.clone().map_or(Transform::Encrypted, Transform::Compressed)
     }
 
     /// Rejects a retention or a legal hold in a bucket without object lock.

@@ -138,6 +138,7 @@ pub(super) fn set(
         BucketSetting::Lock(lock) => row.lock = Some(*lock),
         BucketSetting::Encryption(encryption) => row.encryption.clone_from(encryption),
         BucketSetting::Quota(bytes) => row.quota = *bytes,
+        BucketSetting::Compression(compression) => row.compression = *compression,
     }
     tables.put(&bucket.to_bytes(), &row);
     Ok(Outcome::Done)

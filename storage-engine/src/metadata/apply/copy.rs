@@ -104,6 +104,7 @@ pub(super) fn version(
         checksum_kind: copy.checksum_kind,
         parts,
         extents: from.extents,
+        transform: from.transform,
         key_envelope: from.key_envelope,
         ..VersionRow::empty(at.times.clock)
     };

@@ -157,7 +157,7 @@ fn sweep_prefix(
         return sweep_uploads(tables, at, sweep, settings.as_ref(), limit);
     }
     let limit = limit.div_ceil(ROWS_OF_VERSION);
-    let mut gone = BucketStats::default();
+    let (mut gone, mut saved_bytes) = (BucketStats::default(), 0);
     let page = page(tables, VERSIONS, sweep, limit, version_key)?;
     if page.len() < limit {
         sweep.versions_done = true;
@@ -180,6 +180,7 @@ fn sweep_prefix(
             }
             let hid_all = sweep.before == asked;
             note(&mut gone, &row, if hid_all { was_newest } else { was_shown });
+            saved_bytes += row.saved_bytes();
             changed += row.extents.len();
         }
         last = Some((key, seq));
@@ -195,6 +196,7 @@ fn sweep_prefix(
         && let Some(mut stats) = tables.get::<StatsRow>(&sweep.bucket.to_bytes())?
     {
         subtract(&mut stats.counts, gone);
+        stats.saved_bytes = stats.saved_bytes.saturating_sub(saved_bytes);
         tables.put(&sweep.bucket.to_bytes(), &stats);
     }
     Ok(false)

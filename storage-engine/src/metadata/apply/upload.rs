@@ -14,7 +14,7 @@ use crate::metadata::apply::version::Change;
 use crate::metadata::command::{Completion, NewPart, NewUpload, Outcome, PartBytes};
 use crate::metadata::rows::{
     BucketRow, CompletionDueRow, CompletionRow, ExtentRun, Owner, PartRow, PartsRef, Row, StatsRow,
-    Transform, UploadRow, VersionRow,
+    UploadRow, VersionRow,
 };
 use crate::metadata::tables::{COMPLETIONS_DUE, completion_key, part_key, upload_key};
 use crate::model::{PartLayout, VersionName};
@@ -110,7 +110,6 @@ pub(super) fn put_part(
         }
         PartBytes::Copied { .. } => extent::exchange(tables, at, old, &runs, holder)?,
     }
-    let key_envelope = extras.envelope();
     let row = PartRow {
         size: part.size,
         stored_size: extras.stored_size(part.size),
@@ -119,8 +118,8 @@ pub(super) fn put_part(
         crc64: part.crc64,
         checksums: part.checksums.clone(),
         extents: runs,
-        transform: Transform::of(key_envelope.as_deref()),
-        key_envelope,
+        transform: extras.transform(),
+        key_envelope: extras.envelope(),
         frame_len: 0,
     };
     tables.put(&key, &row);
@@ -226,6 +225,7 @@ pub(super) fn complete_as(
         checksums: completion.checksums.clone(),
         checksum_kind: completion.checksum_kind,
         parts: Some(PartsRef { holder: upload.0, layout: completion.layout.clone() }),
+        transform: extras.transform(),
         key_envelope: extras.envelope(),
         ..VersionRow::empty(extras.date(at))
     };

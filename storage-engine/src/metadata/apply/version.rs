@@ -17,7 +17,7 @@ use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
 use crate::metadata::rows::{
-    AliasRow, AttributesRow, BucketRow, NullRow, ObjectRow, Owner, StatsRow, Transform, VersionRow,
+    AliasRow, AttributesRow, BucketRow, NullRow, ObjectRow, Owner, StatsRow, VersionRow,
 };
 use crate::metadata::tables::{
     alias_key, object_key, parse_version_key, version_key, version_prefix,
@@ -143,7 +143,6 @@ impl<'c> Change<'c> {
         extras: Extras<'_>,
     ) -> Result<Outcome, MetadataError> {
         row.null = self.writes_null();
-        row.transform = Transform::of(row.key_envelope.as_deref());
         self.make_room(tables)?;
         let seq = VersionSeq(self.at.index);
         let row_key = self.version_key(seq);
@@ -158,6 +157,7 @@ impl<'c> Change<'c> {
         }
         self.stats.counts.versions += 1;
         self.stats.counts.bytes += row.size;
+        self.stats.saved_bytes += row.saved_bytes();
         self.show(tables, Some(row.summary(seq)));
         let origin = match (extras.is_copy, &row.parts) {
             (true, _) => Origin::Copy,
@@ -181,7 +181,7 @@ impl<'c> Change<'c> {
         let row = tables.get::<VersionRow>(&self.version_key(from))?;
         let Some(mut row) = row.filter(|_| self.shows(from.0)) else { return Ok(()) };
         let attributes = attributes::read(tables, &self.settings, &self.version_key(from))?;
-        let (seq, counts) = (VersionSeq(self.at.index), self.stats.counts);
+        let (seq, stats) = (VersionSeq(self.at.index), self.stats);
         extent::hold(tables, &row.extents, Owner { bucket: self.bucket, version: seq, part: 0 })?;
         // Parts are held under a position of their own, and stay where they are.
         extent::release(
@@ -191,7 +191,7 @@ impl<'c> Change<'c> {
             Owner { bucket: self.bucket, version: from, part: 0 },
         )?;
         self.unlink(tables, from, &row)?;
-        (self.stats.counts, self.imported) = (counts, Some(row.name(from)));
+        (self.stats, self.imported) = (stats, Some(row.name(from)));
         self.make_room(tables)?;
         row.foreign_version = self.add_alias(tables)?;
         tables.put(&self.version_key(seq), &row);
@@ -344,6 +344,7 @@ impl<'c> Change<'c> {
         } else {
             self.stats.counts.versions -= 1;
             self.stats.counts.bytes -= row.size;
+            self.stats.saved_bytes -= row.saved_bytes();
         }
         Ok(())
     }
@@ -447,6 +448,7 @@ pub(super) fn put(
         user_metadata: put.user_metadata.clone(),
         checksums: put.checksums.clone(),
         extents: put.extents.iter().map(extent::whole).collect(),
+        transform: extras.transform(),
         key_envelope: extras.envelope(),
         ..VersionRow::empty(extras.date(at))
     };

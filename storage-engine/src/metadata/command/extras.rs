@@ -1,5 +1,5 @@
-//! Writes that carry attributes or encrypted bytes. Writes without either keep their own commands,
-//! so they cost no byte more in the log.
+//! Writes that carry attributes, or encrypted or compressed bytes. Other writes keep their own
+//! commands, so they cost no byte more in the log.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,24 +9,93 @@ use super::{
     Command, Completion, CopyVersion, NewExtent, NewPart, NewReplica, NewUpload, PartBytes,
     PutVersion, RestoreVersion, Restored, Write,
 };
-use crate::model::{Attributes, VersionName};
+use crate::model::{Attributes, Compressed, VersionName};
 
 /// What a write stores in addition to the fields of its command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WriteExtras {
     /// The attributes of the new version. An upload keeps them until it is completed.
     pub attributes: Option<Box<Attributes>>,
-    /// How the bytes are encrypted, if they are. Ignored for a copy, which shares its source's.
-    pub sealed: Option<Sealed>,
+    /// How the bytes are encrypted or compressed, if they are. Ignored for a copy, which shares its
+    /// source's.
+    #[serde(with = "encoded")]
+    pub encoded: Option<Encoded>,
 }
 
-/// Describes encrypted bytes. The size in the command itself is always that of the plaintext.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed {
+/// Describes bytes that are encrypted, compressed or both. The size in the command itself is always
+/// that of the plain bytes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Encoded {
     /// The bytes in the extents. Ignored when an upload begins.
     pub stored_size: u64,
     /// What is needed to decrypt them. The state machine only stores it.
-    pub envelope: Vec<u8>,
+    pub envelope: Option<Vec<u8>>,
+    /// What is needed to decompress them.
+    pub compressed: Option<Compressed>,
+}
+
+impl Encoded {
+    /// `None` if the bytes are stored as they are.
+    pub(crate) fn new(
+        stored_size: u64,
+        envelope: Option<Vec<u8>>,
+        compressed: Option<Compressed>,
+    ) -> Option<Self> {
+        let is_encoded = envelope.is_some() || compressed.is_some();
+        is_encoded.then_some(Self { stored_size, envelope, compressed })
+    }
+
+    /// For bytes that are only encrypted.
+    pub(crate) fn encrypted(stored_size: u64, envelope: Vec<u8>) -> Self {
+        Self { stored_size, envelope: Some(envelope), compressed: None }
+    }
+}
+
+/// The bytes of [`WriteExtras::encoded`].
+mod encoded {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Compressed, Encoded};
+
+    /// The first two variants have the bytes of the `Option` that versions without compression
+    /// read and write.
+    #[derive(Serialize, Deserialize)]
+    enum Stored {
+        Plain,
+        Encrypted { stored_size: u64, envelope: Vec<u8> },
+        Compressed { stored_size: u64, envelope: Option<Vec<u8>>, compressed: Compressed },
+    }
+
+    #[allow(clippy::ref_option, reason = "serde passes a reference to the field")]
+    pub(super) fn serialize<S: Serializer>(
+        value: &Option<Encoded>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        let stored = match value.clone() {
+            Some(Encoded { stored_size, envelope, compressed: Some(compressed) }) => {
+                Stored::Compressed { stored_size, envelope, compressed }
+            }
+            Some(Encoded { stored_size, envelope: Some(envelope), .. }) => {
+                Stored::Encrypted { stored_size, envelope }
+            }
+            _ => Stored::Plain,
+        };
+        stored.serialize(to)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<Option<Encoded>, D::Error> {
+        Ok(match Stored::deserialize(from)? {
+            Stored::Plain => None,
+            Stored::Encrypted { stored_size, envelope } => {
+                Some(Encoded::encrypted(stored_size, envelope))
+            }
+            Stored::Compressed { stored_size, envelope, compressed } => {
+                Encoded::new(stored_size, envelope, Some(compressed))
+            }
+        })
+    }
 }
 
 /// A write with extras.
@@ -69,7 +138,7 @@ pub enum ObjectWrite {
 impl WriteExtras {
     /// Whether there is nothing to store.
     pub fn is_empty(&self) -> bool {
-        self.sealed.is_none() && self.attributes.as_deref().is_none_or(Attributes::is_empty)
+        self.encoded.is_none() && self.attributes.as_deref().is_none_or(Attributes::is_empty)
     }
 }
 

@@ -3,7 +3,7 @@
 use coffer_types::{BucketId, ObjectKey, VersionSeq};
 use serde::{Deserialize, Serialize};
 
-use crate::model::{AttributeChange, BucketEncryption, LockConfiguration};
+use crate::model::{AttributeChange, BucketEncryption, Compression, LockConfiguration};
 
 /// A setting that is kept in the bucket's own group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,6 +14,8 @@ pub enum BucketSetting {
     Encryption(Option<BucketEncryption>),
     /// Sets or removes the most bytes that the bucket may hold.
     Quota(Option<u64>),
+    /// Sets how it compresses new objects, or makes it follow the default.
+    Compression(Option<Compression>),
 }
 
 /// Changes one attribute of a version.

@@ -8,6 +8,7 @@ use crate::model::{
     AttributeChange, Attributes, DefaultEncryption, DefaultRetention, LegalHold, LockConfiguration,
     Retention, RetentionMode, RetentionPeriod, Tags,
 };
+use crate::model::{Compressed, Compression, FrameIndex};
 
 const BUCKET: BucketId = BucketId { epoch: WriterEpoch(3), counter: 300 };
 
@@ -186,8 +187,8 @@ fn assert_golden(command: &Command, golden: &[&[u8]]) {
 #[test]
 fn writes_with_extras() {
     let attributes = Attributes { access: Some(vec![7]), ..Attributes::default() };
-    let sealed = Sealed { stored_size: 300, envelope: vec![9] };
-    let extras = WriteExtras { attributes: Some(Box::new(attributes)), sealed: Some(sealed) };
+    let encoded = Some(Encoded::encrypted(300, vec![9]));
+    let extras = WriteExtras { attributes: Some(Box::new(attributes)), encoded };
     let tail = [1, 0, 1, 1, 7, 0, 0, 1, 0xac, 2, 1, 9];
     let plain = [
         Command::PutVersion(put(0)),
@@ -204,6 +205,21 @@ fn writes_with_extras() {
 }
 
 #[test]
+fn writes_of_compressed_bytes() {
+    let index = FrameIndex { frame_len: 512, group_frames: 2, groups: vec![200, 100] };
+    let body = Compressed::Body(Box::new(index));
+    let plain = Command::PutVersion(put(0));
+    for (envelope, compressed, tail) in [
+        (None, body, &[0, 0, 0x80, 4, 2, 2, 0xc8, 1, 100][..]),
+        (Some(vec![9]), Compressed::Parts, &[1, 1, 9, 1]),
+    ] {
+        let encoded = Encoded::new(300, envelope, Some(compressed));
+        let extended = plain.clone().with_extras(WriteExtras { attributes: None, encoded });
+        assert_golden(&extended, &[&[2, 27, 0], &plain.encode()[2..], &[0, 2, 0xac, 2], tail]);
+    }
+}
+
+#[test]
 fn commands_of_settings_and_locks() {
     let default = Some(DefaultRetention {
         mode: RetentionMode::Governance,
@@ -213,6 +229,7 @@ fn commands_of_settings_and_locks() {
         (BucketSetting::Lock(LockConfiguration { default }), &[0, 1, 0, 0, 7][..]),
         (BucketSetting::Encryption(Some(DefaultEncryption::Managed.into())), &[1, 1, 0, 0, 0, 0]),
         (BucketSetting::Quota(Some(300)), &[2, 1, 0xac, 2]),
+        (BucketSetting::Compression(Some(Compression::All)), &[3, 1, 2]),
     ] {
         assert_golden(
             &Command::SetBucket { bucket: BUCKET, setting },

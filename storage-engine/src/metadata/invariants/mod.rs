@@ -18,7 +18,9 @@ use coffer_types::{BucketId, ExtentId, ObjectKey};
 
 use super::MetadataError;
 use super::query;
-use super::rows::{BucketRow, ExtentRun, Owner, PartsSweep, PrefixSweep, Row, StatsRow, SweepRow};
+use super::rows::{
+    BucketRow, ExtentRun, Owner, PartsSweep, PrefixSweep, Row, StatsRow, SweepRow, Transform,
+};
 use super::tables::parse_sweep_key;
 use crate::index::IndexView;
 use crate::model::{BucketStats, PartLayout};
@@ -46,6 +48,7 @@ struct Walk<'v> {
     dropped: BTreeMap<u64, PrefixSweep>,
     counts: BTreeMap<BucketId, BucketStats>,
     upload_bytes: BTreeMap<BucketId, u64>,
+    saved_bytes: BTreeMap<BucketId, u64>,
     /// The parts of versions by where they are kept.
     layouts: BTreeMap<(BucketId, u64), VersionParts>,
     /// Bytes that each holder covers of each extent.
@@ -72,6 +75,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
         dropped,
         counts: BTreeMap::new(),
         upload_bytes: BTreeMap::new(),
+        saved_bytes: BTreeMap::new(),
         layouts: BTreeMap::new(),
         held: BTreeMap::new(),
         findings: Findings::new(),
@@ -97,6 +101,15 @@ fn rows<R: Row>(view: &IndexView) -> Result<Vec<(Vec<u8>, R)>, MetadataError> {
         Ok((key.to_vec(), R::decode(&value)?))
     };
     query::with_prefix(view, R::TABLE, &[]).map(row).collect()
+}
+
+/// The stored size of a body of `size` plain bytes; `None` if its index does not fit it.
+fn expected_stored_size(size: u64, transform: &Transform, is_encrypted: bool) -> Option<u64> {
+    let size = match transform.compressed() {
+        None => size,
+        Some(_) => transform.frames().filter(|index| index.fits(size))?.compressed_size(),
+    };
+    Some(if is_encrypted { crate::encryption::frames::stored_size(size) } else { size })
 }
 
 fn bucket_of(key: &[u8]) -> Result<BucketId, MetadataError> {
@@ -134,6 +147,7 @@ fn check_counters(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
         let bucket = bucket_of(&key)?;
         let counted = StatsRow {
             written: row.written,
+            saved_bytes: walk.saved_bytes.get(&bucket).copied().unwrap_or_default(),
             counts: walk.counts.get(&bucket).copied().unwrap_or_default(),
             multipart_bytes: walk.upload_bytes.get(&bucket).copied().unwrap_or_default(),
         };

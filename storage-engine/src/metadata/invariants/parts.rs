@@ -26,6 +26,12 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
             let text = format!("part {number} of {holder}: its extents have {sum} bytes");
             walk.findings.push(text);
         }
+        let expected =
+            || super::expected_stored_size(row.size, &row.transform, row.key_envelope.is_some());
+        if row.transform.compressed().is_some() && expected() != Some(row.stored_size) {
+            let text = format!("part {number} of {holder}: its index does not match its sizes");
+            walk.findings.push(text);
+        }
         let owner = Owner { bucket, version: VersionSeq(holder), part: number.get() };
         walk.hold(&row.extents, owner);
         match uploads.get_mut(&(bucket, holder)) {

@@ -94,6 +94,7 @@ fn count(walk: &mut Walk<'_>, seen: &Seen<'_>) -> Result<(), MetadataError> {
     } else {
         counts.versions += 1;
         counts.bytes += row.size;
+        *walk.saved_bytes.entry(bucket).or_default() += row.saved_bytes();
         counts.objects += u64::from(is_object);
     }
     Ok(())
@@ -155,8 +156,14 @@ fn check_bytes(
             walk.findings.push(format!("{key:?}: another version is made of its parts"));
         }
     }
-    if row.key_envelope.is_none() && row.size != row.stored_size {
+    let (is_encrypted, is_compressed) =
+        (row.key_envelope.is_some(), row.transform.compressed().is_some());
+    if !is_encrypted && !is_compressed && row.size != row.stored_size {
         walk.findings.push(format!("{key:?}: it is not encrypted, but has two sizes"));
+    }
+    let expected = || super::expected_stored_size(row.size, &row.transform, is_encrypted);
+    if is_compressed && row.parts.is_none() && expected() != Some(row.stored_size) {
+        walk.findings.push(format!("{key:?}: its index of frames does not match its sizes"));
     }
     if sum != if row.parts.is_some() { 0 } else { row.stored_size } {
         let text = format!("{key:?}: its extents have {sum} of {} bytes", row.stored_size);

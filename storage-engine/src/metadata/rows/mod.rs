@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use super::MetadataError;
 use super::tables::{self, table_name};
 use crate::index::TableId;
-use crate::model::{BucketEncryption, BucketStats, LockConfiguration, Versioning};
+use crate::model::{BucketEncryption, BucketStats, Compression, LockConfiguration, Versioning};
 
 pub(crate) use attributes::AttributesRow;
 pub(crate) use audit::{AuditRow, TrailRow};
@@ -46,7 +46,19 @@ pub(crate) trait Row: Serialize + DeserializeOwned {
         // Enough for most rows; growing from one byte would reallocate several times.
         let mut buffer = Vec::with_capacity(128);
         buffer.push(Self::VERSION);
-        postcard::to_extend(self, buffer).expect("rows hold only what postcard encodes")
+        let mut bytes =
+            postcard::to_extend(self, buffer).expect("rows hold only what postcard encodes");
+        if self.fits_previous_version() {
+            bytes[0] -= 1;
+            bytes.pop();
+        }
+        bytes
+    }
+
+    /// Whether its last field, which the previous version lacks, is zero or `None`. It is then
+    /// written in that version, which older programs can read.
+    fn fits_previous_version(&self) -> bool {
+        false
     }
 
     /// From its bytes.
@@ -81,6 +93,11 @@ fn followed_by<T: DeserializeOwned>(bytes: &[u8], last: u8) -> Option<T> {
 
 /// Decodes a value without its last fields, each of which becomes zero, false, empty or `None`.
 fn without_last<T: DeserializeOwned>(bytes: &[u8], fields: usize) -> Option<T> {
+    // Every request decodes a bucket's row this way, so short rows are padded on the stack.
+    if let Some(padded) = [0; 64].get_mut(..bytes.len() + fields) {
+        padded[..bytes.len()].copy_from_slice(bytes);
+        return whole(padded);
+    }
     let mut padded = Vec::with_capacity(bytes.len() + fields);
     padded.extend_from_slice(bytes);
     padded.resize(bytes.len() + fields, 0);
@@ -197,6 +214,8 @@ pub(crate) struct BucketRow {
     pub(crate) has_attributes: bool,
     /// The revision of its lifecycle rules, if it has any.
     pub(crate) lifecycle: Option<u64>,
+    /// How it compresses new objects, unless it follows the default. Version 3 lacks it.
+    pub(crate) compression: Option<Compression>,
 }
 
 impl BucketRow {
@@ -212,6 +231,7 @@ impl BucketRow {
             encryption: None,
             has_attributes: false,
             lifecycle: None,
+            compression: None,
         }
     }
 
@@ -230,12 +250,17 @@ impl BucketRow {
 
 impl Row for BucketRow {
     const TABLE: TableId = tables::BUCKETS;
-    const VERSION: u8 = 3;
+    const VERSION: u8 = 4;
+
+    fn fits_previous_version(&self) -> bool {
+        self.compression.is_none()
+    }
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
         match version {
-            1 => without_last(bytes, 4),
-            2 => without_last(bytes, 3),
+            1 => without_last(bytes, 5),
+            2 => without_last(bytes, 4),
+            3 => without_last(bytes, 1),
             _ => None,
         }
     }
@@ -250,22 +275,24 @@ pub(crate) struct StatsRow {
     /// Position of the last command that added a version, a delete marker or an upload, or of the
     /// one that opened the bucket. 0 if unknown: older builds did not record it.
     pub(crate) written: u64,
-}
-
-/// Version 1 of [`StatsRow`].
-#[derive(Deserialize)]
-struct StatsRowV1 {
-    counts: BucketStats,
-    multipart_bytes: u64,
+    /// How many bytes compression saves in the counted versions. Version 2 lacks it.
+    pub(crate) saved_bytes: u64,
 }
 
 impl Row for StatsRow {
     const TABLE: TableId = tables::STATS;
-    const VERSION: u8 = 2;
+    const VERSION: u8 = 3;
+
+    fn fits_previous_version(&self) -> bool {
+        self.saved_bytes == 0
+    }
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
-        let StatsRowV1 { counts, multipart_bytes } = (version == 1).then(|| whole(bytes))??;
-        Some(Self { counts, multipart_bytes, written: 0 })
+        match version {
+            1 => without_last(bytes, 2),
+            2 => without_last(bytes, 1),
+            _ => None,
+        }
     }
 }
 

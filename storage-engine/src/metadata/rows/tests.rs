@@ -7,9 +7,9 @@ use coffer_types::{
 
 use super::*;
 use crate::model::{
-    Attributes, BucketStats, ChecksumKind, ChecksumSet, DefaultEncryption, DefaultRetention,
-    LegalHold, PartLayout, Retention, RetentionMode, RetentionPeriod, StoredHeader, Tag, TagRow,
-    Tags, UploadChecksum, VersionName, Versioning,
+    Attributes, BucketStats, ChecksumKind, ChecksumSet, Compressed, DefaultEncryption,
+    DefaultRetention, FrameIndex, LegalHold, PartLayout, Retention, RetentionMode, RetentionPeriod,
+    StoredHeader, Tag, TagRow, Tags, UploadChecksum, VersionName, Versioning,
 };
 
 const BUCKET: BucketId = BucketId { epoch: WriterEpoch(3), counter: 300 };
@@ -71,6 +71,10 @@ fn version_rows_of_both_versions() {
           \x00\x00"
     );
     assert!(VersionRow::decode(&[3]).is_err());
+    let index = FrameIndex { frame_len: 512, group_frames: 1, groups: vec![4] };
+    let transform = Transform::Compressed(Compressed::Body(Box::new(index)));
+    let golden = [&second[..4], &[2, 0, 0x80, 4, 1, 1, 4], &second[5..]].concat();
+    assert_eq!(bytes(&VersionRow { transform, ..plain }), golden);
 }
 
 #[test]
@@ -80,6 +84,8 @@ fn bucket_rows_of_all_versions() {
     assert_eq!(decoded(&[1, 0, 5, 1, 0, 0]), row);
     assert_eq!(decoded(&[2, 0, 5, 1, 0, 0, 0]), row);
     assert_eq!(bytes(&row), [3, 0, 5, 1, 0, 0, 0, 0, 0, 0]);
+    let compressing = BucketRow { compression: Some(Compression::Unencrypted), ..row.clone() };
+    assert_eq!(bytes(&compressing), [4, 0, 5, 1, 0, 0, 0, 0, 0, 0, 1, 1]);
     let mark = DropMark { at: 300, prefix: "p".to_owned(), left: Left::Newer };
     let dropped = BucketRow { drops: vec![mark.clone()], ..row.clone() };
     assert_eq!(decoded(b"\x02\x00\x05\x01\x00\x00\x01\xac\x02\x01p\x01"), dropped);
@@ -251,9 +257,10 @@ fn rows_of_sweeps_and_references() {
 #[test]
 fn counters_of_both_versions() {
     let counts = BucketStats { objects: 1, versions: 2, delete_markers: 3, bytes: 300 };
-    let row = StatsRow { counts, multipart_bytes: 4, written: 0 };
+    let row = StatsRow { counts, multipart_bytes: 4, written: 0, saved_bytes: 0 };
     assert_eq!(StatsRow::decode(&[1, 1, 2, 3, 0xac, 2, 4]).expect("decodes"), row);
     assert_eq!(bytes(&StatsRow { written: 5, ..row }), [2, 1, 2, 3, 0xac, 2, 4, 5]);
+    assert_eq!(bytes(&StatsRow { saved_bytes: 6, ..row }), [3, 1, 2, 3, 0xac, 2, 4, 0, 6]);
 }
 
 #[test]

@@ -7,7 +7,8 @@ use super::{ExtentRun, Row, followed_by, whole};
 use crate::index::TableId;
 use crate::metadata::tables;
 use crate::model::{
-    ChecksumKind, ChecksumSet, PartLayout, StoredHeader, TagRow, VersionIdentity, VersionName,
+    ChecksumKind, ChecksumSet, Compressed, FrameIndex, PartLayout, StoredHeader, TagRow,
+    VersionIdentity, VersionName,
 };
 
 /// `objects`: the current version, as a listing shows it.
@@ -35,18 +36,31 @@ impl Row for ObjectRow {
 }
 
 /// How stored bytes differ from what the client sent.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Transform {
     #[default]
     None,
     /// Encrypted as the row's envelope describes.
     Encrypted,
+    /// Compressed, and then encrypted if the row has an envelope.
+    Compressed(Compressed),
 }
 
 impl Transform {
-    /// The transform of a row that has this envelope.
-    pub(crate) fn of(envelope: Option<&[u8]>) -> Self {
-        envelope.map_or(Self::None, |_| Self::Encrypted)
+    /// How the bytes are compressed, if they are.
+    pub(crate) fn compressed(&self) -> Option<&Compressed> {
+        match self {
+            Self::Compressed(compressed) => Some(compressed),
+            Self::None | Self::Encrypted => None,
+        }
+    }
+
+    /// The index of a compressed body.
+    pub(crate) fn frames(&self) -> Option<&FrameIndex> {
+        match self.compressed()? {
+            Compressed::Body(index) => Some(index),
+            Compressed::Parts => None,
+        }
     }
 }
 
@@ -177,6 +191,11 @@ impl VersionRow {
             null: self.null,
             checksums: self.checksum_set(),
         }
+    }
+
+    /// How many bytes compression saves.
+    pub(crate) fn saved_bytes(&self) -> u64 {
+        self.size.saturating_sub(self.stored_size)
     }
 
     /// Which checksums it has.

@@ -23,7 +23,9 @@ use crate::keys::{self, Span};
 use crate::limits::{OBJECT_MAX, ROWS_MAX};
 use crate::metadata::command::{Command, CopyVersion, Outcome, WriteExtras};
 use crate::metadata::{condition, query};
-use crate::model::{Attributes, EncryptionInfo, Expiration, Origin, ReadOptions, WriteOptions};
+use crate::model::{
+    Attributes, Compression, EncryptionInfo, Expiration, Origin, ReadOptions, WriteOptions,
+};
 use crate::store::Store;
 use source::{Source, from_source, in_source};
 
@@ -157,7 +159,7 @@ async fn try_copy(
         .map_err(|outcome| super::refusal(outcome, &to.bucket))?;
     target.check_quota(&to.key, Some(source.size()))?;
     let encryption = keys::effective(store, &target.row, to.options.encryption.as_ref());
-    let destination = Destination::of(&target);
+    let (destination, compression) = (Destination::of(&target), store.compression_of(&target.row));
     drop(target);
     let key = keys::for_write(store, &to.bucket, encryption.clone()).await?;
     let metadata = to.metadata.clone().unwrap_or_else(|| to.described_by(source.metadata()));
@@ -165,12 +167,14 @@ async fn try_copy(
     let can_share = destination.group == source.group()
         && source.rows_of_copy(&content) <= ROWS_MAX as usize
         && source.is_encrypted_like(encryption.as_ref(), key.as_deref())
+        // Bytes that are both compressed and encrypted only enter a bucket that allows them.
+        && (!source.is_compressed() || key.is_none() || compression == Compression::All)
         && !source.is_doubtful(store);
     let copying = Copying { source, content, metadata, attributes, destination };
     if can_share {
         share(store, copying, to).await
     } else {
-        rewrite(store, copying, key, to).await.map(Some)
+        rewrite(store, copying, key, compression, to).await.map(Some)
     }
 }
 
@@ -214,7 +218,7 @@ async fn share(
         condition: to.condition.clone(),
         class: to.class,
     })
-    .with_extras(WriteExtras { attributes, sealed: None });
+    .with_extras(WriteExtras { attributes, encoded: None });
     match store.commit(destination.group, command).await? {
         Outcome::Put { version, versioned, modified, .. } => Ok(Some(CopyDone {
             version: versioned.then(|| version.into()),
@@ -237,12 +241,14 @@ async fn rewrite(
     store: &Store,
     Copying { source, content, metadata, attributes, destination }: Copying,
     key: Option<Box<DataKey>>,
+    compression: Compression,
     to: &CopyTarget,
 ) -> Result<CopyDone, ObjectError> {
     let (length, source_version) = (Some(source.size()), source.shown_version());
     let algorithms = source.algorithms(to.checksum);
     let bytes = pin!(source.open(store, content, algorithms.clone()).await?);
-    let how = Reception { group: destination.group, announced: length, algorithms, key };
+    let how =
+        Reception { group: destination.group, announced: length, algorithms, key, compression };
     let taken = intake::take_with(store, how, bytes).await.map_err(from_source)?;
     let put = PutObject {
         bucket: to.bucket.clone(),

@@ -118,6 +118,11 @@ impl Source {
         self.location.key.as_deref()
     }
 
+    /// Whether any of its bytes are compressed.
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.location.is_compressed()
+    }
+
     /// Whether it is stored as a new body with this request and key would be. Only then can a copy
     /// share its bytes. After a rotation it is not, so a copy moves it to the current version.
     pub(crate) fn is_encrypted_like(

@@ -1,4 +1,5 @@
-//! From a range of a version to its plaintext: which stored bytes to read, and how to decrypt them.
+//! From a range of a version to its plain bytes: which stored bytes to read, and how to decrypt
+//! and decompress them.
 
 use std::sync::atomic::Ordering;
 
@@ -7,15 +8,16 @@ use coffer_types::{BucketId, GroupId, PartNumber};
 use futures::{StreamExt, stream};
 
 use super::ByteStream;
+use crate::compression::{BodyDecompressor, CorruptFrame};
 use crate::encryption::DataKey;
 use crate::encryption::frames::BadFrame;
 use crate::extents::Opened;
 use crate::index::IndexView;
 use crate::keys::{self, BodyOpener, KeyAccessError, Span};
-use crate::metadata::rows::{ExtentRun, PartRow, VersionRow, cut};
+use crate::metadata::rows::{ExtentRun, PartRow, Transform, VersionRow, cut};
 use crate::metadata::tables::part_key;
 use crate::metadata::{MetadataError, query};
-use crate::model::{CustomerKey, PartLayout};
+use crate::model::{CustomerKey, FrameIndex, PartLayout};
 use crate::object::ObjectError;
 use crate::object::find::Target;
 use crate::ports::ReadError;
@@ -36,6 +38,7 @@ pub(crate) struct Location {
     /// The position under which its parts are kept, if it has parts.
     holder: Option<u64>,
     size: u64,
+    transform: Transform,
     pub(crate) key: Option<Box<DataKey>>,
 }
 
@@ -51,7 +54,13 @@ impl Location {
             extents: std::mem::take(&mut row.extents),
             holder: row.parts.as_ref().map(|parts| parts.holder),
             size: row.size,
+            transform: std::mem::take(&mut row.transform),
         })
+    }
+
+    /// Whether any of its bytes are compressed.
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.transform.compressed().is_some()
     }
 
     /// The stored bytes that hold a range.
@@ -65,29 +74,26 @@ impl Location {
     ) -> Result<Content, ObjectError> {
         let Target { view, bucket, .. } = target;
         let Span { first, len } = range;
-        match (self.holder, &self.key) {
-            (None, key) => {
-                Ok(Content::of_body(store, &self.extents, self.size, key.clone(), range))
-            }
-            (Some(holder), None) => {
-                let runs = query::runs(view, *bucket, holder, parts, first, len)?;
-                Ok(Content { runs, opener: None })
-            }
-            (Some(holder), Some(_)) => {
-                let (mut runs, mut opener) =
-                    (Vec::new(), Box::new(BodyOpener::new(store.frame_buffers().clone())));
-                for place in parts.covering(first, len) {
-                    let row = part(view, *bucket, holder, place.number)?;
-                    let key = keys::for_read(store, row.key_envelope.as_deref(), customer_key)?;
-                    let start = first.saturating_sub(place.offset);
-                    let end = (first + len - place.offset).min(place.size);
-                    let within = Span { first: start, len: end - start };
-                    let stored = opener.push(key.ok_or(DAMAGED_PART)?, place.size, within);
-                    runs.extend(cut(&row.extents, 0, stored.first, stored.len));
-                }
-                Ok(Content { runs, opener: Some(opener) })
-            }
+        let Some(holder) = self.holder else {
+            let (key, frames) = (self.key.clone(), self.transform.frames());
+            let body = StoredBody { extents: &self.extents, size: self.size, key, frames };
+            return Ok(Content::of_body(store, body, range)?);
+        };
+        let mut content = Content::new(store, self.key.is_some(), self.is_compressed());
+        if self.key.is_none() && !self.is_compressed() {
+            content.runs = query::runs(view, *bucket, holder, parts, first, len)?;
+            return Ok(content);
         }
+        for place in parts.covering(first, len) {
+            let row = part(view, *bucket, holder, place.number)?;
+            let key = keys::for_read(store, row.key_envelope.as_deref(), customer_key)?;
+            let frames = row.transform.frames();
+            let start = first.saturating_sub(place.offset);
+            let end = (first + len - place.offset).min(place.size);
+            let body = StoredBody { extents: &row.extents, size: place.size, key, frames };
+            content.push(body, Span { first: start, len: end - start }).ok_or(DAMAGED_PART)?;
+        }
+        Ok(content)
     }
 }
 
@@ -102,27 +108,67 @@ fn part(
     query::get(view, &part_key(bucket, holder, number.get()))?.ok_or(DAMAGED_PART)
 }
 
-/// Stored bytes in order, and what decrypts them if they are encrypted.
+/// A version in one piece, or a part.
+pub(crate) struct StoredBody<'a> {
+    pub(crate) extents: &'a [ExtentRun],
+    /// Its plain bytes.
+    pub(crate) size: u64,
+    pub(crate) key: Option<Box<DataKey>>,
+    pub(crate) frames: Option<&'a FrameIndex>,
+}
+
+/// Stored bytes in order, and what decrypts and decompresses them if that is needed.
 pub(crate) struct Content {
     pub(crate) runs: Vec<ExtentRun>,
     opener: Option<Box<BodyOpener>>,
+    decompressor: Option<Box<BodyDecompressor>>,
 }
 
 impl Content {
-    /// A range within one body of `size` bytes, which is stored in `extents`.
+    fn new(store: &Store, is_encrypted: bool, is_compressed: bool) -> Self {
+        let opener = || Box::new(BodyOpener::new(store.frame_buffers().clone()));
+        let decompressor = || Box::new(BodyDecompressor::new(store.codec().clone()));
+        Self {
+            runs: Vec::new(),
+            opener: is_encrypted.then(opener),
+            decompressor: is_compressed.then(decompressor),
+        }
+    }
+
+    /// A range within one body.
     pub(crate) fn of_body(
         store: &Store,
-        extents: &[ExtentRun],
-        size: u64,
-        key: Option<Box<DataKey>>,
+        body: StoredBody<'_>,
         range: Span,
-    ) -> Self {
-        let Some(key) = key else {
-            return Self { runs: cut(extents, 0, range.first, range.len), opener: None };
-        };
-        let mut opener = Box::new(BodyOpener::new(store.frame_buffers().clone()));
-        let stored = opener.push(key, size, range);
-        Self { runs: cut(extents, 0, stored.first, stored.len), opener: Some(opener) }
+    ) -> Result<Self, MetadataError> {
+        let mut content = Self::new(store, body.key.is_some(), body.frames.is_some());
+        content.push(body, range).ok_or(MetadataError::Row { table: "versions" })?;
+        Ok(content)
+    }
+
+    /// Appends a range within a body; `None` if its row contradicts itself or that of its version.
+    fn push(&mut self, body: StoredBody<'_>, mut range: Span) -> Option<()> {
+        let StoredBody { extents, mut size, key, frames } = body;
+        if let Some(decompressor) = &mut self.decompressor {
+            let read =
+                decompressor.push(frames, size, range.first..range.first + range.len).ok()?;
+            range = Span { first: read.start, len: read.end - read.start };
+            size = frames.map_or(size, FrameIndex::compressed_size);
+        } else if frames.is_some() {
+            return None;
+        }
+        match (&mut self.opener, key) {
+            (Some(opener), Some(key)) => range = opener.push(key, size, range),
+            (None, None) => {}
+            _ => return None,
+        }
+        let runs = cut(extents, 0, range.first, range.len);
+        if self.runs.is_empty() {
+            self.runs = runs;
+        } else {
+            self.runs.extend(runs);
+        }
+        Some(())
     }
 
     /// Reads the bytes, or leases their extents; `None` if there are none.
@@ -137,8 +183,30 @@ impl Content {
         store.extents().open(group, &self.runs).await.map(Some)
     }
 
-    /// The plaintext of what was read for its runs.
-    pub(crate) fn decrypt(self, store: &Store, stored: Opened) -> Result<Opened, ReadError> {
+    /// The plain bytes of what was read for its runs.
+    pub(crate) fn decode(mut self, store: &Store, stored: Opened) -> Result<Opened, ReadError> {
+        let (Some(mut decompressor), Some(&ExtentRun { extent, offset, .. })) =
+            (self.decompressor.take(), self.runs.first())
+        else {
+            return self.decrypt(store, stored);
+        };
+        let corrupt = move || ReadError::Corrupt { extent, offset };
+        Ok(match self.decrypt(store, stored)? {
+            Opened::Pieces(frames) => Opened::Pieces(decompressor.stream(frames, corrupt).boxed()),
+            // A few stored bytes can hold many frames, so only the first is decompressed now.
+            Opened::Whole(mut frames) => {
+                let first = decompressor.next(&mut frames).map_err(|CorruptFrame| corrupt())?;
+                let first = first.ok_or_else(corrupt)?;
+                if decompressor.is_done() {
+                    return Ok(Opened::Whole(first));
+                }
+                let rest = decompressor.stream(stream::iter([Ok(frames)]), corrupt);
+                Opened::Pieces(stream::iter([Ok(first)]).chain(rest).boxed())
+            }
+        })
+    }
+
+    fn decrypt(self, store: &Store, stored: Opened) -> Result<Opened, ReadError> {
         let (Some(opener), Some(&first)) = (self.opener, self.runs.first()) else {
             return Ok(stored);
         };

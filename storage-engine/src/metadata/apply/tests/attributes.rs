@@ -1,7 +1,7 @@
 //! Attributes and envelopes come and go with their versions.
 
 use super::*;
-use crate::metadata::command::Sealed;
+use crate::metadata::command::Encoded;
 use crate::metadata::rows::{Transform, VersionRow};
 use crate::metadata::tables::ATTRIBUTES;
 use crate::model::{Tag, Tags, Versioning};
@@ -14,8 +14,8 @@ fn tagged(value: &str) -> Attributes {
     Attributes { tags: tags(value), ..Attributes::default() }
 }
 
-fn sealed(stored_size: u64, envelope: u8) -> WriteExtras {
-    WriteExtras { attributes: None, sealed: Some(Sealed { stored_size, envelope: vec![envelope] }) }
+fn encoded(stored_size: u64, envelope: u8) -> WriteExtras {
+    WriteExtras { attributes: None, encoded: Some(Encoded::encrypted(stored_size, vec![envelope])) }
 }
 
 fn rows(machine: &Machine) -> usize {
@@ -104,12 +104,12 @@ fn encrypted_versions_are_counted_by_their_plaintext() {
     let mut machine = Machine::new();
     let Command::PutVersion(stored) = put("a", 1, 21, false) else { panic!("a put") };
     let small = Command::PutVersion(PutVersion { size: 5, ..stored });
-    let small = machine.write(&small.with_extras(sealed(21, 1)));
-    let upload = UploadId(machine.write(&begin("b").with_extras(sealed(0, 2))).0);
+    let small = machine.write(&small.with_extras(encoded(21, 1)));
+    let upload = UploadId(machine.write(&begin("b").with_extras(encoded(0, 2))).0);
     let first = part("b", upload, 1, 7, PartBytes::New(extents(2, 23)));
-    let changed = machine.write(&first.with_extras(sealed(23, 3)));
+    let changed = machine.write(&first.with_extras(encoded(23, 3)));
     let completion = complete("b", upload, changed.0, &[(1, 7)], false);
-    let completed = machine.write(&completion.with_extras(sealed(23, 2)));
+    let completed = machine.write(&completion.with_extras(encoded(23, 2)));
     let copied = machine.write(&copy("c", source("b", completed.0)));
     for (name, position, size, envelope) in
         [("a", small, 5, 1), ("b", completed, 7, 2), ("c", copied, 7, 2)]
@@ -117,7 +117,7 @@ fn encrypted_versions_are_counted_by_their_plaintext() {
         let row = version(&machine, name, position);
         assert_eq!((row.size, row.stored_size), (size, size + 16));
         assert_eq!(
-            (row.transform, row.key_envelope.as_deref()),
+            (row.transform.clone(), row.key_envelope.as_deref()),
             (Transform::Encrypted, Some(&[envelope][..]))
         );
         let runs = query::stored_runs(&machine.view(), BUCKET, &row).expect("readable");
@@ -131,7 +131,7 @@ fn encrypted_versions_are_counted_by_their_plaintext() {
 fn a_rejected_batch_releases_the_extents_of_its_extended_writes() {
     let mut machine = Machine::new();
     let Command::PutVersion(version) = put("a", 1, 5, false) else { panic!("a put") };
-    let extras = WriteExtras { attributes: Some(Box::new(tagged("x"))), sealed: None };
+    let extras = WriteExtras { attributes: Some(Box::new(tagged("x"))), encoded: None };
     let batch =
         vec![Write::Put(version).with_extras(extras), Write::RequireEmpty(BUCKET, String::new())];
     assert!(!machine.apply(&Command::WriteBatch(batch)).took_effect());

@@ -224,7 +224,7 @@ fn copy(name: &str, from: SourceVersion) -> Command {
 }
 
 fn with(command: Command, attributes: Attributes) -> Command {
-    command.with_extras(WriteExtras { attributes: Some(Box::new(attributes)), sealed: None })
+    command.with_extras(WriteExtras { attributes: Some(Box::new(attributes)), encoded: None })
 }
 
 fn set(name: &str, position: VersionSeq, change: AttributeChange) -> Command {

@@ -25,7 +25,7 @@ const LAYERS: Layers = &[
     // What holds rows and bytes.
     &["drive", "index"],
     // What rows mean, where bytes go, and how a change becomes durable.
-    &["commit", "consensus_log", "extents", "metadata", "remote"],
+    &["commit", "compression", "consensus_log", "extents", "metadata", "remote"],
     // What every use case works on.
     &["store"],
     // Use cases, and what runs in the background.
