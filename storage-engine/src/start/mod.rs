@@ -542,7 +542,7 @@ async fn serve(
     let drives = Drives::new(Arc::clone(&set), members.into_iter().map(start), loaded.absences);
     let (indexes, first) = (states.indexes(), ExtentId { epoch, counter: first_counter(&world) });
     let extents = Extents::new(DrivePorts::new(&drives), &indexes, &limits, &world.runtime, first);
-    let groups: Vec<_> = all_groups().collect();
+    let (groups, node) = (all_groups().collect::<Vec<_>>(), identity.node);
     let checkpoints = Checkpoints::new(Arc::clone(&world.runtime), limits.clone(), set, &groups);
     let machines = Arc::new(Mutex::new(Machines { states, checkpoints }));
     let applier = LogApplier {
@@ -551,7 +551,6 @@ async fn serve(
         extents: Arc::clone(&extents),
         member: member.clone(),
     };
-    let node = identity.node;
     let open =
         OpenLog { world: world.clone(), limits: limits.clone(), segments, applier, node, end };
     let log = start_log(open, &drives).await?;

@@ -31,6 +31,12 @@ pub fn row(data: &[u8]) {
     stable(&bytes, |bytes| fuzzing::row(kind / 3, bytes));
 }
 
+/// The frames of a compressed body, after its index and a range. Reading them must neither panic nor
+/// return another length than that of the range.
+pub fn compressed_frames(data: &[u8]) {
+    fuzzing::compressed_frames(data);
+}
+
 /// What the crates above store as documents, and the envelope of sealed ones. An envelope that was
 /// not sealed with the key must not open, so it is a defect if any input does.
 pub fn document(data: &[u8]) {
@@ -102,6 +108,19 @@ mod tests {
         crate::sweep(row);
         crate::sweep(key);
         crate::sweep(document);
+        crate::sweep(compressed_frames);
+    }
+
+    #[test]
+    fn the_words_of_the_dictionary_make_a_compressed_body() {
+        let body = b"\x80\x04\x01\x01\x13\x80\x04\x00\x80\x04\x00\x00\x00\x00\x0b\x00\x00\x00\
+            \x28\xb5\x2f\xfd\x60\x00\x01\x03\x10\x00\x61";
+        assert_eq!(fuzzing::compressed_frames(body), Some(vec![b'a'; 512]));
+        for (at, byte) in (0..body.len()).flat_map(|at| (0..=255).map(move |byte| (at, byte))) {
+            let mut changed = *body;
+            changed[at] = byte;
+            compressed_frames(&changed);
+        }
     }
 
     #[test]

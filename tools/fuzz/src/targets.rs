@@ -17,6 +17,7 @@ const TARGETS: &[(&str, Target)] = &[
     ("batch", log::batch),
     ("chunks", chunks::streams),
     ("command", metadata::command),
+    ("compressed_frames", metadata::compressed_frames),
     ("consensus", cluster::consensus),
     ("cookies", |data| coffer_control_plane::fuzzing::cookies(text(data))),
     ("document", metadata::document),

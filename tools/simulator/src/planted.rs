@@ -16,7 +16,7 @@ pub const SEEDS_MAX: u64 = 200;
 const TRIALS: u64 = 5;
 
 /// The bugs that show with one drive.
-pub const BUGS: [PlantedBug; 15] = [
+pub const BUGS: [PlantedBug; 16] = [
     PlantedBug::TombstoneDroppedEarly,
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
@@ -27,6 +27,7 @@ pub const BUGS: [PlantedBug; 15] = [
     PlantedBug::AppendBehindOldTail,
     PlantedBug::SwallowedFlushError,
     PlantedBug::CopyWithoutReference,
+    PlantedBug::CompressedRangeShared,
     PlantedBug::SweepBeyondDrop,
     PlantedBug::DropBeyondMoment,
     PlantedBug::EntryWithoutChange,

@@ -16,6 +16,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use coffer_storage_engine::bucket::Compression;
 use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource, check};
 use tokio::sync::mpsc;
@@ -313,6 +314,10 @@ impl Run {
         !self.rot && self.report.seed % 10 == 2
     }
 
+    fn compresses(&self) -> bool {
+        !self.rot && self.report.seed % 7 < 2
+    }
+
     fn config(&self) -> EngineConfig {
         let config = EngineConfig {
             drives: vec![PathBuf::from(DRIVE)],
@@ -354,6 +359,11 @@ impl Run {
         self.report.starts += 1;
         self.report.rebuilt += report.rebuilt_indexes.len() as u64;
         self.world.enter(Phase::Serving);
+        if self.compresses() {
+            // It is off in some processes, so that uploads get parts of both kinds.
+            let is_on = !self.report.starts.is_multiple_of(4);
+            engine.compress_by_default(if is_on { Compression::All } else { Compression::Off });
+        }
         if self.scrubs() {
             engine.start_scrubbing(Some(Duration::from_millis(200)));
             // It is refused if a fault has just failed the drive.
@@ -485,9 +495,9 @@ impl Run {
 
     /// Ends the run, after all operations are done and everything was observed after a restart.
     fn end(&mut self, client: Client) -> Result<(), Failure> {
-        let backups = self.backups.clone();
+        let (backups, compresses) = (self.backups.clone(), self.compresses());
         let settled = async {
-            settle_space(&client).await;
+            settle_space(&client, compresses).await;
             if let Some(backups) = &backups {
                 backups.make(&client, u64::MAX).await;
             }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use coffer_cluster::{Exit, Node, NodeConfig, StartError};
 use coffer_storage_engine::EngineConfig;
+use coffer_storage_engine::bucket::Compression;
 use coffer_storage_engine::ports::network::Network;
 use coffer_storage_engine::ports::{Overwrite, Runtime, World};
 use coffer_storage_engine::replica::LEVEL;
@@ -174,6 +175,7 @@ impl Supervisor {
             Err(error) => return Some(Exit::Failed(format!("at the start: {}", describe(&error)))),
         };
         node.engine().start_scrubbing(None);
+        node.engine().compress_by_default(Compression::Unencrypted);
         self.publish(&node);
         let exit = match select(pin!(node.until_exit()), pin!(self.terminate.notified())).await {
             // A node that learns of its removal only when it returns reports a failed start.

@@ -48,6 +48,10 @@ pub(super) fn bytes_of(value: Value) -> Bytes {
     };
     let mut bytes = vec![0; len];
     rng.fill(&mut bytes);
+    // A third of the objects can be compressed.
+    if value % 3 == 1 {
+        bytes.iter_mut().skip(8).for_each(|byte| *byte &= 0x0f);
+    }
     bytes.into()
 }
 

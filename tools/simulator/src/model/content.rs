@@ -153,6 +153,10 @@ fn index(number: u64) -> usize {
 fn make(number: u64, size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
     Rng::new(number, "content").fill(&mut bytes);
+    // Half of all contents shrink, so that runs with compression store both kinds.
+    if number % 4 < 2 {
+        bytes.iter_mut().skip(8).for_each(|byte| *byte &= 0x07);
+    }
     bytes
 }
 
