@@ -12,6 +12,7 @@ mod before_section;
 mod browser_section;
 mod checksums_section;
 mod cluster_section;
+mod compression_section;
 mod console_section;
 mod console_size_section;
 mod drives_section;
@@ -183,6 +184,8 @@ pub const GOALS: &[Goal] = &[
     goal("encrypted-get-4k", "GET 4 KiB with SSE-S3: times the server CPU", AtMost(1.15), "x"),
     goal("encrypted-put-8m", "PUT 8 MiB with SSE-S3: times the server CPU", AtMost(1.6), "x"),
     goal("encrypted-get-8m", "GET 8 MiB with SSE-S3: times the server CPU", AtMost(1.6), "x"),
+    goal("compression-size", "logs and JSON: times the bytes that MinIO stores", AtMost(1.0), "x"),
+    goal("compression-cpu", "PUT of random bytes: times the server CPU", AtMost(1.05), "x"),
     goal("console-overview", "overview, 1 M objects, 5,000 buckets: server CPU", AtMost(1.0), "ms"),
     goal("console-objects", "a page of 200 objects: server CPU", AtMost(1.0), "ms"),
     goal("console-narrow", "the one bucket of a user among 5,000: server CPU", AtMost(10.0), "ms"),
@@ -532,6 +535,7 @@ impl Bench {
             ("policies", policies_section::NAMES, policies_section::measure),
             ("sessions", sessions_section::NAMES, sessions_section::measure),
             ("encryption", encryption_section::NAMES, encryption_section::measure),
+            ("compression", compression_section::NAMES, compression_section::measure),
             ("the console", console_section::NAMES, console_section::measure),
             ("the console's size", console_size_section::NAMES, console_size_section::measure),
             ("the object browser", browser_section::NAMES, browser_section::measure),
@@ -597,6 +601,7 @@ mod tests {
             sessions_section::NAMES,
             checksums_section::NAMES,
             encryption_section::NAMES,
+            compression_section::NAMES,
             console_section::NAMES,
             console_size_section::NAMES,
             browser_section::NAMES,

@@ -66,6 +66,15 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
     Ok(())
 }
 
+/// Starts MinIO on one drive, with further environment variables.
+pub(super) fn single_minio(
+    binary: &Path,
+    bench: &Bench,
+    settings: &[(&str, &str)],
+) -> anyhow::Result<node::Node> {
+    minio::start(binary, &bench.dir, node::Topology::OneDrive, settings)?.pop().context("no node")
+}
+
 /// Starts the wanted peers. One that is missing or does not start affects only its own goals.
 fn start_peers(bench: &Bench, report: &mut Report, group: &Group) -> Vec<Rival> {
     let mut rivals = Vec::new();

@@ -46,9 +46,9 @@ impl Topology {
 }
 
 /// A process and its directory. Dropping it kills the process first.
-pub(super) struct Node {
-    pub(super) server: Server,
-    pub(super) drive: Drive,
+pub(in crate::goals) struct Node {
+    pub(in crate::goals) server: Server,
+    pub(in crate::goals) drive: Drive,
 }
 
 impl Node {
