@@ -139,6 +139,9 @@ pub struct Stored {
     pub objects: u64,
     /// Bytes of all versions.
     pub bytes: u64,
+    /// How many fewer bytes are stored because of compression, before copies and parity.
+    #[serde(default)]
+    pub compression_saved_bytes: u64,
     /// The five largest buckets of the caller's account.
     pub largest: Vec<BucketSize>,
 }

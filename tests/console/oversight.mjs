@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 
 import { ANNA, call, go, look, openAs, until, walk } from "./browser.mjs";
+import { choose, put, refresh } from "./listing.mjs";
 
 /** Presses a button, runs `fill` on its dialog, and submits that. */
 async function submit(page, name, fill) {
@@ -47,6 +48,15 @@ walk("a bucket's settings have its quota and the audit of its writes", async (op
   assert.deepEqual(await audited(), ["photos"]);
   await submit(page, "Disable audit logging");
   assert.deepEqual(await audited(), []);
+});
+
+walk("a bucket's settings have its compression and what that saves", async (open) => {
+  const page = await openAs(open, ANNA, "/buckets/photos?tab=settings");
+  await page.getByText("Off (server default)").waitFor();
+  await submit(page, "Edit compression", (dialog) => choose(dialog, "Objects to compress", "Unencrypted objects"));
+  await put(page, "photos", "zeros.log", "0".repeat(1 << 20));
+  await refresh(page);
+  await page.getByText(/Saves .* of /).waitFor();
 });
 
 walk("an auditor finds the roles, reads a trust policy, and is offered no rotation", async (open) => {

@@ -80,6 +80,7 @@ actions! {
     EmptyBucket(Bucket): "coffer:EmptyBucket";
     // Lists what was dropped from a bucket and is still being swept.
     ListBucketSweeps(Bucket): "coffer:ListBucketSweeps";
+    SetBucketCompression(Bucket): "coffer:SetBucketCompression";
     // Lets another store write versions with its own ids and dates.
     ReceiveReplicas(Bucket): "coffer:ReceiveReplicas";
     ReplicateObject(Object): "s3:ReplicateObject";

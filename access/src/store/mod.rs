@@ -10,6 +10,7 @@ mod attributes;
 pub(crate) mod bound;
 mod buckets;
 mod cluster;
+mod compression;
 mod copies;
 mod drives;
 mod import;

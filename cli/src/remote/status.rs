@@ -96,12 +96,14 @@ fn text(status: Status) -> String {
     };
     let state = format!("{:?}", status.state).to_lowercase();
     let mut fields = vec![("Status", format!("{health} ({state})"))];
+    let saved = status.stored.as_ref().map_or(0, |stored| stored.compression_saved_bytes);
     fields.extend(status.stored.map(|Stored { buckets, objects, bytes: size, .. }| {
         (
             "Stored",
             format!("{} ({}, {})", bytes(size), count(buckets, "bucket"), count(objects, "object")),
         )
     }));
+    fields.extend((saved > 0).then(|| ("Compression", format!("Saves {}", bytes(saved)))));
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));

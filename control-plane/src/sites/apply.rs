@@ -257,6 +257,13 @@ impl Sites {
         if copy.encryption != own.encryption {
             engine.set_default_encryption(&bucket, copy.encryption).await?;
         }
+        if copy.compression != engine.compression(&bucket)?.setting {
+            match engine.set_compression(&bucket, copy.compression).await {
+                // The other settings must not wait for the upgrade of this cluster.
+                Err(BucketError::NeedsUpgrade(_)) => {}
+                other => other?,
+            }
+        }
         if copy.lifecycle != engine.lifecycle(&bucket)? {
             engine.set_lifecycle(&bucket, copy.lifecycle).await?;
         }

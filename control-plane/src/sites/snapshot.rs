@@ -11,7 +11,9 @@ use coffer_access::record::{
 use coffer_access::setting::reports::{Inventories, Logging, Route};
 use coffer_access::{BucketRules, SettingField};
 use coffer_storage_engine::attributes::LockConfiguration;
-use coffer_storage_engine::bucket::{BucketError, BucketInfo, ListBuckets, Versioning};
+use coffer_storage_engine::bucket::{
+    BucketError, BucketInfo, Compression, ListBuckets, Versioning,
+};
 use coffer_storage_engine::keys::{BucketEncryption, KEY_DOCUMENTS};
 use coffer_storage_engine::lifecycle::LifecycleRules;
 use coffer_types::{AccountId, BucketId, BucketName, WriterEpoch};
@@ -66,6 +68,9 @@ pub(super) struct BucketCopy {
     pub(super) versioning: Versioning,
     pub(super) lock: Option<LockConfiguration>,
     pub(super) encryption: Option<BucketEncryption>,
+    /// Left out if unset, so that sites of different versions compute the same digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) compression: Option<Compression>,
     pub(super) lifecycle: Option<LifecycleRules>,
     /// Its `bucket_rules` record in base64, without the ids of buckets.
     pub(super) rules: String,
@@ -170,6 +175,7 @@ impl Sites {
             versioning: bucket.versioning,
             lock: bucket.lock,
             encryption: bucket.encryption.clone(),
+            compression: self.engine.compression(&bucket.into())?.setting,
             lifecycle: self.engine.lifecycle(&bucket.into())?,
             rules: to_text(&record::encode_rules(&bucket.name, &rules)),
             waiting: note.waiting.map_or_else(|| self.in_effect(bucket), Ok)?,

@@ -3,6 +3,7 @@
 //! A PUT replaces the whole setting, and is validated by the same code as its S3 counterpart.
 
 mod acl;
+mod compression;
 mod cors;
 mod lifecycle;
 mod lock;
@@ -14,6 +15,7 @@ mod website;
 use serde::{Deserialize, Serialize};
 
 pub use self::acl::*;
+pub use self::compression::*;
 pub use self::cors::*;
 pub use self::lifecycle::*;
 pub use self::lock::*;

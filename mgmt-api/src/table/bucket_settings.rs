@@ -3,11 +3,12 @@
 use coffer_types::BucketName;
 
 use crate::{
-    BucketSettings, DeleteBucketAcl, DeleteBucketEncryption, DeleteBucketTags, DeleteCors,
-    DeleteDefaultRetention, DeleteInventory, DeleteLifecycle, DeleteLogging, DeleteOwnership,
-    DeleteWebsite, GetBucketSettings, GetLifecycleStatus, LifecyclePreview, LifecycleStatus, Needs,
-    PreviewLifecycle, SetBucketAcl, SetBucketEncryption, SetBucketTags, SetCors, SetInventory,
-    SetLifecycle, SetLogging, SetObjectLock, SetOwnership, SetPublicAccessBlock, SetWebsite,
+    BucketCompression, BucketSettings, DeleteBucketAcl, DeleteBucketEncryption, DeleteBucketTags,
+    DeleteCors, DeleteDefaultRetention, DeleteInventory, DeleteLifecycle, DeleteLogging,
+    DeleteOwnership, DeleteWebsite, GetBucketCompression, GetBucketSettings, GetLifecycleStatus,
+    LifecyclePreview, LifecycleStatus, Needs, PreviewLifecycle, SetBucketAcl, SetBucketCompression,
+    SetBucketEncryption, SetBucketTags, SetCors, SetInventory, SetLifecycle, SetLogging,
+    SetObjectLock, SetOwnership, SetPublicAccessBlock, SetWebsite,
 };
 
 endpoints! {
@@ -59,4 +60,8 @@ endpoints! {
         Needs::Action("s3:PutEncryptionConfiguration"), "Set the default encryption";
     DeleteBucketEncryption: Delete "/api/v1/buckets/{bucket}/encryption", BucketName => 204 (),
         Needs::Action("s3:PutEncryptionConfiguration"), "Remove the default encryption";
+    GetBucketCompression: Get "/api/v1/buckets/{bucket}/compression", BucketName => 200 BucketCompression,
+        Needs::Action("s3:ListBucket"), "Get a bucket's compression and the space that it saves";
+    SetBucketCompression: Put "/api/v1/buckets/{bucket}/compression", BucketName => 200 BucketCompression,
+        Needs::Action("coffer:SetBucketCompression"), "Set which new objects are compressed";
 }

@@ -172,6 +172,18 @@ texts! {
     topic_web = "Web";
     topic_web_has = "CORS, static website";
     topic_management = "Management";
-    topic_management_has = "Tags, quota, audit log";
+    topic_management_has = "Tags, compression, quota, audit log";
+    compression = "Compression";
+    compression_edit = "Edit compression";
+    compression_mode = "Objects to compress";
+    compression_default = "Server default";
+    compression_off = "Off";
+    compression_unencrypted = "Unencrypted objects";
+    compression_all = "All objects except SSE-C";
+    compression_by_default(mode) = "{mode} (server default)";
+    compression_saves(saved, size) = "Saves {saved} of {size}.";
+    compression_saved = "Saved by compression";
+    compression_about = "This applies to new objects. If encrypted objects are compressed, their \
+        stored size reveals something about their content.";
     topic_danger = "Danger zone";
 }

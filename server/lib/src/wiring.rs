@@ -245,6 +245,7 @@ async fn configure_engine(engine: &Engine, settings: &Settings) -> Result<(), Fa
     if let Some(day) = settings.buckets.lifecycle_day {
         engine.set_lifecycle_day(day).await.map_err(|error| Failure::from_error(&error))?;
     }
+    engine.compress_by_default(settings.buckets.compression);
     engine.encrypt_by_default(settings.buckets.encrypt_by_default);
     if settings.buckets.encrypt_by_default && settings.store_key.is_none() {
         tracing::warn!(

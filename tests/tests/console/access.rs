@@ -19,7 +19,7 @@ fn roles_and_tokens() {
 
 #[test]
 fn oversight() {
-    plays("oversight", 3);
+    plays("oversight", 4);
 }
 
 #[test]

@@ -32,6 +32,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
     Some(match line.name.as_str() {
         "GetBucketSettings"
         | "DeleteBucketTags"
+        | "GetBucketCompression"
         | "GetBucketQuota"
         | "DeleteBucketQuota"
         | "DeleteCors"
@@ -43,6 +44,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         | "GetLifecycleStatus"
         | "DeleteBucketEncryption" => (CONFIGURED.to_owned(), String::new()),
         "SetBucketQuota" => configured(json!({ "bytes": 1 << 30 })),
+        "SetBucketCompression" => configured(json!({ "mode": "unencrypted" })),
         "SetBucketAudit" => configured(json!({ "writes": true })),
         "ListLimits" | "GetAuditStatus" => (String::new(), String::new()),
         "SetRateLimit" => {

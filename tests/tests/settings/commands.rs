@@ -17,3 +17,15 @@ fn commands_change_what_s3_clients_see() {
         .passes(15, Duration::from_mins(2));
     server.stop();
 }
+
+#[test]
+fn compression_is_invisible_to_s3_clients() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let settings = "[compression]\ndefault = \"unencrypted\"\n";
+    let mut server = Launch::on(&directory.path().join("drive")).configured(settings).start();
+    client_script("settings/compressed.py", &server)
+        .env("COFFER", Path::new(coffer().get_program()))
+        .text("COFFER_ENDPOINT", &format!("http://{}", server.management))
+        .passes(2, Duration::from_mins(2));
+    server.stop();
+}

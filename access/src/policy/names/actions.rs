@@ -90,7 +90,7 @@ actions! {
         PutStorageLensConfiguration PutStorageLensConfigurationTagging
         SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority
         UpdateJobStatus UpdateStorageLensGroup;
-    "coffer" on Bucket: EmptyBucket ListBucketSweeps ReceiveReplicas;
+    "coffer" on Bucket: EmptyBucket ListBucketSweeps ReceiveReplicas SetBucketCompression;
     "coffer" on Object: BypassRepository;
     "coffer" on Other: AdministerRepository DeletePackage DiscussPackage PublishPackage ReadPackage;
     // CreateShare is here because an Allow of it opens nothing in a bucket.

@@ -1,6 +1,7 @@
 //! `coffer bucket`: buckets and their settings. Export and import are in [`super::archive`].
 
 mod access;
+mod compression;
 mod cors;
 mod create;
 mod document;
@@ -28,6 +29,7 @@ use coffer_types::{BucketName, TargetName};
 use serde_json::json;
 
 use self::access::{AclCommand, OwnershipCommand, PublicAccessCommand};
+use self::compression::CompressionCommand;
 use self::cors::CorsCommand;
 use self::create::CreateArgs;
 use self::encryption::EncryptionCommand;
@@ -118,6 +120,9 @@ pub(crate) enum BucketCommand {
     /// Show, set or delete the default encryption
     #[command(subcommand)]
     Encryption(EncryptionCommand),
+    /// Compress new objects, and show the space that this saves
+    #[command(subcommand)]
+    Compression(CompressionCommand),
     /// Send events to webhooks and brokers
     #[command(subcommand)]
     Notification(NotificationCommand),
@@ -194,6 +199,7 @@ impl Run for BucketCommand {
             Self::Lifecycle(command) => command.run(session),
             Self::Lock(command) => command.run(session),
             Self::Encryption(command) => command.run(session),
+            Self::Compression(command) => command.run(session),
             Self::Notification(command) => command.run(session),
             Self::Replication(command) => command.run(session),
             Self::Export(args) => args.run(session),

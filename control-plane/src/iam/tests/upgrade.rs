@@ -21,7 +21,8 @@ use super::world::{House, attached, people_of, sent};
 const RELEASED: &str = include_str!("released_rights.txt");
 
 /// The actions added since the last release that do not amount to root.
-const NOT_ROOT: &[&str] = &["coffer:ConfigureAlerts", "coffer:SilenceAlerts"];
+const NOT_ROOT: &[&str] =
+    &["coffer:ConfigureAlerts", "coffer:SetBucketCompression", "coffer:SilenceAlerts"];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.
 const STORED: [(&str, &str, &str); 5] = [
@@ -68,7 +69,9 @@ async fn rights() -> BTreeMap<&'static str, Vec<&'static str>> {
     let resource = |action: &str| match action.split_once(':') {
         _ if action::ON_PACKAGES.contains(&action) => Resource::Package(&repository, Some("a")),
         Some(("s3", _) | (_, "CreateShare")) => Resource::Object(&bucket, &key, None),
-        Some((_, "EmptyBucket" | "ListBucketSweeps")) => Resource::Bucket(&bucket),
+        Some((_, "EmptyBucket" | "ListBucketSweeps" | "SetBucketCompression")) => {
+            Resource::Bucket(&bucket)
+        }
         Some(("iam", _)) => Resource::Identity(owner, Identity::User(&user.name)),
         _ => Resource::Server,
     };

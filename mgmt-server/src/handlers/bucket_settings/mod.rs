@@ -1,6 +1,7 @@
 //! The settings of a bucket: `read` returns them all, and the other files change them.
 
 mod access;
+mod compression;
 mod lifecycle;
 mod protection;
 mod read;

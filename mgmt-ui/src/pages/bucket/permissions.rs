@@ -17,6 +17,7 @@ pub(super) const DELETE_VERSION: &str = "s3:DeleteObjectVersion";
 pub(super) const LIST_VERSIONS: &str = "s3:ListBucketVersions";
 pub(super) const SHARE: &str = "coffer:CreateShare";
 pub(super) const SET_VERSIONING: &str = "s3:PutBucketVersioning";
+pub(super) const SET_COMPRESSION: &str = "coffer:SetBucketCompression";
 pub(super) const EMPTY_BUCKET: &str = "coffer:EmptyBucket";
 pub(super) const DELETE_BUCKET: &str = "s3:DeleteBucket";
 pub(super) const SET_TAGS: &str = "s3:PutObjectTagging";
@@ -25,7 +26,7 @@ pub(super) const SET_RETENTION: &str = "s3:PutObjectRetention";
 pub(super) const SET_HOLD: &str = "s3:PutObjectLegalHold";
 pub(super) const BYPASS_GOVERNANCE: &str = "s3:BypassGovernanceRetention";
 
-const ALL: [&str; 15] = [
+const ALL: [&str; 16] = [
     LIST,
     READ,
     WRITE,
@@ -34,6 +35,7 @@ const ALL: [&str; 15] = [
     LIST_VERSIONS,
     SHARE,
     SET_VERSIONING,
+    SET_COMPRESSION,
     EMPTY_BUCKET,
     DELETE_BUCKET,
     SET_TAGS,

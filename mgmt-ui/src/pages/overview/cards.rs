@@ -136,6 +136,9 @@ pub(super) fn store(
         facts.push((text::buckets(), format::count(stored.buckets)));
         facts.push((text::objects(), format::count(stored.objects)));
         facts.push((text::all_versions(), format::bytes(stored.bytes)));
+        if stored.compression_saved_bytes > 0 {
+            facts.push((text::compression_saved(), format::bytes(stored.compression_saved_bytes)));
+        }
     }
     for (what, then) in [(text::last_backup(), backup), (text::last_scrub(), scrubbed)] {
         facts.push((what, then.map_or_else(text::never, |then| format::ago(browser::now(), then))));

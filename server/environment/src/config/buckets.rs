@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use coffer_access::acl::Ownership;
 use coffer_s3_gateway::AllowedOrigin;
+use coffer_storage_engine::bucket::Compression;
 
 use super::error::ValueError;
 use super::layers::{Entry, Layers};
@@ -31,6 +32,8 @@ pub struct BucketSettings {
     pub signature_v2: bool,
     /// Whether objects are encrypted if neither their request nor their bucket says so.
     pub encrypt_by_default: bool,
+    /// Which new objects are compressed in buckets without a setting of their own.
+    pub compression: Compression,
     /// The length of a day in lifecycle rules, if it is shortened.
     pub lifecycle_day: Option<Duration>,
     /// How long access log lines are buffered.
@@ -52,6 +55,7 @@ impl BucketSettings {
                 .value("s3.allow_insecure_customer_keys", value::switch),
             signature_v2: layers.value("s3.signature_v2", value::switch),
             encrypt_by_default: layers.value("encryption.by_default", value::switch),
+            compression: layers.value("compression.default", compression),
             lifecycle_day: layers.optional("lifecycle.day", day).filter(|day| *day != DAY),
             access_log_interval: layers.value("log.bucket_interval", day),
         }
@@ -81,6 +85,12 @@ fn apply_minio_defaults(layers: &mut Layers) {
 fn ownership(text: &str) -> Result<Ownership, ValueError> {
     let expected = "BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter";
     Ownership::parse(text).ok_or_else(|| ValueError::unexpected(text, expected))
+}
+
+fn compression(text: &str) -> Result<Compression, ValueError> {
+    let all = [Compression::Off, Compression::Unencrypted, Compression::All];
+    let found = all.into_iter().find(|setting| text.eq_ignore_ascii_case(setting.name()));
+    found.ok_or_else(|| ValueError::unexpected(text, "off, unencrypted or all"))
 }
 
 fn origin(text: &str) -> Result<String, ValueError> {

@@ -231,6 +231,12 @@ pub const SETTINGS: &[Setting] = &[
             "It applies where neither the request nor the bucket selects an encryption. Existing \
              objects stay as they are. Encrypted objects cannot be read without the store key.",
         ),
+    one("compression.default", None, "off")
+        .about("Which new objects to compress: off, unencrypted or all")
+        .details(
+            "It applies to buckets without a setting of their own. `all` includes objects with \
+             SSE-S3 or SSE-KMS. See [compression](../s3/compression.md).",
+        ),
     many("provision.buckets", None).about("Buckets to create once").details(
         "One that is deleted later does not come back. See \
          [provisioning](../operations/provisioning.md).",

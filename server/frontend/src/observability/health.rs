@@ -276,6 +276,8 @@ pub(crate) struct StoreHealth {
     pub(crate) objects: u64,
     /// Logical bytes of all versions.
     pub(crate) bytes: u64,
+    /// How many fewer are stored because of compression.
+    pub(crate) compression_saved_bytes: u64,
     /// When the last pass of the scrub began that has read everything.
     pub(crate) scrubbed: Option<Timestamp>,
 }
@@ -571,6 +573,7 @@ impl StoreHealth {
             buckets: status.buckets,
             objects: status.totals.objects,
             bytes: status.totals.bytes,
+            compression_saved_bytes: status.compression_saved_bytes,
             scrubbed: status.scrub.last.map(|pass| pass.began),
         }
     }

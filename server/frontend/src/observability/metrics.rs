@@ -384,6 +384,12 @@ impl MetricWriter<'_, '_> {
                 "Logical size of all object versions, before replication or erasure coding",
                 status.totals.bytes,
             ),
+            (
+                "compression_saved_bytes",
+                "Space that compression saves in all object versions, before replication or \
+                 erasure coding",
+                status.compression_saved_bytes,
+            ),
         ] {
             self.gauge(name, help, value)?;
         }

@@ -102,9 +102,11 @@ impl Overviews {
     }
 
     fn stored(&self, store: &StoreHealth) -> Option<Stored> {
-        let StoreHealth { buckets, objects, bytes, .. } = *store;
+        let StoreHealth { buckets, objects, bytes, compression_saved_bytes, .. } = *store;
         match self.largest(buckets) {
-            Ok(largest) => Some(Stored { buckets, objects, bytes, largest }),
+            Ok(largest) => {
+                Some(Stored { buckets, objects, bytes, compression_saved_bytes, largest })
+            }
             Err(error) => {
                 tracing::warn!(%error, "the sizes of the buckets cannot be read");
                 None

@@ -56,7 +56,7 @@ fn the_settings_reference_is_current() {
 fn section_of(key: &str) -> &'static str {
     match key.split('.').next().unwrap_or(key) {
         "s3" | "management" | "trusted_proxies" | "tls" => "Network",
-        "encryption" | "lifecycle" => "Buckets",
+        "compression" | "encryption" | "lifecycle" => "Buckets",
         "provision" => "Provisioning",
         "cluster" => "Cluster",
         "log" => "Logging",

@@ -3,6 +3,7 @@
 mod acl;
 mod block;
 mod card;
+mod compression;
 mod cors;
 mod delete;
 mod encryption;
@@ -69,6 +70,7 @@ const TOPICS: [Topic; 6] = [
         summary: text::topic_management_has,
         cards: &[
             |settings| tags::CARD.view(settings),
+            compression::card,
             oversight::quota_card,
             oversight::audit_card,
         ],
