@@ -315,7 +315,7 @@ impl Run {
     }
 
     fn compresses(&self) -> bool {
-        !self.rot && self.report.seed % 7 < 2
+        !self.rot && matches!(self.report.seed % 7, 1 | 6)
     }
 
     fn config(&self) -> EngineConfig {
