@@ -5,6 +5,7 @@
 
 mod backlogs;
 mod cluster;
+mod converted;
 mod expected;
 
 use std::ops::Range;

@@ -186,6 +186,10 @@ async fn a_range_gives_exactly_its_bytes(bench: &mut dyn DriveBench) {
             let asked = range(extent(1), from as u64, (to - from) as u64);
             let bytes = read(&*drive, asked).await.expect("reads");
             assert!(bytes == all[from..to], "{from}..{to}");
+            match drive.read_unverified(asked).await {
+                Ok(bytes) => assert!(bytes == all[from..to], "{from}..{to} unverified"),
+                Err(_) => assert_ne!(from / FRAGMENT, (to - 1) / FRAGMENT, "inside one fragment"),
+            }
         }
     }
     // Several runs in one stream, also of the same extent and in descending order.

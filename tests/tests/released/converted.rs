@@ -1,0 +1,115 @@
+//! Released stores get sorted runs, and packs on several drives, while they are written to and killed.
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use coffer_tests::{Request, Server, pattern};
+
+use super::{Sample, feature_bits};
+
+const RUNS: u64 = 1 << 16;
+const PACKS: u64 = 1 << 17;
+/// Two checkpoints of this many objects make an index large enough to be converted.
+const OBJECTS_PER_START: usize = 21_000;
+const CLIENTS: usize = 16;
+
+fn path(number: usize) -> String {
+    format!("/grown/{:04x}-{number}", number.wrapping_mul(40_503) % 65_536)
+}
+
+fn body(number: usize) -> Vec<u8> {
+    [number.to_string().into_bytes(), pattern(1, number % 600)].concat()
+}
+
+/// The objects that were begun, and those that were acknowledged.
+#[derive(Default)]
+struct Ledger {
+    next: AtomicUsize,
+    acknowledged: Mutex<Vec<usize>>,
+}
+
+impl Ledger {
+    fn count(&self) -> usize {
+        self.acknowledged.lock().expect("no client panics").len()
+    }
+
+    /// Writes until the condition holds, and kills the server in the middle of that.
+    fn write_until(&self, mut server: Server, is_done: impl Fn(&Server) -> bool) {
+        thread::scope(|scope| {
+            for _ in 0..CLIENTS {
+                let (mut connection, signer) = (server.connect(), server.signer());
+                scope.spawn(move || {
+                    loop {
+                        let number = self.next.fetch_add(1, Ordering::Relaxed);
+                        let body = body(number);
+                        let head =
+                            signer.head(&Request::new("PUT", &path(number)).length(body.len()));
+                        let sent = connection.send(&[head, body].concat());
+                        let Ok(response) = sent.and_then(|()| connection.receive()) else { return };
+                        assert_eq!(response.status, 200, "{}", response.text());
+                        self.acknowledged.lock().expect("no client panics").push(number);
+                    }
+                });
+            }
+            let deadline = Instant::now() + Duration::from_mins(10);
+            while !is_done(&server) && Instant::now() < deadline {
+                thread::sleep(Duration::from_millis(20));
+            }
+            server.kill();
+            assert!(Instant::now() < deadline, "the store is not converted:\n{}", server.log());
+        });
+    }
+
+    fn verify(&self, server: &Server) {
+        let (mut connection, signer) = (server.connect(), server.signer());
+        for &number in &*self.acknowledged.lock().expect("no client panics") {
+            connection.send(&signer.head(&Request::new("GET", &path(number)))).expect("sent");
+            assert!(connection.receive().expect("a response").body == body(number), "{number}");
+        }
+    }
+}
+
+fn grows_and_converts(name: &str) {
+    let (sample, ledger) = (Sample::unpack(name), Ledger::default());
+    let has_packs = sample.drives.len() > 2;
+    let server = sample.serve();
+    server.create_bucket("grown");
+    ledger.write_until(server, |_| ledger.count() >= OBJECTS_PER_START);
+    // The bit is set just before the conversion begins.
+    ledger.write_until(sample.serve(), |_| feature_bits(&sample.drives[0]) & RUNS != 0);
+    ledger.write_until(sample.serve(), |server| {
+        !has_packs || server.figure("coffer_packed_objects_total") > 10_000
+    });
+    let mut server = sample.serve();
+    assert_eq!(feature_bits(&sample.drives[0]) & PACKS != 0, has_packs);
+    ledger.verify(&server);
+    server.stop();
+    sample.offline(&["check"]);
+    sample.offline(&["rebuild-index"]);
+    let mut server = sample.serve();
+    sample.expected.verify_objects(&server);
+    ledger.verify(&server);
+    server.stop();
+}
+
+#[test]
+fn one_drive_of_aa1d71d() {
+    grows_and_converts("aa1d71d-one-drive");
+}
+
+#[test]
+fn erasure_coded_drives_of_16bd9b5() {
+    grows_and_converts("16bd9b5-erasure-coded");
+}
+
+#[test]
+fn one_drive_of_76b60295() {
+    grows_and_converts("76b60295-one-drive");
+}
+
+#[test]
+fn one_drive_of_be12eb54() {
+    grows_and_converts("be12eb54-one-drive");
+}
