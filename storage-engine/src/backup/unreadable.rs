@@ -181,7 +181,7 @@ impl<'a> Repair<'a> {
             match Place::get(&self.store.view(self.group), self.group, id)?.and_then(|it| it.pack())
             {
                 from @ Some(_) => {
-                    members.push(packer::write::Member { id, from, bytes: bytes.into() })
+                    members.push(packer::write::Member { id, from, bytes: bytes.into() });
                 }
                 None => drop(batch.insert(id, bytes)),
             }
@@ -190,7 +190,9 @@ impl<'a> Repair<'a> {
             let some = members.split_off(members.len().saturating_sub(MEMBERS_MAX));
             let ids: Vec<_> = some.iter().map(|member| member.id).collect();
             if packer::write::pack(self.store, self.group, some).await.is_err() {
-                ids.into_iter().for_each(|id| _ = self.not_written.insert(id));
+                for id in ids {
+                    self.not_written.insert(id);
+                }
             }
         }
         Ok(())

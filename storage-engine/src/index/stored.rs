@@ -50,6 +50,7 @@ impl<'a> StoredTable<'a> {
 }
 
 /// The rows of a range that were not read yet.
+#[expect(clippy::large_enum_variant, reason = "a box would cost each range an allocation")]
 pub(super) enum StoredRows<'a> {
     Plain(PlainRange),
     Runs(MergedRows<'a>),

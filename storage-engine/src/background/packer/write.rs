@@ -40,6 +40,7 @@ pub(crate) async fn pack(
     let (extents, written) = writer.flush().await?;
     let [extent] = extents.try_into().expect("a pack is far below the size of an extent");
     let (count, _epoch) = (new_members.len() as u64, written.hand_over());
+    tracing::debug!(pack = ?extent.id, members = count, "a pack was written");
     store.propose(group, Command::Pack(Box::new(NewPack { extent, members: new_members }))).await?;
     store.maintenance().packed.fetch_add(count, Ordering::Relaxed);
     Ok(())

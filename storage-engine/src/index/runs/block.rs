@@ -41,7 +41,8 @@ impl Block {
         } else if leaf + ROW_HEAD_MAX + rest.len() + bytes.len() > leaf_len {
             return false;
         }
-        for mut number in [shared, rest.len(), value.map_or(0, |it| it.len() + 1)] {
+        for number in [shared, rest.len(), value.map_or(0, |it| it.len() + 1)] {
+            let mut number = number as u64;
             while number >= 0x80 {
                 self.bytes.push(number.to_le_bytes()[0] | 0x80);
                 number >>= 7;

@@ -34,7 +34,6 @@ impl Filter {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "a bit's number is below eight times `bytes`")]
 fn bits(hash: u64, bytes: usize) -> impl Iterator<Item = usize> {
     const LOW: u64 = u32::MAX as u64;
     let (low, high, bits) = (hash & LOW, hash >> 32, bytes as u64 * 8);

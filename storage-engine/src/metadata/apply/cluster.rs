@@ -56,7 +56,7 @@ pub(super) fn orphans(
     for extent in extents {
         match tables.get::<ExtentRow>(&extent.to_bytes())? {
             None => {
-                tables.put(&gc_key(at.index, *extent), &GcRow { reason: GcReason::Unreferenced })
+                tables.put(&gc_key(at.index, *extent), &GcRow { reason: GcReason::Unreferenced });
             }
             Some(row) if row.member().is_some() => pack::discard_shards(tables, at, *extent),
             Some(_) => {}

@@ -58,7 +58,7 @@ pub(super) fn at_rest(server: &Server, drive: &Drive, quiet: Duration) -> anyhow
         // A file can be deleted while they are counted.
         match DiskUse::of(drive) {
             Ok(used) if used.total.abs_diff(last) > last / 100 => {
-                (since, last) = (Instant::now(), used.total)
+                (since, last) = (Instant::now(), used.total);
             }
             Ok(used) if since.elapsed() >= quiet => return Ok(used),
             _ => thread::sleep(Duration::from_secs(1)),

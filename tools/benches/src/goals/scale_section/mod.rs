@@ -15,6 +15,7 @@ use super::object_section::{clean_run, cpu_us};
 use super::rounds::{median, spread};
 use super::server::{Drive, Server};
 use super::{Bench, Reading, Report, space, wait};
+use crate::disk::Disk;
 use crate::load::{Measurement, Plan, prepare};
 
 pub(super) const NAMES: &[&str] = &[
@@ -68,11 +69,21 @@ fn fill_and_crash(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
     let mut fill = Fill::begin(bench, &bench.binary)?;
     let first_rate = fill.write(STEP)?.all.per_second;
     let (mut fill, small) = fill.crash_repeatedly()?;
+    fill.write_up_to((10 - AVERAGED_STEPS as u64) * STEP)?;
+    // The process's own counter is too high where the page cache has large folios.
+    let disk = Disk::under(&bench.dir)?;
+    let before = disk.figures();
     fill.write_up_to(9 * STEP)?;
     let last_rate = fill.write(STEP)?.all.per_second;
-    let written = fill.last_steps(|it| it.server.as_ref().map_or(f64::NAN, |it| it.written_kib));
-    let detail = format!("mean of the last {AVERAGED_STEPS} steps");
-    report.add(Reading { name: "scale-fill-written", value: written, scale: 1.0, detail });
+    match before.zip(disk.figures()) {
+        Some((before, after)) => {
+            let puts = AVERAGED_STEPS as u64 * STEP;
+            let value = (after.written - before.written) as f64 / 1024.0 / puts as f64;
+            let detail = format!("mean of the last {puts} PUTs, by the disk's counter");
+            report.add(Reading { name: "scale-fill-written", value, scale: 1.0, detail });
+        }
+        None => report.skip(&["scale-fill-written"], "the disk has no counters"),
+    }
     let (mut fill, large) = fill.crash_repeatedly()?;
 
     let detail = format!("{last_rate:.0} against {first_rate:.0} a second");
@@ -90,7 +101,7 @@ fn fill_and_crash(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
     if bench.wants_any(&at_the_end) || bench.wants_any(&reads::NAMES) {
         fill.write_up_to(bench.scale_objects)?;
     }
-    let rate = STEP as f64 / fill.last_steps(|it| it.seconds);
+    let rate = fill.last_rate();
     let detail = format!("{} objects: {rate:.0} against {first_rate:.0} a second", fill.objects);
     report.add(Reading {
         name: "scale-fill-last-rate",
@@ -152,8 +163,8 @@ struct Fill<'a> {
     seconds: f64,
     slowest_ms: f64,
     peak_memory: u64,
-    /// The runs of a whole step.
-    steps: Vec<Measurement>,
+    /// How long each whole step took.
+    step_seconds: Vec<f64>,
 }
 
 impl<'a> Fill<'a> {
@@ -171,7 +182,7 @@ impl<'a> Fill<'a> {
             seconds: 0.0,
             slowest_ms: 0.0,
             peak_memory: 0,
-            steps: Vec::new(),
+            step_seconds: Vec::new(),
         })
     }
 
@@ -192,14 +203,14 @@ impl<'a> Fill<'a> {
             mib(self.peak_memory),
         );
         if count == STEP {
-            self.steps.push(measured.clone());
+            self.step_seconds.push(measured.seconds);
         }
         Ok(measured)
     }
 
-    fn last_steps(&self, figure: impl Fn(&Measurement) -> f64) -> f64 {
-        let last = &self.steps[self.steps.len().saturating_sub(AVERAGED_STEPS)..];
-        last.iter().map(figure).sum::<f64>() / last.len() as f64
+    fn last_rate(&self) -> f64 {
+        let last = &self.step_seconds[self.step_seconds.len().saturating_sub(AVERAGED_STEPS)..];
+        (last.len() as u64 * STEP) as f64 / last.iter().sum::<f64>()
     }
 
     fn disk_use(&self) -> anyhow::Result<Reading> {
