@@ -13,6 +13,7 @@ use futures::future::select;
 
 use super::SegmentPool;
 use crate::planted::PlantedBug;
+use crate::ports::Overwrite;
 use crate::sync::lock;
 
 /// With fewer free segments, writers are limited, and compaction frees all it can.
@@ -132,10 +133,11 @@ impl SegmentPool {
 
     /// Whether compaction should free all it can, because writers or repairs are short of space.
     pub(crate) fn is_space_wanted(&self) -> bool {
-        let may_begin_early = self.state().space.may_compact_early();
+        // Where a snapshot may hold the blocks, copies could use up the free space and return none.
+        let is_gain_certain = self.state().space.overwrite() == Overwrite::InPlace;
         let room = self.room();
         let signals = lock(&self.backpressure.signals);
-        let is_scarce = may_begin_early && signals.scarce_room(room, self.segment_len).is_some();
+        let is_scarce = is_gain_certain && signals.scarce_room(room, self.segment_len).is_some();
         // After an error, only a drive that is really full is worth another attempt.
         signals.is_space_wanted || (is_scarce && signals.compaction != Compaction::Stopped)
     }

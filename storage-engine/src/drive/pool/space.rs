@@ -219,16 +219,6 @@ impl SpaceAccount {
         self.overwrite == Overwrite::CopyOnWrite || self.is_shared
     }
 
-    /// Whether compaction may copy more than it must. Under a snapshot, copies take space and return
-    /// none. On XFS that shows when a segment is reused, and until then they take only space for uploads.
-    pub(super) fn may_compact_early(&self) -> bool {
-        match self.overwrite {
-            Overwrite::InPlace => true,
-            Overwrite::UnlessShared => !self.is_shared && self.room() >= 2 * self.segment_len,
-            Overwrite::CopyOnWrite => false,
-        }
-    }
-
     /// Whether used segments are deleted and new ones created, instead of being reused.
     pub(super) fn replaces_used(&self) -> bool {
         self.overwrite == Overwrite::CopyOnWrite || (self.is_shared && !self.is_roomy())

@@ -55,9 +55,7 @@ pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
 pub(super) fn overwrites(rig: &mut Rig) -> Checked {
     let site = Rc::clone(&rig.site);
     let capacity = 96 * site.limits.segment_len;
-    let overwrite = site.pick(&[Overwrite::InPlace, Overwrite::UnlessShared]);
-    site.note(format!("{overwrite:?}"));
-    create(rig, site.pick(&[1, 1, 1, 2, 3]), VolumeOptions { overwrite, ..Site::plain(capacity) })?;
+    create(rig, site.pick(&[1, 1, 1, 2, 3]), Site::plain(capacity))?;
     rig.step(async |store| store.fill("large/", u64::MAX, Site::large_blob).await)?;
     rig.uninterrupted(async |store| store.delete_most("large/", 60).await)?;
     rig.uninterrupted(async |store| {
