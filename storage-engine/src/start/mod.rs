@@ -287,15 +287,11 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let clean_stop = CleanStop::accept(stop_records, &set.members(), &members)
         .filter(|_| may_resume && snapshot.is_none());
     let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
+    let features = identity.incompatible;
     let replay = replay::Replay {
         limits: &limits,
         members: &members,
-        indexes: indexes::Indexes::find(
-            &members,
-            &limits,
-            identity.incompatible,
-            clean_stop.as_ref(),
-        ),
+        indexes: indexes::Indexes::find(&members, &limits, features, clean_stop.as_ref()),
         after_clean_stop: clean_stop.is_some(),
         segments: &segments,
         only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),
