@@ -11,7 +11,7 @@
 {{- $egress := .Values.networkPolicy.egress }}
 {{- if include "coffer.isCluster" . }}
 {{- $nodes := list (dict "podSelector" (dict "matchLabels" (include "coffer.selector" . | fromYaml))) }}
-{{- $ports := list (dict "port" 9002 "protocol" "UDP") (dict "port" 9002 "protocol" "TCP") }}
+{{- $ports := list (dict "port" 9002 "protocol" "UDP") }}
 {{- $dns := list (dict "port" 53 "protocol" "UDP") (dict "port" 53 "protocol" "TCP") }}
 {{- $rules = append $rules (dict "from" $nodes "ports" $ports) }}
 {{- $egress = concat $egress (list (dict "to" $nodes "ports" $ports) (dict "ports" $dns)) }}

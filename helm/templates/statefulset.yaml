@@ -63,7 +63,6 @@ spec:
             - {name: s3, containerPort: 9000}
             - {name: console, containerPort: 9001}
             {{- if $isCluster }}
-            # TCP 9002 is open too. It is not listed, because an upgrade merges this list by port number.
             - {name: cluster, containerPort: 9002, protocol: UDP}
             {{- end }}
           # No startup probe: /livez answers from the first moment, however long the start takes.

@@ -81,8 +81,7 @@ class Replicas(Case):
 
     def test_the_network_policy_lets_nodes_reach_each_other(self):
         policy = cluster("NetworkPolicy", values="closed")[0]["spec"]
-        nodes = [{"podSelector": policy["podSelector"]}]
-        ports = [{"port": 9002, "protocol": protocol} for protocol in ("UDP", "TCP")]
+        nodes, ports = [{"podSelector": policy["podSelector"]}], [{"port": 9002, "protocol": "UDP"}]
         self.assertIn({"from": nodes, "ports": ports}, policy["ingress"])
         self.assertIn({"to": nodes, "ports": ports}, policy["egress"])
         self.assertIn({"port": 53, "protocol": "UDP"}, policy["egress"][-1]["ports"])

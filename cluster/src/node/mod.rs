@@ -15,7 +15,7 @@ use std::sync::Arc;
 use coffer_storage_engine::engine::ParityPreview;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::ports::World;
-use coffer_storage_engine::ports::network::{Network, Peer, ShardTraffic};
+use coffer_storage_engine::ports::network::{Network, Peer};
 use coffer_storage_engine::replica::TopologyChange;
 use coffer_storage_engine::{Engine, EngineConfig, StartReport};
 use coffer_types::NodeId;
@@ -92,11 +92,6 @@ impl Node {
     /// The counters of consensus.
     pub fn stats(&self) -> ConsensusStats {
         self.member.raft.stats()
-    }
-
-    /// The bytes that this node has sent for large reads and writes of shards.
-    pub fn shard_traffic(&self) -> ShardTraffic {
-        self.member.client.network.shard_traffic()
     }
 
     /// Whether this node has caught up, and has had a leader lately.

@@ -17,8 +17,8 @@ use super::keys::ClusterKeys;
 use super::tls::Authenticator;
 
 /// All channels to a peer fail after this much silence.
-pub(super) const IDLE_TIMEOUT_MILLIS: u32 = 10_000;
-pub(super) const KEEP_ALIVE: Duration = Duration::from_secs(2);
+const IDLE_TIMEOUT_MILLIS: u32 = 10_000;
+const KEEP_ALIVE: Duration = Duration::from_secs(2);
 /// It sets the retry interval of a handshake. QUIC's default is meant for the internet.
 const INITIAL_RTT: Duration = Duration::from_millis(20);
 /// Open channels of one connection; further ones wait.

@@ -47,8 +47,9 @@ pub(super) async fn write(
     send: &mut SendStream,
     mut parts: Vec<Bytes>,
 ) -> Result<(), NetworkError> {
-    let len = checked_len(&parts)?;
-    let (prefix, len) = (len.to_le_bytes(), len as usize);
+    let len: usize = parts.iter().map(Bytes::len).sum();
+    let prefix = u32::try_from(len).ok().filter(|_| len <= FRAME_MAX);
+    let prefix = prefix.ok_or(NetworkError::Malformed)?.to_le_bytes();
     let written = if len <= JOIN_MAX {
         let mut frame = BytesMut::with_capacity(prefix.len() + len);
         frame.put_slice(&prefix);
@@ -61,21 +62,11 @@ pub(super) async fn write(
         parts.insert(0, Bytes::copy_from_slice(&prefix));
         send.write_all_chunks(&mut parts).await
     };
-    written.map_err(write_error)
-}
-
-/// The length of the frame that consists of these parts, unless it is too large.
-pub(super) fn checked_len(parts: &[Bytes]) -> Result<u32, NetworkError> {
-    let len: usize = parts.iter().map(Bytes::len).sum();
-    u32::try_from(len).ok().filter(|_| len <= FRAME_MAX).ok_or(NetworkError::Malformed)
-}
-
-pub(super) fn write_error(error: WriteError) -> NetworkError {
-    match error {
+    written.map_err(|error| match error {
         WriteError::Stopped(code) => stream_error(code),
         WriteError::ConnectionLost(error) => connection_error(&error),
         WriteError::ClosedStream | WriteError::ZeroRttRejected => NetworkError::Closed,
-    }
+    })
 }
 
 /// The frames of a stream. It keeps a partly read frame, so waiting for one can be cancelled.
@@ -89,27 +80,15 @@ pub(super) fn receiver(receive: RecvStream) -> BoxStream<'static, Result<Bytes, 
 
 /// The next frame; `None` if the stream ended between two frames.
 pub(super) async fn read(receive: &mut RecvStream) -> Result<Option<Bytes>, NetworkError> {
-    let Some(len) = read_u32(receive).await? else { return Ok(None) };
-    read_body(receive, len).await.map(Some)
-}
-
-/// `None` if the stream ended before the first byte.
-pub(super) async fn read_u32(receive: &mut RecvStream) -> Result<Option<u32>, NetworkError> {
-    let mut bytes = [0; 4];
-    match receive.read_exact(&mut bytes).await {
-        Ok(()) => Ok(Some(u32::from_le_bytes(bytes))),
-        Err(ReadExactError::FinishedEarly(0)) => Ok(None),
-        Err(error) => Err(read_error(error)),
+    let mut prefix = [0; 4];
+    match receive.read_exact(&mut prefix).await {
+        Err(ReadExactError::FinishedEarly(0)) => return Ok(None),
+        result => result.map_err(read_error)?,
     }
-}
-
-/// The length that a peer has announced, unless it is too large.
-pub(super) fn accepted_len(len: u32) -> Result<usize, NetworkError> {
-    Some(len as usize).filter(|len| *len <= FRAME_MAX).ok_or(NetworkError::Malformed)
-}
-
-pub(super) async fn read_body(receive: &mut RecvStream, len: u32) -> Result<Bytes, NetworkError> {
-    let len = accepted_len(len)?;
+    let len = u32::from_le_bytes(prefix) as usize;
+    if len > FRAME_MAX {
+        return Err(NetworkError::Malformed);
+    }
     // Unlike `read_exact`, this needs no zeroed buffer, and copies outside the connection's lock.
     let mut frame = Vec::with_capacity(len);
     while frame.len() < len {
@@ -117,7 +96,7 @@ pub(super) async fn read_body(receive: &mut RecvStream, len: u32) -> Result<Byte
         let chunk = chunk.map_err(|error| read_error(error.into()))?;
         frame.extend_from_slice(&chunk.ok_or(NetworkError::Closed)?.bytes);
     }
-    Ok(frame.into())
+    Ok(Some(frame.into()))
 }
 
 fn read_error(error: ReadExactError) -> NetworkError {

@@ -16,22 +16,18 @@ use super::endpoint::is_for_forwarding;
 use super::frames::{self, Header, connection_error};
 use super::greeting::Greeter;
 use super::outbound::Outbound;
-use super::shards;
-use super::tcp::Tcp;
 
 /// Connections that are not authenticated yet.
 const HANDSHAKES_MAX: usize = 256;
-pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Channels that a service has not taken yet; further ones wait.
 const BACKLOG: usize = 256;
 /// In this time, each of at most [`WARNINGS_MAX`] addresses with a wrong key is logged once.
 const WARNING_INTERVAL: Duration = Duration::from_mins(1);
 const WARNINGS_MAX: usize = 32;
 
-pub(super) struct Inbound {
-    state: Mutex<State>,
-    tcp: Arc<Tcp>,
-}
+#[derive(Default)]
+pub(super) struct Inbound(Mutex<State>);
 
 #[derive(Default)]
 struct State {
@@ -41,10 +37,6 @@ struct State {
 }
 
 impl Inbound {
-    pub(super) fn new(tcp: Arc<Tcp>) -> Arc<Self> {
-        Arc::new(Self { state: Mutex::default(), tcp })
-    }
-
     pub(super) fn identify(&self, member: MemberId) {
         self.state().identity = Some(member);
     }
@@ -96,22 +88,14 @@ impl Inbound {
     async fn serve(self: Arc<Self>, connection: Connection) {
         while let Ok((send, receive)) = connection.accept_bi().await {
             // In a task, so that a lost header or a busy service delays no other channel.
-            tokio::spawn(Arc::clone(&self).deliver(connection.clone(), send, receive));
+            tokio::spawn(Arc::clone(&self).deliver(send, receive));
         }
     }
 
-    async fn deliver(
-        self: Arc<Self>,
-        connection: Connection,
-        mut send: SendStream,
-        mut receive: RecvStream,
-    ) {
+    async fn deliver(self: Arc<Self>, mut send: SendStream, mut receive: RecvStream) {
         let Ok(Some(header)) = frames::read(&mut receive).await else { return };
         let code = match self.service_for(&header) {
-            Ok((service, queue)) => match queue.reserve().await {
-                Ok(slot) if service == Service::Shards => {
-                    return slot.send(shards::channel(&self.tcp, &connection, send, receive));
-                }
+            Ok(service) => match service.reserve().await {
                 Ok(slot) => return slot.send(frames::channel(send, receive)),
                 Err(_) => frames::NOT_LISTENING,
             },
@@ -122,15 +106,15 @@ impl Inbound {
         let _ = receive.stop(code);
     }
 
-    /// The service that a header names and its queue, or the code of the rejection.
-    fn service_for(&self, header: &[u8]) -> Result<(Service, mpsc::Sender<Channel>), VarInt> {
+    /// The queue of the service that a header names, or the code of the rejection.
+    fn service_for(&self, header: &[u8]) -> Result<mpsc::Sender<Channel>, VarInt> {
         // A newer version may name a service that this one lacks.
         let Header { service, to } = decode(header).map_err(|_| frames::NOT_LISTENING)?;
         let state = self.state();
         match (to, state.identity) {
             (Some(_), None) => Err(frames::NOT_LISTENING),
             (Some(to), Some(identity)) if to != identity => Err(frames::WRONG_NODE),
-            _ => Ok((service, state.services.get(&service).ok_or(frames::NOT_LISTENING)?.clone())),
+            _ => state.services.get(&service).cloned().ok_or(frames::NOT_LISTENING),
         }
     }
 
@@ -149,7 +133,7 @@ impl Inbound {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

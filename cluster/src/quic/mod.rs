@@ -1,6 +1,5 @@
 //! The [`Network`] of real nodes: QUIC on one UDP port, with mutual TLS that is derived from the
-//! cluster key. Large frames of shards use TCP at the same port number where it works. This is the
-//! crate's only I/O shell; the simulator replaces it.
+//! cluster key. This is the crate's only I/O shell; the simulator replaces it.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)] // real sockets, timers and tasks
 
@@ -10,8 +9,6 @@ mod greeting;
 mod inbound;
 mod keys;
 mod outbound;
-mod shards;
-mod tcp;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -22,32 +19,27 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use coffer_storage_engine::ports::network::{
-    Channel, MemberId, Network, NetworkError, Peer, Service, ShardTraffic,
+    Channel, MemberId, Network, NetworkError, Peer, Service,
 };
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use tokio::sync::watch;
-use tokio::task::AbortHandle;
 
 use self::endpoint::Bound;
 use self::greeting::{Greeter, Process};
 use self::inbound::Inbound;
 pub use self::keys::{ClusterKeys, KeyFileError};
 use self::outbound::Outbound;
-use self::tcp::Tcp;
 
 /// How long a stop waits to notify the peers.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// This node's ports and its connections.
+/// This node's UDP port and its connections.
 pub struct QuicNetwork {
     endpoint: quinn::Endpoint,
     keys: watch::Sender<ClusterKeys>,
     inbound: Arc<Inbound>,
     outbound: Arc<Outbound>,
-    tcp: Arc<Tcp>,
-    /// `None` if the TCP port could not be bound.
-    tcp_listener: Option<AbortHandle>,
 }
 
 impl QuicNetwork {
@@ -58,18 +50,15 @@ impl QuicNetwork {
             endpoint::bind(listen, advertise, keys.subscribe())?;
         let process = Process { id: endpoint::random(), address: advertise.to_owned() };
         let greeter = Greeter { process, keys: keys.subscribe() };
-        let tcp = Tcp::new(keys.subscribe())?;
-        let tcp_listener = tcp.listen(endpoint.local_addr()?);
-        let inbound = Inbound::new(Arc::clone(&tcp));
-        let outbound =
-            Outbound::new(endpoint.clone(), forwarding_client, greeter.clone(), Arc::clone(&tcp));
+        let inbound = Arc::<Inbound>::default();
+        let outbound = Outbound::new(endpoint.clone(), forwarding_client, greeter.clone());
         tokio::spawn(Arc::clone(&inbound).accept(
             endpoint.clone(),
             forwarding_server,
             greeter,
             Arc::clone(&outbound),
         ));
-        Ok(Arc::new(Self { endpoint, keys, inbound, outbound, tcp, tcp_listener }))
+        Ok(Arc::new(Self { endpoint, keys, inbound, outbound }))
     }
 
     /// Replaces the keys, and returns whether they differ. Connections stay open if their peers
@@ -80,15 +69,8 @@ impl QuicNetwork {
 
     /// Closes all connections, so that peers need not wait for a timeout.
     pub async fn close(&self) {
-        self.stop();
-        let _ = tokio::time::timeout(CLOSE_TIMEOUT, self.endpoint.wait_idle()).await;
-    }
-
-    fn stop(&self) {
         self.endpoint.close(frames::CLOSED, b"stopped");
-        if let Some(listener) = &self.tcp_listener {
-            listener.abort();
-        }
+        let _ = tokio::time::timeout(CLOSE_TIMEOUT, self.endpoint.wait_idle()).await;
     }
 }
 
@@ -108,15 +90,11 @@ impl Network for QuicNetwork {
     fn listen(&self, service: Service) -> BoxStream<'static, Channel> {
         self.inbound.listen(service)
     }
-
-    fn shard_traffic(&self) -> ShardTraffic {
-        self.tcp.sent.read()
-    }
 }
 
 impl Drop for QuicNetwork {
     fn drop(&mut self) {
-        self.stop();
+        self.endpoint.close(frames::CLOSED, b"stopped");
     }
 }
 

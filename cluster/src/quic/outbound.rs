@@ -18,8 +18,6 @@ use tokio::time::{Instant, timeout};
 
 use super::frames::{self, Header, connection_error};
 use super::greeting::{Greeter, Process, ProcessId};
-use super::shards;
-use super::tcp::Tcp;
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -87,7 +85,6 @@ pub(super) struct Outbound {
     endpoint: Endpoint,
     forwarding: ClientConfig,
     greeter: Greeter,
-    tcp: Arc<Tcp>,
     attempts: Mutex<BTreeMap<Route, Attempt>>,
     /// For each address, the process that last connected to this node.
     callers: Mutex<BTreeMap<String, ProcessId>>,
@@ -96,17 +93,11 @@ pub(super) struct Outbound {
 }
 
 impl Outbound {
-    pub(super) fn new(
-        endpoint: Endpoint,
-        forwarding: ClientConfig,
-        greeter: Greeter,
-        tcp: Arc<Tcp>,
-    ) -> Arc<Self> {
+    pub(super) fn new(endpoint: Endpoint, forwarding: ClientConfig, greeter: Greeter) -> Arc<Self> {
         Arc::new(Self {
             endpoint,
             forwarding,
             greeter,
-            tcp,
             attempts: Mutex::default(),
             callers: Mutex::default(),
             last_seen: Mutex::default(),
@@ -125,10 +116,7 @@ impl Outbound {
         let (mut send, receive) =
             connection.open_bi().await.map_err(|error| connection_error(&error))?;
         frames::write(&mut send, vec![encode(&Header { service, to: peer.member })]).await?;
-        let Channel { sender, receiver } = match service {
-            Service::Shards => shards::channel(&self.tcp, &connection, send, receive),
-            _ => frames::channel(send, receive),
-        };
+        let Channel { sender, receiver } = frames::channel(send, receive);
         let receiver = receiver.inspect_err(move |error| {
             if *error == NetworkError::WrongNode && started.elapsed() >= WRONG_NODE_AGE {
                 connection.close(frames::CLOSED, b"wrong node");

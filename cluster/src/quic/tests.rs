@@ -1,7 +1,5 @@
 //! The transport over real sockets on the loopback interface.
 
-mod over_tcp;
-
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;

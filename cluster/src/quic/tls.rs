@@ -20,13 +20,11 @@ use rustls::{
     PeerIncompatible, SignatureScheme,
 };
 use tokio::sync::watch;
-use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::keys::ClusterKeys;
 
 /// The version of the transport, as negotiated by ALPN.
 const PROTOCOL: &[u8] = b"coffer/1";
-const TCP_PROTOCOL: &[u8] = b"coffer-shards/1";
 
 /// Presents and verifies the current keys, on both sides of a handshake.
 #[derive(Debug)]
@@ -42,55 +40,29 @@ impl Authenticator {
         Arc::new(Self { keys, provider })
     }
 
-    /// Both sides for TCP. They choose AES if both CPUs have instructions for it.
-    pub(super) fn for_tcp(
-        keys: watch::Receiver<ClusterKeys>,
-    ) -> io::Result<(TlsConnector, TlsAcceptor)> {
-        let mut cipher_suites = vec![
-            cipher_suite::TLS13_AES_128_GCM_SHA256,
-            cipher_suite::TLS13_CHACHA20_POLY1305_SHA256,
-        ];
-        if !has_aes_instructions() {
-            cipher_suites.reverse();
-        }
-        let provider = Arc::new(CryptoProvider { cipher_suites, ..default_provider() });
-        let this = Arc::new(Self { keys, provider });
-        let mut server = this.server_config(TCP_PROTOCOL)?;
-        server.ignore_client_order = !has_aes_instructions();
-        Ok((Arc::new(this.client_config(TCP_PROTOCOL)?).into(), Arc::new(server).into()))
-    }
-
     pub(super) fn client(self: &Arc<Self>) -> io::Result<QuicClientConfig> {
-        self.client_config(PROTOCOL)?.try_into().map_err(io::Error::other)
-    }
-
-    pub(super) fn server(self: &Arc<Self>) -> io::Result<QuicServerConfig> {
-        self.server_config(PROTOCOL)?.try_into().map_err(io::Error::other)
-    }
-
-    fn client_config(self: &Arc<Self>, protocol: &[u8]) -> io::Result<rustls::ClientConfig> {
         let mut config = rustls::ClientConfig::builder_with_provider(Arc::clone(&self.provider))
             .with_protocol_versions(&[&TLS13])
             .map_err(io::Error::other)?
             .dangerous()
             .with_custom_certificate_verifier(Arc::<Self>::clone(self))
             .with_client_cert_resolver(Arc::<Self>::clone(self));
-        config.alpn_protocols = vec![protocol.to_vec()];
+        config.alpn_protocols = vec![PROTOCOL.to_vec()];
         config.resumption = Resumption::disabled();
-        Ok(config)
+        config.try_into().map_err(io::Error::other)
     }
 
-    fn server_config(self: &Arc<Self>, protocol: &[u8]) -> io::Result<rustls::ServerConfig> {
+    pub(super) fn server(self: &Arc<Self>) -> io::Result<QuicServerConfig> {
         let mut config = rustls::ServerConfig::builder_with_provider(Arc::clone(&self.provider))
             .with_protocol_versions(&[&TLS13])
             .map_err(io::Error::other)?
             .with_client_cert_verifier(Arc::<Self>::clone(self))
             .with_cert_resolver(Arc::<Self>::clone(self));
-        config.alpn_protocols = vec![protocol.to_vec()];
+        config.alpn_protocols = vec![PROTOCOL.to_vec()];
         // A resumed session skips verification, and would outlive the removal of its key.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
-        Ok(config)
+        config.try_into().map_err(io::Error::other)
     }
 
     fn verify_key(&self, key: &CertificateDer<'_>) -> Result<(), Error> {
@@ -100,15 +72,6 @@ impl Authenticator {
         // rustls sends this error as the alert that `is_wrong_key` looks for.
         Err(CertificateError::ApplicationVerificationFailure.into())
     }
-}
-
-fn has_aes_instructions() -> bool {
-    #[cfg(target_arch = "x86_64")]
-    return std::arch::is_x86_feature_detected!("aes");
-    #[cfg(target_arch = "aarch64")]
-    return std::arch::is_aarch64_feature_detected!("aes");
-    #[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
-    false
 }
 
 /// Whether a handshake failed because either side rejected the other's key.

@@ -74,20 +74,6 @@ pub trait Network: Send + Sync + Debug + 'static {
     /// The channels that peers open for a service. This ends any earlier stream of that service.
     /// Channels are rejected while there is none.
     fn listen(&self, service: Service) -> BoxStream<'static, Channel>;
-
-    /// What this node has sent on [`Service::Shards`]. A network without sockets reports nothing.
-    fn shard_traffic(&self) -> ShardTraffic {
-        ShardTraffic::default()
-    }
-}
-
-/// Bytes of frames since the process started, by transport.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ShardTraffic {
-    /// Sent over QUIC.
-    pub quic_bytes: u64,
-    /// Sent over TCP.
-    pub tcp_bytes: u64,
 }
 
 /// Listens at once, for a job that may be restarted: the first call of the result returns that

@@ -234,8 +234,6 @@ class Transfers(unittest.TestCase):
             first.start()
             aborted.socket.close()
             upload.send(self.BODY[-1000:]).answer().expect(200)
-            metrics = node.ask("GET", "/-/metrics").expect(200).body
-            self.assertRegex(metrics, rb'shard_sent_bytes_total\{transport="tcp"\} [1-9]')
 
             # From here on, the object is readable only if the restarted node has got its shard.
             download = first.s3().get_object(Bucket=BUCKET, Key="film")["Body"]

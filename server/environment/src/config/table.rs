@@ -171,10 +171,7 @@ pub const SETTINGS: &[Setting] = &[
         ),
     one("cluster.listen", Some("--cluster-listen"), "127.0.0.1:9002")
         .about("UDP listen address for traffic between nodes")
-        .details(
-            "An IP address and port. The same TCP port is opened for large objects. A wildcard \
-             address needs `cluster.advertise`.",
-        ),
+        .details("An IP address and port. A wildcard address needs `cluster.advertise`."),
     one("cluster.advertise", Some("--cluster-advertise"), "")
         .about("Address of this node as its peers name it")
         .details(

@@ -33,7 +33,6 @@ appear once the store is open, and `coffer_cluster_*` only on the nodes of a clu
 | `code` | The error code of a registry or a share link. |
 | `slot` | The number of a drive, as `coffer drive list` shows it. |
 | `level` | Redundancy at the last background count: `full`, `reduced`, `last_copy` or `unreadable`. |
-| `transport` | How bytes travel between nodes: `tcp` or `quic`. |
 | `kind` | What a lifecycle rule removed: `current`, `noncurrent`, `delete_marker` or `upload`. What a sweep deleted: `version` or `blob`. The [kind of an alert](../monitoring/alerts.md#kinds). |
 | `severity` | The severity of an alert: `critical`, `warning` or `info`. |
 | `name` | The name of a background job, as `coffer alert jobs` shows it. |

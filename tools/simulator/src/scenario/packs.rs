@@ -25,9 +25,7 @@ pub(super) fn small_objects(rig: &mut Rig) -> Checked {
     site.drives_are_sound.set(true);
     let drives = site.pick(&[3, 4, 5, 6, 6]);
     if site.chance(1, 4) {
-        rig.create(
-            (0..drives).map(|_| site.new_drive(Site::plain(site.capacity))).collect(),
-        )?;
+        rig.create((0..drives).map(|_| site.new_drive(Site::plain(site.capacity))).collect())?;
         return free_space_by_deleting(rig);
     }
     rig.create((0..drives).map(|_| site.new_roomy_drive()).collect())?;

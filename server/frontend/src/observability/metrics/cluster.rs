@@ -4,7 +4,6 @@ use std::fmt;
 use std::time::Duration;
 
 use coffer_cluster::{ConsensusStats, Node, NodeState};
-use coffer_storage_engine::ports::network::ShardTraffic;
 use prometheus_client::encoding::EncodeMetric;
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::ConstCounter;
@@ -22,7 +21,6 @@ pub(super) struct ClusterMetrics {
     epoch: u64,
     nodes: Vec<NodeState>,
     consensus: ConsensusStats,
-    shard_traffic: ShardTraffic,
 }
 
 impl ClusterMetrics {
@@ -37,7 +35,6 @@ impl ClusterMetrics {
             epoch: status.epoch,
             nodes: status.nodes.iter().map(|node| node.state).collect(),
             consensus: node.stats(),
-            shard_traffic: node.shard_traffic(),
         }
     }
 }
@@ -62,10 +59,6 @@ impl MetricWriter<'_, '_> {
             (state.as_str().to_owned(), count as u64)
         });
         self.gauges("cluster_nodes", "Nodes of the cluster", "state", counts)?;
-        let help = "Bytes that this node has sent for large reads and writes of shards";
-        let ShardTraffic { quic_bytes, tcp_bytes } = values.shard_traffic;
-        let sent = [("quic", quic_bytes), ("tcp", tcp_bytes)];
-        self.counters("cluster_shard_sent_bytes", help, "transport", &sent)?;
         self.consensus(&values.consensus)
     }
 
