@@ -85,6 +85,8 @@ pub enum Scenario {
     Replicas,
     /// Each background job panics in turn.
     Panics,
+    /// A drive index rots while the store is stopped, and other drives fail before that is found.
+    DriveIndexRot,
     /// Small objects are packed, deleted, backed up and damaged.
     Packs,
 }
@@ -126,6 +128,7 @@ impl Scenario {
             Self::Feed => "feed",
             Self::Replicas => "replicas",
             Self::Panics => "panics",
+            Self::DriveIndexRot => "drive-index-rot",
             Self::Packs => "packs",
         }
     }
@@ -140,8 +143,8 @@ impl FromStr for Scenario {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let known =
-            || Self::ALL.into_iter().chain([Self::Feed, Self::Replicas, Self::Crash, Self::Panics]);
+        let others = [Self::Feed, Self::Replicas, Self::Crash, Self::Panics, Self::DriveIndexRot];
+        let known = || Self::ALL.into_iter().chain(others);
         let names = || known().map(Self::name).collect::<Vec<_>>().join(", ");
         let found = known().find(|scenario| scenario.name() == text);
         found.ok_or_else(|| format!("unknown scenario {text:?}; choose from {}", names()))

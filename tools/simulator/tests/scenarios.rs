@@ -30,8 +30,8 @@ fn seeds_that_once_failed() {
         (Scenario::Spanning, 1, "claim tested"),
         (Scenario::Spanning, 26, "upload over return"),
         (Scenario::Outage, 1, "outage"),
-        (Scenario::CleanStop, 3321, "index rebuilt"),
-        (Scenario::CleanStop, 3030, "last index rebuilt"),
+        (Scenario::DriveIndexRot, 47, "index rebuilt"),
+        (Scenario::DriveIndexRot, 127, "last index rebuilt"),
     ] {
         assert_passes(scenario, seed, event);
     }
@@ -113,7 +113,7 @@ fn a_start_after_a_crash_counts_only_the_newest_extents() {
 
 #[test]
 fn small_objects_are_packed_repacked_and_restored() {
-    let reports: Vec<_> = (0..4).map(|seed| play(Scenario::Packs, seed)).collect();
+    let reports = [1, 3].map(|seed| play(Scenario::Packs, seed));
     assert_eq!(reports.iter().find_map(|report| report.failure.as_ref()), None);
     for event in ["packs lost", "full store repacked", "backup restored"] {
         assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");

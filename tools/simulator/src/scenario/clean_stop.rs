@@ -78,6 +78,20 @@ pub(super) fn changes_while_stopped(rig: &mut Rig) -> Checked {
     rig.finish()
 }
 
+/// A case that [`changes_while_stopped`] meets too rarely for a test to rely on its seeds.
+pub(super) fn drive_index_rots(rig: &mut Rig) -> Checked {
+    let site = Rc::clone(&rig.site);
+    rig.index_check_max = 0;
+    create(rig, site.pick(&[2, 3]))?;
+    write_some(rig)?;
+    stop_healthy(rig)?;
+    let path = site.pick(&site.drives()).join("idx/shards.redb");
+    rot_pages(&site, &path, &site.disk().bytes_of(&path).unwrap_or_default());
+    let claim = rig.without_cuts(|rig| rig.uninterrupted(async |store| store.claim()))?;
+    rig.test_claim(claim)?;
+    rig.finish()
+}
+
 pub(super) fn write_some(rig: &mut Rig) -> Checked {
     let count = rig.site.between(1, 20);
     rig.step(async |store| store.mixed_writes(count).await)
@@ -169,11 +183,15 @@ pub(super) fn apply(rig: &mut Rig, change: Change, root: &Path, earlier: &Files)
 fn rot_indexes(site: &Site, root: &Path) {
     let files = read_files(site, &root.join("idx")).into_iter().filter(|(path, _)| is_index(path));
     for (path, bytes) in site.sample(files.collect(), 3) {
-        let written = (PAGE..bytes.len()).step_by(PAGE).filter(|at| bytes[*at] != 0);
-        for page in site.sample(written.collect(), site.pick(&[1, 1, 4])) {
-            let within = site.between(0, site.pick(&[20, 20, PAGE as u64 - 1]));
-            site.disk().flip(&path, page as u64 + within, 1);
-        }
+        rot_pages(site, &path, &bytes);
+    }
+}
+
+fn rot_pages(site: &Site, path: &Path, bytes: &[u8]) {
+    let written = (PAGE..bytes.len()).step_by(PAGE).filter(|at| bytes[*at] != 0);
+    for page in site.sample(written.collect(), site.pick(&[1, 1, 4])) {
+        let within = site.between(0, site.pick(&[20, 20, PAGE as u64 - 1]));
+        site.disk().flip(path, page as u64 + within, 1);
     }
 }
 

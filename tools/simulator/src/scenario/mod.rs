@@ -58,6 +58,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Retention => retention::clock_jumps(rig),
         Scenario::Backups => backups::incremental(rig),
         Scenario::CleanStop => clean_stop::changes_while_stopped(rig),
+        Scenario::DriveIndexRot => clean_stop::drive_index_rots(rig),
         Scenario::Crash => crash::changes_after_crash(rig),
         Scenario::Feed => deliveries::feed::readers(rig),
         Scenario::Replicas => deliveries::replicas::converge(rig),
