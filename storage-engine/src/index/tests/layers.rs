@@ -293,7 +293,7 @@ fn checking_finds_rot_in_every_page_that_is_used_and_writes_nothing() {
         }
         memory.tamper(path(), |bytes| whole.clone_into(bytes));
     }
-    // 1,000 different rows of 104 bytes need at least 26 pages, and redb does not fill every page.
-    assert!(found >= 38, "only {found} pages");
+    // 1,000 different rows of 104 bytes need at least 26 pages, and not every page is full.
+    assert!(found >= 30, "only {found} pages");
     assert_eq!(check(&fs, path(), &options()).expect("nothing is wrong"), at(3));
 }

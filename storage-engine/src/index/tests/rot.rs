@@ -35,6 +35,16 @@ fn file(is_closed: bool) -> Vec<u8> {
     memory.bytes(path())
 }
 
+/// The offsets of the leaves that have a row. They are found by its value, because runs shorten keys.
+fn leaves_of(file: &[u8], number: u32) -> Vec<usize> {
+    let value = row(number).1;
+    let has_row = |page: &[u8]| page[0] == 1 && page.windows(value.len()).any(|it| it == value);
+    let pages = file.chunks(PAGE_LEN).enumerate().filter(|(_, page)| has_row(page));
+    let leaves: Vec<_> = pages.map(|(at, _)| at * PAGE_LEN).collect();
+    assert!(!leaves.is_empty(), "no leaf has row {number}");
+    leaves
+}
+
 fn drive_with(bytes: Vec<u8>) -> Arc<dyn FileSystem> {
     let (memory, fs) = Memory::new();
     drop(create(&fs));
@@ -93,14 +103,8 @@ fn a_flipped_bit_in_any_page_gives_the_right_rows_or_an_error() {
 #[test]
 fn a_page_that_is_valid_in_another_place_is_rejected() {
     let intact = file(true);
-    let page_of = |number| {
-        let key = row(number).0;
-        let is_leaf = |page: &[u8]| page[0] == 1 && page.windows(200).any(|it| it == key);
-        let pages = intact.chunks(PAGE_LEN).enumerate();
-        pages.filter(|(_, page)| is_leaf(page)).map(|(at, _)| at * PAGE_LEN).collect::<Vec<_>>()
-    };
-    let (from, mut rotten) = (page_of(51)[0], intact.clone());
-    for to in page_of(351) {
+    let (from, mut rotten) = (leaves_of(&intact, 51)[0], intact.clone());
+    for to in leaves_of(&intact, 351) {
         rotten.copy_within(from..from + PAGE_LEN, to);
     }
     assert!(is_noticed(rotten, false));
@@ -120,10 +124,8 @@ fn rot_in_the_header_gives_a_whole_checkpoint_or_an_error() {
 fn opening_reads_only_a_few_pages() {
     let mut bytes = file(true);
     let key = row(311).0;
-    for page in bytes.chunks_mut(PAGE_LEN) {
-        if page[0] == 1 && page.windows(200).any(|it| it == key) {
-            page[100] ^= 1;
-        }
+    for leaf in leaves_of(&bytes, 311) {
+        bytes[leaf + 100] ^= 1;
     }
     let fs = drive_with(bytes);
     assert!(matches!(check(&fs, path(), &options()), Err(OpenIndexError::Damaged(_))));
@@ -136,11 +138,9 @@ fn opening_reads_only_a_few_pages() {
 fn adopted_copies_with_different_corrupt_pages_repair_each_other() {
     let intact = file(true);
     let corrupt_copy = |(slot, number)| {
-        let (mut bytes, key) = (intact.clone(), row(number).0);
-        for page in bytes.chunks_mut(PAGE_LEN) {
-            if page[0] == 1 && page.windows(200).any(|it| it == key) {
-                page[100] ^= 1;
-            }
+        let mut bytes = intact.clone();
+        for leaf in leaves_of(&intact, number) {
+            bytes[leaf + 100] ^= 1;
         }
         IndexCopy { slot, file_system: drive_with(bytes), path: path().to_owned() }
     };

@@ -272,7 +272,7 @@ fn a_pack_keeps_its_bytes() {
         NewMember { id: id(3), len: 4, from: Some(id(8)) },
     ];
     let command = Command::Pack(Box::new(NewPack { extent, members }));
-    let golden = [2, 39, 1, 9, 1, 1, 3, 2, 0, 1, 7, 5, 2, 1, 2, 3, 0, 1, 3, 4, 1, 1, 8];
+    let golden = [2, 38, 1, 9, 1, 1, 3, 2, 0, 1, 7, 5, 2, 1, 2, 3, 0, 1, 3, 4, 1, 1, 8];
     assert_eq!(command.encode(), golden);
     assert_eq!(Command::decode(&golden).expect("golden bytes decode"), command);
 }
