@@ -89,6 +89,7 @@ fn grows_and_converts(name: &str) {
     sample.offline(&["check"]);
     sample.offline(&["rebuild-index"]);
     let mut server = sample.serve();
+    sample.expected.complete_uploads(&server);
     sample.expected.verify_objects(&server);
     ledger.verify(&server);
     server.stop();
