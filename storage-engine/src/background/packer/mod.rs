@@ -183,7 +183,7 @@ impl Packer {
         Ok(())
     }
 
-    /// Writes all waiting packs, and then gives way to clients.
+    /// Writes all waiting packs, and then pauses as the throttle requires.
     async fn write_waiting(&mut self) -> Result<(), MetadataError> {
         let (waiting, clock) = (std::mem::take(&mut self.waiting), &self.store.world().clock);
         let began = clock.monotonic();
