@@ -59,12 +59,14 @@ def tgz(files, more=b""):
     return packed(tar_entries(files) + more + bytes(1024))
 
 
-def zipped(files):
+def zipped(files, reverse_directory=False):
     archive = io.BytesIO()
     with zipfile.ZipFile(archive, "w") as writer, warnings.catch_warnings():
         warnings.simplefilter("ignore")  # Some tests want a path twice.
         for path, data in files:
             writer.writestr(zipfile.ZipInfo(path), data, zipfile.ZIP_DEFLATED, 1)
+        if reverse_directory:
+            writer.filelist.reverse()
     return archive.getvalue()
 
 

@@ -148,6 +148,14 @@ class Archives(BadInput):
         }
         self.refuses_archives(Pypi(self.store), lies)
 
+    def test_a_wheel_may_list_some_entries_out_of_order(self):
+        repository, files = Pypi(self.store), archives.wheel_files("tool", "1.0.0")
+        many = [*files, *((f"tool/{n}", b"") for n in range(1100))]
+        scattered = repository.upload("tool", "1.0.0", zipped(many, reverse_directory=True))
+        self.assertIn("out of order", repository.complaint(self.store.send(scattered).expect(400)))
+        patched = repository.upload("tool", "1.0.0", zipped(files, reverse_directory=True))
+        self.store.send(patched).expect(200)
+
 
 class Bodies(BadInput):
     def test_files(self):

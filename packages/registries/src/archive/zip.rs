@@ -1,7 +1,9 @@
 //! Zip archives. Their directory is at the end, so they are read by range.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::io::{self, BufReader, Read};
+use std::ops::Range;
 
 use flate2::bufread::DeflateDecoder;
 use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ReaderAt, ZipLocator};
@@ -9,6 +11,10 @@ use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ReaderAt, ZipLocator};
 use super::links::LINK_MAX;
 use super::{Source, Walk, wrong};
 use crate::failure::quoted;
+
+/// How often the directory may go back in the file, as in an archive that was patched in place. Each
+/// such step can cost a read from the store.
+const STEPS_BACK_MAX: usize = 1_000;
 
 /// Keeps the two windows that were read last: one in the directory, one in the entries.
 pub(super) struct Cached<'a>(&'a Source<'a>, RefCell<[(u64, Vec<u8>); 2]>);
@@ -63,11 +69,31 @@ impl Source<'_> {
     }
 }
 
+/// The bytes of the entries that were read.
+#[derive(Default)]
+struct Occupied {
+    /// The end of each, by its start.
+    ends: BTreeMap<u64, u64>,
+    last_start: u64,
+    steps_back: usize,
+}
+
+impl Occupied {
+    /// Returns whether the entry overlaps with no other.
+    fn insert(&mut self, Range { start, end }: Range<u64>) -> bool {
+        self.steps_back += usize::from(start < self.last_start);
+        self.last_start = start;
+        let before = self.ends.range(..end).next_back();
+        before.is_none_or(|(_, its_end)| *its_end <= start)
+            && self.ends.insert(start, end).is_none()
+    }
+}
+
 pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
     let (mut buffer, mut local) = (vec![0; RECOMMENDED_BUFFER_SIZE], vec![0; 1 << 17]);
     let located = ZipLocator::new().locate_in_reader(Cached::new(source), &mut buffer, source.size);
     let archive = located.map_err(|(_, error)| io::Error::other(error))?;
-    let (mut entries, mut count, mut end) = (archive.entries(&mut buffer), 0, 0);
+    let (mut entries, mut occupied) = (archive.entries(&mut buffer), Occupied::default());
     while let Some(listed) = entries.next_entry().map_err(io::Error::other)? {
         let raw = listed.file_path();
         // Some archivers on Windows separate with backslashes, which Zig accepts.
@@ -82,10 +108,13 @@ pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
         let entry = archive.get_entry(listed.wayfinder()).map_err(io::Error::other)?;
         let header = entry.local_header(&mut local).map_err(io::Error::other)?;
         // Programs that read it from the front would see other files than those that read the end.
-        if listed.local_header_offset() < end || header.file_path().as_bytes() != raw.as_bytes() {
+        let range = listed.local_header_offset()..entry.compressed_data_range().1;
+        if !occupied.insert(range) || header.file_path().as_bytes() != raw.as_bytes() {
             return Err(wrong(format!("{} is not where the directory says", name())));
         }
-        (count, end) = (count + 1, entry.compressed_data_range().1);
+        if occupied.steps_back > STEPS_BACK_MAX {
+            return Err(wrong("its directory lists too many entries out of order".into()));
+        }
         let (size, packed) = (listed.uncompressed_size_hint(), BufReader::new(entry.reader()));
         let bytes: Box<dyn Read> = match listed.compression_method() {
             CompressionMethod::STORE => Box::new(entry.verifying_reader(packed)),
@@ -107,7 +136,7 @@ pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
             None => walk.skip(size, bytes)?,
         }
     }
-    if count != archive.entries_hint() {
+    if occupied.ends.len() as u64 != archive.entries_hint() {
         return Err(wrong("it has another number of entries than it claims".into()));
     }
     Ok(())
