@@ -273,7 +273,7 @@ class Differences(WithMinio):
     SETTINGS = ""
 
     def test_what_cannot_move_is_named_and_has_to_be_accepted(self):
-        self.launch_minio(MINIO_DOMAIN="s3.example")
+        self.launch_minio(MINIO_DOMAIN="s3.example", MINIO_COMPRESSION_ENABLE="on")
         self.old.create_bucket(Bucket="old-name")
         set_versioning(self.old, "old-name")
         self.old.put_object(Bucket="old-name", Key="a", Body=b"1")
@@ -284,6 +284,7 @@ class Differences(WithMinio):
         command = ["minio", "old", "--rename", "old-name=new-name", "--finish", "--yes"]
         report = imported(self.store, *command, code=1)
         self.assertRegex(str(report["neededSettings"]), "s3.compatibility.*s3.domains = s3.example")
+        self.assertIn("compression.default = unencrypted", str(report["neededSettings"]))
         self.assertRegex(findings(report, missing=False), "'a'.*does not list the keys below")
         self.assertIn("without ExpiredObjectAllVersions", findings(report))
         self.assertFalse(report["finished"])

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use coffer_mgmt_api::ImportAmount;
+use coffer_mgmt_api::{ImportAmount, Setting};
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::BucketName;
 use futures::future::{self, FutureExt};
@@ -151,7 +151,15 @@ fn check_space(run: &Run, usable: u64) {
         report.expected = Some(report.totals.processed());
         report.totals.copied.bytes
     });
-    if run.request.dry_run && copied > usable {
+    if !run.request.dry_run || copied <= usable {
+        return;
+    }
+    let is_compressing = |it: &Setting| it.key == "compression.default" && it.value != "off";
+    if run.services.settings.iter().any(is_compressing) {
+        let message =
+            "the data fits only if compression shrinks it enough, which a dry run cannot tell";
+        run.report.find(Severity::Note, "", None, message);
+    } else {
         let message = "the data does not fit into this store: add drives, or import fewer buckets";
         run.report.find(Severity::Missing, "", None, message);
     }

@@ -49,7 +49,8 @@ pub(super) fn settings(own: &[Setting], info: &ServerInfo, config: &[Section]) -
     };
     let origins = theirs("api", "cors_allow_origin").split(',').map(str::trim);
     let encrypts = info.variable("MINIO_KMS_AUTO_ENCRYPTION") == "on";
-    let wanted: [(_, Vec<&str>, _); 5] = [
+    let compresses = config.iter().any(|it| it.subsystem == "compression" && it.is_on("enable"));
+    let wanted: [(_, Vec<&str>, _); 6] = [
         ("s3.compatibility", vec!["minio"], "applications that were written for MinIO rely on it"),
         (
             "s3.domains",
@@ -70,6 +71,13 @@ pub(super) fn settings(own: &[Setting], info: &ServerInfo, config: &[Section]) -
             "encryption.by_default",
             Vec::from_iter(encrypts.then_some("true")),
             "the source encrypts every object",
+        ),
+        (
+            "compression.default",
+            Vec::from_iter(
+                (compresses && value("compression.default") != "all").then_some("unencrypted"),
+            ),
+            "the source compresses objects, and the setting must be on before they are imported",
         ),
     ];
     let lacking =
