@@ -29,6 +29,8 @@ use crate::ports::{DriveError, File, Fragment, Receipt, World, WriteClass};
 
 /// How long to wait when there is nothing to free, or after an error.
 const PAUSE: Duration = Duration::from_secs(2);
+/// How long to wait for garbage that is expected.
+const SHORT_PAUSE: Duration = Duration::from_millis(100);
 /// Each copy in a batch takes a few hundred bytes of memory, however tiny its shard is.
 const COPIES_MAX: usize = 4_096;
 
@@ -74,7 +76,8 @@ impl Compactor {
                     step.fail(&error);
                 }
             }
-            self.world.runtime.sleep(PAUSE).await;
+            let pause = if self.pool.expects_garbage() { SHORT_PAUSE } else { PAUSE };
+            self.world.runtime.sleep(pause).await;
         }
         self.pool.set_compaction(Compaction::Stopped);
     }

@@ -179,8 +179,9 @@ impl Drive for LocalDrive {
         &self,
         lane: LaneNumber,
         fragment: Fragment,
+        is_urgent: bool,
     ) -> BoxFuture<'_, Result<Receipt, DriveError>> {
-        Box::pin(self.wait(self.bulk.append(lane, fragment)))
+        Box::pin(self.wait(self.bulk.append(lane, fragment, is_urgent)))
     }
 
     fn flush(&self, receipts: Vec<Receipt>) -> BoxFuture<'_, Result<(), DriveError>> {

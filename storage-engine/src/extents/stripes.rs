@@ -68,6 +68,7 @@ struct LocalSink {
     /// client can keep an upload open for as long as it likes.
     drive: Weak<dyn Drive>,
     lane: LaneNumber,
+    is_urgent: bool,
     receipts: Vec<Receipt>,
     _pin: DrivePin,
 }
@@ -79,7 +80,7 @@ impl LocalSink {
 
     async fn append(&mut self, fragment: Fragment) -> Result<(), DriveError> {
         let drive = self.drive()?;
-        self.receipts.push(drive.append(self.lane, fragment).await?);
+        self.receipts.push(drive.append(self.lane, fragment, self.is_urgent).await?);
         Ok(())
     }
 
@@ -95,13 +96,19 @@ fn drive_has_left() -> DriveError {
 
 impl Stripes {
     /// For the shards of its layout that are not `whole` yet.
-    pub(super) fn new(extents: &Extents, extent: &Extent, whole: &[(Slot, u16)]) -> Self {
+    pub(super) fn new(
+        extents: &Extents,
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+        is_urgent: bool,
+    ) -> Self {
         Self::with_sinks(extent, whole, extents.limits.fragment_max, |slot| {
             let PinnedDrive { drive, pin } = extents.drives.pin(slot)?;
             let (lane, receipts) = (drive.choose_lane(), Vec::new());
             Some(Sink::Local(LocalSink {
                 drive: Arc::downgrade(&drive),
                 lane,
+                is_urgent,
                 receipts,
                 _pin: pin,
             }))

@@ -84,7 +84,7 @@ impl Extents {
         extent: &Extent,
         whole: &[(Slot, u16)],
     ) -> Result<Stripes, ReadError> {
-        let stripes = Stripes::new(self, extent, whole);
+        let stripes = Stripes::new(self, extent, whole, false);
         self.reader_for_move(extent).copy_into(stripes, extent).await
     }
 
@@ -207,7 +207,7 @@ impl ExtentWriter {
                     layout: extents.place(id, self.is_urgent)?,
                 };
                 ids.push(id);
-                let stripes = Stripes::new(extents, &extent, &[]);
+                let stripes = Stripes::new(extents, &extent, &[], self.is_urgent);
                 (extent, stripes, Crc64::new())
             }
         };

@@ -56,7 +56,8 @@ pub trait Drive: Send + Sync + Debug + 'static {
     fn choose_lane(&self) -> LaneNumber;
 
     /// Queues a fragment of new data; waits while the queues are full. It may become durable and
-    /// findable at any time, but only [`Self::flush`] guarantees that.
+    /// findable at any time, but only [`Self::flush`] guarantees that. If space is scarce it also waits
+    /// for compaction, but much less if it is urgent, like a pack, whose purpose is to free space.
     ///
     /// Fails with [`DriveError::Full`] if [`Self::admit`] refuses [`WriteClass::Normal`]. The
     /// receipt may fail with it later, if only the reserve is left by then.
@@ -64,6 +65,7 @@ pub trait Drive: Send + Sync + Debug + 'static {
         &self,
         lane: LaneNumber,
         fragment: Fragment,
+        is_urgent: bool,
     ) -> BoxFuture<'_, Result<Receipt, DriveError>>;
 
     /// Makes the fragments of these receipts durable, then findable. Fails if one of them could not

@@ -87,7 +87,7 @@ impl Writer {
             let drive = self.drive.upgrade().ok_or_else(drive_unavailable)?;
             self.host.admit(&drive, self.to, &fragment)?;
             let is_last = fragment.last;
-            self.receipts.push(drive.append(self.lane, fragment).await?);
+            self.receipts.push(drive.append(self.lane, fragment, self.to.is_urgent).await?);
             if is_last {
                 return Ok(());
             }

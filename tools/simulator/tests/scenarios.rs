@@ -58,6 +58,11 @@ fn a_full_store_accepts_deletes() {
 }
 
 #[test]
+fn compaction_leaves_space_for_deletes_under_an_unnoticed_snapshot() {
+    assert_passes(Scenario::CopyOnWrite, 282, "snapshot");
+}
+
+#[test]
 fn a_full_mirror_is_not_read_only_after_a_kill() {
     assert_passes(Scenario::CopyOnWrite, 1501, "snapshot");
 }
@@ -118,4 +123,16 @@ fn small_objects_are_packed_repacked_and_restored() {
     for event in ["packs lost", "full store repacked", "backup restored"] {
         assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");
     }
+}
+
+#[test]
+fn writers_wait_for_the_garbage_that_they_have_just_made() {
+    for seed in [83, 126] {
+        assert_eq!(play(Scenario::Overwrites, seed).failure, None, "seed {seed}");
+    }
+}
+
+#[test]
+fn compaction_goes_on_in_free_segments_where_a_snapshot_is_possible() {
+    assert_eq!(play(Scenario::Overwrites, 91).failure, None);
 }

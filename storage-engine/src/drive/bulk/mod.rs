@@ -130,8 +130,13 @@ impl Bulk {
         &self,
         lane: LaneNumber,
         fragment: Fragment,
+        is_urgent: bool,
     ) -> Result<Receipt, DriveError> {
-        self.pool.wait_for_space(fragment.len()).await;
+        if is_urgent {
+            self.pool.wait_to_free_space(fragment.len()).await;
+        } else {
+            self.pool.wait_for_space(fragment.len()).await;
+        }
         self.admit(WriteClass::Normal)?;
         self.send(lane, vec![Queued { fragment, from: None }]).await
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::SegmentPool;
 use crate::format::segment::Stream;
-use crate::ports::{OpenMode, Overwrite, WriteClass};
+use crate::ports::{OpenMode, Overwrite, Space, WriteClass};
 
 /// How the name of a dump ends while it is being written.
 const UNFINISHED_DUMP: &str = ".dump.tmp";
@@ -26,6 +26,13 @@ impl SegmentPool {
     pub(crate) fn needs_small_checkpoints(&self) -> bool {
         let space = &self.state().space;
         space.overwrite() == Overwrite::InPlace && !space.is_roomy()
+    }
+
+    /// Whether shards may be rewritten to save space. A snapshot may keep the old ones, so where one is
+    /// likely, a quarter of the file system is left to uploads.
+    pub(crate) fn may_rewrite(&self) -> bool {
+        let Space { total, available } = self.space();
+        !self.state().space.is_reuse_costly() || available >= total / 4
     }
 
     /// Whether uploads get no segment: nothing may be stored under the epoch of this start before

@@ -215,8 +215,23 @@ impl SpaceAccount {
     }
 
     /// Whether a free segment that was used before must be expected to need its space again.
-    fn is_reuse_costly(&self) -> bool {
+    pub(super) fn is_reuse_costly(&self) -> bool {
         self.overwrite == Overwrite::CopyOnWrite || self.is_shared
+    }
+
+    /// Whether a snapshot is possible, but none has been noticed.
+    pub(super) fn may_be_shared(&self) -> bool {
+        self.overwrite == Overwrite::UnlessShared && !self.is_shared
+    }
+
+    /// Whether compaction may copy more than it must. Under a snapshot, copies take space and return
+    /// none. On XFS that shows when a segment is reused, and until then they take only space for uploads.
+    pub(super) fn may_compact_early(&self) -> bool {
+        match self.overwrite {
+            Overwrite::InPlace => true,
+            Overwrite::UnlessShared => !self.is_shared && self.room() >= 2 * self.segment_len,
+            Overwrite::CopyOnWrite => false,
+        }
     }
 
     /// Whether used segments are deleted and new ones created, instead of being reused.
@@ -374,9 +389,11 @@ impl SpaceAccount {
                 self.free.all >= len || self.fits_segment()
             }
             // Emptying a segment that a snapshot holds frees nothing, so compaction could use up
-            // everything. It leaves the room of checkpoints and a segment for the log.
-            (WriteClass::Reserve, Stream::Bulk) if self.is_reuse_costly() => {
+            // everything. It leaves the room of checkpoints and a segment for the log. While no
+            // snapshot is known, it may also reuse a segment, which shows whether there is one.
+            (WriteClass::Reserve, Stream::Bulk) if !self.is_in_place() => {
                 self.free.fresh + self.available() >= self.outside() + 2 * len
+                    || (self.may_be_shared() && self.free.all - self.free.fresh >= len)
             }
             (WriteClass::Reserve, _) => {
                 let left = match stream {

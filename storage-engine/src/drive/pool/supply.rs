@@ -108,7 +108,7 @@ impl SegmentPool {
         if !state.space.request(stream, class, self.world.clock.monotonic()) {
             return Err(AcquireError::Full);
         }
-        Ok(state.take_free(stream))
+        Ok(state.take_free(stream, class))
     }
 
     /// Creates a segment that is in use from the start. Running out of space here does not fail the
@@ -233,12 +233,20 @@ impl State {
     }
 
     /// Takes out the free segment that suits a stream best; `None` if a new one is better.
-    fn take_free(&mut self, stream: Stream) -> Option<u32> {
+    fn take_free(&mut self, stream: Stream, class: WriteClass) -> Option<u32> {
         let id = if self.space.replaces_used() {
             let last_resort = self.usable().next().filter(|_| !self.space.fits_segment());
             self.usable().find(|id| self.is_fresh(*id)).or(last_resort)?
         } else {
-            let suits = |id: &u32| self.unwritten(*id).is_some() == (stream == Stream::Bulk);
+            // Compaction has to learn whether the segments that it frees are worth anything.
+            let must_reuse = (stream, class) == (Stream::Bulk, WriteClass::Reserve)
+                && self.space.may_be_shared();
+            let suits = |id: &u32| {
+                if must_reuse {
+                    return !self.is_fresh(*id);
+                }
+                self.unwritten(*id).is_some() == (stream == Stream::Bulk)
+            };
             self.usable().find(suits).or_else(|| self.usable().next())?
         };
         self.free.remove(&id);

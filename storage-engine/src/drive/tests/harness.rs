@@ -186,7 +186,7 @@ impl TestDrive {
                 checksums: block_checksums(&payload),
                 payload: vec![payload.slice(..middle), payload.slice(middle..)],
             };
-            let receipt = self.run(self.drive.append(upload.lane, fragment));
+            let receipt = self.run(self.drive.append(upload.lane, fragment, false));
             upload.receipts.push(receipt?);
             at = end;
             if at == len {

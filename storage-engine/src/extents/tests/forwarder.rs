@@ -76,8 +76,9 @@ impl Drive for Forwarder {
         &self,
         lane: LaneNumber,
         fragment: Fragment,
+        is_urgent: bool,
     ) -> BoxFuture<'_, Result<Receipt, DriveError>> {
-        self.send("append", self.target.append(lane, fragment))
+        self.send("append", self.target.append(lane, fragment, is_urgent))
     }
 
     fn flush(&self, receipts: Vec<Receipt>) -> BoxFuture<'_, Result<(), DriveError>> {

@@ -93,7 +93,7 @@ async fn append_shard(
             checksums: block_checksums(&payload),
             payload: vec![payload.slice(..middle), payload.slice(middle..)],
         };
-        receipts.push(drive.append(lane, fragment).await?);
+        receipts.push(drive.append(lane, fragment, false).await?);
     }
     Ok(receipts)
 }

@@ -55,15 +55,22 @@ pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
 pub(super) fn overwrites(rig: &mut Rig) -> Checked {
     let site = Rc::clone(&rig.site);
     let capacity = 96 * site.limits.segment_len;
-    create(rig, site.pick(&[1, 1, 1, 2, 3]), Site::plain(capacity))?;
-    rig.step(async |store| store.fill("large/", u64::MAX, Site::large_blob).await)?;
+    let drives = site.pick(&[1, 1, 1, 2, 3]);
+    let (drives, overwrite, new_blob): (_, _, fn(&Site) -> Blob) = match rig.report().seed % 13 {
+        0..4 => (drives, Overwrite::UnlessShared, Site::large_blob),
+        // Their space comes back through packs.
+        4 => (3, Overwrite::InPlace, |site| site.blob(site.limits.small_max as u64)),
+        _ => (drives, Overwrite::InPlace, Site::large_blob),
+    };
+    create(rig, drives, VolumeOptions { overwrite, ..Site::plain(capacity) })?;
+    rig.step(async |store| store.fill("large/", u64::MAX, new_blob).await)?;
     rig.uninterrupted(async |store| store.delete_most("large/", 60).await)?;
     rig.uninterrupted(async |store| {
         store.sleep(Duration::from_secs(20)).await;
         let (keys, written) = (site.ledger.borrow().present("large/"), Cell::new(0));
         let client = async |own: &[String]| -> Checked {
             while written.get() < capacity {
-                let blob = site.large_blob();
+                let blob = new_blob(&site);
                 written.set(written.get() + blob.size);
                 let outcome = store.put(&site.pick(own), blob).await?;
                 if outcome != Outcome::Acknowledged {
