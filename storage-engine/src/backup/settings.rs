@@ -27,9 +27,6 @@ pub(crate) async fn restore_settings(
     if let encryption @ Some(_) = saved.row.encryption {
         settings::set_encryption(store, &bucket, encryption).await.map_err(BackupError::store)?;
     }
-    if let setting @ Some(_) = saved.row.compression {
-        compression::set(store, &bucket, setting).await.map_err(BackupError::store)?;
-    }
     if *from == into.name {
         let row = backup
             .row::<ConfigurationRow>(saved.info.group, &ConfigurationRow::key(saved.info.id))
@@ -37,6 +34,10 @@ pub(crate) async fn restore_settings(
         if let Some(row) = row {
             rules::set(store, &bucket, Some(row.rules)).await.map_err(BackupError::store)?;
         }
+    }
+    // Last, because a cluster with an older node rejects it.
+    if let setting @ Some(_) = saved.row.compression {
+        compression::set(store, &bucket, setting).await.map_err(BackupError::store)?;
     }
     read::get(store, &into.name).map_err(BackupError::store)
 }
