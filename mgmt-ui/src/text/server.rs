@@ -248,7 +248,7 @@ texts! {
     mover_pace(percent) = "Throttle: {percent}%.";
     mover_paused = "Rebuild and rebalance are paused.";
     pace_why = "The limit applies while clients are active. Objects without redundancy are always \
-        rebuilt at full speed.";
+        rebuilt at full speed. The throttle also applies to packing small objects, which saves space.";
     set_pace = "Set throttle";
     share_of_time = "Throttle";
     paused = "Paused";

@@ -69,8 +69,8 @@ pub(crate) fn start(store: &Store, collects: bool) {
     when_many(store, move |store| {
         store.spawn_job(rebalancer_spec(), mover::run);
         store.spawn_job(JobSpec::every_node("redundancy-marks"), marks::run);
-        if collects && !store.drives().set().is_read_only() {
-            store.spawn_job(packer_spec(), packer::run);
+        if !store.drives().set().is_read_only() {
+            store.spawn_job(packer_spec(), move |store| packer::run(store, collects));
         }
         store.job(failures, presence::watch_all)
     });

@@ -220,12 +220,14 @@ impl<'a, 'w> Packer<'a, 'w> {
         let members = Arc::clone(&store.drives().members());
         // An extent that was deleted since the snapshot has no row, and may have been on any drive.
         let view = store.view(group);
-        let place = extents::Place::get(&view, group, extent.id).ok().flatten();
-        let id = place.and_then(|place| place.pack()).unwrap_or(extent.id);
-        let slots = match extents::Extent::get(&view, group, id) {
-            Ok(Some(row)) => row.layout.drives,
-            _ => members.roster.slots().collect(),
+        let row = match extents::Place::get(&view, group, extent.id).ok().flatten() {
+            Some(extents::Place::Shards(row)) => Some(row),
+            Some(extents::Place::InPack(member)) => {
+                extents::Extent::get(&view, group, member.pack).ok().flatten()
+            }
+            None => None,
         };
+        let slots = row.map_or_else(|| members.roster.slots().collect(), |row| row.layout.drives);
         if members.away().any(|slot| slots.contains(&slot)) {
             return true;
         }

@@ -14,6 +14,7 @@ use crate::limits::Limits;
 use crate::metadata::MetadataError;
 use crate::metadata::command::NewExtent;
 use crate::metadata::rows::{ExtentRow, ExtentRun, Row};
+use crate::metadata::tables::parse_extent_key;
 use crate::ports::HeldShard;
 
 /// A geometry, and the drive of each of its shards.
@@ -84,8 +85,7 @@ impl Extent {
         key: &[u8],
         row: &[u8],
     ) -> Result<Option<Self>, MetadataError> {
-        let id = key.try_into().map_err(|_| MetadataError::Row { table: "extents" })?;
-        Self::with_row(group, ExtentId::from_bytes(id), ExtentRow::decode(row)?)
+        Self::with_row(group, parse_extent_key(key)?, ExtentRow::decode(row)?)
     }
 
     pub(super) fn with_row(

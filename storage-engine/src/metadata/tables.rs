@@ -33,6 +33,7 @@
 
 use coffer_types::{AccountId, BucketId, ExtentId, ObjectKey, PartNumber, UploadId, VersionSeq};
 
+use super::MetadataError;
 use crate::index::TableId;
 use crate::model::{Trail, VersionId, VersionName};
 
@@ -214,6 +215,11 @@ pub(crate) fn parse_ref_key(row: &[u8]) -> Option<(BucketId, VersionSeq, u16)> {
         VersionSeq(u64::from_be_bytes(*seq)),
         u16::from_be_bytes(part),
     ))
+}
+
+/// The id that is a key of `extents`, or follows the prefix of a key of `packs`.
+pub(crate) fn parse_extent_key(key: &[u8]) -> Result<ExtentId, MetadataError> {
+    key.try_into().map(ExtentId::from_bytes).map_err(|_| MetadataError::Row { table: "extents" })
 }
 
 /// Key of `gc`.

@@ -7,6 +7,7 @@ mod dates;
 mod drained;
 mod full;
 mod lives;
+mod packed;
 mod restarts;
 mod rotated;
 mod scrubbed;

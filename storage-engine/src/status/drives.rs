@@ -258,6 +258,8 @@ fn rebuild_fits(store: &Store, parity: u8) -> Option<bool> {
 fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
     let (members, is_many) = (store.drives().members(), store.drives().is_many());
     let (census, parity) = (store.extents().census().clone(), members.parity_for(&members.roster));
+    let free = capacity::free_space(members.targets().map(|pool| &**pool)).into_iter();
+    let free = free.map(|bytes| bytes.saturating_sub(store.extents().headroom())).collect();
     let is_counted =
         !is_many || (census.stamp == Some(members.stamp()) && store.extents().is_counted());
     let is_sound = |drive: &DriveReport| {
@@ -292,10 +294,7 @@ fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
         history: census.history,
         moving: census.moving,
         moved: census.moved,
-        usable: placement::usable(
-            capacity::free_space(members.targets().map(|pool| &**pool)),
-            parity,
-        ),
+        usable: placement::usable(free, parity),
     }
 }
 

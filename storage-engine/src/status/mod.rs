@@ -119,7 +119,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         status.live_bytes += drive.live;
     }
     for drive in store.drives().serving() {
-        status.drive_reserved += drive.pool().reserved_bytes();
+        status.drive_reserved += drive.pool().reserved_bytes() + store.extents().headroom();
         status.space_waits += drive.pool().delayed_writes();
         status.returned_bytes += drive.pool().returned_bytes();
     }

@@ -113,7 +113,7 @@ pub(super) fn start(member: &MemberStore) {
     store.spawn_job(release, move |_| release::run(own.clone()));
     let own = Arc::clone(&server);
     store.spawn_job(JobSpec::leader("garbage-collection"), move |_| gc::run(Arc::clone(&own)));
-    store.spawn_job(packer_spec(), packer::run);
+    store.spawn_job(packer_spec(), |store| packer::run(store, true));
     store.spawn_job(rebalancer_spec(), move |_| rebalance(Arc::clone(&server)));
 }
 

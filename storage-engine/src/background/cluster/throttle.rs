@@ -3,6 +3,8 @@
 //! Any node may lead, so this is a document and not part of a roster: [`VERSION`], then the
 //! percentage in one byte.
 
+use std::time::Duration;
+
 use crate::documents::{self, DocumentError, PutDocument};
 use crate::store::Store;
 
@@ -16,6 +18,11 @@ pub(crate) fn percent(store: &Store) -> u8 {
     document
         .and_then(|document| parse(&document.bytes))
         .unwrap_or_else(|| store.drives().members().pace())
+}
+
+/// How long a job pauses after it has worked for so long. `None` at a throttle of 0, which stops it.
+pub(crate) fn pause_after(worked: Duration, percent: u8) -> Option<Duration> {
+    (worked * u32::from(100_u8.saturating_sub(percent))).checked_div(percent.into())
 }
 
 /// Works on any node.

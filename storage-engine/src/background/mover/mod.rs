@@ -29,6 +29,7 @@ use self::packed::PackedShards;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Content, Level, Tallies};
 pub(crate) use self::unmarked::count_unmarked;
+use super::cluster::throttle;
 use super::{JobError, damaged, headless, reclaim, roster};
 use crate::drive::members::Stamp;
 use crate::error::chain;
@@ -166,8 +167,8 @@ impl Mover {
         let (store, began) = (&self.store, self.now());
         while let members = store.drive_ports().members().clone()
             && members.stamp() == self.stamp
-            && let pace @ 1.. = u32::from(members.pace())
-            && let left = (began + worked * (100 - pace) / pace).saturating_sub(self.now())
+            && let Some(pause) = throttle::pause_after(worked, members.pace())
+            && let left = (began + pause).saturating_sub(self.now())
             && !left.is_zero()
         {
             drop(members);
@@ -259,7 +260,10 @@ impl Mover {
         let shards = situation.shards(extent).await;
         let mut urgency = situation.urgency(&shards);
         let is_readable = shards.spare.is_some() || is_readable(&self.store, extent).await?;
-        let contents = Content::of(&self.store.view(extent.group), extent.id)?;
+        let mut contents = Content::of(&self.store.view(extent.group), extent.id)?;
+        if !is_readable {
+            Content::find_survivors(&mut contents, &self.store, extent, &shards.whole).await;
+        }
         if contents.is_empty() {
             return Ok(());
         }
@@ -278,7 +282,7 @@ impl Mover {
             Urgency::Reduced => Level::Reduced,
             Urgency::Safe => Level::Full,
         };
-        let lost = count.tallies.add_contents(level, extent, &shards.whole, contents);
+        let lost = count.tallies.add_contents(level, extent, contents);
         count.census.needs_rescue |= is_readable && shards.spare.is_none();
         count.census.named.extend(&extent.layout.drives);
         if !is_readable {

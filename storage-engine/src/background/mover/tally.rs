@@ -8,8 +8,9 @@ use roaring::RoaringTreemap;
 use crate::extents::{Extent, Redundancy, Tally};
 use crate::format::roster::Slot;
 use crate::index::IndexView;
-use crate::metadata::rows::{ExtentRow, Packing};
+use crate::metadata::rows::{ExtentRow, ExtentRun, Packing};
 use crate::metadata::{MetadataError, query};
+use crate::store::Store;
 
 /// How many more drives an extent could lose; the worst first.
 #[derive(Clone, Copy)]
@@ -27,6 +28,8 @@ pub(crate) struct Content {
     len: u64,
     /// The positions of those objects.
     holders: Vec<u64>,
+    /// Whether it is a member that can be read although its pack cannot.
+    survives: bool,
 }
 
 impl Content {
@@ -35,7 +38,7 @@ impl Content {
         let content = |id, offset, row: &ExtentRow| {
             let holders = query::holders_of_row(view, id, row)?;
             let holders = holders.into_iter().map(|(_, position)| position).collect();
-            Ok(Self { id, offset, len: row.len, holders })
+            Ok(Self { id, offset, len: row.len, holders, survives: false })
         };
         match query::get::<ExtentRow>(view, &extent.to_bytes())? {
             Some(row) if row.packing == Packing::None => Ok(vec![content(extent, 0, &row)?]),
@@ -47,12 +50,26 @@ impl Content {
         }
     }
 
-    /// Whether it is a member that lies on `whole` shards, and so can be read without the others.
-    fn survives(&self, pack: &Extent, whole: &[(Slot, u16)]) -> bool {
+    /// Finds the members of an unreadable pack that can still be read. If the pack has damaged shards
+    /// and not only absent ones, a member may lie beside the damage, which only a read can tell.
+    pub(crate) async fn find_survivors(
+        contents: &mut [Self],
+        store: &Store,
+        pack: &Extent,
+        whole: &[(Slot, u16)],
+    ) {
+        for member in contents.iter_mut().filter(|it| it.id != pack.id) {
+            let run = ExtentRun { extent: member.id, offset: 0, len: member.len };
+            member.survives = member.lies_on(pack, whole)
+                || (store.extents().has_all_drives()
+                    && store.extents().read_small(pack.group, run, false).await.is_ok());
+        }
+    }
+
+    fn lies_on(&self, pack: &Extent, whole: &[(Slot, u16)]) -> bool {
         let geometry = pack.layout.geometry;
         let is_whole = |index| whole.iter().any(|(_, shard)| *shard == geometry.shard(index));
-        self.id != pack.id
-            && geometry.is_coded()
+        geometry.is_coded()
             && (geometry.unit_ranges(self.offset, self.len, pack.shard_len()))
                 .is_some_and(|ranges| ranges.iter().all(|range| is_whole(range.index)))
     }
@@ -72,13 +89,12 @@ impl Tallies {
         &mut self,
         level: Level,
         extent: &Extent,
-        whole: &[(Slot, u16)],
         contents: Vec<Content>,
     ) -> Vec<ExtentId> {
         let mut lost = Vec::new();
         for content in contents {
             let level = match level {
-                Level::Unreadable if content.survives(extent, whole) => Level::LastCopy,
+                Level::Unreadable if content.survives => Level::LastCopy,
                 level => level,
             };
             lost.extend(matches!(level, Level::Unreadable).then_some(content.id));

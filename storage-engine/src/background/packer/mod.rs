@@ -24,7 +24,7 @@ use crate::extents::Place;
 use crate::format::crc64;
 use crate::format::geometry::Geometry;
 use crate::jobs::{self, Step};
-use crate::metadata::rows::{ExtentRun, PackRow, SPARSE_PACKS};
+use crate::metadata::rows::{ExtentRow, ExtentRun, PackRow, SPARSE_PACKS};
 use crate::metadata::{MetadataError, query};
 use crate::model::topology::SPACE_LEVEL;
 use crate::store::Store;
@@ -33,27 +33,46 @@ use crate::store::Store;
 const PACKS_AT_ONCE: usize = 8;
 /// So many members of each are read at once.
 const READS_AT_ONCE: usize = 8;
+/// After this many rounds, about a day, all rows are scanned again. That finds the extents that could not
+/// be read earlier, and those that were committed late.
+const ROUNDS_PER_SCAN: u32 = 2_880;
 
-/// Packs until it is dropped.
-pub(super) async fn run(store: Store) {
+/// Packs until it is dropped. Unless garbage collection runs, packing would only take space, so then it
+/// only rescues the members of unreadable packs.
+pub(super) async fn run(store: Store, collects: bool) {
     let mut packers: BTreeMap<GroupId, Packer> = BTreeMap::new();
     let mut last_round = store.world().clock.monotonic();
+    let mut last_scan = last_round;
+    // A failed round loses its place in the scan, so it must not be repeated every second.
+    let mut backoff = Duration::ZERO;
     loop {
         jobs::pause(store.sleep(store.limits().look_every)).await;
         let now = store.world().clock.monotonic();
-        if now.saturating_sub(last_round) < store.limits().packing_delay && !lacks_space(&store) {
+        let delay = if lacks_space(&store) { backoff } else { store.limits().packing_delay };
+        if now.saturating_sub(last_round) < delay {
             continue;
+        }
+        if now.saturating_sub(last_scan) >= store.limits().packing_delay * ROUNDS_PER_SCAN {
+            packers.clear();
+            last_scan = now;
         }
         let step = Step::begin();
         let mut result = Ok(());
         for group in store.data_groups() {
-            let mut packer = packers.remove(&group).unwrap_or_else(|| Packer::new(&store, group));
+            let mut packer =
+                packers.remove(&group).unwrap_or_else(|| Packer::new(&store, group, collects));
             match packer.round().await {
                 Ok(()) => drop(packers.insert(group, packer)),
                 // A new one finds again what this one has not packed.
                 Err(error) => result = Err(error),
             }
         }
+        backoff = match result {
+            Ok(()) => Duration::ZERO,
+            Err(_) => {
+                (2 * backoff).max(store.limits().look_every).min(store.limits().packing_delay)
+            }
+        };
         match result {
             Ok(()) => step.succeed(),
             Err(MetadataError::DriveFull | MetadataError::TooFewDrives(_)) => step.postpone(),
@@ -76,81 +95,141 @@ struct Candidate {
     len: u64,
 }
 
+/// The members of a pack that is not written yet.
+#[derive(Default)]
+struct Batch {
+    members: Vec<Candidate>,
+    len: u64,
+}
+
+/// Which packs lose their members to new ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Repack {
+    /// More than a quarter is deleted.
+    Sparse,
+    /// More than an eighth is deleted, which is worth the work only if space is scarce.
+    Thin,
+    /// They have lost too many shards, but some members are still readable on the others.
+    Unreadable,
+}
+
 /// The job's work in one group.
 struct Packer {
     store: Store,
     group: GroupId,
     scan: Scan,
-    /// The members of the next packs. Only the last can take more.
-    waiting: Vec<Vec<Candidate>>,
-    /// The bytes of the last of those.
-    last_len: u64,
+    /// Only the last can take more members.
+    waiting: Vec<Batch>,
+    collects: bool,
+    /// Whether it is moving members that have no redundancy, which is never throttled.
+    is_rescuing: bool,
+    /// Thin packs have no mark, so each round searches only some packs: those after this one.
+    thin_cursor: Option<ExtentId>,
 }
 
 impl Packer {
-    fn new(store: &Store, group: GroupId) -> Self {
-        let scan = Scan::new(store, group);
-        Self { store: store.urgent(), group, scan, waiting: Vec::new(), last_len: 0 }
+    fn new(store: &Store, group: GroupId, collects: bool) -> Self {
+        Self {
+            store: store.urgent(),
+            group,
+            scan: Scan::new(store, group),
+            waiting: Vec::new(),
+            collects,
+            is_rescuing: false,
+            thin_cursor: None,
+        }
     }
 
     /// The geometry of new packs; `None` if none may be written now.
     fn geometry(&self) -> Option<Geometry> {
-        let is_allowed = self.store.level() >= SPACE_LEVEL && self.pace() > 0;
-        is_allowed.then(|| self.store.extents().pack_geometry()).flatten()
+        (self.store.level() >= SPACE_LEVEL).then(|| self.store.extents().pack_geometry()).flatten()
     }
 
-    /// The share of its time that it works, in percent.
-    fn pace(&self) -> u32 {
-        match self.store.cluster() {
-            Some(_) => throttle::percent(&self.store).into(),
-            None => self.store.drives().members().pace().into(),
-        }
+    /// Whether packs that can wait should be written now, with this geometry.
+    fn is_good_time(&self, geometry: Geometry) -> bool {
+        // Otherwise they would get fewer shards, or a lower parity, than they could have.
+        let is_widest = self.store.extents().has_all_drives() && self.geometry() == Some(geometry);
+        geometry.is_coded()
+            && is_widest
+            && self.store.drives().members().targets().all(|pool| pool.may_rewrite())
+    }
+
+    fn is_paused(&self) -> bool {
+        throttle::percent(&self.store) == 0
     }
 
     async fn round(&mut self) -> Result<(), MetadataError> {
         let Some(geometry) = self.geometry() else { return Ok(()) };
         // One stripe, so that each shard is one fragment, and repacking rewrites little at a time.
         let pack_len = geometry.stripe_len();
-        let mut must_finish = self.repack(PackRow::PREFIX, pack_len).await?;
-        if geometry.is_coded() {
-            must_finish |= self.repack(SPARSE_PACKS, pack_len).await?;
-            // Otherwise the packs would get fewer shards, or a lower parity, than they could have.
-            while self.store.extents().has_all_drives()
-                && self.geometry() == Some(geometry)
+        self.is_rescuing = true;
+        let mut must_finish = self.repack(Repack::Unreadable, pack_len).await?;
+        self.is_rescuing = false;
+        if self.collects {
+            must_finish |= self.repack(Repack::Sparse, pack_len).await?;
+            while self.is_good_time(geometry)
+                && !self.is_paused()
                 && let Some(candidates) = self.scan.next_page(&self.store)?
             {
                 self.add(candidates, pack_len).await?;
             }
+            if self.is_good_time(geometry) {
+                must_finish |= self.repack(Repack::Thin, pack_len).await?;
+            }
         }
         // A few small objects are not worth a pack, and wait for more.
-        let is_worth_it = self.last_len >= pack_len / 4
-            || self.waiting.last().is_some_and(|last| last.len() > self.members_max() / 4);
-        let unfinished = self.waiting.pop_if(|_| !must_finish && !is_worth_it);
+        let members_max = self.members_max();
+        let is_small =
+            |last: &Batch| last.len < pack_len / 4 && last.members.len() <= members_max / 4;
+        let unfinished = self.waiting.pop_if(|last| !must_finish && is_small(last));
         self.write_waiting().await?;
-        self.last_len = unfinished.iter().flatten().map(|member| member.len).sum();
         self.waiting.extend(unfinished);
         Ok(())
     }
 
-    /// Moves the members out of sparse packs or, with the prefix of all packs, out of those that have
-    /// lost too many shards: some members are still readable on the others. Returns whether it found any.
-    async fn repack(&mut self, prefix: &[u8], pack_len: u64) -> Result<bool, MetadataError> {
+    /// Whether such packs should be searched for now. Deletes must free space whatever the throttle is.
+    fn wants(&self, which: Repack) -> bool {
+        match which {
+            Repack::Sparse => !self.is_paused() || lacks_space(&self.store),
+            Repack::Thin => lacks_space(&self.store),
+            Repack::Unreadable => !self.store.extents().census().unreadable.is_empty(),
+        }
+    }
+
+    /// Moves the readable members out of such packs. Returns whether it found any.
+    async fn repack(&mut self, which: Repack, pack_len: u64) -> Result<bool, MetadataError> {
         let unreadable = Arc::clone(&self.store.extents().census().unreadable);
-        let is_rescue = prefix == PackRow::PREFIX;
-        let (mut after, mut has_found) = (None, false);
-        while !(is_rescue && unreadable.is_empty())
-            && self.pace() > 0
-            && let Some(pack) = query::next_pack(&self.store.view(self.group), prefix, after)?
-        {
-            after = Some(pack);
-            let mut candidates = Vec::new();
-            if unreadable.contains(pack) == is_rescue {
-                let members = query::members(&self.store.view(self.group), pack)?.into_iter();
-                let readable = members.filter(|member| !unreadable.contains(member.id));
-                candidates.extend(readable.map(|it| Candidate { id: it.id, len: it.place.len }));
+        let (prefix, mut after, most) = match which {
+            Repack::Sparse => (SPARSE_PACKS, None, usize::MAX),
+            Repack::Thin => (PackRow::PREFIX, self.thin_cursor, self.members_max()),
+            Repack::Unreadable => (PackRow::PREFIX, None, usize::MAX),
+        };
+        let mut has_found = false;
+        for _ in 0..most {
+            if !self.wants(which) {
+                break;
             }
+            let view = self.store.view(self.group);
+            after = query::next_pack(&view, prefix, after)?;
+            let Some(pack) = after else { break };
+            let is_chosen = match which {
+                Repack::Sparse => !unreadable.contains(pack),
+                Repack::Thin => {
+                    let row = query::get::<ExtentRow>(&view, &pack.to_bytes())?;
+                    !unreadable.contains(pack) && row.is_some_and(|row| row.is_thin())
+                }
+                Repack::Unreadable => unreadable.contains(pack),
+            };
+            let members = if is_chosen { query::members(&view, pack)? } else { Vec::new() };
+            drop(view);
+            let readable = members.iter().filter(|member| !unreadable.contains(member.id));
+            let candidates: Vec<_> =
+                readable.map(|it| Candidate { id: it.id, len: it.place.len }).collect();
             has_found |= !candidates.is_empty();
             self.add(candidates, pack_len).await?;
+        }
+        if which == Repack::Thin {
+            self.thin_cursor = after;
         }
         Ok(has_found)
     }
@@ -165,18 +244,18 @@ impl Packer {
         pack_len: u64,
     ) -> Result<(), MetadataError> {
         for candidate in candidates {
-            let is_full = |last: &Vec<_>| {
-                self.last_len + candidate.len > pack_len || last.len() >= self.members_max()
+            let is_full = |last: &Batch| {
+                last.len + candidate.len > pack_len || last.members.len() >= self.members_max()
             };
             if self.waiting.last().is_none_or(is_full) {
                 if self.waiting.len() >= PACKS_AT_ONCE {
                     self.write_waiting().await?;
                 }
-                self.waiting.push(Vec::new());
-                self.last_len = 0;
+                self.waiting.push(Batch::default());
             }
-            self.waiting.last_mut().expect("one was just added").push(candidate);
-            self.last_len += candidate.len;
+            let last = self.waiting.last_mut().expect("one was just added");
+            last.members.push(candidate);
+            last.len += candidate.len;
         }
         jobs::progress();
         self.store.world().runtime.pause().await;
@@ -185,14 +264,20 @@ impl Packer {
 
     /// Writes all waiting packs, and then pauses as the throttle requires.
     async fn write_waiting(&mut self) -> Result<(), MetadataError> {
-        let (waiting, clock) = (std::mem::take(&mut self.waiting), &self.store.world().clock);
-        let began = clock.monotonic();
-        let writes: Vec<_> = waiting.iter().map(|members| self.write_pack(members)).collect();
+        let (waiting, store) = (std::mem::take(&mut self.waiting), &self.store);
+        let now = || store.world().clock.monotonic();
+        let began = now();
+        let writes: Vec<_> = waiting.iter().map(|batch| self.write_pack(&batch.members)).collect();
         try_join_all(writes).await?;
-        let (worked, pace) = (clock.monotonic().saturating_sub(began), self.pace().max(1));
-        let rest = worked * (100 - pace) / pace;
-        if rest > Duration::ZERO && !lacks_space(&self.store) {
-            jobs::pause(self.store.sleep(rest)).await;
+        let ended = now();
+        while let Some(pause) =
+            throttle::pause_after(ended.saturating_sub(began), throttle::percent(store))
+            && let left = (ended + pause).saturating_sub(now())
+            && !left.is_zero()
+            && !self.is_rescuing
+            && !lacks_space(store)
+        {
+            jobs::pause(store.sleep(left.min(store.limits().look_every))).await;
         }
         Ok(())
     }
@@ -212,7 +297,8 @@ impl Packer {
         let Some(place) = Place::get(&store.view(group), group, id)? else { return Ok(None) };
         let run = ExtentRun { extent: id, offset: 0, len };
         let bytes = store.extents().read_small(group, run, false).await.ok();
-        let bytes = bytes.filter(|bytes| crc64(bytes) == place.crc64());
+        // The read has verified a member with this checksum already, but a copy only with its own.
+        let bytes = bytes.filter(|bytes| place.pack().is_some() || crc64(bytes) == place.crc64());
         // Copied, because they may be in a much larger buffer.
         Ok(bytes.map(|bytes| write::Member { id, from: place.pack(), bytes: bytes.to_vec() }))
     }

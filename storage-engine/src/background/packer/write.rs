@@ -27,7 +27,6 @@ pub(crate) async fn pack(
     if members.is_empty() {
         return Ok(());
     }
-    store.require_feature(PACKS).await?;
     let new = |it: &Member| NewMember { id: it.id, len: it.bytes.len() as u64, from: it.from };
     let new_members: Vec<_> = members.iter().map(new).collect();
     let mut bytes =
@@ -38,6 +37,8 @@ pub(crate) async fn pack(
         writer.append(vec![next], bytes.is_empty()).await?;
     }
     let (extents, written) = writer.flush().await?;
+    // Only now, so that a store that has no space for packs can still go back to an older version.
+    store.require_feature(PACKS).await?;
     let [extent] = extents.try_into().expect("a pack is far below the size of an extent");
     let (count, _epoch) = (new_members.len() as u64, written.hand_over());
     tracing::debug!(pack = ?extent.id, members = count, "a pack was written");

@@ -28,6 +28,10 @@ pub(super) fn create(
     new: &NewPack,
 ) -> Result<Outcome, MetadataError> {
     let pack = new.extent.id;
+    // Applied a second time, it would find no member to move, and discard the pack with their bytes.
+    if tables.get::<PackRow>(&PackRow::key(pack))?.is_some() {
+        return Ok(Outcome::Done);
+    }
     let (mut members, mut live, mut end) = (Vec::new(), 0, 0);
     for &NewMember { id, len, from } in &new.members {
         let offset = end;

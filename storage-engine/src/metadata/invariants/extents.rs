@@ -6,7 +6,7 @@ use super::{Holder, Walk};
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{ExtentRow, Packing, RefRow, Row};
-use crate::metadata::tables::{GC, parse_gc_key, parse_ref_key, ref_key};
+use crate::metadata::tables::{GC, parse_extent_key, parse_gc_key, parse_ref_key, ref_key};
 
 pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     let held = std::mem::take(&mut walk.held);
@@ -36,8 +36,7 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     }
     for row in query::with_prefix(walk.view, ExtentRow::TABLE, &[]) {
         let (key, value) = row?;
-        let damaged = |_| MetadataError::Row { table: "extents" };
-        let id = ExtentId::from_bytes((*key).try_into().map_err(damaged)?);
+        let id = parse_extent_key(&key)?;
         if !held.contains_key(&id) && ExtentRow::decode(&value)?.packing != Packing::Pack {
             walk.findings.push(format!("extent {id:?} belongs to no version"));
         }

@@ -8,18 +8,15 @@ use super::Walk;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{DeletedMemberRow, ExtentRow, GcRow, Packing, Row, SparsePackRow};
-use crate::metadata::tables::{PACKS, gc_key};
+use crate::metadata::tables::{PACKS, gc_key, parse_extent_key};
 
 pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     let view = walk.view;
-    let id_in = |key: &[u8]| {
-        let id = key.last_chunk().ok_or(MetadataError::Row { table: "extents" });
-        id.map(|id| ExtentId::from_bytes(*id))
-    };
     let mut deleted_bytes = BTreeMap::<ExtentId, u64>::new();
     for row in query::with_prefix(view, PACKS, DeletedMemberRow::PREFIX) {
         let (key, value) = row?;
-        let (id, DeletedMemberRow { sequence, member }) = (id_in(&key)?, Row::decode(&value)?);
+        let id = parse_extent_key(&key[DeletedMemberRow::PREFIX.len()..])?;
+        let DeletedMemberRow { sequence, member } = Row::decode(&value)?;
         *deleted_bytes.entry(member.pack).or_default() += member.len;
         if query::get::<GcRow>(view, &gc_key(sequence, id))?.is_none() {
             walk.findings.push(format!("extent {id:?} was deleted, and is never collected"));
@@ -29,7 +26,7 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     let mut unlisted = 0_i64;
     for row in query::with_prefix(view, ExtentRow::TABLE, &[]) {
         let (key, value) = row?;
-        let (id, row) = (id_in(&key)?, ExtentRow::decode(&value)?);
+        let (id, row) = (parse_extent_key(&key)?, ExtentRow::decode(&value)?);
         unlisted += i64::from(row.member().is_some());
         if row.packing != Packing::Pack {
             continue;

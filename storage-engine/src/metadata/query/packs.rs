@@ -8,7 +8,7 @@ use super::get;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::rows::{ExtentRow, Member, PackRow};
-use crate::metadata::tables::PACKS;
+use crate::metadata::tables::{PACKS, parse_extent_key};
 
 /// Whether drives should have shards under this id: it has a row, and is not inside a pack.
 pub(crate) fn has_shards(view: &IndexView, extent: ExtentId) -> Result<bool, MetadataError> {
@@ -43,9 +43,5 @@ pub(crate) fn next_pack(
 ) -> Result<Option<ExtentId>, MetadataError> {
     let from = after.map_or_else(|| prefix.to_vec(), |id| [prefix, &id.to_bytes()].concat());
     let row = view.range(PACKS, Bound::Excluded(&from), Bound::Unbounded).next().transpose()?;
-    let Some(id) = row.as_ref().and_then(|(key, _)| key.strip_prefix(prefix)) else {
-        return Ok(None);
-    };
-    let id = id.try_into().map_err(|_| MetadataError::Row { table: "repair" })?;
-    Ok(Some(ExtentId::from_bytes(id)))
+    row.as_ref().and_then(|(key, _)| key.strip_prefix(prefix)).map(parse_extent_key).transpose()
 }

@@ -89,6 +89,11 @@ impl ExtentRow {
     pub(crate) fn is_sparse(&self) -> bool {
         self.live < self.len - self.len / 4
     }
+
+    /// Whether a pack has lost more than an eighth of its bytes, but is not sparse.
+    pub(crate) fn is_thin(&self) -> bool {
+        self.live < self.len - self.len / 8 && !self.is_sparse()
+    }
 }
 
 impl Row for ExtentRow {

@@ -59,9 +59,16 @@ fn free_space_by_deleting(rig: &mut Rig) -> Checked {
         store.fill("small/", u64::MAX, Site::small_blob).await
     })?;
     let stored = site.ledger.borrow().bytes();
-    rig.uninterrupted(async |store| store.delete_most("small/", 40).await)?;
-    rig.step(async |store| store.write_bytes("new/", stored / 8).await)?;
+    if site.chance(1, 3) {
+        site.note("throttle 0");
+        rig.step(async |store| done(store.engine.set_pace(0).await))?;
+    }
+    // After the smaller deletion, most packs are not sparse.
+    let (kept, written) = site.pick(&[(40, stored / 8), (78, stored / 40)]);
+    rig.uninterrupted(async |store| store.delete_most("small/", kept).await)?;
+    rig.step(async |store| store.write_bytes("new/", written).await)?;
     site.count("full store repacked");
+    rig.step(async |store| done(store.engine.set_pace(33).await))?;
     rig.finish()
 }
 

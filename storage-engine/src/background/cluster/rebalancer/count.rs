@@ -70,7 +70,10 @@ impl Count {
             None if out_of_reach > extent.layout.geometry.parity.into() => None,
             None => is_readable(store, extent).await.ok(),
         };
-        let contents = Content::of(&store.view(extent.group), extent.id)?;
+        let mut contents = Content::of(&store.view(extent.group), extent.id)?;
+        if readable != Some(true) {
+            Content::find_survivors(&mut contents, store, extent, &shards.whole).await;
+        }
         if contents.is_empty() {
             return Ok(());
         }
@@ -91,7 +94,7 @@ impl Count {
         {
             self.oldest_degraded = Some(extent.id.epoch);
         }
-        let unreadable = self.tallies.add_contents(level, extent, &shards.whole, contents);
+        let unreadable = self.tallies.add_contents(level, extent, contents);
         let tolerates = planner.tolerance(shards).map_or(0, |tolerance| tolerance.nodes);
         self.result.tolerates = self.result.tolerates.min(tolerates);
         self.result.needs_rescue |= readable == Some(true) && shards.spare.is_none();

@@ -410,8 +410,8 @@ impl<'a> Rebalancer<'a> {
     /// Leaves the drives to clients for their share of the time.
     async fn rest(&self, nodes: &Nodes<'_>, worked: Duration) -> Result<(), PassError> {
         let began = self.member.now();
-        while let percent @ 1.. = u32::from(throttle::percent(&self.member.store))
-            && let end = began + worked * (100 - percent) / percent
+        while let Some(pause) = throttle::pause_after(worked, throttle::percent(&self.member.store))
+            && let end = began + pause
             && end > self.member.now()
         {
             nodes.check_unchanged()?;
