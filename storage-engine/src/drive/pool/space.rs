@@ -390,10 +390,13 @@ impl SpaceAccount {
             }
             // Emptying a segment that a snapshot holds frees nothing, so compaction could use up
             // everything. It leaves the room of checkpoints and a segment for the log. While no
-            // snapshot is known, it may also reuse a segment, which shows whether there is one.
+            // snapshot is known, it may also reuse a segment, which shows whether there is one. That
+            // may take the segment's space again, and the log must still get one then.
             (WriteClass::Reserve, Stream::Bulk) if !self.is_in_place() => {
-                self.free.fresh + self.available() >= self.outside() + 2 * len
-                    || (self.may_be_shared() && self.free.all - self.free.fresh >= len)
+                let may_reuse = self.may_be_shared()
+                    && self.free.all - self.free.fresh >= len
+                    && self.available() >= 2 * len + self.checkpoint_min();
+                may_reuse || self.free.fresh + self.available() >= self.outside() + 2 * len
             }
             (WriteClass::Reserve, _) => {
                 let left = match stream {

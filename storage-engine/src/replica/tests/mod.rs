@@ -131,7 +131,8 @@ fn entries_wait_for_space_and_none_is_skipped() {
     member.world.disk.set_capacity(member.world.disk.used());
     let blocked = (2..1_000).find(|index| {
         let pending = member.run(member.replica.append(vec![empty_entry(*index)]));
-        member.world.runtime.run_for(Duration::from_millis(100));
+        // Faster than the background jobs can free segments.
+        member.world.runtime.run_for(Duration::from_millis(5));
         pending.expect("queued").now_or_never().map(|it| it.expect("applied")).is_none()
     });
     let blocked = blocked.expect("the drive fills up");

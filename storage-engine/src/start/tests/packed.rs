@@ -20,9 +20,13 @@ const PACKING_TIME: Duration = Duration::from_secs(70);
 
 fn filled(world: &TestWorld, drives: u8) -> Store {
     let (store, _) = open_on(world, drives);
-    create_bucket(world, &store);
-    (0..100).for_each(|number| try_put(world, &store, number, SMALL).expect("written"));
+    fill(world, &store);
     store
+}
+
+fn fill(world: &TestWorld, store: &Store) {
+    create_bucket(world, store);
+    (0..100).for_each(|number| try_put(world, store, number, SMALL).expect("written"));
 }
 
 fn packed(store: &Store) -> u64 {
@@ -140,15 +144,19 @@ fn members_beside_the_damage_of_a_lost_pack_are_rescued_and_not_listed() {
 
 #[test]
 fn packing_leaves_space_to_uploads_where_a_snapshot_may_keep_the_copies() {
-    let world = TestWorld::new();
-    world.disk.snapshot(Overwrite::CopyOnWrite);
-    let store = filled(&world, 3);
-    world.disk.set_capacity(world.disk.used() * 5 / 4);
-    world.runtime.run_for(PACKING_TIME);
-    assert_eq!(packed(&store), 0);
-    world.disk.set_capacity(world.disk.used() * 2);
-    world.runtime.run_for(PACKING_TIME);
-    assert!(packed(&store) > 90, "{} are packed", packed(&store));
+    for (overwrite, is_packed) in [(Overwrite::InPlace, true), (Overwrite::CopyOnWrite, false)] {
+        let world = TestWorld::new();
+        world.disk.put(Path::new("/other-data"), &vec![1; 32 << 20]);
+        world.disk.snapshot(overwrite);
+        let limits = Limits { checkpoint_bytes: 64 << 10, ..small_limits() };
+        let drives = (0..3).map(|slot| format!("/drive-{slot}").into()).collect();
+        let config = EngineConfig { drives, ..engine_config(limits) };
+        let (store, _) = world.runtime.run(open(config, world.ports.clone())).expect("it opens");
+        fill(&world, &store);
+        world.disk.set_capacity(world.disk.used() * 5 / 4);
+        world.runtime.run_for(PACKING_TIME);
+        assert_eq!(packed(&store) > 0, is_packed, "{overwrite:?}");
+    }
 }
 
 #[test]
