@@ -44,7 +44,7 @@ fn nothing_acknowledged_is_lost_and_nothing_torn() {
 #[test]
 fn seeds_with_several_drives_that_once_failed() {
     let options = RunOptions { cuts: 8, drives: Some(1..=8), ..RunOptions::default() };
-    for seed in [11, 101, 173, 297, 321, 600, 881, 1_395, 1_470, 1_487] {
+    for seed in [11, 101, 173, 297, 321, 600, 881, 962, 1_395, 1_470, 1_487] {
         assert_eq!(run(seed, &options).failure, None, "seed {seed}");
     }
 }

@@ -44,6 +44,11 @@ impl ShardIndex {
             Box::new(move || {
                 let result = index.checkpoint_now();
                 drop(turn);
+                if result.as_ref().is_err_and(|error| !error.is_full()) {
+                    // The index is unusable now, whatever the caller does with the error. The next
+                    // checkpoint fails too, and its job takes the drive out of service.
+                    index.due.notify_one();
+                }
                 // The caller may have stopped waiting.
                 let _ = done.send(result);
             }),
