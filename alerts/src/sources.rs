@@ -37,6 +37,8 @@ impl AlertService {
         alerts.extend(failing.filter(|it| !self.has_outage(&it.name)).map(of_target));
         alerts.extend(self.services.registries.problems().into_iter().map(of_repository));
         alerts.extend(self.services.sites.alerts(settings.lag_seconds));
+        let tiers = self.services.engine.tiers().unwrap_or_default();
+        alerts.extend(tiers.iter().filter_map(coffer_transfer::tiers::alert));
         alerts.extend(self.of_reports());
         alerts.extend(self.of_access());
         alerts

@@ -79,6 +79,8 @@ enum Command {
     RootKey(Box<CommandGroup<RootKeyCommand>>),
     /// Manage other servers, for replication, notifications, imports and backups
     Target(Box<CommandGroup<remote::TargetCommand>>),
+    /// Move the data of a storage class to another S3 store
+    Tier(Box<CommandGroup<remote::TierCommand>>),
     /// Keep a standby at a second site, and fail over to it
     Site(Box<CommandGroup<remote::SiteCommand>>),
     /// Rotate the store key, which encrypts secrets
@@ -354,6 +356,7 @@ fn dispatch(command: Command, mode: Mode, tree: fn() -> clap::Command) -> Result
         Command::Role(group) => group.run(mode),
         Command::Token(group) => group.run(mode),
         Command::Target(group) => group.run(mode),
+        Command::Tier(group) => group.run(mode),
         Command::RootKey(group) => group.run(mode),
         Command::Site(group) => group.run(mode),
         Command::StoreKey(group) => group.run(mode),

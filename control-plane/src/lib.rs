@@ -25,6 +25,7 @@ mod repositories;
 pub mod share;
 pub mod sites;
 pub mod targets;
+pub mod tiers;
 
 pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use backups::{BackupBook, last_backups, store_last_backup};

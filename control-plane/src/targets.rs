@@ -43,6 +43,9 @@ pub enum TargetError {
     /// Alerts are sent to it.
     #[error("alerts are sent to this target: first run `coffer alert set --target ''`")]
     ReceivesAlerts,
+    /// A tier is reached through it.
+    #[error("the tier {0} uses this target: drain and delete the tier first")]
+    HasTier(String),
     /// There are too many.
     #[error("a store has at most {TARGETS_MAX} targets")]
     TooMany,
@@ -151,6 +154,9 @@ impl Targets {
             if let Some(bucket) = self.used_by(delete.input()).map_err(DocumentError::from)? {
                 return Err(TargetError::InUse(bucket));
             }
+            if let Some(tier) = self.tier_of(delete.input())? {
+                return Err(TargetError::HasTier(tier));
+            }
             let alerts = AlertRecord::Settings.read(&self.engine)?.values;
             if alerts.get(alerts::TARGET).is_some_and(|name| name == delete.input().as_str()) {
                 return Err(TargetError::ReceivesAlerts);
@@ -200,6 +206,12 @@ impl Targets {
         Ok(None)
     }
 
+    /// The name of a tier that uses a target.
+    fn tier_of(&self, name: &TargetName) -> Result<Option<String>, DocumentError> {
+        let mut tiers = self.engine.tiers()?.into_iter().map(|status| status.tier);
+        Ok(tiers.find(|tier| tier.location.target == name.as_str()).map(|tier| tier.name))
+    }
+
     pub(crate) fn read(&self, name: &TargetName) -> Result<StoredTarget, TargetError> {
         let document = self.engine.document(TARGET, name.as_str())?;
         let document = document.ok_or_else(|| TargetError::NotFound(name.clone()))?;
@@ -224,10 +236,13 @@ impl Targets {
             return Err(TargetError::NeedsUpgrade);
         }
         let old = seen.as_ref().map(|it| &it.target);
-        // A user who chooses where backups go receives the data of all accounts.
+        let from = (proof.sent(), proof.headers());
+        // A user who chooses where backups or tiers are receives the data of all accounts.
         if old.into_iter().chain(&new).filter_map(Target::s3).any(|s3| s3.bucket.is_some()) {
-            let from = (proof.sent(), proof.headers());
             self.access.require(proof.principal(), from, action::SetBackupRemote, Server)?;
+        }
+        if self.tier_of(proof.input())?.is_some() {
+            self.access.require(proof.principal(), from, action::ManageTiers, Server)?;
         }
         let entry = Entry {
             before: old.map(described).unwrap_or_default(),

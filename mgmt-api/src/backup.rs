@@ -110,6 +110,12 @@ pub struct Backup {
     /// access keys or encrypted objects. Null if it is not known.
     #[serde(default)]
     pub has_store_key: Option<bool>,
+    /// Bytes that were in tiers.
+    #[serde(default)]
+    pub tiered_bytes: u64,
+    /// Whether it includes those. Otherwise a restore needs the tiers.
+    #[serde(default)]
+    pub includes_tiers: bool,
 }
 
 /// Lists the buckets that can be restored from a backup.
@@ -142,6 +148,9 @@ pub struct CreateBackup {
     pub passphrase: Option<Hidden>,
     /// Use the target although it was emptied, or another copy of this store has used it last.
     pub take_over: bool,
+    /// Also copy the data that is in tiers, whatever `backup.include_tiers` says.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub include_tiers: bool,
 }
 
 /// Starts verifying all data in a target.

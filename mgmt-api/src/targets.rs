@@ -169,7 +169,7 @@ impl Default for HealthOfTarget {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TargetUser {
-    /// `notifications`, `replication`, `backups`, `import` or `alerts`. More may be added.
+    /// `notifications`, `replication`, `backups`, `import`, `alerts` or `tier`. More may be added.
     pub kind: String,
     /// The bucket whose rules use it.
     pub bucket: Option<BucketName>,

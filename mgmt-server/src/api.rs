@@ -69,6 +69,8 @@ pub struct Api {
     pub jobs: Jobs,
     /// Other servers.
     pub targets: Targets,
+    /// The storage classes whose data is on them.
+    pub tiers: coffer_control_plane::tiers::Tiers,
     /// Imports from them.
     pub imports: Imports,
     /// Notifications and replication.

@@ -119,7 +119,7 @@ impl<'a> NamedVersion<'a> {
         }
     }
 
-    fn failure(&self, asked: &S3Call, error: ObjectError) -> Failure {
+    pub(crate) fn failure(&self, asked: &S3Call, error: ObjectError) -> Failure {
         let failure = asked.object_failure(self.bucket, &self.key, self.version, error);
         failure.about_key(self.key.as_str())
     }

@@ -327,10 +327,13 @@ impl S3Gateway {
                 return about.fail(failure);
             }
         };
-        let response = match self.library(completed).call(request).await {
+        let mut response = match self.library(completed).call(request).await {
             Ok(response) => response,
             Err(error) => return no_response(about, &error),
         };
+        if let Some(status) = response.extensions_mut().remove::<StatusCode>() {
+            *response.status_mut() = status;
+        }
         let refused = Refused {
             status: response.status(),
             state,

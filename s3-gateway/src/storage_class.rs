@@ -1,14 +1,16 @@
 //! Storage classes: names that are stored with an object and returned.
 //!
-//! All objects are stored in the same way, and every object can be read at once. So the classes for
+//! Every object can be read at once, even if its class has a tier. So the classes for
 //! which S3 promises just that are accepted. `GLACIER` and `DEEP_ARCHIVE`, whose objects have to be
 //! restored first, are refused, because a client might rely on that; the others belong to other
 //! services. ("Understanding and managing Amazon S3 storage classes" of the user guide.)
 
 pub(crate) use coffer_http_common::metadata::STORAGE_CLASSES as TAKEN;
 use coffer_http_common::metadata::storage_class as name;
+use coffer_storage_engine::tier::RestoreStatus;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
+use crate::wire;
 use crate::xml::Document;
 
 /// `x-amz-storage-class`.
@@ -33,6 +35,18 @@ pub(crate) fn add_header(headers: &mut HeaderMap, class: u8) {
     if class != 0 {
         headers.insert(HEADER, HeaderValue::from_static(name(class)));
     }
+}
+
+/// Adds `x-amz-restore`, if the object was asked back from its tier.
+pub(crate) fn add_restore(headers: &mut HeaderMap, restore: Option<RestoreStatus>) {
+    let Some(RestoreStatus { is_ongoing, until }) = restore else { return };
+    let mut text = format!("ongoing-request=\"{is_ongoing}\"").into_bytes();
+    if !is_ongoing {
+        text.extend(
+            [b", expiry-date=\"", wire::http_date_header(until).as_bytes(), b"\""].concat(),
+        );
+    }
+    headers.insert("x-amz-restore", HeaderValue::try_from(text).expect("it is ASCII"));
 }
 
 #[cfg(test)]

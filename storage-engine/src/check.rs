@@ -135,6 +135,12 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     if let Err(error) = checked {
         report.problems.push(chain(&error));
     }
+    if report.tiered_bytes > 0 {
+        let bytes = report.tiered_bytes;
+        report.notes.push(format!(
+            "{bytes} bytes are in tiers, and were not read: `coffer scrub` looks for them there"
+        ));
+    }
     if report.healable > 0 {
         let shards = report.healable;
         report.problems.push(format!(

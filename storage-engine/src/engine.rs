@@ -18,6 +18,7 @@ mod maintenance;
 pub mod membership;
 mod quotas;
 mod site;
+mod tiers;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

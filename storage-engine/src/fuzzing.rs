@@ -23,12 +23,13 @@ use crate::metadata::rows::{
     UploadRow, VersionRow,
 };
 use crate::metadata::tables;
+use crate::metadata::tier::{DeletedPieceRow, HeldRow, TierRow};
 use crate::model::FrameIndex;
 use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 34;
+pub const ROW_KINDS: u8 = 37;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -96,6 +97,7 @@ fn touched_by(command: Command) -> Touched {
         | Command::Lifecycle(_)
         | Command::MoveExtents(_)
         | Command::Pack(_)
+        | Command::Tier(..)
         | Command::Noop
         | Command::FoundCluster(_)
         | Command::ChangeTopology(_)
@@ -160,6 +162,9 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         31 => again::<FailureRow>(bytes),
         32 => again::<PackRow>(bytes),
         33 => again::<DeletedMemberRow>(bytes),
+        34 => again::<TierRow>(bytes),
+        35 => again::<HeldRow>(bytes),
+        36 => again::<DeletedPieceRow>(bytes),
         _ => None,
     }
 }

@@ -57,6 +57,7 @@ mod store;
 mod switch;
 mod sync;
 mod tasks;
+pub mod tier;
 pub mod watch;
 
 pub use check::{CheckReport, check, rebuild_index};

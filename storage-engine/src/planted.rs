@@ -121,6 +121,14 @@ pub enum PlantedBug {
     DeletedMemberForgotten,
     /// A node sends zeros in place of a damaged block.
     DamagedBlockSent,
+    /// A piece is not read back from its tier before the local bytes are freed.
+    TierUploadNotVerified,
+    /// The bytes that a tier returns are not compared with their checksums.
+    TierBytesTrusted,
+    /// A deleted piece is removed from its tier although a backup refers to it.
+    RemovedUnderBackup,
+    /// Pieces are removed from a tier that another copy of the store uses.
+    OtherCopyIgnored,
 }
 
 /// Which bug is planted, if any.

@@ -28,7 +28,7 @@ use crate::drive::port_set::DrivePorts;
 use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
 use crate::format::identity::{
-    Identity, LEVEL_2, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_8, LEVEL_9, LEVELS,
+    Identity, LEVEL_2, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_8, LEVEL_9, LEVEL_10, LEVELS,
 };
 use crate::index::{Index, IndexError, IndexView};
 use crate::limits::Limits;
@@ -128,6 +128,11 @@ impl Store {
         Self { entry: Some(Arc::new(entry)), ..self.clone() }
     }
 
+    /// The same store, for the steps that lead up to such a change.
+    pub(crate) fn unaudited(&self) -> Self {
+        Self { entry: None, ..self.clone() }
+    }
+
     pub(crate) fn requested_by(self, requester: Requester) -> Self {
         Self { requester: Some(Arc::new(requester)), ..self }
     }
@@ -184,8 +189,9 @@ impl Store {
             4 => LEVEL_2 | LEVEL_4,
             5 => LEVEL_2 | LEVEL_4 | LEVEL_5,
             6 => LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6,
-            7 => LEVELS & !(LEVEL_8 | LEVEL_9),
-            8 => LEVELS & !LEVEL_9,
+            7 => LEVELS & !(LEVEL_8 | LEVEL_9 | LEVEL_10),
+            8 => LEVELS & !(LEVEL_9 | LEVEL_10),
+            9 => LEVELS & !LEVEL_10,
             _ => LEVELS,
         };
         self.identity().incompatible | self.drives().set().features() | of_level

@@ -6,6 +6,7 @@
 //! minio: its administration API, and the translation of its users, policies and targets
 //! delivery: a bucket's feed ─► events to a webhook or broker, or versions to another store
 //! site: the messages between a primary and its standby; their objects go by delivery
+//! tiers: the engine's way to the stores that hold storage classes
 //! targets ─► probe: tests of targets and rules, whose results feed their health
 //! ```
 
@@ -19,6 +20,7 @@ mod site;
 mod source;
 mod sync;
 pub mod targets;
+pub mod tiers;
 
 pub use delivery::{Deliveries, DeliveryStats, StuckEvent};
 pub use import::{ImportError, ImportStats, Imports, Services};

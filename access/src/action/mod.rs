@@ -141,6 +141,9 @@ actions! {
     CreateTarget(Service): "coffer:CreateTarget";
     UpdateTarget(Service): "coffer:UpdateTarget";
     DeleteTarget(Service): "coffer:DeleteTarget";
+    ListTiers(Service): "coffer:ListTiers";
+    // Sends the data of all accounts to a place that the caller chooses.
+    ManageTiers(Service): "coffer:ManageTiers";
     // Makes the server send requests to a target, with the target's credentials.
     UseTarget(Service): "coffer:UseTarget";
     // Writes versions with the ids and dates of another store. Each write needs its usual permissions too.
@@ -270,6 +273,7 @@ mod tests {
             ObjectSetting::PutObjectLegalHold,
             ObjectSetting::PutObjectRetention,
             ObjectSetting::PutObjectTagging,
+            ObjectSetting::RestoreObject,
         ];
         let objects = objects.iter().flat_map(|action| [action.name(), action.name_of_version()]);
         for name in NAMES.iter().chain(setting::NAMES).copied().chain(objects) {

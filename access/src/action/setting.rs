@@ -101,6 +101,8 @@ pub enum ObjectSetting {
     PutObjectRetention,
     /// `s3:PutObjectTagging`
     PutObjectTagging,
+    /// `s3:RestoreObject`
+    RestoreObject,
 }
 
 impl Action for ObjectSetting {
@@ -118,6 +120,7 @@ impl Action for ObjectSetting {
             Self::PutObjectLegalHold => "s3:PutObjectLegalHold",
             Self::PutObjectRetention => "s3:PutObjectRetention",
             Self::PutObjectTagging => "s3:PutObjectTagging",
+            Self::RestoreObject => "s3:RestoreObject",
         }
     }
 
@@ -132,7 +135,8 @@ impl Action for ObjectSetting {
             | Self::GetObjectLegalHold
             | Self::GetObjectRetention
             | Self::PutObjectLegalHold
-            | Self::PutObjectRetention => self.name(),
+            | Self::PutObjectRetention
+            | Self::RestoreObject => self.name(),
         }
     }
 }

@@ -246,6 +246,8 @@ impl Access {
             action::DeleteTarget.name(),
             action::ImportBuckets.name(),
             action::ListTargets.name(),
+            action::ListTiers.name(),
+            action::ManageTiers.name(),
             action::UpdateTarget.name(),
             action::UseTarget.name(),
             action::ListSigningKeys.name(),

@@ -35,6 +35,7 @@ pub(super) fn confine(principal: &Principal, action: &str) -> Result<(), Denied>
                 | "RotateStoreKey"
                 | "RotateRootKey"
                 | "ManageSite"
+                | "ManageTiers"
         ),
         _ => false,
     };

@@ -14,6 +14,7 @@ use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{VersionId, WriteCondition, WriteOptions};
+use coffer_storage_engine::tier::RestoreObject;
 use coffer_types::{
     AccountId, BucketName, GroupName, ObjectKey, PolicyName, TargetName, UploadId, UserName,
 };
@@ -331,6 +332,7 @@ subjects! {
         deletion(delete);
     ChangeAttributes(Object) |it| Resource::Object(&it.bucket, &it.key, it.version),
         Requested::Change(&it.change).into_details();
+    RestoreObject(Object) |it| Resource::Object(&it.bucket, &it.key, it.version);
     SetObjectAcl(Object) |set| Resource::Object(&set.bucket, &set.key, set.version),
         Requested::Acl(&set.acl).into_details();
     PutObject(Object) |put| Resource::Object(&put.bucket, &put.key, None),

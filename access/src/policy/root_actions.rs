@@ -19,7 +19,7 @@ pub const ROOT_BY_WILDCARD: [&str; 5] = [
 
 /// Every later action that yields root's credentials, the store key or the data of all accounts, or
 /// that lets callers raise their own permissions. `iam/tests/upgrade.rs` asks about each new one.
-pub const ROOT_BY_NAME: &[&str] = &["coffer:ManageSite"];
+pub const ROOT_BY_NAME: &[&str] = &["coffer:ManageSite", "coffer:ManageTiers"];
 
 fn find_all(names: &[&str]) -> impl Iterator<Item = ActionName> {
     names.iter().map(|name| ActionName::find(name).expect("it is in the table"))

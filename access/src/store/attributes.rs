@@ -1,4 +1,4 @@
-//! Tags, retention, legal holds, owners and access control lists of versions.
+//! Tags, retention, legal holds, owners, access control lists and restores of versions.
 
 use coffer_storage_engine::attributes::{
     AttributeChange, Attributes, ChangeAttributes, FoundAttributes, Retention, RetentionMode,
@@ -6,6 +6,7 @@ use coffer_storage_engine::attributes::{
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_storage_engine::tier::{RestoreObject, RestoreOutcome};
 use coffer_types::AuditTopic;
 use futures::future::BoxFuture;
 
@@ -86,6 +87,19 @@ impl Store {
             };
             self.bound(proof, apply).await
         })
+    }
+
+    /// Brings a version back from its tier for some days.
+    pub fn restore_object(
+        &self,
+        proof: Authorized<ObjectSetting, RestoreObject>,
+    ) -> BoxFuture<'_, Result<RestoreOutcome, ObjectError>> {
+        assert_eq!(
+            proof.action(),
+            ObjectSetting::RestoreObject,
+            "the proof is for another setting"
+        );
+        Box::pin(self.bound(proof, |input| self.engine.restore_object(input)))
     }
 
     /// Replaces the grants of a version, and returns its id. Its owner stays.

@@ -4,6 +4,7 @@ use coffer_storage_engine::attributes::ChangeAttributes;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::tier::RestoreObject;
 use coffer_types::VersionSeq;
 
 use super::Store;
@@ -33,6 +34,12 @@ impl Bindable for CopySource {
 }
 
 impl Bindable for ChangeAttributes {
+    fn expected(&mut self) -> &mut Option<VersionSeq> {
+        &mut self.expected
+    }
+}
+
+impl Bindable for RestoreObject {
     fn expected(&mut self) -> &mut Option<VersionSeq> {
         &mut self.expected
     }

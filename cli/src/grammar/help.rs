@@ -24,6 +24,7 @@ pub(super) const TASKS: [Task; 6] = [
             "trace",
             "doctor",
             "target",
+            "tier",
             "backup",
             "restore",
             "site",

@@ -27,6 +27,9 @@ pub(crate) struct CreateArgs {
     /// Use the target even if it was emptied, or was last written by another copy of this store
     #[arg(long)]
     take_over: bool,
+    /// Also copy the data that is in tiers, so that a restore does not need them
+    #[arg(long)]
+    include_tiers: bool,
     #[command(flatten)]
     on: TargetArgs,
 }
@@ -77,6 +80,7 @@ pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
                 target: args.on.named(),
                 passphrase,
                 take_over,
+                include_tiers: args.include_tiers,
             })?)
         }
         BackupCommand::List(on) => list(&on),
@@ -120,7 +124,11 @@ fn row(backup: Backup) -> [String; 7] {
         figure(bytes(backup.bytes)),
         figure(bytes(backup.written)),
         optional(backup.has_store_key.map(|has| if has { "Included" } else { "Not included" })),
-        backup.problem.unwrap_or_else(|| "Complete".to_owned()),
+        backup.problem.unwrap_or_else(|| match (backup.tiered_bytes, backup.includes_tiers) {
+            (0, _) => "Complete".to_owned(),
+            (_, true) => "Complete, including tiers".to_owned(),
+            (tiered, false) => format!("Needs {} in tiers", bytes(tiered)),
+        }),
     ]
 }
 

@@ -58,6 +58,7 @@ mod site;
 mod status;
 mod tags;
 mod target;
+mod tier;
 mod trace;
 mod transfer;
 mod unreadable;
@@ -97,6 +98,7 @@ pub(crate) use self::signin::signin_at;
 pub(crate) use self::site::SiteCommand;
 pub(crate) use self::status::{StatusArgs, status};
 pub(crate) use self::target::TargetCommand;
+pub(crate) use self::tier::TierCommand;
 pub(crate) use self::trace::TraceArgs;
 pub(crate) use self::whoami::whoami;
 

@@ -5,7 +5,7 @@ use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, date_time};
 use coffer_mgmt_api::{
     Alert, AlertKind, AlertSettings, Deliveries, Drives, GetOverview, GetScrub, ListDeliveries,
-    ListDrives, ListNodes, Need, Overview, Scrub, ScrubPass, State, Stored,
+    ListDrives, ListNodes, ListTiers, Need, Overview, Scrub, ScrubPass, State, Stored, TierInfo,
 };
 use coffer_types::Timestamp;
 use serde::Serialize;
@@ -32,6 +32,8 @@ struct Status {
     #[serde(flatten)]
     drives: Option<Drives>,
     stored: Option<Stored>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tiers: Vec<TierInfo>,
     backup: Option<Timestamp>,
     #[serde(rename = "certificateExpiresAt", skip_serializing_if = "Option::is_none")]
     certificate_expires_at: Option<Timestamp>,
@@ -75,6 +77,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
         state,
         drives,
         stored,
+        tiers: args.server.call(&ListTiers {}).map(|all| all.tiers).unwrap_or_default(),
         backup,
         certificate_expires_at,
         scrub,
@@ -104,6 +107,7 @@ fn text(status: Status) -> String {
         )
     }));
     fields.extend((saved > 0).then(|| ("Compression", format!("Saves {}", bytes(saved)))));
+    fields.extend(status.tiers.iter().map(|tier| ("Tier", super::tier::summary(tier))));
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));

@@ -115,16 +115,22 @@ impl S3Error {
         if let Self::Rejected(rejection) = self { Some(rejection) } else { None }
     }
 
+    /// Whether this side has given up waiting.
+    pub fn is_timeout(&self) -> bool {
+        match self {
+            Self::Guarded { error, .. } => error.is_timeout(),
+            other => matches!(other, Self::Timeout { .. }),
+        }
+    }
+
     /// Whether fewer requests at once may help: either side timed out, or the server asks for it.
     pub(super) fn is_overload(&self) -> bool {
         match self {
-            Self::Timeout { .. } => true,
-            Self::Guarded { error, .. } => error.is_timeout(),
             Self::Rejected(it) => {
                 matches!(it.status, 408 | 429 | 504)
                     || matches!(it.code.as_str(), "RequestTimeout" | "SlowDown")
             }
-            _ => false,
+            _ => self.is_timeout(),
         }
     }
 

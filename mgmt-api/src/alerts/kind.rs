@@ -54,6 +54,8 @@ kinds! {
         "delete objects or add space: see docs/operations/full-drive.md";
     /// The key service is unavailable, or rejects a key.
     KeyService = "keyService", Warning, "run `coffer kms status`, and see docs/identity/key-service.md";
+    /// A tier is unavailable, damaged or failing, or another copy of the store uses it.
+    Tier = "tier", Warning, "run `coffer tier list`, and see docs/operations/tiers.md";
     /// A background job fails, is stalled or is dead.
     Job = "job", Warning,
         "see `coffer alert jobs` and the server's log, and restart the server if it does not recover";

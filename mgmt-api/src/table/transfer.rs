@@ -1,13 +1,14 @@
-//! The endpoints for targets, imports, notifications and replication.
+//! The endpoints for targets, tiers, imports, notifications and replication.
 
 use coffer_types::{BucketName, TargetName};
 
 use crate::{
     BucketReplication, CancelImport, ControlBucketReplication, ControlNotifications, CreateTarget,
-    DeleteTarget, Deliveries, GetBucketReplication, GetImport, GetNotifications, GetTarget,
-    ImportJob, Imports, JobId, ListDeliveries, ListImports, ListTargets, Needs, Notifications,
+    CreateTier, DeleteTarget, DeleteTier, Deliveries, GetBucketReplication, GetImport,
+    GetNotifications, GetTarget, ImportJob, Imports, JobId, ListDeliveries, ListImports,
+    ListTargets, ListTiers, Needs, Notifications, PreviewTier, ReleaseTierBackups, ReleasedBackups,
     SetBucketReplication, SetNotifications, StartImport, TargetInfo, TargetTest, Targets,
-    TestTarget, UpdateTarget,
+    TestTarget, TierClass, TierInfo, TierPreview, Tiers, UpdateTarget, UpdateTier,
 };
 
 endpoints! {
@@ -23,6 +24,18 @@ endpoints! {
         Needs::Action("coffer:UseTarget"), "Connect to a target with its credentials";
     DeleteTarget: Delete "/api/v1/targets/{target}", TargetName => 204 (),
         Needs::Action("coffer:DeleteTarget"), "Delete a target";
+    ListTiers: Get "/api/v1/tiers", () => 200 Tiers,
+        Needs::Action("coffer:ListTiers"), "List the tiers";
+    CreateTier: Post "/api/v1/tiers", () => 201 TierInfo,
+        Needs::Action("coffer:ManageTiers"), "Test a bucket, and make it the tier of a storage class";
+    UpdateTier: Put "/api/v1/tiers/{class}", TierClass => 200 TierInfo,
+        Needs::Action("coffer:ManageTiers"), "Confirm, drain, claim or change a tier";
+    PreviewTier: Get "/api/v1/tiers/{class}/preview", TierClass => 200 TierPreview,
+        Needs::Action("coffer:ManageTiers"), "Show what confirming a tier would move";
+    DeleteTier: Delete "/api/v1/tiers/{class}", TierClass => 204 (),
+        Needs::Action("coffer:ManageTiers"), "Delete an empty tier";
+    ReleaseTierBackups: Post "/api/v1/tier-backups/release", () => 200 ReleasedBackups,
+        Needs::Action("coffer:ManageTiers"), "Stop keeping deleted data in the tiers for old backups";
     StartImport: Post "/api/v1/imports", () => 202 ImportJob,
         Needs::Action("coffer:ImportBuckets"), "Start to import buckets or packages from a target";
     ListImports: Get "/api/v1/imports", () => 200 Imports,

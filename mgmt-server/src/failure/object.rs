@@ -75,7 +75,13 @@ impl From<ObjectError> for Failure {
                 Self::bad_request("invalid-request", "Object too large", error.to_string())
                     .code("EntityTooLarge")
             }
-            ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
+            ObjectError::Tier(tier) if !tier.problem.is_damage() => {
+                Self::unavailable(tier.to_string())
+            }
+            ObjectError::Corrupt
+            | ObjectError::Missing
+            | ObjectError::Unreadable(_)
+            | ObjectError::Tier(_) => {
                 let detail = "the object's data cannot be read; the server's log names \
                               the cause under this request id";
                 Self { cause: Some(Box::new(error)), ..Self::internal(detail) }

@@ -59,6 +59,7 @@ pub(crate) mod sso;
 mod streamed;
 mod sweeps;
 mod targets;
+mod tiers;
 mod tokens;
 mod totp;
 pub(crate) mod try_access;

@@ -114,6 +114,7 @@ fn add_status(
     let backups = backups.and_then(|allowed| api.backups.state(&allowed).target);
     let importing = running_imports(api, asked)?;
     let recipient = api.alerts.settings()?.target;
+    let tiers = api.tiers.statuses()?;
     for target in targets {
         let own = known.remove(&target.name).unwrap_or_default();
         // The error can quote the target's response.
@@ -129,10 +130,13 @@ fn add_status(
         target.used_by.extend(jobs.into_iter().filter(|(_, uses)| *uses).map(|(kind, _)| {
             TargetUser { kind: kind.to_owned(), bucket: None, prevents_deletion: false }
         }));
-        if recipient.as_ref() == Some(&target.name) {
-            let kind = "alerts".to_owned();
-            target.used_by.push(TargetUser { kind, bucket: None, prevents_deletion: true });
-        }
+        let lasting = [
+            ("alerts", recipient.as_ref() == Some(&target.name)),
+            ("tier", tiers.iter().any(|it| it.tier.location.target == target.name.as_str())),
+        ];
+        target.used_by.extend(lasting.into_iter().filter(|(_, uses)| *uses).map(|(kind, _)| {
+            TargetUser { kind: kind.to_owned(), bucket: None, prevents_deletion: true }
+        }));
     }
     Ok(())
 }
@@ -182,7 +186,7 @@ impl From<TargetError> for Failure {
                 "Target not available",
                 detail,
             ),
-            TargetError::InUse(_) | TargetError::ReceivesAlerts => {
+            TargetError::InUse(_) | TargetError::HasTier(_) | TargetError::ReceivesAlerts => {
                 Self::new(StatusCode::CONFLICT, "target-in-use", "Target in use", detail)
             }
             TargetError::Denied(denied) => denied.into(),

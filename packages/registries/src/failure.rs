@@ -248,7 +248,11 @@ impl From<ObjectError> for Failure {
                 let failure = Self::new(Kind::Range, error.to_string());
                 return failure.with(hyper::header::CONTENT_RANGE, format!("bytes */{size}"));
             }
-            ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
+            ObjectError::Tier(ref tier) if !tier.problem.is_damage() => Kind::Unavailable,
+            ObjectError::Corrupt
+            | ObjectError::Missing
+            | ObjectError::Unreadable(_)
+            | ObjectError::Tier(_) => {
                 let message = "the stored bytes are damaged or out of reach: see `coffer status`";
                 return Self::new(Kind::Internal, message).caused_by(error);
             }

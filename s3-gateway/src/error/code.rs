@@ -95,6 +95,8 @@ codes! {
         "The Encryption request you specified is not valid. Supported value: AES256.";
     InvalidLocationConstraint = "InvalidLocationConstraint" BAD_REQUEST
         "The specified location-constraint is not valid";
+    InvalidObjectState = "InvalidObjectState" FORBIDDEN
+        "Restore is not allowed for the object's current storage class";
     InvalidPart = "InvalidPart" BAD_REQUEST
         "One or more of the specified parts could not be found.  The part may not have been \
          uploaded, or the specified entity tag may not match the part's entity tag.";
@@ -183,6 +185,8 @@ codes! {
         "Your socket connection to the server was not read from or written to within the timeout \
          period. Idle connections will be closed.";
     RequestTooLarge = "MaxMessageLengthExceeded" BAD_REQUEST "Your request was too big.";
+    RestoreAlreadyInProgress = "RestoreAlreadyInProgress" CONFLICT
+        "Object restore is already in progress";
     ServiceUnavailable = "ServiceUnavailable" SERVICE_UNAVAILABLE;
     SignatureDoesNotMatch = "SignatureDoesNotMatch" FORBIDDEN
         "The request signature we calculated does not match the signature you provided. Check your \

@@ -62,9 +62,13 @@ impl From<ObjectError> for Failure {
             ObjectError::NotPermitted(_) => Self::of(Code::AccessDenied),
             ObjectError::Encryption(error) => error.into(),
             ObjectError::Source(error) => of_source(*error),
-            error @ (ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_)) => {
-                unreadable(error)
+            ObjectError::Tier(error) if !error.problem.is_damage() => {
+                Self::new(Code::ServiceUnavailable, format!("The object cannot be read: {error}."))
             }
+            error @ (ObjectError::Corrupt
+            | ObjectError::Missing
+            | ObjectError::Unreadable(_)
+            | ObjectError::Tier(_)) => unreadable(error),
             ObjectError::Metadata(error) => error.into(),
         }
     }

@@ -99,6 +99,7 @@ fn versions_and_delete_markers_have_their_own_elements() {
             attributes: None,
             encryption: None,
             expiration: None,
+            restore: None,
             replication: None,
         })
     };

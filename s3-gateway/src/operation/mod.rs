@@ -289,7 +289,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
         op("PutObjectTagging", Subresource("tagging")),
         op("PutPublicAccessBlock", Subresource("publicAccessBlock")),
         op("RenameObject", Refused("S3 renames in directory buckets only, and there are none")),
-        op("RestoreObject", Refused("every object can be read at once")),
+        op("RestoreObject", Subresource("restore")),
         op("SelectObjectContent", Refused("queries inside objects are not supported")),
         op(
             "UpdateBucketMetadataAnnotationTableConfiguration",

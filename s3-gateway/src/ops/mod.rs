@@ -59,6 +59,7 @@ pub(crate) mod put_object_retention;
 pub(crate) mod put_object_tagging;
 pub(crate) mod put_public_access_block;
 pub(crate) mod reports;
+pub(crate) mod restore_object;
 pub(crate) mod simple_setting;
 pub(crate) mod upload_part;
 pub(crate) mod upload_part_copy;

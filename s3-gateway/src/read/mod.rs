@@ -168,6 +168,7 @@ impl ReadRequest {
         wire::add_validators(&mut headers, info);
         headers.insert(ACCEPT_RANGES, HeaderValue::from_static("bytes"));
         storage_class::add_header(&mut headers, info.class);
+        storage_class::add_restore(&mut headers, info.restore);
         convert::add_stored(&mut headers, &info.headers);
         add_metadata(&mut headers, &info.user_metadata);
         if let Some(version) = convert::shown_version(bucket.versioning, info.version) {

@@ -36,6 +36,7 @@ fn version(size: u64, parts: &[(u16, u64)]) -> VersionInfo {
         attributes: None,
         encryption: None,
         expiration: None,
+        restore: None,
         replication: None,
     }
 }

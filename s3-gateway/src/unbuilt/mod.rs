@@ -163,8 +163,9 @@ fn understands(operation: &Operation, parameter: &str) -> bool {
             || ["AWSAccessKeyId", "Signature", "Expires"].contains(&parameter);
     }
     if let Support::Subresource(name) = operation.support {
-        let is_of_object = matches!(name, "acl" | "tagging" | "retention" | "legal-hold")
-            && !operation.name.contains("Bucket");
+        let is_of_object =
+            matches!(name, "acl" | "tagging" | "retention" | "legal-hold" | "restore")
+                && !operation.name.contains("Bucket");
         if parameter == name || (parameter == "versionId" && is_of_object) {
             return true;
         }

@@ -74,6 +74,8 @@
 //!   `methods_that_a_resource_does_not_have_are_not_allowed`.
 //! - It answers with an internal error if a document is incomplete. [`refusals`] gives the reason:
 //!   `a_document_of_more_than_8_mib_is_too_large`.
+//! - It always responds to `RestoreObject` with 200. The operation puts its status in the
+//!   extensions of the response, and the service applies it: `tests/clients/tiers/`.
 //!
 //! One gap is left: documents in signed chunks are refused
 //! (`documents_in_signed_chunks_are_refused`).

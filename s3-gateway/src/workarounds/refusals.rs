@@ -28,7 +28,8 @@ impl Failure {
             return;
         }
         let cause = self.source.as_deref().map(|error| error as &dyn Error);
-        if self.code == Code::SlowDown {
+        let is_outage = self.code == Code::ServiceUnavailable && cause.is_none();
+        if self.code == Code::SlowDown || is_outage {
             // Clients retry, and a lasting cause is logged where it is detected.
             tracing::warn!(
                 { telemetry::REQUEST_ID } = %state.id,

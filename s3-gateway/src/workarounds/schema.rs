@@ -203,6 +203,10 @@ impl Schema {
                     "RestrictPublicBuckets",
                 ],
             ),
+            "RestoreObject" => Self::strict(
+                "RestoreRequest",
+                &["Days", "Description", "GlacierJobParameters", "Tier"],
+            ),
             _ => return None,
         })
     }

@@ -191,7 +191,6 @@ async fn what_is_not_built_is_refused_and_never_ignored() {
     assert_eq!(stand.main.get("/photos/n").send().await.error(), (404, "NoSuchKey"));
     let operations = [
         (Method::PUT, "/photos", "shiny-new-thing"),
-        (Method::POST, "/photos/n", "restore"),
         (Method::GET, "/photos/n", "torrent"),
         (Method::DELETE, "/photos", "shiny-new-thing"),
     ];

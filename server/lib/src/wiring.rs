@@ -23,6 +23,7 @@ use coffer_control_plane::job::Jobs;
 use coffer_control_plane::reports::Reports;
 use coffer_control_plane::share::Shares;
 use coffer_control_plane::targets::Targets;
+use coffer_control_plane::tiers::Tiers;
 use coffer_control_plane::{
     Audit, Bootstrap, BucketDefaults, BucketSettings, ChangeQueue, Forgotten, Iam, KeyChange,
     Repositories,
@@ -146,12 +147,11 @@ fn assemble(
     begun: Instant,
 ) -> Result<OpenStore, Failure> {
     let Foundation { engine, access, root_key, report, member } = foundation;
-    let oauth = crate::oauth::Providers::configure(&settings.oauth, &access)?;
+    let oauth = configure_sign_in(settings, &access)?;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
+    let tiers = Tiers::new(engine.clone(), Arc::clone(&access));
+    engine.start_tiers(Arc::new(coffer_transfer::tiers::S3Targets::new(tiers, system_world())));
     store.start_lifecycle();
-    let ldap = settings.sso.ldap.as_ref().map(crate::ldap::provider).transpose()?;
-    let providers = ldap.into_iter().chain(oauth.identity_providers());
-    access.set_providers(providers.collect(), settings.sso.lease);
     access.set_grant_recognizer(|text| coffer_mgmt_api::grants_from_policy(text).is_some());
     let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), system_world());
     let iam = Iam::new(changes.clone());
@@ -211,6 +211,18 @@ fn assemble(
     })
 }
 
+/// Connects the directory and the OAuth providers to `access`.
+fn configure_sign_in(
+    settings: &Settings,
+    access: &Access,
+) -> Result<crate::oauth::Providers, Failure> {
+    let oauth = crate::oauth::Providers::configure(&settings.oauth, access)?;
+    let ldap = settings.sso.ldap.as_ref().map(crate::ldap::provider).transpose()?;
+    let providers = ldap.into_iter().chain(oauth.identity_providers());
+    access.set_providers(providers.collect(), settings.sso.lease);
+    Ok(oauth)
+}
+
 fn imports(
     engine: &Engine,
     access: &Arc<Access>,
@@ -225,6 +237,7 @@ fn imports(
         access: Arc::clone(access),
         bucket_settings: bucket_settings.clone(),
         targets: Targets::new(engine.clone(), Arc::clone(access)),
+        tiers: Tiers::new(engine.clone(), Arc::clone(access)),
         jobs: jobs.clone(),
         registries: registries.clone(),
         iam: iam.clone(),
@@ -503,6 +516,7 @@ impl OpenStore {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             jobs: self.jobs.clone(),
             targets: Targets::new(self.engine.clone(), Arc::clone(&self.access)),
+            tiers: Tiers::new(self.engine.clone(), Arc::clone(&self.access)),
             imports: self.imports.clone(),
             deliveries: self.deliveries.clone(),
             sites: self.sites.clone(),
@@ -558,6 +572,7 @@ impl OpenStore {
                     .store_key_status()
                     .is_ok_and(|key| key.previous.is_some()),
                 key_service: counting.key_service_status().unwrap_or_default(),
+                tiers: counting.tiers().unwrap_or_default(),
                 throttled_requests: limiter.throttled_requests(),
             }),
             audit_file: None,

@@ -33,6 +33,7 @@ use crate::model::all_groups;
 use crate::ports::{Flaw, ShardRange};
 use crate::store::Store;
 use crate::tasks::blocking;
+use crate::tier;
 
 /// A scheduled pass rests so many times as long as it reads. At 200 MB/s it takes 12 days for 20 TB.
 const REST: u32 = 9;
@@ -203,10 +204,12 @@ impl Job<'_> {
         let work_store = store.clone();
         let after = blocking(store.world(), move || step(&work_store, before)).await??;
         let took = clock.monotonic().saturating_sub(began);
+        let mut pass = before.pass;
         if after.is_none() {
+            pass.damaged += tier::check::scrub(store).await?;
             // Whoever sees that the pass has ended also sees the names of what it has found.
             damaged::review(store).await?;
-            let Pass { bytes, damaged, .. } = before.pass;
+            let Pass { bytes, damaged, .. } = pass;
             tracing::info!(bytes, damaged, "the scrub has read everything");
         }
         match shards.scrub()?.running {
@@ -221,7 +224,7 @@ impl Job<'_> {
             // Unless it was cancelled, or begun again.
             if scrub.running == Some(before) {
                 scrub.running = after;
-                scrub.last = if after.is_none() { Some(before.pass) } else { scrub.last };
+                scrub.last = if after.is_none() { Some(pass) } else { scrub.last };
             }
         })?;
         let has_news = after.is_none_or(|after| after.pass.damaged > before.pass.damaged);

@@ -14,6 +14,7 @@ use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::extents::ExtentSet;
 use crate::metadata::rows::{Row, VersionRow};
+use crate::metadata::tier::{self, DamagedRow};
 use crate::metadata::{MetadataError, query};
 use crate::object::find;
 use crate::store::Store;
@@ -67,6 +68,16 @@ pub(crate) enum Unreadable {
 impl Unreadable {
     /// `None` if there are none. In a cluster, this works only on the leader.
     pub(crate) fn of(store: &Store) -> Result<Option<Self>, UnreadableError> {
+        let mut found = Self::on_drives(store)?;
+        for group in store.data_groups() {
+            if found.is_none() && tier::has_rows(&store.view(group), &DamagedRow::key(&[]))? {
+                found = Some(Self::Counted(Arc::default()));
+            }
+        }
+        Ok(found)
+    }
+
+    fn on_drives(store: &Store) -> Result<Option<Self>, UnreadableError> {
         let is_counted = match safety::read(store) {
             Some(shards) => shards.is_counted && store.leader_term().is_some(),
             None if store.drives().is_many() => store.extents().is_counted(),
@@ -116,7 +127,8 @@ impl Unreadable {
             let (bucket, name) = query::named_version(&names, &key, &row)?;
             let mut extents = Vec::new();
             for run in query::stored_runs(&view, bucket, &row)? {
-                extents.extend(self.contains(run.extent)?.then_some(run.extent));
+                let is_lost = self.contains(run.extent)? || tier::is_damaged(&view, run.extent)?;
+                extents.extend(is_lost.then_some(run.extent));
             }
             // The rows of a bulk delete stay until they are swept.
             if !extents.is_empty() && name.bucket.is_some() && find::exists(store, &name) {

@@ -11,10 +11,10 @@ use super::repository::row_files_of;
 use super::store_keys::last_with_replaced_key;
 use super::table_copy::{TableCopy, candidates};
 use super::writer::Writer;
-use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
+use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase};
 use crate::background::index_check::{self, NotPassed};
 use crate::commit::Baseline;
-use crate::format::backup::{Blob, Manifest, Rows, Summary};
+use crate::format::backup::{Blob, Manifest, Rows, Summary, Tiered};
 use crate::format::identity::CLUSTER;
 use crate::index::{Position, TableId};
 use crate::metadata::rows::{Row, StatsRow};
@@ -33,6 +33,8 @@ pub struct BackupOptions {
     pub takes_over: bool,
     /// If there is one, the store key goes along under it.
     pub passphrase: Option<Zeroizing<String>>,
+    /// Whether to copy the bytes that are in tiers, too.
+    pub includes_tiers: bool,
     /// See [`Summary::notes`].
     pub notes: Vec<String>,
 }
@@ -126,12 +128,12 @@ impl Snapshot {
         }
         // So that a lower `keep` makes room in a full target. If it fails, so does the later one.
         if options.keep > 0 && listed.len() > options.keep {
-            let _ = prune::prune(writer, &listed, retention, false).await;
+            let _ = self.prune(writer, &listed, retention, false).await;
             writer.look().await?;
             listed.truncate(options.keep);
         }
         let Copied { mut manifest, unavailable, previous } =
-            self.copy(writer, last.as_ref(), progress).await?;
+            self.copy(writer, last.as_ref(), options.includes_tiers, progress).await?;
         self.confirm_term().await?;
         let sealed = options
             .passphrase
@@ -150,11 +152,12 @@ impl Snapshot {
         manifest.summary.notes = options.notes;
         manifest.writer = writer.lineage.advance(link).await?;
         let number = listed.first().map_or(1, |it| it.number + 1);
+        self.pin(&manifest).await?;
         listed.insert(0, writer.commit(number, &manifest).await?);
         let baseline = Baseline { manifest: listed[0].blob, changed: self.changed.clone() };
         self.store.baselines().replace(previous, baseline);
         progress.begin(Stage::Pruning, 0);
-        let pruned = prune::prune(writer, &listed, retention, true).await;
+        let pruned = self.prune(writer, &listed, retention, true).await;
         Ok(Made {
             number,
             has_key: manifest.sealed_key.is_some(),
@@ -172,10 +175,13 @@ impl Snapshot {
         &self,
         writer: &mut Writer<'_>,
         last: Option<&Manifest>,
+        includes_tiers: bool,
         progress: &Progress,
     ) -> Result<Copied, BackupError> {
         progress.begin(Stage::Rows, 0);
-        let (mut summary, new_bytes) = (self.summary()?, self.bytes_since(last)?);
+        let mut summary = self.summary()?;
+        summary.tiered = self.tiered(includes_tiers)?;
+        let new_bytes = self.bytes_since(last, summary.tiered)?;
         let previous = last.map(|last| Blob::of(&last.encode()));
         let mut groups = Vec::new();
         for group in all_groups() {
@@ -183,6 +189,7 @@ impl Snapshot {
             self.held(|hold| hold.rows_copied(group))?;
         }
         let mut packer = Packer::new(self, writer, last, progress).await?;
+        packer.includes_tiers = includes_tiers;
         progress.begin(Stage::Bytes, new_bytes.saturating_sub(packer.unfinished_bytes));
         for (group, rows) in all_groups().zip(&mut groups) {
             for chunk in &mut rows.chunks {
@@ -258,10 +265,14 @@ impl Snapshot {
     }
 
     /// About how many bytes were stored since the last backup.
-    fn bytes_since(&self, last: Option<&Manifest>) -> Result<u64, BackupError> {
-        let Some(last) = last else { return Ok(crate::status::object_bytes(&self.store)) };
+    fn bytes_since(&self, last: Option<&Manifest>, tiered: Tiered) -> Result<u64, BackupError> {
+        let Some(last) = last else {
+            return Ok(crate::status::object_bytes(&self.store).saturating_sub(tiered.left_out()));
+        };
+        let saved = last.summary.tiered.bytes - last.summary.tiered.left_out();
+        let mut bytes = (tiered.bytes - tiered.left_out()).saturating_sub(saved);
         let counter = if self.next_epoch.is_some() { 0 } else { last.newer.counter };
-        let (from, mut bytes) = (ExtentId { counter, ..last.newer }.to_bytes(), 0);
+        let from = ExtentId { counter, ..last.newer }.to_bytes();
         for group in self.store.data_groups() {
             for row in chunks::rows_after(&self.view(group)?, EXTENTS, Some(&from)) {
                 let (key, value) = row.map_err(MetadataError::from)?;

@@ -26,7 +26,6 @@ use serde::{Deserialize, Serialize};
 use super::BackupError;
 use crate::documents::{self, PutDocument};
 use crate::drive::layout::{DrivePaths, named_drive};
-use crate::drive::pool::SegmentPool;
 use crate::format::backup::{Link, WriterId};
 use crate::store::Store;
 
@@ -81,12 +80,6 @@ fn document_of(chain: u64) -> String {
     format!("{chain:016x}")
 }
 
-/// The id of a drive and the inode number of its directory.
-fn name_by(pool: &SegmentPool) -> Option<String> {
-    let directory = pool.world().file_system.folder_id(pool.paths().root()).ok()?;
-    Some(format!("{}-{}", pool.drive(), directory.number))
-}
-
 /// This copy of the store, as a writer of backups.
 pub(super) struct Lineage<'a> {
     store: &'a Store,
@@ -104,7 +97,7 @@ impl<'a> Lineage<'a> {
     pub(super) async fn begin(store: &'a Store) -> Result<Self, BackupError> {
         let named = store.drives().serving().into_iter().find_map(|drive| {
             let path = store.world().file_system.absolute(drive.pool().paths().root());
-            Some((name_by(drive.pool())?, path))
+            Some((drive.pool().directory_name()?, path))
         });
         let (name, path) =
             named.unwrap_or_else(|| (format!("{}-0", store.identity().drive), PathBuf::new()));
@@ -167,7 +160,8 @@ impl<'a> Lineage<'a> {
     /// Whether this copy of the store has had a name: by any of its drives, which come and go.
     fn is_named(&self, name: &str) -> bool {
         let members = self.store.drives().members();
-        let is_by = |(slot, drive)| match members.pool(slot).and_then(|pool| name_by(pool)) {
+        let is_by = |(slot, drive)| match members.pool(slot).and_then(|pool| pool.directory_name())
+        {
             Some(own) => own == name,
             None => members.roster.is_many() && name.starts_with(&format!("{drive}-")),
         };

@@ -33,6 +33,7 @@ mod settings;
 mod snapshot;
 mod store_keys;
 mod table_copy;
+mod tiers;
 mod unreadable;
 mod verify;
 mod writer;
@@ -48,7 +49,7 @@ pub use self::saved::SavedBucket;
 pub use self::snapshot::Snapshot;
 pub use self::unreadable::Replaced;
 pub use self::verify::Verified;
-pub use crate::format::backup::Summary;
+pub use crate::format::backup::{Summary, Tiered};
 
 pub(crate) use self::objects::restore_objects;
 pub(crate) use self::settings::restore_settings;

@@ -112,7 +112,7 @@ pub(crate) async fn restore_objects(
         backup.histories(from, (chunk, &stem), &mut keys).await?;
         // The next chunk may have more versions of the last key.
         let open = keys.pop_if(|_| at + 1 < chunks.len());
-        let contents = Contents::of(backup, from, &keys).await?;
+        let contents = Contents::of(store, backup, from, &keys).await?;
         let memory = Semaphore::new(store.limits().pack_max);
         Restorer { store, into, original, contents, foreign, memory, progress }
             .all(&keys, &mut done)

@@ -11,6 +11,7 @@ use coffer_types::{ExtentId, GroupId};
 use futures::TryStreamExt;
 
 use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
+use super::tiers::{is_tiered, unavailable};
 use super::writer::Writer;
 use super::{BackupError, Progress, Snapshot, chunks};
 use crate::extents::{self, Opened};
@@ -19,6 +20,7 @@ use crate::format::crc64;
 use crate::limits::PAGE_LEN;
 use crate::metadata::rows::ExtentRun;
 use crate::metadata::tables::{EXTENTS, table_name};
+use crate::model::PieceId;
 use crate::ports::ReadError;
 
 /// What is left of a pack is copied again if it is less than this part of it. Otherwise one small
@@ -45,6 +47,7 @@ pub(super) struct Packer<'a, 'w> {
     pub(super) unfinished_bytes: u64,
     /// Extents that were left out because drives are away.
     pub(super) unavailable: u64,
+    pub(super) includes_tiers: bool,
     buffer: BytesMut,
 }
 
@@ -73,6 +76,7 @@ impl<'a, 'w> Packer<'a, 'w> {
             unfinished,
             unfinished_bytes,
             unavailable: 0,
+            includes_tiers: false,
             buffer,
         })
     }
@@ -87,7 +91,9 @@ impl<'a, 'w> Packer<'a, 'w> {
             return Ok(None);
         }
         let before = self.last.map_or(&[][..], |last| &last.groups[usize::from(group.0)].chunks);
+        let included = self.last.is_some_and(|last| last.summary.tiered.is_included);
         if let Some(same) = before.iter().find(|old| old.rows == chunk.rows)
+            && (included == self.includes_tiers || !chunk.first.starts_with(&PieceId::PREFIX))
             && same.packed.as_ref().is_some_and(|packed| packed.lacking == 0)
             && files_of(same).all(|file| self.writer.has(file))
         {
@@ -139,7 +145,8 @@ impl<'a, 'w> Packer<'a, 'w> {
             self.writer.distrust((ROWS, chunk.rows)).await?;
             return Err(BackupError::Changed(path((ROWS, chunk.rows))));
         };
-        Ok(table.rows().map(|(key, value)| chunks::extent(key, value)).collect::<Result<_, _>>()?)
+        let rows = table.rows().filter(|(key, row)| self.includes_tiers || !is_tiered(key, row));
+        Ok(rows.map(|(key, value)| chunks::extent(key, value)).collect::<Result<_, _>>()?)
     }
 
     /// The files that may have places for the extents of a chunk.
@@ -266,6 +273,10 @@ impl<'a, 'w> Packer<'a, 'w> {
             Err(ReadError::NotNow { .. }) if self.is_lost_with_replaced_node(extent) => {
                 self.snapshot.held(|_| false)
             }
+            Err(ReadError::Tier(error)) if error.problem.is_damage() => {
+                self.snapshot.held(|_| false)
+            }
+            Err(ReadError::Tier(error)) => Err(unavailable(&error.tier, &error.problem)),
             Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,
             Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,
         }

@@ -9,6 +9,7 @@ use super::repository::{
 };
 use super::writer::Writer;
 use crate::format::backup::{Blob, Manifest};
+use crate::tier::backups::{Pin, TargetContents, chain_of};
 
 /// Which backups stay.
 #[derive(Clone, Copy)]
@@ -30,6 +31,7 @@ pub(super) async fn prune(
     known: &[Listed],
     retention: Retention,
     has_finished: bool,
+    contents: &mut TargetContents,
 ) -> Result<usize, BackupError> {
     let (keep, mut protected) = (retention.keep, 0);
     let repository = writer.repository;
@@ -39,6 +41,9 @@ pub(super) async fn prune(
         let is_new = keep == 0 || newer < keep;
         let manifest = if_whole(repository.manifest(listed).await)?;
         let files: Vec<_> = manifest.iter().flat_map(Manifest::chunks).flat_map(files_of).collect();
+        let name = listed.blob.name();
+        contents.chains.extend(manifest.as_ref().and_then(chain_of));
+        contents.kept.insert(name.clone(), manifest.as_ref().and_then(Pin::needed_by));
         let was_complete = match manifest {
             Some(it) => it.summary.lacking == 0,
             None if is_new => return Err(BackupError::Unknown(listed.path())),
@@ -55,6 +60,8 @@ pub(super) async fn prune(
             needed.extend(files.iter().map(|(_, blob)| blob.hash));
         } else {
             writer.remove(&listed.path()).await?;
+            contents.kept.remove(&name);
+            contents.removed.insert(name);
         }
     }
     if has_finished {

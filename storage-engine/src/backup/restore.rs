@@ -19,6 +19,7 @@ use futures::future::BoxFuture;
 
 use super::fill::{Filling, Layouts, free_space};
 use super::plan::Plan;
+use super::tiers::{is_tiered, make_local};
 use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::commit::group_name;
 use crate::drive::bulk::Bulk;
@@ -190,6 +191,7 @@ impl Backup {
     ) -> Result<u64, BackupError> {
         let index_bytes = self.restore_rows(loaded, attempt.progress).await?;
         super::clock::record_times(&mut loaded.states, self.manifest.summary.time)?;
+        super::tiers::pin_origin(&mut loaded.states, &self.manifest)?;
         super::pause::pause_replication(&mut loaded.states, self.manifest.summary.time)?;
         let Loaded { limits, members, states, identity, .. } = loaded;
         let packed = self.manifest.chunks().flat_map(|chunk| &chunk.packed);
@@ -198,7 +200,12 @@ impl Backup {
 
         let parity = identity.roster.parity;
         // Packs with the same bytes are one file, but each of their extents needs its space.
-        let most = self.manifest.summary.bytes.max(bytes);
+        let most = self
+            .manifest
+            .summary
+            .bytes
+            .saturating_sub(self.manifest.summary.tiered.left_out())
+            .max(bytes);
         let mut plan = Plan::new(limits, parity, &free_space(members, limits)?, most);
         if self.manifest.features & PACKS != 0 {
             plan.expect_packs();
@@ -246,7 +253,7 @@ impl Backup {
                 for (key, value) in self.repository.table(chunk).await?.rows() {
                     let id = chunks::extent(key, value)?.id;
                     let found = shards.get(ShardKey::whole(id, COPY));
-                    if found.map_err(BackupError::store)?.is_none() {
+                    if found.map_err(BackupError::store)?.is_none() && !is_tiered(key, value) {
                         shards.note_missing(id, group).map_err(BackupError::store)?;
                     }
                 }
@@ -325,11 +332,18 @@ impl Backup {
         let mut transaction = group.writer.begin();
         for (key, value) in table.rows() {
             let extent = chunks::extent(key, value)?;
+            let mut saved = ExtentRow::decode(value)?;
+            if saved.piece().is_some() {
+                if !written.contains_key(&extent.id) {
+                    continue;
+                }
+                make_local(&mut transaction, key, &mut saved)?;
+            }
             // An extent that the backup lacks needs a valid layout, too.
             let Layout { geometry, drives } =
                 written.remove(&extent.id).unwrap_or_else(|| plan.layout(extent));
             let (geometry, code) = geometry.to_row();
-            let row = ExtentRow { geometry, code, drives, ..ExtentRow::decode(value)? }.encode();
+            let row = ExtentRow { geometry, code, drives, ..saved }.encode();
             if row != value {
                 transaction.put(EXTENTS, key, &row);
             }

@@ -11,6 +11,7 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt};
 
 use super::repository::{PACKS, PLACES, if_whole, path};
+use super::tiers::SavedPieces;
 use super::{Backup, BackupError};
 use crate::bucket::{BucketInfo, create};
 use crate::compression::{BodyDecompressor, Codec};
@@ -28,6 +29,7 @@ use crate::metadata::tables::{
 use crate::model::Attributes;
 use crate::model::FrameIndex;
 use crate::object::body::{Body, BodyError, ExpectedDigests};
+use crate::store::Store;
 
 /// A bucket in a backup.
 pub struct SavedBucket {
@@ -119,6 +121,7 @@ pub(super) struct Contents<'a> {
 
 impl<'a> Contents<'a> {
     pub(super) async fn of(
+        store: &'a Store,
         backup: &'a Backup,
         saved: &SavedBucket,
         all: &[History],
@@ -143,7 +146,7 @@ impl<'a> Contents<'a> {
             .chain(parts.values().flat_map(|part| &part.extents))
             .map(|run| run.extent)
             .collect();
-        let extents = SavedExtents::find(backup, bucket.group, wanted).await?;
+        let extents = SavedExtents::find(store, backup, bucket.group, wanted).await?;
         Ok(Self { attributes, parts, extents })
     }
 
@@ -158,7 +161,8 @@ impl<'a> Contents<'a> {
     /// The most bytes that reading these runs has in memory: only a whole extent can be verified.
     pub(super) fn longest(&self, runs: &[ExtentRun]) -> u64 {
         let extents = runs.iter().filter_map(|run| self.extents.places.get(&run.extent));
-        extents.map(|(extent, ..)| extent.len).max().unwrap_or(0)
+        let tiered = runs.iter().filter(|run| self.extents.tiered.has(run.extent));
+        extents.map(|(extent, ..)| extent.len).chain(tiered.map(|run| run.len)).max().unwrap_or(0)
     }
 
     /// The bytes of these runs. Its errors are [`BackupError`]s.
@@ -189,28 +193,32 @@ impl<'a> Contents<'a> {
 pub(super) struct SavedExtents<'a> {
     backup: &'a Backup,
     places: BTreeMap<ExtentId, (Extent, Blob, u64)>,
+    tiered: SavedPieces<'a>,
 }
 
 impl<'a> SavedExtents<'a> {
     pub(super) async fn find(
+        store: &'a Store,
         backup: &'a Backup,
         group: GroupId,
         wanted: Vec<ExtentId>,
     ) -> Result<Self, BackupError> {
         let wanted: BTreeSet<_> = wanted.into_iter().map(|id| id.to_bytes().to_vec()).collect();
-        let mut places = BTreeMap::new();
+        let (mut places, mut tiered) = (BTreeMap::new(), SavedPieces::new(store));
         for chunk in having(backup.chunks(group, EXTENTS, &[]), &wanted) {
+            tiered.add(backup, chunk, &wanted).await?;
             let Some(packed) = &chunk.packed else { continue };
             let file = if_whole(backup.repository.places((PLACES, packed.places)).await)?;
             let all = file.iter().flat_map(|file| file.iter().map(|place| (place.0.id, place)));
             places.extend(all.filter(|(id, _)| wanted.contains(&id.to_bytes()[..])));
         }
-        Ok(Self { backup, places })
+        Ok(Self { backup, places, tiered })
     }
 
     pub(super) async fn read(&self, run: ExtentRun) -> Result<Bytes, BackupError> {
-        let place = self.places.get(&run.extent);
-        let &(extent, pack, at) = place.ok_or_else(|| BackupError::Damaged(PLACES.to_owned()))?;
+        let Some(&(extent, pack, at)) = self.places.get(&run.extent) else {
+            return self.tiered.read(run).await;
+        };
         let name = path((PACKS, pack));
         let bytes = self.backup.repository.unverified(&name, at..at + extent.len).await?;
         let cut = || bytes.get(run.offset.try_into().ok()?..)?.get(..run.len.try_into().ok()?);

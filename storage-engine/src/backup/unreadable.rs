@@ -18,10 +18,12 @@ use crate::extents::{Extent, ExtentSet, Place};
 use crate::format::crc64;
 use crate::metadata::rows::{ExtentRow, ExtentRun};
 use crate::metadata::tables::version_key_stem;
+use crate::metadata::tier::StoredPiece;
 use crate::metadata::{MetadataError, query};
 use crate::ports::Drive;
 use crate::remote::first;
 use crate::store::Store;
+use crate::tier;
 
 /// What has become of the unreadable versions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -103,7 +105,7 @@ impl<'a> Repair<'a> {
         progress: &Progress,
     ) -> Result<(), BackupError> {
         let wanted = versions.iter().flat_map(|version| version.extents.clone()).collect();
-        let saved = SavedExtents::find(backup, self.group, wanted).await?;
+        let saved = SavedExtents::find(self.store, backup, self.group, wanted).await?;
         let mut batch = BTreeMap::new();
         for version in versions {
             for &id in &version.extents {
@@ -149,6 +151,7 @@ impl<'a> Repair<'a> {
 
     /// Writes new shards, and reads them back.
     async fn write(&mut self, mut batch: BTreeMap<ExtentId, Bytes>) -> Result<(), BackupError> {
+        self.write_pieces(&mut batch).await?;
         self.write_members(&mut batch).await?;
         if batch.is_empty() {
             return Ok(());
@@ -163,6 +166,24 @@ impl<'a> Repair<'a> {
             if let Some(extent) = self.row(id)?
                 && !is_readable(self.store, &extent).await.unwrap_or(false)
             {
+                self.not_written.insert(id);
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the pieces of tiers out of a batch, and uploads them again.
+    async fn write_pieces(
+        &mut self,
+        batch: &mut BTreeMap<ExtentId, Bytes>,
+    ) -> Result<(), MetadataError> {
+        for (id, bytes) in std::mem::take(batch) {
+            let piece = StoredPiece::live(&self.store.view(self.group), id)?;
+            let Some(piece) = piece else {
+                batch.insert(id, bytes);
+                continue;
+            };
+            if tier::check::repair(self.store, self.group, piece, bytes).await.is_err() {
                 self.not_written.insert(id);
             }
         }

@@ -47,7 +47,7 @@ pub(crate) struct Extent {
 }
 
 impl Extent {
-    /// From the row of a group's view; `None` if it has none, or is inside a pack.
+    /// From the row of a group's view; `None` if it has none, or has no shards.
     pub(crate) fn get(
         view: &IndexView,
         group: GroupId,
@@ -79,7 +79,7 @@ impl Extent {
         Ok(page)
     }
 
-    /// `None` if it is inside a pack, and so has no shards.
+    /// `None` if it is in a pack or a tier, and so has no shards.
     pub(crate) fn of_row(
         group: GroupId,
         key: &[u8],
@@ -93,7 +93,7 @@ impl Extent {
         id: ExtentId,
         row: ExtentRow,
     ) -> Result<Option<Self>, MetadataError> {
-        if row.member().is_some() {
+        if !row.has_shards() {
             return Ok(None);
         }
         let ExtentRow { geometry, code, drives, len, crc64, .. } = row;

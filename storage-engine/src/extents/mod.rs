@@ -18,6 +18,7 @@ mod stripes;
 mod supply;
 #[cfg(test)]
 mod tests;
+mod tiered;
 mod write;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -28,6 +29,7 @@ use futures::future::join_all;
 
 use self::leases::Leases;
 use self::supply::Supply;
+use self::tiered::TierLink;
 use crate::drive::port_set::DrivePorts;
 use crate::format::geometry::Geometry;
 use crate::index::{Index, IndexView};
@@ -44,6 +46,7 @@ pub(crate) use pieces::Pieces;
 pub(crate) use read::{Opened, RunReader};
 pub(crate) use reinforce::large_extents;
 pub(crate) use stripes::Stripes;
+pub(crate) use tiered::Observed;
 pub(crate) use write::{ExtentWriter, Written};
 
 /// The length of a unit, unless fragments are shorter.
@@ -73,6 +76,7 @@ pub(crate) struct Extents {
     had_request: AtomicBool,
     /// Without peers, the free bytes of each drive that uploads leave to packing.
     headroom: AtomicU64,
+    tiers: TierLink,
 }
 
 impl Extents {
@@ -100,6 +104,7 @@ impl Extents {
             needs_count: false.into(),
             had_request: false.into(),
             headroom: 0.into(),
+            tiers: TierLink::default(),
         })
     }
 

@@ -19,10 +19,12 @@ use futures::stream::{self, BoxStream};
 
 use super::cluster::ClusterReader;
 use super::code::Decoder;
+use super::tiered::PieceReader;
 use super::{Extent, Extents, Layout, Pieces, UNIT_MAX};
 use crate::format::geometry::{COPY, Geometry, Stripe, UnitRange};
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::ExtentRun;
+use crate::model::PieceId;
 use crate::planted::PlantedBug;
 use crate::ports::{Drive, Fault, ReadError, ShardRange};
 use crate::remote::ClusterDrives;
@@ -58,6 +60,9 @@ impl Extents {
         runs: &[ExtentRun],
     ) -> Result<Opened, ReadError> {
         self.note_request();
+        if runs.iter().any(|run| PieceId::matches(run.extent)) {
+            return Box::pin(self.open_tiered(group, runs)).await;
+        }
         if let &[run @ ExtentRun { extent, offset, len }] = runs
             && len <= BLOCK_LEN as u64
         {
@@ -91,7 +96,7 @@ impl Extents {
         self.cluster().is_none() && !self.drives.is_many()
     }
 
-    fn reader_for_client(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
+    pub(super) fn reader_for_client(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
         if run.len > BLOCK_LEN as u64 || self.is_one_drive() {
             return self.reader_for(group, run, true);
         }
@@ -211,6 +216,7 @@ pub(crate) enum RunReader {
     Supplied(Option<Bytes>),
     /// Of a run that may be inside a pack.
     Small(Option<BoxFuture<'static, Result<Bytes, ReadError>>>),
+    Tiered(Box<PieceReader>),
 }
 
 impl RunReader {
@@ -228,6 +234,7 @@ impl RunReader {
             Self::Cluster(reader) => reader.next().await,
             Self::Supplied(bytes) => bytes.take().map(Ok),
             Self::Small(read) => Some(read.take()?.await),
+            Self::Tiered(reader) => Box::pin(reader.next()).await,
         }
     }
 }

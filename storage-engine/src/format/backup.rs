@@ -18,6 +18,8 @@
 //! A manifest has version 2 if a chunk has a [`Delta`], and otherwise version 1. Version 2 appends a
 //! list with the [`Chunk::delta`] of every chunk. A program that knows only version 1 rejects it, and
 //! so neither restores a chunk without its delta nor prunes the delta.
+//!
+//! It has version 3 if the store has bytes in tiers. That appends [`Tiered`] to version 2.
 
 mod delta;
 
@@ -32,6 +34,7 @@ use super::{Fields, FormatError};
 
 const VERSION: u8 = 1;
 const VERSION_WITH_DELTAS: u8 = 2;
+const VERSION_WITH_TIERS: u8 = 3;
 const MANIFEST: [u8; 4] = *b"CBAK";
 const PLACES: [u8; 4] = *b"CPLC";
 
@@ -138,6 +141,25 @@ pub struct Summary {
     pub lacking: u64,
     /// What the caller wants to be readable without the store key.
     pub notes: Vec<String>,
+    /// What it has of the data in tiers. Stored after the manifest.
+    #[serde(skip)]
+    pub tiered: Tiered,
+}
+
+/// The data that was in tiers at a backup.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tiered {
+    /// Its bytes.
+    pub bytes: u64,
+    /// Whether the backup has them. Otherwise it only refers to the tiers.
+    pub is_included: bool,
+}
+
+impl Tiered {
+    /// The bytes that only the tiers have.
+    pub fn left_out(self) -> u64 {
+        if self.is_included { 0 } else { self.bytes }
+    }
 }
 
 /// The index of a group.
@@ -204,7 +226,9 @@ impl Manifest {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
         let deltas: Vec<_> = self.chunks().map(|chunk| chunk.delta).collect();
-        if deltas.iter().any(Option::is_some) {
+        if self.summary.tiered.bytes > 0 {
+            encode(MANIFEST, VERSION_WITH_TIERS, &(self, deltas, self.summary.tiered))
+        } else if deltas.iter().any(Option::is_some) {
             encode(MANIFEST, VERSION_WITH_DELTAS, &(self, deltas))
         } else {
             encode(MANIFEST, VERSION, self)
@@ -214,24 +238,31 @@ impl Manifest {
     /// From its bytes.
     pub fn parse(bytes: &[u8]) -> Result<Self, FormatError> {
         let manifest = match parse(MANIFEST, VERSION, bytes) {
-            Err(FormatError::Version(VERSION_WITH_DELTAS)) => Self::parse_with_deltas(bytes)?,
+            Err(FormatError::Version(VERSION_WITH_DELTAS)) => {
+                let (manifest, deltas): (Self, _) = parse(MANIFEST, VERSION_WITH_DELTAS, bytes)?;
+                manifest.with_deltas(deltas)?
+            }
+            Err(FormatError::Version(VERSION_WITH_TIERS)) => {
+                let (mut manifest, deltas, tiered): (Self, _, _) =
+                    parse(MANIFEST, VERSION_WITH_TIERS, bytes)?;
+                manifest.summary.tiered = tiered;
+                manifest.with_deltas(deltas)?
+            }
             other => other?,
         };
         let fits = |rows: &Rows| rows.term < u32::MAX.into() && rows.index < 1 << 62;
         manifest.groups.iter().all(fits).then_some(manifest).ok_or(FormatError::Field("position"))
     }
 
-    fn parse_with_deltas(bytes: &[u8]) -> Result<Self, FormatError> {
-        let (mut manifest, deltas): (Self, Vec<Option<Blob>>) =
-            parse(MANIFEST, VERSION_WITH_DELTAS, bytes)?;
-        if deltas.len() != manifest.chunks().count() {
+    fn with_deltas(mut self, deltas: Vec<Option<Blob>>) -> Result<Self, FormatError> {
+        if deltas.len() != self.chunks().count() {
             return Err(FormatError::Field("deltas"));
         }
-        let chunks = manifest.groups.iter_mut().flat_map(|rows| &mut rows.chunks);
+        let chunks = self.groups.iter_mut().flat_map(|rows| &mut rows.chunks);
         for (chunk, delta) in chunks.zip(deltas) {
             chunk.delta = delta;
         }
-        Ok(manifest)
+        Ok(self)
     }
 
     /// The chunks of all groups.
@@ -311,9 +342,17 @@ mod tests {
     }
 
     #[test]
+    fn a_manifest_with_tiered_bytes_has_version_3() {
+        let bytes = golden_manifest(3, &[1, 0, 9, 1]);
+        let manifest = Manifest::parse(&bytes).expect("it parses");
+        assert_eq!(manifest.summary.tiered, Tiered { bytes: 9, is_included: true });
+        assert_eq!(manifest.encode(), bytes);
+    }
+
+    #[test]
     fn a_short_list_of_deltas_and_a_newer_version_are_rejected() {
         assert_eq!(Manifest::parse(&golden_manifest(2, &[0])), Err(FormatError::Field("deltas")));
-        assert_eq!(Manifest::parse(&golden_manifest(3, &[])), Err(FormatError::Version(3)));
+        assert_eq!(Manifest::parse(&golden_manifest(4, &[])), Err(FormatError::Version(4)));
     }
 
     #[test]

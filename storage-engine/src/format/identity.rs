@@ -85,6 +85,8 @@ pub const COMPRESSION: u64 = 1 << 18;
 pub const PACKAGE_IMPORTS: u64 = 1 << 19;
 /// Encryption keys may depend on a key service.
 pub const KEY_SERVICE: u64 = 1 << 20;
+/// The bytes of versions may be in tiers.
+pub const TIERS: u64 = 1 << 21;
 
 /// The bits of the features that a cluster uses only from level 2 on.
 pub const LEVEL_2: u64 = TRANSITIONS;
@@ -100,8 +102,11 @@ pub const LEVEL_7: u64 = SITES;
 pub const LEVEL_8: u64 = RUNS | PACKS | COMPRESSION;
 /// The same for level 9.
 pub const LEVEL_9: u64 = PACKAGE_IMPORTS | KEY_SERVICE;
+/// The same for level 10.
+pub const LEVEL_10: u64 = TIERS;
 /// The bits of all levels.
-pub const LEVELS: u64 = LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6 | LEVEL_7 | LEVEL_8 | LEVEL_9;
+pub const LEVELS: u64 =
+    LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6 | LEVEL_7 | LEVEL_8 | LEVEL_9 | LEVEL_10;
 
 /// The incompatible feature bits that a start sets before it writes to the log.
 pub const SET_AT_START: u64 =

@@ -25,6 +25,7 @@ mod pack;
 mod requested;
 mod restore_version;
 mod settings;
+mod tier;
 mod write_batch;
 
 use crate::model::Requester;
@@ -48,6 +49,7 @@ pub use outcome::Outcome;
 pub(crate) use pack::{NewMember, NewPack};
 pub(crate) use restore_version::{RestoreVersion, Restored, staging_key};
 pub(crate) use settings::{BucketSetting, SetAttribute};
+pub(crate) use tier::{Direction, Replacement, StoredRange, Swap, TierCommand, VersionKey};
 pub(crate) use write_batch::{DocumentWrite, Write};
 
 /// A new extent of a command. Its shards are durable already, or are in the same batch.
@@ -413,6 +415,8 @@ pub enum Command {
     BucketFeed(BucketId, Box<FeedCommand>),
     /// Data group: the bytes of small extents are in a pack from now on.
     Pack(Box<NewPack>),
+    /// Data group: a step in the work of the tier of a storage class.
+    Tier(u8, Box<TierCommand>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -534,6 +538,7 @@ impl Command {
                 }
             }
             Self::Pack(pack) => visit(&mut pack.extent),
+            Self::Tier(_, command) => command.each_new_extent(visit),
             Self::WriteBatch(writes) => {
                 writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
             }
@@ -595,6 +600,7 @@ impl Command {
             },
             Self::Lifecycle(command) => command.frees_space(),
             Self::BucketFeed(_, command) => command.frees_space(),
+            Self::Tier(_, command) => command.frees_space(),
             Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
                 command.frees_space()
             }

@@ -15,6 +15,7 @@ pub(crate) mod quota;
 pub(crate) mod rows;
 pub(crate) mod state_machine;
 pub(crate) mod tables;
+pub(crate) mod tier;
 
 use crate::error::ErrorKind;
 use crate::ports::DriveError;

@@ -19,7 +19,7 @@
 //! | `refs` | extent id ‖ bucket id ‖ version_seq ‖ part |
 //! | `uploads` | bucket id ‖ escaped key ‖ 0x00 0x00 ‖ upload |
 //! | `parts` | bucket id ‖ upload, or the version of a copy ‖ part number |
-//! | `lifecycle_due` | rules, their state and hints: see [`super::lifecycle`] |
+//! | `lifecycle_due` | rules, their state and hints: see [`super::lifecycle`]. `t`: see [`super::tier`] |
 //! | `repair` | packs: `p` or, if it is sparse, `s` ‖ extent id; `d` ‖ id of a deleted member |
 //! | `gc` | sequence ‖ extent id |
 //! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint. `p`, `t`: see [`super::cluster`] |

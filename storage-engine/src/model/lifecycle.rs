@@ -135,6 +135,11 @@ impl LifecycleRules {
         self.rules.iter().any(|rule| !rule.transitions.is_empty())
     }
 
+    /// Whether any rule, enabled or not, has a transition to this class.
+    pub(crate) fn moves_to(&self, class: u8) -> bool {
+        self.rules.iter().flat_map(|rule| &rule.transitions).any(|it| it.class == class)
+    }
+
     /// The minimum that was sent with them.
     pub fn transition_minimum(&self) -> TransitionMinimum {
         self.transition_minimum

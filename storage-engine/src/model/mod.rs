@@ -23,6 +23,7 @@ mod replication;
 mod rule_options;
 mod subscription;
 mod tags;
+mod tier;
 pub(crate) mod topology;
 mod upload;
 mod version;
@@ -62,6 +63,7 @@ pub use subscription::{
     Control, Destination, FeedRules, FeedState, NotificationRule, Reader, ReplicationRule, Scan,
 };
 pub use tags::{InvalidTags, Tag, Tags};
+pub use tier::{RestoreStatus, Tier, TierCounts, TierLocation, TierProblem, TierReadError};
 pub use upload::{ListUploads, PartSummary, UploadChecksum, UploadPage, UploadSummary};
 pub use version::{
     ChecksumKind, ChecksumSet, ETag, InvalidVersionId, RangeCondition, ReadCondition,
@@ -71,4 +73,5 @@ pub use version::{
 pub(crate) use encryption::{Envelope, Master, MasterId};
 pub(crate) use group::all_groups;
 pub(crate) use lifecycle::{Day, TrustedClock};
+pub(crate) use tier::{PieceId, TIER_CLASSES};
 pub(crate) use version::{TagRow, VersionName};

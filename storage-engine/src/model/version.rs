@@ -10,6 +10,7 @@ use super::encryption::EncryptionInfo;
 use super::foreign_id::ForeignId;
 use super::options::Expiration;
 use super::parts::PartLayout;
+use super::tier::RestoreStatus;
 
 /// The entity tag of a version: text that changes when the bytes do. For an object put in one
 /// piece it is the MD5 of its bytes as 32 lower-case hexadecimal digits.
@@ -130,6 +131,8 @@ pub struct VersionInfo {
     pub expiration: Option<Expiration>,
     /// Its part in replication. Listings only mark replicas.
     pub replication: Option<ReplicationStatus>,
+    /// Set if it was asked back from its tier. Listings leave this out.
+    pub restore: Option<RestoreStatus>,
 }
 
 /// A version's part in replication. Of several destinations, the greatest counts.

@@ -208,7 +208,7 @@ async fn try_copy(
             || store.limits().planted.is(PlantedBug::CompressedRangeShared))
         && source.group() == open.group
         && 2 * content.runs.len() < ROWS_MAX as usize / 2;
-    let done = if can_share && !source.is_doubtful(store) {
+    let done = if can_share && !source.must_be_read(store) {
         let verified = match source.known(first, len, open.checksum) {
             Some(verified) => verified,
             None => source.open(store, content, algorithms).await?.digest(store).await?,

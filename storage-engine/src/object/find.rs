@@ -236,6 +236,7 @@ mod tests {
             attributes: None,
             encryption: None,
             expiration: None,
+            restore: None,
             replication: None,
         }
     }

@@ -18,6 +18,8 @@ use crate::extents::Opened;
 use crate::keys::{self, Span};
 use crate::lifecycle;
 use crate::metadata::bucket_feed;
+use crate::metadata::tables::version_key;
+use crate::metadata::tier::restore_status;
 use crate::model::{Expiration, ReadOptions};
 use crate::ports::ReadError;
 use crate::store::Store;
@@ -133,6 +135,10 @@ pub(crate) fn describe(
     let VersionInfo { checksums, checksum_kind, etag, encryption, .. } = &mut info;
     keys::reveal(data_key, encryption.as_ref(), checksums, *checksum_kind, etag);
     info.replication = bucket_feed::status(&target.view, target.bucket, &info)?;
+    if info.class != 0 {
+        let version = version_key(target.bucket, info.key.as_bytes(), info.position);
+        info.restore = restore_status(&target.view, &version)?;
+    }
     if let Target { view, bucket, row, clock: Some(clock), .. } = target {
         info.expiration = lifecycle::expiration_of(view, *bucket, row, &info, clock)?;
     }
@@ -236,6 +242,11 @@ fn failed(store: &Store, version: &DamagedVersion, error: ReadError) -> ObjectEr
     let name = version.to_string();
     if store.is_closing() && matches!(error, ReadError::Index(_)) {
         tracing::debug!(version = name, %error, "a read has outlived its store");
+        return error.into();
+    }
+    if let ReadError::Tier(_) = error {
+        // The tier's jobs examine the failure, and report it once.
+        tracing::debug!(version = name, %error, "bytes of an object are out of reach");
         return error.into();
     }
     if let ReadError::NotNow { .. } = error {

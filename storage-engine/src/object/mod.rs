@@ -18,7 +18,7 @@ use crate::error::ErrorKind;
 use crate::keys::EncryptionError;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Outcome;
-use crate::model::{BucketRef, LockReason, UploadChecksum};
+use crate::model::{BucketRef, LockReason, TierReadError, UploadChecksum};
 use crate::ports::ReadError;
 
 pub use self::digest::checksum_of;
@@ -190,6 +190,9 @@ pub enum ObjectError {
     /// The version cannot be encrypted or decrypted as requested.
     #[error(transparent)]
     Encryption(#[from] EncryptionError),
+    /// The bytes are in a tier, which does not return them.
+    #[error(transparent)]
+    Tier(Box<TierReadError>),
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -227,7 +230,8 @@ impl ObjectError {
             Self::Encryption(error) => error.kind(),
             Self::Source(error) => error.kind(),
             Self::Corrupt | Self::Missing => ErrorKind::Corrupt,
-            Self::Unreadable(_) => ErrorKind::Unavailable,
+            Self::Tier(error) if error.problem.is_damage() => ErrorKind::Corrupt,
+            Self::Unreadable(_) | Self::Tier(_) => ErrorKind::Unavailable,
             Self::Metadata(error) => error.kind(),
         }
     }
@@ -238,6 +242,7 @@ impl From<ReadError> for ObjectError {
         match error {
             ReadError::Absent { .. } => Self::Missing,
             ReadError::Corrupt { .. } => Self::Corrupt,
+            ReadError::Tier(error) => Self::Tier(error),
             ReadError::Io { why, .. } | ReadError::NotNow { why, .. } | ReadError::Index(why) => {
                 Self::Unreadable(why)
             }

@@ -387,4 +387,7 @@ pub enum ReadError {
     /// The drive index could not be read.
     #[error("the drive index cannot be read: {0}")]
     Index(String),
+    /// They are in a tier, which does not return them.
+    #[error(transparent)]
+    Tier(Box<crate::model::TierReadError>),
 }

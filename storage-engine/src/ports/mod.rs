@@ -13,6 +13,7 @@ pub mod network;
 mod runtime;
 pub mod suite;
 mod target;
+mod tier_store;
 
 pub use drive::{
     DamagedFragment, Drive, DriveError, DriveStatus, Fault, Flaw, Fragment, HeldShard, LaneNumber,
@@ -23,6 +24,7 @@ pub(crate) use file_system::{is_full, write_zeros};
 pub use key_service::{KeyService, KeyServiceCall, KeyServiceError};
 pub use runtime::{BlockingTask, Runtime, Task};
 pub use target::Target;
+pub use tier_store::{TierBody, TierCall, TierFile, TierStore};
 
 pub use crate::format::shard_row::ShardKey;
 

@@ -13,7 +13,7 @@ use super::{Rejection, Replica, Topology, TopologyChange};
 use crate::format::batch::BatchBuilder;
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
-use crate::model::topology::SPACE_LEVEL;
+use crate::model::topology::{SPACE_LEVEL, TIERS_LEVEL};
 use crate::model::{CommandActor, all_groups};
 use crate::planted::PlantedBug;
 
@@ -132,6 +132,7 @@ impl Admission {
                 extents.iter().all(|extent| self.projected.is_closed(extent.epoch))
             }
             Command::Pack(_) => self.projected.level >= SPACE_LEVEL,
+            Command::Tier(..) => self.projected.level >= TIERS_LEVEL,
             _ => true,
         }
     }

@@ -18,6 +18,7 @@ use crate::format::{Crc64, crc64};
 use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{self, ExtentRun, Row, VersionRow};
+use crate::metadata::tier::StoredPiece;
 use crate::metadata::{MetadataError, cluster, query};
 use crate::model::topology::{DrivePhase, Topology};
 
@@ -28,6 +29,8 @@ pub struct CheckReport {
     pub versions: u64,
     /// Bytes that were read and verified.
     pub bytes: u64,
+    /// Bytes that are in tiers, and were not read.
+    pub tiered_bytes: u64,
     /// Commands of the log that were not in an index yet.
     pub replayed_commands: u64,
     /// Versions with damaged or missing bytes; `problems` has a sentence for each of them, too.
@@ -151,6 +154,10 @@ fn check_run(
     run: &ExtentRun,
     report: &mut CheckReport,
 ) -> Result<(), String> {
+    if StoredPiece::live(view, run.extent).map_err(|error| chain(&error))?.is_some() {
+        report.tiered_bytes += run.len;
+        return Ok(());
+    }
     let row = match Place::get(view, group, run.extent).map_err(|error| chain(&error))? {
         Some(Place::InPack(member)) => return check_member(drives, (group, view), member, report),
         Some(Place::Shards(extent)) => Some(extent),

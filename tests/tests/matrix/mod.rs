@@ -281,6 +281,8 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         // The server has no pair, and no such target.
         _ if line.name == "PairSite" => 404,
         _ if line.needs["action"] == "coffer:ManageSite" => 409,
+        // The server has no tier, and no such target.
+        _ if line.path.starts_with(transfer::TIERS) && line.name != "ListTiers" => 404,
         // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
         // The server has no peers.
@@ -304,6 +306,7 @@ fn expected_for_other_account(line: &Line) -> u16 {
         {
             403
         }
+        _ if line.path.starts_with("/api/v1/tier") => 403,
         // The server's state, and a bucket or repository of the root account.
         None if matches!(&*line.name, "GetAuditStatus" | "ListUnreadableObjects") => 403,
         None if line.name == "ListBackgroundJobs" => 403,

@@ -111,7 +111,12 @@ fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
 
 /// DeleteObjects refuses key by key, with 200.
 fn status(answer: &Response) -> u16 {
-    if answer.element("Code").as_deref() == Some("AccessDenied") { 403 } else { answer.status }
+    match answer.element("Code").as_deref() {
+        Some("AccessDenied") => 403,
+        // A restore of an object outside any tier was authorized.
+        Some("InvalidObjectState") => 409,
+        _ => answer.status,
+    }
 }
 
 /// Asks with a key of an administrator that is limited by these statements.

@@ -135,6 +135,7 @@ pub(crate) fn equivalent(line: &Line, caller: Caller) -> Caller {
                 | "coffer:RotateStoreKey"
                 | "coffer:RotateRootKey"
                 | "coffer:ManageSite"
+                | "coffer:ManageTiers"
         )
         || matches!(&*line.name, "SetLogging" | "SetInventory")
         || ["CreateSignInLink", "CreateBackup", "SetBackupRemote", "RotateSigningKey"]

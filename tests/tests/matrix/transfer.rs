@@ -1,4 +1,4 @@
-//! Valid requests about targets, imports, notifications and replication.
+//! Valid requests about targets, tiers, imports, notifications and replication.
 
 use coffer_tests::{Server, manage};
 use serde_json::{Value, json};
@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::{BUCKET, Line, make};
 
 pub(super) const TARGETS: &str = "/api/v1/targets";
+pub(super) const TIERS: &str = "/api/v1/tiers";
 pub(super) const IMPORTS: &str = "/api/v1/imports";
 pub(super) const DELIVERIES: &str = "/api/v1/deliveries";
 
@@ -26,11 +27,20 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
     };
     let new = target(&format!("target-{number}"));
     Some(match line.name.as_str() {
-        "ListTargets" | "ListImports" | "ListDeliveries" => (String::new(), String::new()),
+        "ListTargets" | "ListTiers" | "ListImports" | "ListDeliveries" => {
+            (String::new(), String::new())
+        }
         "CreateTarget" => (String::new(), new.to_string()),
         "GetTarget" | "TestTarget" => (shared(), String::new()),
         "UpdateTarget" => (shared(), json!({ "region": "us-east-1" }).to_string()),
         "DeleteTarget" => (make(server, TARGETS, "name", &new), String::new()),
+        "CreateTier" => {
+            let tier = json!({ "class": "GLACIER_IR", "target": "absent", "bucket": "cold" });
+            (String::new(), tier.to_string())
+        }
+        "PreviewTier" | "DeleteTier" => ("GLACIER_IR".to_owned(), String::new()),
+        "UpdateTier" => ("GLACIER_IR".to_owned(), json!({ "confirm": true }).to_string()),
+        "ReleaseTierBackups" => (String::new(), json!({ "before": 0 }).to_string()),
         "StartImport" => (String::new(), import()),
         "GetImport" | "CancelImport" => (
             call("POST", IMPORTS, &import())["id"].as_str().expect("an id").to_owned(),

@@ -91,6 +91,8 @@ pub enum Scenario {
     Packs,
     /// A key service wraps the keys, and rotates them, revokes them and is sealed.
     KeyService,
+    /// Versions move to a tier and back, while it fails and other copies of the store use it.
+    Tiers,
 }
 
 impl Scenario {
@@ -133,6 +135,7 @@ impl Scenario {
             Self::DriveIndexRot => "drive-index-rot",
             Self::Packs => "packs",
             Self::KeyService => "key-service",
+            Self::Tiers => "tiers",
         }
     }
 
@@ -153,6 +156,7 @@ impl FromStr for Scenario {
             Self::Panics,
             Self::DriveIndexRot,
             Self::KeyService,
+            Self::Tiers,
         ];
         let known = || Self::ALL.into_iter().chain(others);
         let names = || known().map(Self::name).collect::<Vec<_>>().join(", ");

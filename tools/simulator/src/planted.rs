@@ -51,7 +51,11 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
 ];
 
 /// Those that take a scenario.
-pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 13] = [
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 17] = [
+    (PlantedBug::TierUploadNotVerified, Scenario::Tiers),
+    (PlantedBug::TierBytesTrusted, Scenario::Tiers),
+    (PlantedBug::RemovedUnderBackup, Scenario::Tiers),
+    (PlantedBug::OtherCopyIgnored, Scenario::Tiers),
     (PlantedBug::MemberNotVerified, Scenario::Packs),
     (PlantedBug::DeletedMemberForgotten, Scenario::Packs),
     (PlantedBug::OlderIndexCopyAdopted, Scenario::Crash),

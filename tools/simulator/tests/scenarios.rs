@@ -153,6 +153,25 @@ fn a_deletion_is_sent_although_an_older_replica_has_crossed_it() {
 }
 
 #[test]
+fn objects_in_a_tier_survive_its_failures_and_restored_backups() {
+    let reports: Vec<_> = (0..20).map(|seed| play(Scenario::Tiers, seed)).collect();
+    for report in &reports {
+        assert_eq!(report.failure, None, "seed {}", report.seed);
+    }
+    for event in [
+        "moved to a tier",
+        "tier read rejected",
+        "tiered backup restored",
+        "second copy seen",
+        "piece repaired",
+        "restored from a tier",
+        "tier drained",
+    ] {
+        assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");
+    }
+}
+
+#[test]
 fn keys_in_a_key_service_survive_rotations_and_outages() {
     let reports: Vec<_> = (0..12).map(|seed| play(Scenario::KeyService, seed)).collect();
     for report in &reports {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_connectors::limiter::{BYTES_PER_SECOND_MIN, Limiter};
+use coffer_connectors::limiter::Limiter;
 use coffer_control_plane::targets::Target;
 use coffer_types::TargetName;
 use tokio::sync::Semaphore;
@@ -27,12 +27,9 @@ pub(super) struct Lane {
 
 impl Lane {
     fn new(target: Option<&Target>) -> Self {
-        let mut max = target.map_or(1, targets::concurrency);
+        let max = target.map_or(1, targets::requests_max);
         let is_store = target.and_then(Target::s3).is_some();
         let bytes_per_second = target.and_then(|it| it.limits.bytes_per_second);
-        if let Some(rate) = bytes_per_second.filter(|_| is_store) {
-            max = max.min((rate / BYTES_PER_SECOND_MIN).try_into().unwrap_or(max));
-        }
         let initial = if is_store { max } else { FIRST_EVENTS_AT_ONCE };
         Self {
             target: target.cloned(),

@@ -40,6 +40,8 @@ pub struct Services {
     pub bucket_settings: BucketSettings,
     /// The sources.
     pub targets: Targets,
+    /// The tiers, which lifecycle rules can name.
+    pub tiers: coffer_control_plane::tiers::Tiers,
     /// Runs and stores the jobs.
     pub jobs: Jobs,
     /// Repositories and their packages.

@@ -103,7 +103,8 @@ impl Imports {
         &self.target_log
     }
 
-    pub(crate) fn world(&self) -> &World {
+    /// The clock, the tasks and the network that transfers use.
+    pub fn world(&self) -> &World {
         &self.services.world
     }
 

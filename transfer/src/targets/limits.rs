@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use coffer_connectors::limiter::BYTES_PER_SECOND_MIN;
+use coffer_connectors::limiter::{BYTES_PER_SECOND_MIN, Limiter};
 use coffer_control_plane::targets::{Target, TargetLimits};
 use coffer_mgmt_api::UpdateTarget;
 
@@ -18,6 +18,19 @@ const EVENT_TIMEOUT_SECONDS: u32 = 10;
 pub(crate) fn concurrency(target: &Target) -> u32 {
     let default = if target.registry().is_some() { REGISTRY_CONCURRENCY } else { CONCURRENCY };
     target.limits.concurrency.unwrap_or(default)
+}
+
+/// The concurrency, lowered so that each upload to an S3 store gets a rate which that accepts.
+pub(crate) fn requests_max(target: &Target) -> u32 {
+    let rate = target.limits.bytes_per_second.filter(|_| target.s3().is_some());
+    let most = rate.and_then(|rate| (rate / BYTES_PER_SECOND_MIN).try_into().ok());
+    concurrency(target).min(most.unwrap_or(u32::MAX))
+}
+
+/// A new limiter for an S3 store.
+pub(crate) fn limiter(target: &Target) -> Limiter {
+    let max = requests_max(target);
+    Limiter::new(max, max, target.limits.bytes_per_second)
 }
 
 pub(crate) fn timeout(target: &Target) -> Duration {

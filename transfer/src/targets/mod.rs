@@ -16,11 +16,11 @@ use coffer_types::{AccountId, TargetName};
 pub use self::events::publisher;
 pub(crate) use self::events::test_event;
 pub use self::health::{FailingTarget, SAVE_TEST_TIMEOUT, TEST_TIMEOUT, TargetHealth};
-pub(crate) use self::limits::{concurrency, timeout};
+pub(crate) use self::limits::{concurrency, limiter, requests_max, timeout};
 pub use self::log::TargetLog;
 pub(crate) use self::registry::remote_registry;
-pub(crate) use self::settings::bucket_of;
 pub use self::settings::{blank, changed};
+pub(crate) use self::settings::{bucket_of, split_place};
 pub use crate::source::outbound;
 
 /// Shown in place of the path and query of a webhook.

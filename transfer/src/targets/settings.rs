@@ -211,12 +211,16 @@ fn check_s3(settings: &S3Settings, endpoint: &Endpoint) -> Result<(), InvalidTar
     require(is_secret, "secret", "a secret is one line of 1 to 512 characters")?;
     let has_name = endpoint.host.parse::<std::net::IpAddr>().is_err();
     require(has_name || !virtual_host, "virtualHost", "virtual-host addressing needs a host name")?;
-    let is_place = bucket.as_deref().is_none_or(|place| {
-        bucket_of(place).is_some()
-            && !format!("{place}/").contains("./")
-            && has_only(place, |c| c.is_ascii_alphanumeric() || "-_./".contains(c))
-    });
+    let is_place = bucket.as_deref().is_none_or(|place| split_place(place).is_some());
     require(is_place, "bucket", "write BUCKET or BUCKET/PREFIX, with letters, digits and -_./")
+}
+
+/// The bucket of `BUCKET[/PREFIX]`, and a prefix that is empty or ends with a slash.
+pub(crate) fn split_place(place: &str) -> Option<(BucketName, String)> {
+    let is_valid = !format!("{place}/").contains("./")
+        && has_only(place, |c| c.is_ascii_alphanumeric() || "-_./".contains(c));
+    let names = place.split('/').skip(1).filter(|name| !name.is_empty());
+    Some((bucket_of(place).filter(|_| is_valid)?, names.flat_map(|name| [name, "/"]).collect()))
 }
 
 pub(crate) fn bucket_of(place: &str) -> Option<BucketName> {

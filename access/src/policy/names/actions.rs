@@ -106,6 +106,7 @@ actions! {
     "coffer" on Other: ConfigureAlerts RunDiagnostics SilenceAlerts TraceRequests;
     "coffer" on Other: CreateTarget DeleteTarget ImportBuckets ListTargets UpdateTarget UseTarget;
     "coffer" on Other: ApproveUpstream;
+    "coffer" on Other: ListTiers ManageTiers;
     "coffer" on Other: ListSigningKeys RotateSigningKey;
     "coffer" on Other: GetStoreKeyStatus ManageSite RotateRootKey RotateStoreKey;
     "sts" on Other: AssumeRoleWithWebIdentity GetFederationToken;

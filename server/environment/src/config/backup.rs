@@ -21,6 +21,8 @@ pub struct BackupSettings {
     pub schedule: Option<Schedule>,
     /// How many backups are kept.
     pub keep: usize,
+    /// Whether backups copy the data that is in tiers.
+    pub include_tiers: bool,
     /// The most bytes of deleted data that a running backup may retain.
     pub hold_max: u64,
     /// Replaces the stored key for `s3://`.
@@ -41,6 +43,7 @@ impl BackupSettings {
             target,
             schedule,
             keep,
+            include_tiers: layers.value("backup.include_tiers", value::switch),
             hold_max: layers.value("backup.hold_max", value::size) as u64,
             s3_key_file: layers.path("backup.s3_key_file"),
             s3_retry: layers.value("backup.s3_retry", value::span),

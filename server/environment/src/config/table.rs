@@ -346,6 +346,10 @@ pub const SETTINGS: &[Setting] = &[
         "Counts scheduled and manual backups; `0` keeps all. If all retained backups lack \
              corrupt objects, the last complete one is kept too.",
     ),
+    one("backup.include_tiers", None, "false").about("Also back up the data in tiers").details(
+        "Otherwise backups only refer to it, and a restore needs the tiers. Each file of a tier is \
+         downloaded once.",
+    ),
     one("backup.hold_max", None, "10 GiB")
         .about("Maximum deleted data retained for a running backup")
         .details(

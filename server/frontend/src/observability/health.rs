@@ -41,6 +41,7 @@ use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::jobs::JobStatus;
 use coffer_storage_engine::keys::{EncryptionCounters, KeyServiceState, KeyServiceStatus};
 use coffer_storage_engine::lifecycle::LifecycleCounters;
+use coffer_storage_engine::tier::TierStatus;
 use coffer_storage_engine::{StartProgress, StartReport};
 use coffer_transfer::{DeliveryStats, ImportStats};
 use coffer_types::Timestamp;
@@ -120,6 +121,8 @@ pub struct BucketActivity {
     pub store_key_overlaps: bool,
     /// Vault or OpenBao, as this node last saw it.
     pub key_service: KeyServiceStatus,
+    /// The tiers.
+    pub tiers: Vec<TierStatus>,
     /// Requests that a rate limit has rejected.
     pub throttled_requests: u64,
 }
@@ -213,6 +216,9 @@ pub(crate) struct Health {
     /// The key service. Its problems name keys and an internal server, so they are not public.
     #[serde(skip)]
     pub(crate) key_service: KeyServiceStatus,
+    /// The tiers. Their problems name other servers, so they are not public.
+    #[serde(skip)]
+    pub(crate) tiers: Vec<TierStatus>,
     /// The cluster as this node sees it; absent without peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<ClusterHealth>,
@@ -494,7 +500,7 @@ impl Lifecycle {
         let certificate = self.certificate_health();
         let audit_file = self.audit_file();
         let jobs = self.background_jobs();
-        let key_service = self.bucket_activity().map(|it| it.key_service).unwrap_or_default();
+        let BucketActivity { key_service, tiers, .. } = self.bucket_activity().unwrap_or_default();
         let state = if self.stopping.load(Ordering::Relaxed) {
             State::Stopping
         } else if vitals.is_none() {
@@ -509,6 +515,7 @@ impl Lifecycle {
             || audit_file.as_ref().is_some_and(|file| file.problem.is_some())
             || certificate.as_ref().is_some_and(|certificate| !certificate.valid)
             || lacks_keys(&key_service)
+            || tiers.iter().any(TierStatus::has_unreadable)
             || cluster.as_ref().is_some_and(|cluster| !cluster.healthy)
         {
             State::Degraded
@@ -534,6 +541,7 @@ impl Lifecycle {
             clock_jump: status.as_ref().and_then(|it| it.clock_jump).map(|it| it.to_string()),
             providers: self.providers(),
             key_service,
+            tiers,
             certificate,
             cluster,
         };

@@ -215,6 +215,7 @@ impl Collector for EngineCollector {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
             writer.key_service(&activity.key_service)?;
+            writer.tiers(&activity.tiers)?;
             let help = "1 from a rotation of the store key until the previous key is retired";
             writer.gauge("store_key_overlap", help, activity.store_key_overlaps.into())?;
             let help = "Requests that the limit of a key, user, account or address rejected";

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use coffer_storage_engine::tier::TierStatus;
+
 use crate::http::tls::managed::ManagedCertificate;
 use crate::observability::health::tests::vitals;
 use crate::observability::health::{BackupHealth, BucketActivity, Lifecycle};
@@ -24,7 +26,7 @@ const INTRODUCTION: &str = "\
 The server exposes these Prometheus metrics at `/metrics` on the management port and at `/-/metrics`
 on the S3 port, without authentication. Counters restart at zero with the process. Storage metrics
 appear once the store is open, and `coffer_cluster_*` only on the nodes of a cluster.
-`coffer_acme_*`, `coffer_key_service_*` and `coffer_traces_*` appear only if those features are configured.
+`coffer_acme_*`, `coffer_key_service_*`, `coffer_tier_*` and `coffer_traces_*` appear only if those features are configured.
 
 | label | values |
 |---|---|
@@ -40,6 +42,7 @@ appear once the store is open, and `coffer_cluster_*` only on the nodes of a clu
 | `reason` | Why encryption failed: `key_unavailable`, `wrong_customer_key` or `authentication`. |
 | `state` | The state of a node: `joining`, `up`, `draining` or `away`. |
 | `provider` | An identity provider: `ldap`, `oidc` or `github`. |
+| `class` | The storage class of a tier. |
 | `le` | The upper bound of a histogram bucket, in seconds. |
 
 ## Metrics";
@@ -92,6 +95,7 @@ async fn full_scrape() -> String {
     vitals.bucket_activity = Box::new(|| {
         let mut activity = BucketActivity::default();
         activity.key_service.unusable_keys = 1;
+        activity.tiers.push(TierStatus::default());
         activity
     });
     vitals.alerts = Box::new(|| Some(coffer_alerts::Latest::default()));

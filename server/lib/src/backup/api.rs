@@ -172,8 +172,12 @@ impl BackupService for Backups {
             return Err(BackupRequestError::InvalidField("passphrase", why));
         }
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
-        let options =
-            BackupOptions { passphrase, takes_over: create.take_over, ..BackupOptions::default() };
+        let options = BackupOptions {
+            passphrase,
+            takes_over: create.take_over,
+            includes_tiers: create.include_tiers,
+            ..BackupOptions::default()
+        };
         self.begin(
             allowed,
             format!("Backup to {target}{with}"),

@@ -6,7 +6,7 @@ use coffer_environment::units::{bytes, utc};
 use coffer_mgmt_api::{Backup, Backups, JobState};
 use coffer_storage_engine::backup::{
     BackupError, Description, Made, Progress, Replaced, Repository, RestoredObjects, Stage,
-    Summary, Verified,
+    Summary, Tiered, Verified,
 };
 use coffer_storage_engine::bucket::BucketInfo;
 
@@ -79,7 +79,14 @@ impl RateMeter {
 pub(crate) fn holds(number: u64, summary: &Summary) -> String {
     let Summary { time, buckets, objects, .. } = *summary;
     let (time, size) = (utc(time), bytes(summary.bytes));
-    format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
+    let tiered = match summary.tiered {
+        Tiered { bytes: 0, .. } => String::new(),
+        Tiered { bytes: len, is_included: true } => {
+            format!(", including {} from tiers", bytes(len))
+        }
+        Tiered { bytes: len, .. } => format!(", of which {} are only in tiers", bytes(len)),
+    };
+    format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size}{tiered})")
 }
 
 pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
@@ -249,14 +256,25 @@ pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError
     });
     let shown = |(number, description): (u64, Result<Description, BackupError>)| match description {
         Ok(Description { summary, sealed_key, .. }) => {
-            let Summary { time, objects, bytes, written, lacking, .. } = summary;
+            let Summary { time, objects, bytes, written, lacking, tiered, .. } = summary;
             // Each backup takes the key over from the one before, unless the store has another.
             let lacks_key = last_with_key.filter(|last| *last < number).map(|last| {
                 format!("Lacks the new store key: the passphrase opens nothing after backup {last}")
             });
             let problem = (lacking > 0).then(|| LACKS.to_owned()).or(lacks_key);
             let has_store_key = Some(sealed_key.is_some());
-            Backup { number, time: Some(time), objects, bytes, written, problem, has_store_key }
+            let Tiered { bytes: tiered_bytes, is_included: includes_tiers } = tiered;
+            Backup {
+                number,
+                time: Some(time),
+                objects,
+                bytes,
+                written,
+                problem,
+                has_store_key,
+                tiered_bytes,
+                includes_tiers,
+            }
         }
         Err(error) => Backup { number, problem: Some(error.to_string()), ..Backup::default() },
     };

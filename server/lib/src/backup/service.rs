@@ -277,7 +277,9 @@ impl Service {
         }
         let notes = [self.book.people(), self.set.clone()].concat();
         let continues = self.last(target).is_some() && !options.takes_over;
-        let options = BackupOptions { keep: self.settings.keep, continues, notes, ..options };
+        let includes_tiers = options.includes_tiers || self.settings.include_tiers;
+        let options =
+            BackupOptions { keep: self.settings.keep, includes_tiers, continues, notes, ..options };
         let made = snapshot.back_up(&repository, options, progress).await?;
         let time = made.summary.time;
         let is_complete = made.summary.lacking == 0 && made.last_with_key.is_none();

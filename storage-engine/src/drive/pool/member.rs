@@ -225,6 +225,12 @@ impl SegmentPool {
         async move { health.unless_failed(result).await?.ok() }
     }
 
+    /// The id of the drive and the inode number of its directory, which a copy of the files lacks.
+    pub(crate) fn directory_name(&self) -> Option<String> {
+        let directory = self.world().file_system.folder_id(self.paths().root()).ok()?;
+        Some(format!("{}-{}", self.drive(), directory.number))
+    }
+
     /// Fails the drive if an error in `what` is its fault.
     pub(crate) fn judge(&self, what: &str, error: &io::Error) {
         if is_fault(error) {

@@ -10,9 +10,11 @@ use crate::metadata::apply::version::Change;
 use crate::metadata::command::{CopyVersion, Outcome, SourceVersion};
 use crate::metadata::rows::{ExtentRun, Owner, PartRow, PartsRef, VersionRow, cut};
 use crate::metadata::tables::{part_key, version_key};
+use crate::metadata::tier::has_pieces;
 use crate::planted::PlantedBug;
 
-/// The row of the version to copy; `None` if it no longer exists.
+/// The row of the version to copy; `None` if it no longer exists, or has begun to move to a tier. The
+/// copy may have another class, so it must not depend on that tier.
 fn source(
     tables: &Tables<'_, '_>,
     source: &SourceVersion,
@@ -23,7 +25,19 @@ fn source(
         return Ok(None);
     }
     let row = tables.get::<VersionRow>(&version_key(*bucket, key.as_bytes(), *version))?;
-    Ok(row.filter(|row| !row.delete_marker))
+    let Some(row) = row.filter(|row| !row.delete_marker) else { return Ok(None) };
+    if row.class != 0 {
+        let mut runs = row.extents.clone();
+        if let Some(parts) = &row.parts {
+            for place in parts.layout.iter() {
+                runs.extend(part(tables, source, parts, place.number)?.extents);
+            }
+        }
+        if has_pieces(&*tables.tx, &runs)? {
+            return Ok(None);
+        }
+    }
+    Ok(Some(row))
 }
 
 fn part(

@@ -6,11 +6,12 @@
 
 use coffer_types::ExtentId;
 
-use super::{LogPoint, Tables, pack};
+use super::{LogPoint, Tables, pack, tier};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{MovedExtent, NewExtent, Outcome};
 use crate::metadata::rows::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, Packing, RefRow};
 use crate::metadata::tables::{REFS, gc_key, parse_ref_key, ref_key};
+use crate::metadata::tier::StoredPiece;
 
 /// All of a new extent.
 pub(super) fn whole(new: &NewExtent) -> ExtentRun {
@@ -160,6 +161,9 @@ fn release_one(
             tables.put(&key, &row);
         }
         None => {
+            if let Some(piece) = StoredPiece::of(extent, &row) {
+                tier::delete_piece(tables, at, piece)?;
+            }
             tables.remove::<ExtentRow>(&key);
             let gc = gc_key(at.index, extent);
             tables.put(&gc, &GcRow { reason: GcReason::Unreferenced });

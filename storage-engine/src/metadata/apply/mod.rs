@@ -24,6 +24,7 @@ mod rejected;
 mod replica;
 mod restore;
 mod sweep;
+mod tier;
 mod upload;
 mod version;
 
@@ -35,6 +36,7 @@ use std::ops::Bound;
 use coffer_types::{BucketId, GroupId, ObjectKey};
 
 use self::attributes::Extras;
+use self::upload::abort;
 use self::version::Deletion;
 use super::MetadataError;
 use super::command::{
@@ -123,6 +125,7 @@ fn change(
         }
         Command::Collected { rows } => extent::collected(tables, at, rows),
         Command::Pack(new) => pack::create(tables, at, new),
+        Command::Tier(class, command) => tier::apply(tables, at, *class, command),
         Command::MoveExtents(moves) => extent::moved(tables, at, moves),
         &Command::PutDocument { ref kind, ref name, expected_revision, sealed, ref bytes } => {
             let (kind, name, bytes) = (kind.clone(), name.clone(), bytes.clone());
@@ -132,9 +135,7 @@ fn change(
         Command::BeginUpload(new) => upload::begin(tables, at, new, plain),
         Command::PutPart(part) => upload::put_part(tables, at, part, plain),
         Command::CompleteUpload(completion) => upload::complete(tables, at, completion, plain),
-        Command::AbortUpload { bucket, key, upload } => {
-            upload::abort(tables, at, *bucket, key, *upload)
-        }
+        Command::AbortUpload { bucket, key, upload } => abort(tables, at, *bucket, key, *upload),
         Command::CopyVersion(copy) => copy::version(tables, at, copy, plain),
         Command::ForgetCompletions { limit } => upload::forget(tables, at, *limit),
         Command::DropPrefix { bucket, prefix } => drop::prefix(tables, at, *bucket, prefix),

@@ -37,7 +37,9 @@ pub(super) fn create(
         let offset = end;
         end += len;
         let row = tables.get::<ExtentRow>(&id.to_bytes())?.filter(|row| {
-            row.len == len && row.packing != Packing::Pack && row.member().map(|it| it.pack) == from
+            row.len == len
+                && !matches!(row.packing, Packing::Pack | Packing::Tiered(_))
+                && row.member().map(|it| it.pack) == from
         });
         let Some(row) = row else { continue };
         match row.member() {

@@ -12,7 +12,7 @@ use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
 use super::attributes::{self, Extras};
 use super::events::Changed;
-use super::{LogPoint, Tables, drop, extent, key_changed, quota, sweep};
+use super::{LogPoint, Tables, drop, extent, key_changed, quota, sweep, tier};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
@@ -151,6 +151,7 @@ impl<'c> Change<'c> {
         row.foreign_version = self.add_alias(tables)?;
         row.imported = self.import_mark(tables, attributes.as_ref().map_or(0, |_| self.at.index));
         tables.put(&row_key, &row);
+        tier::labelled(tables, self.at, row.class, &row_key)?;
         if let Some(attributes) = attributes {
             let attributes = AttributesRow { revision: self.at.index, ..attributes };
             attributes::write(tables, self.bucket, &mut self.settings, &row_key, &attributes);
@@ -195,6 +196,9 @@ impl<'c> Change<'c> {
         self.make_room(tables)?;
         row.foreign_version = self.add_alias(tables)?;
         tables.put(&self.version_key(seq), &row);
+        if row.class != 0 {
+            tier::renumbered(tables, self.at, &self.version_key(from), &self.version_key(seq))?;
+        }
         if let Some(attributes) = attributes {
             tables.put(&self.version_key(seq), &AttributesRow { revision: seq.0, ..attributes });
         }

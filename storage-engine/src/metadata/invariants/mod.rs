@@ -10,6 +10,7 @@ mod lifecycle;
 mod names;
 mod packs;
 mod parts;
+mod tiers;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -91,6 +92,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
     check_counters(&mut walk)?;
     extents::check(&mut walk)?;
     packs::check(&mut walk)?;
+    tiers::check(&mut walk)?;
     Ok(walk.findings)
 }
 

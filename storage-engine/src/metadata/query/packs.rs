@@ -10,9 +10,9 @@ use crate::metadata::MetadataError;
 use crate::metadata::rows::{ExtentRow, Member, PackRow};
 use crate::metadata::tables::{PACKS, parse_extent_key};
 
-/// Whether drives should have shards under this id: it has a row, and is not inside a pack.
+/// Whether drives should have shards under this id: it has a row, and is in no pack or tier.
 pub(crate) fn has_shards(view: &IndexView, extent: ExtentId) -> Result<bool, MetadataError> {
-    Ok(get::<ExtentRow>(view, &extent.to_bytes())?.is_some_and(|row| row.member().is_none()))
+    Ok(get::<ExtentRow>(view, &extent.to_bytes())?.is_some_and(|row| row.has_shards()))
 }
 
 /// A member that something refers to.

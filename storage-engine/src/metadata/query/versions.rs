@@ -148,6 +148,7 @@ pub(crate) fn info(
         attributes: attributes.map(|row| row.attributes).filter(|it| !it.is_empty()).map(Box::new),
         encryption: row.key_envelope.as_deref().and_then(EncryptionInfo::of_envelope),
         expiration: None,
+        restore: None,
     }
 }
 

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{Member, Row};
 use crate::index::TableId;
 use crate::metadata::tables;
+use crate::model::TierCounts;
 
 /// A run of an extent that belongs to a version or a part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,8 +66,8 @@ pub(crate) struct ExtentRow {
     pub(crate) packing: Packing,
 }
 
-/// What an extent has to do with packs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// What an extent has to do with packs and tiers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Packing {
     #[default]
     None,
@@ -74,6 +75,36 @@ pub(crate) enum Packing {
     Pack,
     /// Its bytes are in a pack. It has no drives.
     Member { pack: ExtentId, offset: u64 },
+    /// Its bytes are in a tier. It has no drives.
+    Tiered(Box<Piece>),
+}
+
+/// A file in a tier, which has exactly the bytes of one extent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Piece {
+    /// The storage class of the tier.
+    pub(crate) class: u8,
+    /// The random part of its name. Copies of a store give the same ids to different bytes.
+    pub(crate) nonce: u64,
+    /// Whether its version begins with it.
+    pub(crate) is_first: bool,
+    pub(crate) block_len: u32,
+    /// Plain CRC64-NVME of each block.
+    pub(crate) checksums: Vec<u64>,
+}
+
+impl TierCounts {
+    pub(crate) fn add_piece(&mut self, piece: &Piece, len: u64) {
+        self.versions += u64::from(piece.is_first);
+        self.pieces += 1;
+        self.bytes += len;
+    }
+
+    pub(crate) fn remove_piece(&mut self, piece: &Piece, len: u64) {
+        self.versions = self.versions.saturating_sub(piece.is_first.into());
+        self.pieces = self.pieces.saturating_sub(1);
+        self.bytes = self.bytes.saturating_sub(len);
+    }
 }
 
 impl ExtentRow {
@@ -83,6 +114,16 @@ impl ExtentRow {
     pub(crate) fn member(&self) -> Option<Member> {
         let Packing::Member { pack, offset } = self.packing else { return None };
         Some(Member { pack, offset, len: self.len, crc64: self.crc64 })
+    }
+
+    /// Its file in a tier, if it has one.
+    pub(crate) fn piece(&self) -> Option<&Piece> {
+        if let Packing::Tiered(piece) = &self.packing { Some(piece) } else { None }
+    }
+
+    /// Whether drives have shards under its own id.
+    pub(crate) fn has_shards(&self) -> bool {
+        matches!(self.packing, Packing::None | Packing::Pack)
     }
 
     /// Whether a pack has lost more than a quarter of its bytes.
@@ -106,7 +147,7 @@ impl Row for ExtentRow {
             crate::encoding::append(self, buffer)
         } else {
             buffer.push(Self::WITH_PACKING);
-            crate::encoding::append(&(self, self.packing), buffer)
+            crate::encoding::append(&(self, &self.packing), buffer)
         };
         encoded.expect("rows hold only what postcard encodes")
     }

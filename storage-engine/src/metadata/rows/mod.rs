@@ -27,7 +27,9 @@ use crate::model::{BucketEncryption, BucketStats, Compression, LockConfiguration
 
 pub(crate) use attributes::AttributesRow;
 pub(crate) use audit::{AuditRow, TrailRow};
-pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, Packing, RefRow, cut};
+pub(crate) use extent::{
+    ExtentRow, ExtentRun, GcReason, GcRow, Owner, Packing, Piece, RefRow, cut,
+};
 pub(crate) use pack::{DeletedMemberRow, Member, PackRow, SPARSE_PACKS, SparsePackRow};
 pub(crate) use receipt::{QueuedReceiptRow, ReceiptQueueRow, ReceiptRow};
 pub(crate) use sweep::{PartsSweep, PrefixSweep, SweepRow};

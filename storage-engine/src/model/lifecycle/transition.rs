@@ -1,6 +1,6 @@
 //! Transitions, which change the storage class of a version, and the stored form of a rule.
 //!
-//! A class is only a number in the version's rows, so a transition moves no bytes.
+//! A class is a number in the version's rows. If it has a tier, that tier's job moves the bytes.
 
 use serde::{Deserialize, Serialize};
 

@@ -17,7 +17,9 @@ pub use change::{NodeDrive, TopologyChange, TopologyError};
 pub use policy::{FailureDomain, PlacementPolicy};
 
 /// The highest [`Topology::level`] that this version supports.
-pub const LEVEL: u32 = 9;
+pub const LEVEL: u32 = 10;
+/// The level from which there can be tiers.
+pub(crate) const TIERS_LEVEL: u32 = 10;
 /// The level from which encryption keys can depend on a key service.
 pub(crate) const KEY_SERVICE_LEVEL: u32 = 9;
 /// The level from which sorted runs, packs and compression can be used.

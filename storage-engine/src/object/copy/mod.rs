@@ -2,7 +2,7 @@
 //!
 //! Within a group the copy refers to the extents of its source: the command names the source
 //! version, and apply resolves it or refuses. Between groups, where the source consists of very many
-//! pieces, where a read of it has failed, and where the copy is encrypted differently, the bytes are
+//! pieces, where a read of it has failed, where it is in a tier, and where the copy is encrypted differently, the bytes are
 //! read, verified and written again.
 
 pub(crate) mod source;

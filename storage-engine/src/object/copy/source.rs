@@ -15,6 +15,8 @@ use crate::format::Crc64;
 use crate::keys::Span;
 use crate::limits::ROWS_MAX;
 use crate::metadata::command::SourceVersion;
+use crate::metadata::query;
+use crate::metadata::tier::has_pieces;
 use crate::model::{Compression, EncryptionRequest, TagRow, Tags, UploadChecksum};
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::digest::{Digests, Verified};
@@ -50,6 +52,7 @@ pub(crate) struct Source {
     location: Location,
     /// Its MD5, if its entity tag is known to be that.
     md5: Option<[u8; 16]>,
+    is_tiered: bool,
     from: CopySource,
     _pass: ReadPass,
 }
@@ -64,6 +67,9 @@ impl Source {
         let pass = store.read_gate().enter();
         let target = find::target(store, &from.bucket)?;
         let mut found = get::expected_version(&target, &from.key, from.version, &from.options)?;
+        let Target { view, bucket, .. } = &target;
+        let is_tiered = found.row.class != 0
+            && has_pieces(view, &query::stored_runs(view, *bucket, &found.row)?)?;
         let location = Location::take(store, &mut found.row, from.options.customer_key.as_ref())?;
         let md5 = match found.row.etag {
             TagRow::Md5(md5) if location.key.is_none() => Some(md5),
@@ -83,7 +89,7 @@ impl Source {
             ObjectError::NotModified { .. } => ObjectError::PreconditionFailed("If-None-Match"),
             error => error,
         })?;
-        Ok(Self { target, info, location, md5, from: from.clone(), _pass: pass })
+        Ok(Self { target, info, location, md5, is_tiered, from: from.clone(), _pass: pass })
     }
 
     pub(crate) fn size(&self) -> u64 {
@@ -141,10 +147,10 @@ impl Source {
         self.info.attributes.as_ref().map(|it| it.tags.clone()).unwrap_or_default()
     }
 
-    /// Whether a read of it has failed before. Then a copy must not share its bytes, but read them:
-    /// either they are intact by now, or there can be no copy.
-    pub(crate) fn is_doubtful(&self, store: &Store) -> bool {
-        store.failed_reads().has(&self.named())
+    /// Whether a copy must read its bytes instead of sharing them. If a read of it has failed before,
+    /// either they are intact by now, or there can be no copy. Bytes in a tier are never shared.
+    pub(crate) fn must_be_read(&self, store: &Store) -> bool {
+        self.is_tiered || store.failed_reads().has(&self.named())
     }
 
     fn named(&self) -> DamagedVersion {
@@ -184,7 +190,7 @@ impl Source {
         const ROWS_OF_VERSION: usize = 16;
         group == self.group()
             && ROWS_OF_VERSION + self.rows_of_bytes(content) <= ROWS_MAX as usize
-            && !self.is_doubtful(store)
+            && !self.must_be_read(store)
     }
 
     /// Like [`Self::is_encrypted_like`], for a bucket with this compression. Bytes that are both

@@ -121,11 +121,21 @@ pub(super) async fn back_up(store: &Process, target: &str) -> Checked<Backup> {
     back_up_after(store, target, async { Ok(()) }).await
 }
 
-/// Makes a backup of the store as it was before `changes`, and checks its rows after older ones were
-/// pruned.
 pub(super) async fn back_up_after(
     store: &Process,
     target: &str,
+    changes: impl Future<Output = Checked>,
+) -> Checked<Backup> {
+    let options = BackupOptions { keep: store.site.pick(&[1, 2]), ..BackupOptions::default() };
+    back_up_with(store, target, options, changes).await
+}
+
+/// Makes a backup of the store as it was before `changes`, and checks its rows after older ones were
+/// pruned.
+pub(super) async fn back_up_with(
+    store: &Process,
+    target: &str,
+    options: BackupOptions,
     changes: impl Future<Output = Checked>,
 ) -> Checked<Backup> {
     let site = &store.site;
@@ -134,7 +144,6 @@ pub(super) async fn back_up_after(
     let snapshot = store.engine.snapshot(u64::MAX).map_err(failed)?;
     let expected = snapshot.rows_digest().map_err(failed)?;
     changes.await?;
-    let options = BackupOptions { keep: site.pick(&[1, 2]), ..BackupOptions::default() };
     let made = Box::pin(snapshot.back_up(&repository, options, &Progress::default())).await;
     let number = made.map_err(failed)?.number;
     let backup = repository.find(Which::Number(number)).await.map_err(failed)?;
@@ -151,8 +160,8 @@ pub(super) async fn back_up_after(
     Ok(backup)
 }
 
-/// Restores a backup after which nothing has changed, and compares all versions and objects.
-pub(super) async fn compare_restored(source: &Process, backup: &Backup) -> Checked {
+/// Restores a backup to a new drive, and starts that store beside its source.
+pub(super) async fn open_restored(source: &Process, backup: &Backup) -> Checked<Process> {
     let site = &source.site;
     let key = site.disk().bytes_of(&site.drives()[0].join("store.key")).unwrap_or_default();
     let key = *StoreKey::parse(&key).map_err(failed)?.as_bytes();
@@ -168,11 +177,17 @@ pub(super) async fn compare_restored(source: &Process, backup: &Backup) -> Check
     let restored = backup.restore_drives(config.clone(), true, &ports, &Progress::default()).await;
     restored.map_err(failed)?;
     let (engine, _) = Engine::open(config, ports).await.map_err(failed)?;
-    let found = picture(&engine);
+    Ok(Process::new(engine, site))
+}
+
+/// Restores a backup after which nothing has changed, and compares all versions and objects.
+pub(super) async fn compare_restored(source: &Process, backup: &Backup) -> Checked {
+    let restored = open_restored(source, backup).await?;
+    let found = picture(&restored.engine);
     if found.is_none() || found != picture(&source.engine) {
         return wrong("the restored store lists other versions than its source");
     }
-    Process::new(engine.clone(), site).verify().await?;
-    site.count("backup restored");
-    engine.close().await.map_err(failed)
+    restored.verify().await?;
+    source.site.count("backup restored");
+    restored.engine.close().await.map_err(failed)
 }

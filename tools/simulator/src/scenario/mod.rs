@@ -22,6 +22,7 @@ mod retention;
 mod rig;
 mod site;
 mod space;
+mod tiers;
 mod uploads;
 
 use std::error::Error;
@@ -65,6 +66,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Replicas => deliveries::replicas::converge(rig),
         Scenario::Packs => packs::small_objects(rig),
         Scenario::KeyService => key_service::rotations_and_outages(rig),
+        Scenario::Tiers => tiers::moves_and_faults(rig),
         Scenario::Panics => panics::in_each_job(rig),
     }
 }

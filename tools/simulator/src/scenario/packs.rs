@@ -141,7 +141,7 @@ impl Process {
         self.scrub().await
     }
 
-    async fn restore_unreadable(&self, backup: &Backup) -> Checked {
+    pub(super) async fn restore_unreadable(&self, backup: &Backup) -> Checked {
         self.scrub().await?;
         let mut listed = BTreeSet::new();
         let is_listed = async || {

@@ -82,6 +82,9 @@ pub(crate) fn describe(error: &(dyn std::error::Error + 'static)) -> String {
 
 impl Process {
     pub(super) fn new(engine: Engine, site: &Rc<Site>) -> Self {
+        if let Some(remote) = &*site.tier.borrow() {
+            engine.start_tiers(remote.connect(site.ports().runtime));
+        }
         Self { engine, runtime: site.ports().runtime, site: Rc::clone(site) }
     }
 
@@ -259,7 +262,7 @@ impl Process {
             length: self.site.chance(3, 4).then_some(blob.size),
             headers: blob.headers(),
             user_metadata: Vec::new(),
-            class: 0,
+            class: self.site.class.get(),
             condition: WriteCondition::default(),
             options: WriteOptions::default(),
         };
@@ -362,7 +365,7 @@ impl Process {
     }
 
     /// Returns whether the key exists.
-    async fn verify_key(&self, key: &str, entry: &Entry) -> Checked<bool> {
+    pub(super) async fn verify_key(&self, key: &str, entry: &Entry) -> Checked<bool> {
         self.site.operations.set(self.site.operations.get() + 1);
         let found = match self.read(key).await {
             Ok((headers, bytes)) => {

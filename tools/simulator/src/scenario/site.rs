@@ -10,6 +10,7 @@ use coffer_storage_engine::Limits;
 use coffer_storage_engine::ports::{Overwrite, Space, World};
 
 use super::ledger::{Blob, Ledger};
+use super::tiers::Remote;
 use crate::disk::{Disk, DiskFaults, VolumeOptions};
 use crate::fleet::fates::{Fate, FatedFileSystem, Fates};
 use crate::limits;
@@ -27,6 +28,10 @@ pub(super) struct Site {
     pub(super) named: RefCell<Vec<PathBuf>>,
     /// Whether no drive ever fails, so that the store must not report a failure.
     pub(super) drives_are_sound: Cell<bool>,
+    /// The storage class of new objects.
+    pub(super) class: Cell<u8>,
+    /// The server that every process reaches its tiers through.
+    pub(super) tier: RefCell<Option<Remote>>,
     pub(super) operations: Cell<u64>,
     pub(super) events: RefCell<BTreeMap<&'static str, u64>>,
     history: RefCell<Vec<String>>,
@@ -64,6 +69,8 @@ impl Site {
             ledger: RefCell::default(),
             named: RefCell::default(),
             drives_are_sound: Cell::new(false),
+            class: Cell::new(0),
+            tier: RefCell::default(),
             operations: Cell::new(0),
             events: RefCell::default(),
             history: RefCell::default(),

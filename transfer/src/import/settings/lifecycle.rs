@@ -1,7 +1,10 @@
 //! Keeps what of the source's lifecycle rules means the same here. Leaving out an action can only
 //! remove less, but a condition of a filter is never left out.
 
+use coffer_mgmt_api::TierClass;
 use coffer_s3_gateway::foreign::{self, Unsupported};
+use coffer_storage_engine::object::ObjectError;
+use coffer_storage_engine::tier::TierStatus;
 
 use super::remote::has_text;
 use super::value::Value;
@@ -22,11 +25,13 @@ const ACTIONS: [&str; 6] = [
 const ALL_VERSIONS: &str = "ExpiredObjectAllVersions";
 
 pub(super) fn parse(bucket: &Bucket, mut root: Element) -> Result<Option<Value>> {
+    let tiers = bucket.run.services.tiers.statuses().map_err(ObjectError::from)?;
     // MinIO adds `ExpiryUpdatedAt` beside the rules, and allows a rule without a filter.
     root.children.retain(|child| child.name == "Rule");
     root.children.retain_mut(|rule| {
         rule.children.retain(has_text);
         add_empty_tag_values(rule);
+        rename_tiers(rule, &tiers);
         if rule.child("Filter").or(rule.child("Prefix")).is_none() {
             rule.children.push(Element::named("Filter"));
         }
@@ -36,6 +41,17 @@ pub(super) fn parse(bucket: &Bucket, mut root: Element) -> Result<Option<Value>>
         return Ok(None);
     }
     Ok(Some(Value::Lifecycle(foreign::lifecycle(&root.to_string())?)))
+}
+
+/// MinIO names a tier where S3 has a storage class.
+fn rename_tiers(rule: &mut Element, tiers: &[TierStatus]) {
+    let fields = rule.children.iter_mut().flat_map(|action| &mut action.children);
+    for class in fields.filter(|field| field.name == "StorageClass") {
+        let mut tiers = tiers.iter().map(|status| &status.tier);
+        if let Some(tier) = tiers.find(|tier| tier.alias.as_ref() == Some(&class.text)) {
+            class.text.clone_from(&tier.name);
+        }
+    }
 }
 
 fn check(rule: &Element) -> Result<(), Unsupported> {
@@ -66,11 +82,18 @@ fn reduce(bucket: &Bucket, rule: &mut Element) -> bool {
                 &format!("{name} removes noncurrent versions after a day, not at once"),
             );
         }
-        let kind = action.name.clone();
+        let (kind, class) = (action.name.clone(), action.text("StorageClass").to_owned());
         rule.children.push(action);
         if let Err(error) = check(rule) {
             rule.children.pop();
-            losses.push(format!("{kind}: {error}"));
+            losses.push(if class.is_empty() || class.parse::<TierClass>().is_ok() {
+                format!("{kind}: {error}")
+            } else {
+                format!(
+                    "{kind}: no tier here stands for {class:.64?}, which `coffer tier set CLASS \
+                     --minio-tier NAME` changes"
+                )
+            });
         }
     }
     let is_kept = rule.children.len() > frame;

@@ -89,6 +89,13 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
             service.problems.first().map(|_| "the key service needs attention".to_owned());
         checks.push(Check::new("key_service", failure, warning));
     }
+    if !health.tiers.is_empty() {
+        let unreadable = health.tiers.iter().find(|it| it.has_unreadable());
+        let failure = unreadable.map(|it| format!("objects in {} cannot be read", it.tier.name));
+        let alerted = health.tiers.iter().find(|it| coffer_transfer::tiers::alert(it).is_some());
+        let warning = alerted.map(|it| format!("the tier {} needs attention", it.tier.name));
+        checks.push(Check::new("tiers", failure, warning));
+    }
     if let Some(file) = &health.audit_file {
         let behind = file.problem.as_ref().map(|_| "the audit file is behind".to_owned());
         checks.push(Check::new("audit_file", behind, None));

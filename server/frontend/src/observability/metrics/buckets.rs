@@ -1,9 +1,10 @@
-//! Metrics of what bucket settings do: lifecycle rules and encryption.
+//! Metrics of what bucket settings do: lifecycle rules, tiers and encryption.
 
 use std::fmt;
 
 use coffer_storage_engine::keys::{EncryptionCounters, KeyServiceState, KeyServiceStatus};
 use coffer_storage_engine::lifecycle::LifecycleCounters;
+use coffer_storage_engine::tier::TierStatus;
 
 use super::MetricWriter;
 
@@ -32,6 +33,33 @@ impl MetricWriter<'_, '_> {
         self.counter("lifecycle_locked", help, counters.locked)?;
         let help = "Steps of the lifecycle job that failed and are retried";
         self.counter("lifecycle_failures", help, counters.failures)
+    }
+
+    pub(super) fn tiers(&mut self, tiers: &[TierStatus]) -> Result<(), fmt::Error> {
+        if tiers.is_empty() {
+            return Ok(());
+        }
+        let mut gauge = |name, help, value: fn(&TierStatus) -> u64| {
+            self.gauges(
+                name,
+                help,
+                "class",
+                tiers.iter().map(|it| (it.tier.name.clone(), value(it))),
+            )
+        };
+        let help = "1 unless this node has found the tier unavailable";
+        gauge("tier_up", help, |it| it.unavailable.is_none().into())?;
+        gauge("tier_bytes", "Stored bytes of the versions in a tier", |it| it.counts.bytes)?;
+        gauge("tier_versions", "Versions in a tier", |it| it.counts.versions)?;
+        gauge("tier_queued_versions", "Versions that wait to move to a tier", |it| {
+            it.counts.queued
+        })?;
+        let help = "Versions that wait to be restored from a tier";
+        gauge("tier_restoring_versions", help, |it| it.counts.restoring)?;
+        let help = "Bytes of deleted versions that are still in a tier";
+        gauge("tier_deleted_bytes", help, |it| it.counts.deleted_bytes)?;
+        let help = "Files of a tier that are missing or corrupt";
+        gauge("tier_damaged_files", help, |it| it.counts.damaged)
     }
 
     pub(super) fn key_service(&mut self, status: &KeyServiceStatus) -> Result<(), fmt::Error> {

@@ -8,7 +8,7 @@ use coffer_types::{ObjectKey, Timestamp, UploadId, VersionSeq};
 
 use super::hint::Hint;
 use super::{STALE, observed_state};
-use crate::metadata::apply::{LogPoint, Tables, batch};
+use crate::metadata::apply::{LogPoint, Tables, batch, tier};
 use crate::metadata::command::{Command, Outcome};
 use crate::metadata::command::{ExpiryBatch, KeyVerdict, LifecycleOutcome, Removal};
 use crate::metadata::lifecycle::{DAMAGED, PackedRules, Source, StateRow, attributes_of};
@@ -194,6 +194,7 @@ impl Run<'_> {
         let row_key = version_key(self.batch.bucket, key.as_bytes(), seq);
         let Some(version) = tables.get::<VersionRow>(&row_key)? else { return Ok(false) };
         tables.put(&row_key, &VersionRow { class, ..version });
+        tier::transitioned(tables, self.at, self.batch.bucket, class, &row_key)?;
         let row_key = object_key(self.batch.bucket, key.as_bytes());
         if let Some(current) = tables.get::<ObjectRow>(&row_key)?.filter(|row| row.version == seq) {
             tables.put(&row_key, &ObjectRow { class, ..current });

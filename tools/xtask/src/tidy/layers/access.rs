@@ -45,6 +45,7 @@ pub(super) const CONTROL_PLANE: LayeredCrate = LayeredCrate {
             "share",
             "sites",
             "targets",
+            "tiers",
         ],
         &["fuzzing"],
     ],

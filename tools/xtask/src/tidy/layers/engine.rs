@@ -46,6 +46,7 @@ const LAYERS: Layers = &[
         "object",
         "replica",
         "status",
+        "tier",
     ],
     // Opening a store, and checking one that is closed.
     &["backup", "check", "start"],

@@ -1,0 +1,179 @@
+//! What backups and restores do about the data in tiers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use coffer_types::{ExtentId, GroupId};
+
+use super::prune::{self, Retention};
+use super::repository::{Listed, PLACES};
+use super::writer::Writer;
+use super::{Backup, BackupError, Snapshot};
+use crate::documents::DocumentError;
+use crate::extents::Pieces;
+use crate::format::backup::{Blob, Chunk, Manifest, Tiered};
+use crate::index::Transaction;
+use crate::metadata::MetadataError;
+use crate::metadata::lifecycle::Source;
+use crate::metadata::rows::{DocumentRow, ExtentRow, ExtentRun, Packing, Row};
+use crate::metadata::state_machine::StateMachines;
+use crate::metadata::tables::{document_key, parse_extent_key};
+use crate::metadata::tier::{DamagedRow, StoredPiece, StoredTier, TIER, TierRow, decode_document};
+use crate::model::{PieceId, TIER_CLASSES, Tier, TierProblem};
+use crate::store::Store;
+use crate::tier::backups::{self, Pin, TargetContents};
+
+/// Whether this row of `extents` is that of a piece.
+pub(super) fn is_tiered(key: &[u8], row: &[u8]) -> bool {
+    key.starts_with(&PieceId::PREFIX) && ExtentRow::decode(row).is_ok_and(|it| it.piece().is_some())
+}
+
+pub(super) fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
+    BackupError::Store(format!(
+        "the tier {tier} cannot be read ({problem}): try again when it works"
+    ))
+}
+
+impl Snapshot {
+    pub(super) fn tiered(&self, is_included: bool) -> Result<Tiered, BackupError> {
+        let mut bytes = 0;
+        for group in self.store.data_groups() {
+            for class in TIER_CLASSES {
+                bytes += TierRow::read(&self.view(group)?, class)?.counts.bytes;
+            }
+        }
+        Ok(Tiered { bytes, is_included: is_included && bytes > 0 })
+    }
+
+    /// Keeps the pieces of a backup in their tiers. This precedes its commit.
+    pub(super) async fn pin(&self, manifest: &Manifest) -> Result<(), BackupError> {
+        let Some(pin) = Pin::needed_by(manifest) else { return Ok(()) };
+        match backups::pin(&self.store, Blob::of(&manifest.encode()).name(), &pin).await {
+            // A store that cannot write needs its backup most. The next one to this target adds the pin.
+            Err(DocumentError::Metadata(
+                error @ (MetadataError::DriveFailed(_) | MetadataError::TooFewDrives(_)),
+            )) => {
+                tracing::warn!(%error, "the store cannot record that this backup needs its tiers");
+                Ok(())
+            }
+            result => result.map_err(BackupError::store),
+        }
+    }
+
+    /// Prunes the target, and then releases the pieces that only the removed backups needed.
+    pub(super) async fn prune(
+        &self,
+        writer: &mut Writer<'_>,
+        known: &[Listed],
+        retention: Retention,
+        has_finished: bool,
+    ) -> Result<usize, BackupError> {
+        let mut contents = TargetContents::default();
+        let protected = prune::prune(writer, known, retention, has_finished, &mut contents).await?;
+        backups::follow(&self.store, contents).await.map_err(BackupError::store)?;
+        Ok(protected)
+    }
+}
+
+/// Pins the backup that a store was restored from, whose own pin is newer than its rows. Later backups
+/// of the original may refer to the same pieces.
+pub(super) fn pin_origin(
+    states: &mut StateMachines,
+    origin: &Manifest,
+) -> Result<(), MetadataError> {
+    for group in states.groups_mut().filter(|group| group.id == GroupId::SYSTEM) {
+        if StoredTier::all(&group.index.view())?.is_empty() {
+            continue;
+        }
+        let position = group.writer.position();
+        let key = document_key(backups::KIND, &Blob::of(&origin.encode()).name());
+        let bytes = Pin::of(origin).encode();
+        let row = DocumentRow { revision: position.index, sealed: false, bytes };
+        let mut transaction = group.writer.begin();
+        transaction.put(DocumentRow::TABLE, &key, &row.encode());
+        transaction.commit(position);
+    }
+    Ok(())
+}
+
+/// Takes a piece whose bytes were restored to the drives out of its tier. The file stays there: it
+/// belongs to the original.
+pub(super) fn make_local(
+    transaction: &mut Transaction<'_>,
+    id: &[u8],
+    row: &mut ExtentRow,
+) -> Result<(), MetadataError> {
+    let Packing::Tiered(piece) = std::mem::take(&mut row.packing) else { return Ok(()) };
+    let mut state = TierRow::read(transaction, piece.class)?;
+    state.counts.remove_piece(&piece, row.len);
+    if transaction.row::<DamagedRow>(&DamagedRow::key(id))?.is_some() {
+        transaction.remove(DamagedRow::TABLE, &DamagedRow::key(id));
+        state.counts.damaged = state.counts.damaged.saturating_sub(1);
+    }
+    transaction.put(TierRow::TABLE, &TierRow::key(piece.class), &state.encode());
+    Ok(())
+}
+
+/// Pieces that a backup refers to. A running store reads them from the tiers that the backup names.
+pub(super) struct SavedPieces<'a> {
+    store: &'a Store,
+    pieces: BTreeMap<ExtentId, StoredPiece>,
+    tiers: BTreeMap<u8, Tier>,
+}
+
+impl<'a> SavedPieces<'a> {
+    pub(super) fn new(store: &'a Store) -> Self {
+        Self { store, pieces: BTreeMap::new(), tiers: BTreeMap::new() }
+    }
+
+    /// Adds the wanted pieces of a chunk of `extents`.
+    pub(super) async fn add(
+        &mut self,
+        backup: &Backup,
+        chunk: &Chunk,
+        wanted: &BTreeSet<Vec<u8>>,
+    ) -> Result<(), BackupError> {
+        if !chunk.first.starts_with(&PieceId::PREFIX) {
+            return Ok(());
+        }
+        let table = backup.repository.table(chunk).await?;
+        let rows: Vec<_> = table.rows().filter(|(key, _)| wanted.contains(*key)).collect();
+        for (key, value) in rows {
+            let id = parse_extent_key(key)?;
+            let Some(stored) = StoredPiece::of(id, &ExtentRow::decode(value)?) else { continue };
+            let class = stored.piece.class;
+            if !self.tiers.contains_key(&class)
+                && let Some(bytes) = backup.document(TIER, &class.to_string()).await?
+            {
+                self.tiers.insert(class, decode_document(&bytes)?);
+            }
+            self.pieces.insert(id, stored);
+        }
+        Ok(())
+    }
+
+    pub(super) fn has(&self, id: ExtentId) -> bool {
+        self.pieces.contains_key(&id)
+    }
+
+    pub(super) async fn read(&self, run: ExtentRun) -> Result<Bytes, BackupError> {
+        let stored = self.pieces.get(&run.extent);
+        let found = stored.and_then(|it| Some((it, self.tiers.get(&it.piece.class)?)));
+        let (stored, tier) = found.ok_or_else(|| BackupError::Damaged(PLACES.to_owned()))?;
+        let range = run.offset..run.offset + run.len;
+        let mut reader = self.store.extents().piece_reader(tier, stored.clone(), range);
+        let mut body = Pieces::default();
+        loop {
+            match reader.try_next().await {
+                Ok(Some(bytes)) => body.push(bytes),
+                Ok(None) => return Ok(body.join()),
+                Err(problem) if problem.is_damage() => {
+                    return Err(BackupError::Damaged(
+                        tier.piece_name(stored.id, stored.piece.nonce),
+                    ));
+                }
+                Err(problem) => return Err(unavailable(&tier.name, &problem)),
+            }
+        }
+    }
+}

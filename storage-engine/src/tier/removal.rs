@@ -1,0 +1,134 @@
+//! Removes deleted pieces from their tier, once nothing can need them any more.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use coffer_types::{ExtentId, GroupId};
+use futures::future::join_all;
+
+use super::{WorkError, backups, heartbeat, propose};
+use crate::metadata::MetadataError;
+use crate::metadata::command::TierCommand;
+use crate::metadata::lifecycle::Source;
+use crate::metadata::rows::{GcRow, Row};
+use crate::metadata::tables::{LIFECYCLE_DUE, gc_key, parse_extent_key};
+use crate::metadata::tier::{DeletedPieceRow, key_suffix};
+use crate::model::Tier;
+use crate::planted::PlantedBug;
+use crate::store::Store;
+
+const REQUESTS_AT_ONCE: usize = 16;
+/// How many pages without a removal are read for each group and heartbeat. Backups can keep millions
+/// of rows waiting.
+const IDLE_PAGES_MAX: usize = 10;
+
+/// Walks through the deleted pieces of a tier again and again.
+#[derive(Default)]
+pub(super) struct Remover {
+    /// The last row that was read in each group.
+    cursors: BTreeMap<GroupId, Vec<u8>>,
+}
+
+struct Due {
+    id: ExtentId,
+    nonce: u64,
+    deleted_at: u64,
+}
+
+impl Remover {
+    /// Works until a monotonic time, after which the caller must look for other copies again.
+    pub(super) async fn remove_until(
+        &mut self,
+        store: &Store,
+        tier: &Tier,
+        deadline: Duration,
+    ) -> Result<(), WorkError> {
+        for group in store.data_groups() {
+            let mut idle_pages = 0;
+            while idle_pages < IDLE_PAGES_MAX && store.world().clock.monotonic() < deadline {
+                let due = self.next_page(store, tier, group)?;
+                let due = without_backups(store, group, due)?;
+                idle_pages += usize::from(due.is_empty());
+                remove(store, tier, group, &due).await?;
+                if !self.cursors.contains_key(&group) {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Those of the next rows that have waited long enough, and that nobody reads.
+    fn next_page(
+        &mut self,
+        store: &Store,
+        tier: &Tier,
+        group: GroupId,
+    ) -> Result<Vec<Due>, MetadataError> {
+        let (view, now) = (store.view(group), store.local().log.time.now());
+        let (prefix, after) = (DeletedPieceRow::key(tier.class, &[]), self.cursors.remove(&group));
+        let page_len = store.limits().sweep_rows as usize;
+        let mut due = Vec::new();
+        let rows = view.below(LIFECYCLE_DUE, &prefix, after.as_deref()).take(page_len);
+        for (number, row) in (1..).zip(rows) {
+            let (key, value) = row?;
+            let (id, row) = (parse_extent_key(key_suffix(&key))?, DeletedPieceRow::decode(&value)?);
+            let wait = if row.piece.checksums.is_empty() {
+                // It was never used, but its upload may still arrive.
+                heartbeat(store) * 2
+            } else {
+                store.lifecycle().day().length().saturating_mul(tier.keep_deleted_days)
+            };
+            // Garbage collection takes the row out of `gc` when no node has a reader left.
+            if now.since(row.time) >= wait
+                && view.row::<GcRow>(&gc_key(row.position, id))?.is_none()
+            {
+                due.push(Due { id, nonce: row.piece.nonce, deleted_at: row.position });
+            }
+            if number == page_len {
+                self.cursors.insert(group, key.to_vec());
+            }
+        }
+        Ok(due)
+    }
+}
+
+/// Leaves out what a backup needs. The order matters: a backup that begins after the rows were read
+/// has none of these pieces, and one that has ended has written its pin.
+fn without_backups(
+    store: &Store,
+    group: GroupId,
+    mut due: Vec<Due>,
+) -> Result<Vec<Due>, WorkError> {
+    if due.is_empty() || store.limits().planted.is(PlantedBug::RemovedUnderBackup) {
+        return Ok(due);
+    }
+    if store.hold().is_some() {
+        return Ok(Vec::new());
+    }
+    let pins = backups::pins(store)?;
+    due.retain(|piece| !pins.values().any(|pin| pin.covers(group, piece.id, piece.deleted_at)));
+    Ok(due)
+}
+
+async fn remove(store: &Store, tier: &Tier, group: GroupId, due: &[Due]) -> Result<(), WorkError> {
+    let remote = store.extents().tiers().store()?;
+    let (mut removed, mut failure) = (Vec::new(), None);
+    for some in due.chunks(REQUESTS_AT_ONCE) {
+        let names: Vec<_> = some.iter().map(|it| tier.piece_name(it.id, it.nonce)).collect();
+        let requests: Vec<_> = names.iter().map(|it| remote.remove(&tier.location, it)).collect();
+        for (piece, result) in some.iter().zip(join_all(requests).await) {
+            match result {
+                Ok(()) => removed.push(piece.id),
+                Err(problem) => failure = Some(problem),
+            }
+        }
+        if failure.is_some() {
+            break;
+        }
+    }
+    if !removed.is_empty() {
+        propose(store, group, tier.class, TierCommand::Forget(removed)).await?;
+    }
+    failure.map_or(Ok(()), |problem| Err(problem.into()))
+}

@@ -1,0 +1,181 @@
+//! The engine's port to tiers, over the S3 API. The engine verifies all bytes and repeats failed work,
+//! so requests are retried only briefly: a client may be waiting.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io::ErrorKind;
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use bytes::Bytes;
+use coffer_connectors::s3::{Read, S3Client, S3Error, Write};
+use coffer_control_plane::targets::Target;
+use coffer_control_plane::tiers::Tiers;
+use coffer_storage_engine::ports::{TierBody, TierCall, TierFile, TierStore, World};
+use coffer_storage_engine::tier::{TierLocation, TierProblem};
+use coffer_types::BucketName;
+use futures::{StreamExt, stream};
+use hyper::{HeaderMap, Method, StatusCode};
+
+use crate::source::Source;
+use crate::source::xml::Element;
+use crate::sync::lock;
+use crate::targets::limiter;
+
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(500)];
+/// A server may return empty pages of a listing, for example while it skips deleted keys.
+const EMPTY_PAGES_MAX: usize = 10_000;
+/// Smaller files are the engine's markers, which must not wait behind uploads.
+const PACED_MIN: u64 = 4 << 10;
+
+/// Reaches every tier through its target.
+pub struct S3Targets {
+    tiers: Tiers,
+    world: World,
+    /// By target and bucket.
+    connections: Mutex<BTreeMap<(String, String), Arc<Connection>>>,
+}
+
+struct Connection {
+    target: Target,
+    client: S3Client,
+    /// Obeys the target's concurrency and bandwidth.
+    paced: S3Client,
+}
+
+fn unavailable(error: impl Display) -> TierProblem {
+    TierProblem::Unavailable(error.to_string())
+}
+
+fn problem(error: S3Error) -> TierProblem {
+    match error.kind() {
+        ErrorKind::NotFound => TierProblem::Missing,
+        // The range begins after the end of the file.
+        ErrorKind::UnexpectedEof => TierProblem::Corrupt,
+        _ => unavailable(error),
+    }
+}
+
+impl S3Targets {
+    /// Connects to nothing yet.
+    pub fn new(tiers: Tiers, world: World) -> Self {
+        Self { tiers, world, connections: Mutex::default() }
+    }
+
+    /// The target is read for each request, so that a new key takes effect at once, on every node.
+    fn connect(&self, at: &TierLocation) -> Result<Arc<Connection>, TierProblem> {
+        let target = self.tiers.target_of(at).map_err(unavailable)?;
+        let key = (at.target.clone(), at.bucket.clone());
+        if let Some(known) = lock(&self.connections).get(&key).filter(|it| it.target == target) {
+            return Ok(Arc::clone(known));
+        }
+        let bucket = BucketName::parse(&at.bucket).map_err(unavailable)?;
+        let server = Source::new(&target, &self.world).map_err(unavailable)?.0.without_retries();
+        let paced = server.bucket(bucket.clone()).with_limiter(Arc::new(limiter(&target)));
+        let connection = Arc::new(Connection { client: server.bucket(bucket), paced, target });
+        lock(&self.connections).insert(key, Arc::clone(&connection));
+        Ok(connection)
+    }
+
+    async fn with_retries<T, F: Future<Output = Result<T, S3Error>>>(
+        &self,
+        request: impl Fn() -> F,
+    ) -> Result<T, TierProblem> {
+        for pause in RETRY_PAUSES {
+            match request().await {
+                Err(error) if error.kind() == ErrorKind::Other && !error.is_timeout() => {
+                    self.world.runtime.sleep(pause).await;
+                }
+                result => return result.map_err(problem),
+            }
+        }
+        request().await.map_err(problem)
+    }
+}
+
+impl TierStore for S3Targets {
+    fn put<'a>(&'a self, at: &'a TierLocation, key: &'a str, body: Vec<Bytes>) -> TierCall<'a, ()> {
+        Box::pin(async move {
+            let (connection, mut headers) = (self.connect(at)?, HeaderMap::new());
+            if let Some(class) = &at.remote_class {
+                headers.insert("x-amz-storage-class", class.parse().map_err(unavailable)?);
+            }
+            let length = body.iter().map(|bytes| bytes.len() as u64).sum();
+            let client = if length < PACED_MIN { &connection.client } else { &connection.paced };
+            let put = || {
+                let (headers, body) = (headers.clone(), stream::iter(body.clone()).map(Ok).boxed());
+                client.write(Write { method: Method::PUT, key, query: &[], headers, length, body })
+            };
+            self.with_retries(put).await.map(drop)
+        })
+    }
+
+    fn get<'a>(
+        &'a self,
+        at: &'a TierLocation,
+        key: &'a str,
+        range: Range<u64>,
+    ) -> TierCall<'a, TierBody> {
+        Box::pin(async move {
+            let connection = self.connect(at)?;
+            let wanted = format!("bytes={}-{}", range.start, range.end - 1);
+            let read = Read { key, headers: &[("range", &wanted)], ..Read::default() };
+            let response = self.with_retries(|| connection.client.open(read)).await?;
+            if response.status() != StatusCode::PARTIAL_CONTENT && range.start > 0 {
+                return Err(unavailable("the server ignores ranges"));
+            }
+            let body = stream::try_unfold(response, |mut response| async {
+                Ok(response.chunk().await.map_err(unavailable)?.map(|bytes| (bytes, response)))
+            });
+            Ok(body.boxed())
+        })
+    }
+
+    fn list<'a>(
+        &'a self,
+        at: &'a TierLocation,
+        prefix: &'a str,
+        after: &'a str,
+    ) -> TierCall<'a, Vec<TierFile>> {
+        Box::pin(async move {
+            let (connection, mut token) = (self.connect(at)?, String::new());
+            for _ in 0..EMPTY_PAGES_MAX {
+                let from = [("start-after", after), ("continuation-token", &token)];
+                let mut query = vec![("list-type", "2"), ("prefix", prefix)];
+                query.extend(from.into_iter().filter(|(_, value)| !value.is_empty()));
+                let read = Read { query: &query, ..Read::default() };
+                let document = self.with_retries(|| connection.client.document(read)).await?;
+                let page = Element::parse(&document.body).map_err(unavailable)?;
+                if page.name != "ListBucketResult" {
+                    break;
+                }
+                let file = |it: &Element| {
+                    let len = it.text("Size").parse().map_err(unavailable)?;
+                    Ok(TierFile { name: it.text("Key").to_owned(), len })
+                };
+                let files: Vec<_> = page.all("Contents").map(file).collect::<Result<_, _>>()?;
+                if !files.is_empty() || page.text("IsTruncated") != "true" {
+                    return Ok(files);
+                }
+                token = page.text("NextContinuationToken").to_owned();
+            }
+            Err(unavailable("the response is not a listing of a bucket"))
+        })
+    }
+
+    fn remove<'a>(&'a self, at: &'a TierLocation, key: &'a str) -> TierCall<'a, ()> {
+        Box::pin(async move {
+            let connection = self.connect(at)?;
+            let delete = || {
+                let (method, headers, body) = (Method::DELETE, HeaderMap::new(), stream::empty());
+                let body = body.boxed();
+                connection.client.write(Write { method, key, query: &[], headers, length: 0, body })
+            };
+            match self.with_retries(delete).await {
+                Err(TierProblem::Missing) => Ok(()),
+                result => result.map(drop),
+            }
+        })
+    }
+}
