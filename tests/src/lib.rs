@@ -36,7 +36,7 @@ pub use ports::free_port;
 pub use python::{
     Script, Talk, client_if_any, client_program, client_script, cluster_script, event_script,
     iam_script, import_script, installed, oidc_script, package_script, site_script, skip, tests_in,
-    with_client, with_server,
+    tier_script, with_client, with_server,
 };
 pub use server::{Keys, Launch, Server, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};

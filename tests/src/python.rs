@@ -60,6 +60,11 @@ pub fn site_script(name: &str) -> Script {
     script_with_binary(&format!("site/{name}"))
 }
 
+/// The same for a script of `tests/clients/tiers/`.
+pub fn tier_script(name: &str) -> Script {
+    script_with_binary(&format!("tiers/{name}"))
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

@@ -50,5 +50,6 @@ mod single_sign_on;
 mod site;
 mod slow_clients;
 mod temporary_credentials;
+mod tiers;
 mod unread_log;
 mod uploads;
