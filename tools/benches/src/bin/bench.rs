@@ -33,7 +33,7 @@ struct Arguments {
     /// A MinIO binary, to compare erasure coding, multipart uploads, TLS and three nodes with.
     #[arg(long, env = "COFFER_BENCH_MINIO")]
     minio: Option<PathBuf>,
-    /// An rclone binary, to compare imports from MinIO with.
+    /// An rclone binary, to compare imports from MinIO and moves to a tier with.
     #[arg(long, env = "COFFER_BENCH_RCLONE")]
     rclone: Option<PathBuf>,
     /// An mc binary, to set up notifications and replication in MinIO.

@@ -418,6 +418,9 @@ pub const GOALS: &[Goal] = &[
         AtMost(50.0),
         "MiB",
     ),
+    goal("tier-move", "64 MiB objects to a tier: times the rate of rclone copy", AtLeast(1.0), "x"),
+    goal("tier-read-1", "their GETs, 1 client: times the tier's own rate", AtLeast(0.8), "x"),
+    goal("tier-read-8", "the same with 8 clients", AtLeast(0.8), "x"),
     goal("delivery-put-other", "PUT 4 KiB beside a bucket with a rule: CPU", AtMost(1.02), "x"),
     goal("delivery-put-down", "PUT 4 KiB, the rule's target is down: CPU", AtMost(1.2), "x"),
     goal("delivery-memory", "a backlog of a million events: added memory", AtMost(50.0), "MB"),
@@ -477,7 +480,7 @@ pub struct Bench {
     pub versitygw: Option<PathBuf>,
     /// A MinIO to compare it with.
     pub minio: Option<PathBuf>,
-    /// An rclone to compare imports with.
+    /// An rclone to compare imports and tiers with.
     pub rclone: Option<PathBuf>,
     /// An mc to configure MinIO with.
     pub mc: Option<PathBuf>,
@@ -562,6 +565,7 @@ impl Bench {
             ("a cluster", cluster_section::NAMES, cluster_section::measure),
             ("other servers", &peer_goals, peers_section::measure),
             ("imports", peers_section::import::NAMES, peers_section::import::measure),
+            ("tiers", peers_section::tier::NAMES, peers_section::tier::measure),
             ("backlogs", backlog_section::NAMES, backlog_section::measure),
             ("a slow link", link_section::NAMES, link_section::measure),
             ("deliveries", peers_section::delivery::NAMES, peers_section::delivery::measure),
@@ -628,6 +632,7 @@ mod tests {
             cluster_section::NAMES,
             &peers_section::names(),
             peers_section::import::NAMES,
+            peers_section::tier::NAMES,
             backlog_section::NAMES,
             link_section::NAMES,
             peers_section::delivery::NAMES,

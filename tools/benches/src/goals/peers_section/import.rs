@@ -19,7 +19,7 @@ use crate::goals::{Bench, Reading, Report};
 use crate::load::{Kind, Operation, Plan, prepare};
 
 pub(in crate::goals) const NAMES: &[&str] = &["import-4k", "import-10m", "import-memory"];
-const BUCKET: &str = "moved";
+pub(super) const BUCKET: &str = "moved";
 
 /// The rounds of one way to copy.
 #[derive(Default)]
@@ -82,16 +82,8 @@ pub(in crate::goals) fn measure(bench: &Bench, report: &mut Report) -> anyhow::R
 impl Copier<'_> {
     fn round(&mut self, bench: &Bench, source: &Server, fill: &Plan) -> anyhow::Result<()> {
         let drive = Drive::new(&bench.dir)?;
-        let (server, secret) =
-            (drive.start(&bench.binary)?, drive.store().with_file_name("secret"));
-        let key = source.endpoint().credentials.as_ref().context("MinIO has a key")?;
-        fs::write(&secret, &key.secret_key)?;
-        let url = format!("--url=http://{}", source.endpoint().address);
-        let secret = format!("--secret-file={}", secret.display());
-        server.command(
-            &bench.binary,
-            &["target", "create", "old", &url, &secret, "--access-key", &key.access_key],
-        )?;
+        let server = drive.start(&bench.binary)?;
+        create_target(bench, &drive, &server, "old", source)?;
         rustix::fs::syncfs(File::open(&bench.dir)?)?;
 
         let began = Instant::now();
@@ -106,7 +98,25 @@ impl Copier<'_> {
     }
 }
 
-fn rclone_copy(rclone: &Path, from: &Server, to: &Server) -> anyhow::Result<()> {
+/// Saves `remote` as a target of the store on `drive`.
+pub(super) fn create_target(
+    bench: &Bench,
+    drive: &Drive,
+    server: &Server,
+    name: &str,
+    remote: &Server,
+) -> anyhow::Result<()> {
+    let secret = drive.store().with_file_name("secret");
+    let key = remote.endpoint().credentials.as_ref().context("MinIO has a key")?;
+    fs::write(&secret, &key.secret_key)?;
+    let url = format!("--url=http://{}", remote.endpoint().address);
+    let secret = format!("--secret-file={}", secret.display());
+    let arguments = ["target", "create", name, &url, &secret, "--access-key", &key.access_key];
+    server.command(&bench.binary, &arguments).map(drop)
+}
+
+/// Copies [`BUCKET`].
+pub(super) fn rclone_copy(rclone: &Path, from: &Server, to: &Server) -> anyhow::Result<()> {
     let mut command = Command::new(rclone);
     command.env_clear().args(["--config", "/dev/null", "copy"]);
     for (remote, server) in [("OLD", from), ("NEW", to)] {

@@ -9,6 +9,7 @@ mod minio;
 mod node;
 mod side;
 mod table;
+pub(super) mod tier;
 
 use std::fmt::Write as _;
 use std::fs::File;
