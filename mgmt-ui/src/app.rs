@@ -16,7 +16,7 @@ use crate::pages::{
     alerts, audit, backups, bucket, buckets, connect, deliveries, diagnostics, encryption, first,
     gallery, imports, jobs, keys, limits, live_requests, manual, metrics, not_found, overview,
     packages, people, policies, sections, sessions, settings, shares, shell, sign_in, site,
-    storage, targets, unreadable, welcome,
+    storage, targets, tiers, unreadable, welcome,
 };
 use crate::parts::{self, anew, coming, gone};
 use crate::session::Session;
@@ -70,6 +70,7 @@ fn routes() -> Vec<Route> {
         ("/imports", imports::page),
         ("/site", site::page),
         ("/targets", targets::page),
+        ("/tiers", tiers::page),
         ("/deliveries", deliveries::page),
         ("/requests", live_requests::page),
         ("/help", diagnostics::page),

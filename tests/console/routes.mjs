@@ -26,6 +26,7 @@ export const ROUTES = [
   ["imports", "/imports", "Imports"],
   ["site", "/site", "Standby site"],
   ["targets", "/targets", "Targets"],
+  ["tiers", "/tiers", "Tiers"],
   ["deliveries", "/deliveries", "Deliveries"],
   ["requests", "/requests", "Live requests"],
   ["diagnostics", "/help", "Diagnostics"],

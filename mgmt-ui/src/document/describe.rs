@@ -43,14 +43,16 @@ fn transition(transition: &LifecycleTransition) -> String {
     let class = format::name(&transition.storage_class);
     match (transition.noncurrent_days.map(format::days), transition.date) {
         (Some(days), _) => {
-            let sentence = text::rule_labels_noncurrent(class, days);
+            let sentence = text::rule_transitions_noncurrent(class, days);
             match transition.keep_noncurrent {
                 Some(kept) => text::rule_except_newest(sentence, kept),
                 None => sentence,
             }
         }
-        (None, Some(date)) => text::rule_labels_on(class, calendar::format_day(date)),
-        (None, None) => text::rule_labels_after(class, format::days(transition.days.unwrap_or(0))),
+        (None, Some(date)) => text::rule_transitions_on(class, calendar::format_day(date)),
+        (None, None) => {
+            text::rule_transitions_after(class, format::days(transition.days.unwrap_or(0)))
+        }
     }
 }
 

@@ -88,6 +88,12 @@ impl Prompt {
         field
     }
 
+    /// Disables the submit button until the returned signal is cleared.
+    pub(crate) fn block(&self) -> RwSignal<bool> {
+        self.page.sending.works.set(true);
+        self.page.sending.works
+    }
+
     pub(crate) fn view(self, action: String, request: Box<dyn Fn() -> Question>) -> AnyView {
         self.validated(action, Box::new(move || Some(request())))
     }

@@ -4,15 +4,15 @@
 use coffer_mgmt_api::{
     Bucket, CreateBucket, Endpoint, GetBackupState, GetPackage, ListAuditEntries, ListBuckets,
     ListGroups, ListImports, ListKmsKeys, ListLimits, ListMetrics, ListPolicies, ListRoles,
-    ListSessions, ListSettings, ListTargets, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest,
-    TraceRequests,
+    ListSessions, ListSettings, ListTargets, ListTiers, ListUnreadableObjects, ListUsers, Needs,
+    RunSpeedTest, TraceRequests,
 };
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use crate::pages::{
     audit, backups, buckets, diagnostics, encryption, imports, limits, live_requests, metrics,
-    packages, people, policies, settings, targets, unreadable,
+    packages, people, policies, settings, targets, tiers, unreadable,
 };
 use crate::session::Session;
 use crate::{address, api, parts};
@@ -32,6 +32,7 @@ const PURPOSES: &[(Needs, &str)] = &[
     (GetBackupState::LINE.needs, backups::PATH),
     (ListImports::LINE.needs, imports::PATH),
     (ListTargets::LINE.needs, targets::PATH),
+    (ListTiers::LINE.needs, tiers::PATH),
     (ListKmsKeys::LINE.needs, encryption::PATH),
     (ListLimits::LINE.needs, limits::PATH),
     (ListSettings::LINE.needs, settings::PATH),

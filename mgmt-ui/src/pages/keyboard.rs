@@ -86,7 +86,7 @@ fn help(session: Session, opened: RwSignal<bool>) -> AnyView {
         ("Esc", text::close()),
     ];
     let mut keys = Vec::from(everywhere.map(|(key, does)| (key.to_owned(), does)));
-    let offered = sections::all().filter(|section| section.is_for(session));
+    let offered = sections::all().filter(|it| !it.key.is_empty() && it.is_for(session));
     keys.extend(offered.map(|section| (format!("g {}", section.key), (section.name)())));
     let dialog = Dialog { title: text::keyboard(), inside: parts::facts(keys), does: None };
     parts::dialog(dialog, move |_| opened.set(false))

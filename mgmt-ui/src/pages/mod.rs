@@ -38,6 +38,7 @@ pub(crate) mod site;
 pub(crate) mod storage;
 mod target_form;
 pub(crate) mod targets;
+pub(crate) mod tiers;
 mod totp;
 pub(crate) mod unreadable;
 pub(crate) mod welcome;

@@ -4,13 +4,13 @@ use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, GetSiteStatus, ListAccessKeys,
     ListAlerts, ListAuditEntries, ListDeliveries, ListImports, ListKmsKeys, ListLimits,
     ListMetrics, ListNodes, ListPolicies, ListRoles, ListSessions, ListSettings, ListTargets,
-    ListTokens, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest, TraceRequests,
+    ListTiers, ListTokens, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest, TraceRequests,
 };
 
 use super::{
     alerts, audit, backups, buckets, connect, deliveries, diagnostics, encryption, imports, jobs,
     keys, limits, live_requests, metrics, packages, people, policies, settings, shares, site,
-    storage, targets, unreadable,
+    storage, targets, tiers, unreadable,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -20,7 +20,7 @@ pub(crate) struct Section {
     pub(crate) path: &'static str,
     pub(crate) icon: &'static str,
     pub(crate) name: fn() -> String,
-    /// The key that leads there after `g`.
+    /// The key that leads there after `g`, unless it is empty.
     pub(crate) key: &'static str,
     needs: Needs,
     /// Whether the side bar folds it under the last page before it that is not nested.
@@ -67,6 +67,7 @@ pub(crate) const SERVER: &[Section] = &[
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
     of::<ListLimits>(limits::PATH, icon::PAUSE, text::limits, "q").nested(),
     of::<ListTargets>(targets::PATH, icon::CONNECT, text::targets, "w").nested(),
+    of::<ListTiers>(tiers::PATH, icon::ARCHIVE, text::tiers, "").nested(),
     of::<ListDeliveries>(deliveries::PATH, icon::SHARE, text::deliveries, "v").nested(),
 ];
 pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];

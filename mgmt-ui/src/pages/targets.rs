@@ -13,7 +13,8 @@ use super::deliveries::detail;
 use super::dialogs::Dialogs;
 use super::target_form::form;
 use crate::api::Question;
-use crate::parts::{self, Mood};
+use crate::parts::{self, Field, Input, Mood};
+use crate::session::Session;
 use crate::{browser, live, text};
 
 /// Its address.
@@ -44,6 +45,37 @@ pub(crate) fn page() -> AnyView {
 pub(super) fn create_button(page: Dialogs, class: &'static str) -> AnyView {
     let button = || page.action(class, text::targets_new(), Arc::new(move || form(page, None)));
     page.session.may::<CreateTarget>().then(button).into_any()
+}
+
+/// A list of the targets that fit, or a text field for a user who may not list targets.
+pub(super) fn field(field: Field, fits: fn(TargetKind) -> bool) -> AnyView {
+    let typed = move |help| parts::field(field, Input::new("target", text::target()).help(help));
+    if !Session::get().may::<ListTargets>() {
+        return typed(text::delivery_target_help());
+    }
+    let choose = move |Targets { targets }| {
+        let fitting = targets.iter().filter(|it| fits(it.exact_kind()));
+        let mut names: Vec<_> = fitting.map(|it| it.name.to_string()).collect();
+        // The current target comes first, even if it has been deleted.
+        let current = field.trimmed();
+        if !current.is_empty() {
+            names.retain(|name| *name != current);
+            names.insert(0, current);
+        }
+        if names.is_empty() {
+            let link = parts::link_button("btn", text::targets(), PATH.to_owned());
+            return vec![typed(text::delivery_no_target()), parts::within("row", link)].into_any();
+        }
+        let (chosen, options) = (RwSignal::new(0_usize), names.clone());
+        Effect::new(move |_| field.value.set(names[chosen.get()].clone()));
+        parts::data("", parts::choose("target", text::target(), options, chosen))
+    };
+    let listed = live::follow_on_demand(|| ((), ListTargets {}));
+    parts::anew(move || match listed.value.get() {
+        Some(targets) => untrack(|| choose(targets)),
+        None if listed.failed.with(Option::is_some) => typed(text::delivery_target_help()),
+        None => parts::coming(),
+    })
 }
 
 fn row(target: TargetInfo, page: Dialogs) -> AnyView {

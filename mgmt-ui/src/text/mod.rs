@@ -33,6 +33,7 @@ mod rules;
 mod server;
 mod shares;
 mod site;
+mod tiers;
 mod transfer;
 
 pub(crate) use self::access::*;
@@ -54,6 +55,7 @@ pub(crate) use self::rules::*;
 pub(crate) use self::server::*;
 pub(crate) use self::shares::*;
 pub(crate) use self::site::*;
+pub(crate) use self::tiers::*;
 pub(crate) use self::transfer::*;
 
 /// A text as it is shown: itself, or longer and in brackets.

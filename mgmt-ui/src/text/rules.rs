@@ -49,9 +49,9 @@ texts! {
     rule_deletes_noncurrent(days) = "permanently delete versions {days} after they become noncurrent";
     rule_deletes_noncurrent_keeping(days, kept) = "permanently delete versions {days} after they \
         become noncurrent, except the newest {kept}";
-    rule_labels_after(class, days) = "label them {class} {days} after they are written";
-    rule_labels_on(class, date) = "label them {class} from {date} (UTC) on";
-    rule_labels_noncurrent(class, days) = "label versions {class} {days} after they become noncurrent";
+    rule_transitions_after(class, days) = "transition them to {class} {days} after they are written";
+    rule_transitions_on(class, date) = "transition them to {class} from {date} (UTC) on";
+    rule_transitions_noncurrent(class, days) = "transition versions to {class} {days} after they become noncurrent";
     rule_except_newest(sentence, kept) = "{sentence}, except the newest {kept}";
     rule_removes_markers = "remove expired delete markers";
     rule_aborts_uploads(days) = "abort incomplete uploads after {days}";

@@ -2,12 +2,12 @@
 
 texts! {
     targets = "Targets";
-    targets_why = "Other servers that this store connects to, for imports, backups, replication and events.";
+    targets_why = "Other servers that this store connects to, for imports, backups, tiers, replication and events.";
     targets_none = "No targets yet.";
     targets_new = "Create target";
     targets_edit(name) = "Edit target {name}";
     targets_delete(name) = "Delete target {name}";
-    targets_delete_effect = "Imports and backups that use it will fail. Nothing on the target is deleted. A target that rules or alerts use cannot be deleted.";
+    targets_delete_effect = "Imports and backups that use it will fail. Nothing on the target is deleted. A target that rules, alerts or tiers use cannot be deleted.";
     targets_test = "Test";
     targets_test_one(name) = "Test target {name}";
     targets_works(count) = "The connection works. Buckets: {count}.";

@@ -224,6 +224,18 @@ fn deliveries() {
 }
 
 #[test]
+fn tiers() {
+    let Some(browser) = browser() else { return };
+    let (mut stage, remote) = (Stage::seeded(), Stage::seeded());
+    let script = browser
+        .script("tiers", "tiers", stage.server())
+        .text("REMOTE", &remote.server().endpoint())
+        .text("REMOTE_CONSOLE", &format!("http://{}", remote.server().management))
+        .keys("REMOTE_", &remote.server().keys);
+    stage.play(script, 1);
+}
+
+#[test]
 fn backups() {
     plays("backups", BACKUP_TESTS);
 }

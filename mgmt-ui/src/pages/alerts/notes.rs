@@ -5,7 +5,9 @@ use coffer_types::BucketName;
 use leptos::prelude::*;
 
 use crate::pages::bucket::{Place, Tab};
-use crate::pages::{audit, backups, keys, packages, sections, settings, site, storage, targets};
+use crate::pages::{
+    audit, backups, keys, packages, sections, settings, site, storage, targets, tiers,
+};
 use crate::parts::{self, Dialog, Mood};
 use crate::session::Session;
 use crate::{browser, format, text};
@@ -59,6 +61,7 @@ fn title(alert: &Alert) -> String {
         Kind::Nodes | Kind::Drives | Kind::SharedDevices => text::storage_alert(),
         Kind::StorageFull => text::drive_full(value),
         Kind::KeyService => text::key_service_alert(),
+        Kind::Tier => text::tiers_alert(),
         Kind::Job => text::alerts_job(),
         Kind::Site => text::site_alert(),
         Kind::Replication => text::alerts_replication(),
@@ -116,6 +119,7 @@ fn page_of(alert: &Alert) -> Option<(String, String)> {
         }
         Kind::Site => (text::site(), site::PATH),
         Kind::Target => (text::targets(), targets::PATH),
+        Kind::Tier => (text::tiers(), tiers::PATH),
         Kind::Repository => (text::packages(), packages::PATH),
         kind @ (Kind::Replication | Kind::Notification) => {
             // The subject of a deleted bucket does not parse: another may have its name by now.

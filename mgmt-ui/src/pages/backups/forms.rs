@@ -54,8 +54,12 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
         inside.extend(fields_left.next().map(|field| bucket_choice(request, field)));
     }
     inside.extend(fields_left.zip(inputs).map(|(field, input)| parts::field(field, input)));
+    let include_tiers = RwSignal::new(false);
+    if let Form::Create(_) = form {
+        inside.push(parts::checkbox(text::tiers_include(), include_tiers));
+    }
     let submit = move || {
-        if let Some(question) = question(&form, &fields) {
+        if let Some(question) = question(&form, &fields, include_tiers.get_untracked()) {
             page.send(question);
         }
     };
@@ -78,14 +82,15 @@ fn bucket_choice(request: ListBackupBuckets, field: Field) -> AnyView {
 }
 
 /// `None` if a field says what is wrong with it.
-fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Question> {
+fn question(
+    form: &Form,
+    [one, two, three, four]: &[Field; 4],
+    include_tiers: bool,
+) -> Option<Question> {
     Some(match form {
         Form::Create(_) => {
-            let passphrase = passphrase(*two);
-            Question::of(
-                &(),
-                &CreateBackup { target: Some(one.trimmed()), passphrase, take_over: false },
-            )
+            let (target, passphrase) = (Some(one.trimmed()), passphrase(*two));
+            Question::of(&(), &CreateBackup { target, passphrase, take_over: false, include_tiers })
         }
         Form::Restore(target, number) => {
             let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());

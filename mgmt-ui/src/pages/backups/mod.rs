@@ -174,12 +174,22 @@ fn key_badge(is_included: bool) -> AnyView {
     }
 }
 
+/// What a backup has of the data in tiers, if there was any.
+fn tiered_line(backup: &Backup) -> Option<AnyView> {
+    let size = (backup.tiered_bytes > 0).then(|| format::bytes(backup.tiered_bytes))?;
+    let line =
+        if backup.includes_tiers { text::tiers_included(size) } else { text::tiers_left_out(size) };
+    Some(parts::within("sub", line.into_any()))
+}
+
 fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
     if listed.backups.is_empty() {
         return parts::nothing(text::no_backups());
     }
-    let row = |Backup { number, time, objects, bytes, written, problem, has_store_key }| {
-        let key = Option::map(has_store_key, key_badge);
+    let row = |backup: Backup| {
+        let tiered = tiered_line(&backup);
+        let Backup { number, time, objects, bytes, written, problem, has_store_key, .. } = backup;
+        let key = has_store_key.map(key_badge);
         let problem = problem.map(|problem| parts::within("job-error", parts::words(&problem)));
         let figure = |class, text| parts::datum(class, time.map(|_| text).unwrap_or_default());
         let restore = (time.is_some() && page.session.may::<RestoreBucket>()).then(|| {
@@ -188,7 +198,7 @@ fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
         });
         parts::row(vec![
             parts::datum("wide", number.to_string()),
-            parts::cell("wrap", (time.map(browser::local), problem).into_any()),
+            parts::cell("wrap", (time.map(browser::local), problem, tiered).into_any()),
             figure("r wide", format::count(objects)),
             figure("r", format::bytes(bytes)),
             figure("r wide", format::bytes(written)),

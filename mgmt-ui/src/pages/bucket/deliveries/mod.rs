@@ -6,7 +6,7 @@ mod status;
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{Endpoint, ListTargets, TargetKind, Targets, TestTarget};
+use coffer_mgmt_api::{Endpoint, TestTarget};
 use coffer_types::{BucketName, TargetName};
 use leptos::prelude::*;
 
@@ -14,8 +14,7 @@ use super::BucketPage;
 use crate::api::Question;
 use crate::pages::dialogs::Dialogs;
 use crate::pages::targets;
-use crate::parts::{self, Field, Input};
-use crate::{live, text};
+use crate::{parts, text};
 
 /// What the parts of a tab share.
 #[derive(Clone, Copy)]
@@ -49,39 +48,6 @@ impl Context {
             .may::<TestTarget>()
             .then(|| page.action("btn", text::targets_send(), Arc::new(draw)))
             .into_any()
-    }
-
-    /// A list of the targets that fit, or a text field for a user who may not list targets.
-    fn target_field(self, field: Field, fits: fn(TargetKind) -> bool) -> AnyView {
-        let typed =
-            move |help| parts::field(field, Input::new("target", text::target()).help(help));
-        if !self.page.session.may::<ListTargets>() {
-            return typed(text::delivery_target_help());
-        }
-        let choose = move |Targets { targets }| {
-            let fitting = targets.iter().filter(|it| fits(it.exact_kind()));
-            let mut names: Vec<_> = fitting.map(|it| it.name.to_string()).collect();
-            // The rule's target comes first, even if it has been deleted.
-            let current = field.trimmed();
-            if !current.is_empty() {
-                names.retain(|name| *name != current);
-                names.insert(0, current);
-            }
-            if names.is_empty() {
-                let link = parts::link_button("btn", text::targets(), targets::PATH.to_owned());
-                return vec![typed(text::delivery_no_target()), parts::within("row", link)]
-                    .into_any();
-            }
-            let (chosen, options) = (RwSignal::new(0_usize), names.clone());
-            Effect::new(move |_| field.value.set(names[chosen.get()].clone()));
-            parts::data("", parts::choose("target", text::target(), options, chosen))
-        };
-        let listed = live::follow_on_demand(|| ((), ListTargets {}));
-        parts::anew(move || match listed.value.get() {
-            Some(targets) => untrack(|| choose(targets)),
-            None if listed.failed.with(Option::is_some) => typed(text::delivery_target_help()),
-            None => parts::coming(),
-        })
     }
 }
 

@@ -12,7 +12,7 @@ use leptos::prelude::*;
 
 use super::{BucketPage, Context, RuleRow, key_filter, rules_table, status};
 use crate::api::Question;
-use crate::pages::controls;
+use crate::pages::{controls, targets};
 use crate::parts::{self, Field, Input};
 use crate::{browser, format, live, text};
 
@@ -74,7 +74,7 @@ fn form(context: Context, stored: &SetNotifications, index: Option<usize>) -> An
     let mut prompt =
         context.page.prompt(old.map_or_else(text::rule_add, |it| text::delivery_edit(&it.id)));
     let target = Field::with(old.map_or("", |it| it.target.as_str()));
-    prompt.add(context.target_field(target, TargetKind::receives_events));
+    prompt.add(targets::field(target, TargetKind::receives_events));
     if let Some(previous) = old.map(|it| it.target.to_string()) {
         prompt.add(parts::anew(move || {
             (target.value.get() != previous).then(|| text::notification_moved(&previous))

@@ -12,6 +12,7 @@ use leptos::prelude::*;
 
 use super::{BucketPage, Context, RuleRow, key_filter, rules_table, status};
 use crate::api::Question;
+use crate::pages::targets;
 use crate::parts::{self, Field, Input, Pairs};
 use crate::{live, text};
 
@@ -85,7 +86,7 @@ fn form(context: Context, stored: &SetBucketReplication, index: Option<usize>) -
     let mut prompt =
         context.page.prompt(old.map_or_else(text::rule_add, |it| text::delivery_edit(&it.id)));
     let target = Field::with(old.map_or("", |it| it.target.as_str()));
-    prompt.add(context.target_field(target, |kind| kind == TargetKind::S3));
+    prompt.add(targets::field(target, |kind| kind == TargetKind::S3));
     let input =
         Input::new("to-bucket", text::replicate_bucket()).help(text::replicate_bucket_help());
     let to_bucket = prompt.field(input, old.map_or("", |it| it.to_bucket.as_str()));

@@ -1,0 +1,108 @@
+//! The dialogs that create, confirm and delete a tier.
+
+use std::sync::Arc;
+
+use coffer_mgmt_api::{
+    CreateTier, DeleteTier, PreviewTier, TIER_CLASSES, TargetKind, TierClass, TierPreview,
+    TierPreviewBucket, UpdateTier,
+};
+use coffer_types::TargetName;
+use leptos::prelude::*;
+
+use crate::api::{self, Question};
+use crate::pages::controls::load_once;
+use crate::pages::dialogs::Dialogs;
+use crate::pages::targets;
+use crate::parts::{self, Field, Input, Mood};
+use crate::{format, text};
+
+pub(super) fn create(page: Dialogs) -> AnyView {
+    let (mut prompt, class, target) =
+        (page.prompt(text::tiers_new()), RwSignal::new(0), Field::new());
+    let classes = TIER_CLASSES.map(str::to_owned).to_vec();
+    let classes = parts::choose("class", text::panel_storage_class(), classes, class);
+    prompt.add(parts::data("", classes));
+    prompt.add(targets::field(target, |kind| kind == TargetKind::S3));
+    let bucket =
+        prompt.field(Input::new("bucket", text::bucket()).help(text::tiers_bucket_help()), "");
+    let [remote_class, keep_days, minio_tier] = [(); 3].map(|()| Field::new());
+    let optional =
+        |field, id, label, help| parts::field(field, Input::optional(id, label).help(help));
+    let more = vec![
+        optional(remote_class, "remote", text::tiers_remote_class(), text::tiers_remote_help()),
+        optional(keep_days, "keep", text::tiers_keep_days(), text::tiers_keep_days_help()),
+        optional(minio_tier, "minio", text::tiers_minio(), text::tiers_minio_help()),
+    ];
+    prompt.add(parts::folded(text::targets_more(), more.into_any()));
+    let cost = text::tiers_cost_why().into_any();
+    prompt.add(parts::note(Mood::Plain, text::tiers_cost(), cost, ().into_any()));
+    let request = move || {
+        let entered = |field: Field| Some(field.trimmed()).filter(|it| !it.is_empty());
+        let tier = CreateTier {
+            class: TIER_CLASSES[class.get_untracked()].parse().ok()?,
+            target: target.read(TargetName::parse)?,
+            bucket: bucket.trimmed(),
+            remote_class: entered(remote_class),
+            minio_tier: entered(minio_tier),
+            keep_deleted_days: keep_days.read(optional_days)?,
+        };
+        Some(Question::of(&(), &tier))
+    };
+    prompt.result = Some(show_warnings);
+    prompt.validated(text::tiers_save(), Box::new(request))
+}
+
+fn optional_days(typed: &str) -> Result<Option<u32>, String> {
+    let days = (!typed.is_empty()).then(|| typed.parse());
+    days.transpose().map_err(|_| text::field_bad_number(0))
+}
+
+fn show_warnings(page: Dialogs, response: &str) {
+    let warnings = api::read::<CreateTier>(response).map(|tier| tier.warnings).unwrap_or_default();
+    if warnings.is_empty() {
+        return;
+    }
+    let draw = move || page.info(text::tiers_created(), parts::warnings(&warnings));
+    page.form.set(Some(Arc::new(draw)));
+}
+
+/// The tier cannot be confirmed until the preview is shown.
+pub(super) fn confirm(page: Dialogs, class: &TierClass) -> AnyView {
+    let mut prompt = page.prompt(text::tiers_confirm_one(class));
+    let (blocked, previewed) = (prompt.block(), class.clone());
+    let load = async move {
+        let preview = api::call(&previewed, &PreviewTier {}).await?;
+        blocked.try_set(false);
+        Ok(preview)
+    };
+    prompt.add(parts::within("text", text::tiers_confirm_effect().into_any()));
+    prompt.add(load_once(load, preview));
+    let request = Question::of(class, &UpdateTier { confirm: true, ..UpdateTier::default() });
+    prompt.view(text::tiers_confirm(), Box::new(move || request.clone()))
+}
+
+fn preview(TierPreview { buckets }: TierPreview) -> AnyView {
+    if buckets.is_empty() {
+        return parts::nothing(text::tiers_preview_none());
+    }
+    let row = |TierPreviewBucket { bucket, versions, bytes, has_rules }| {
+        let rules = has_rules.then(|| parts::within("sub", text::tiers_has_rules().into_any()));
+        let name = vec![parts::data("", bucket.to_string().into_any()), rules.into_any()];
+        parts::row(vec![
+            parts::cell("wrap", name.into_any()),
+            parts::datum("r", format::count(versions)),
+            parts::rounded("r", Some(bytes), format::bytes(bytes).into_any()),
+        ])
+    };
+    let columns = vec![("", text::bucket()), ("r", text::versions()), ("r", text::size())];
+    parts::table(columns, buckets.into_iter().map(row).collect())
+}
+
+pub(super) fn delete(page: Dialogs, class: &TierClass) -> AnyView {
+    let (mut prompt, force) = (page.prompt(text::tiers_delete_one(class)), RwSignal::new(false));
+    prompt.add(parts::within("text", text::tiers_delete_effect().into_any()));
+    prompt.add(parts::checkbox(text::tiers_force(), force));
+    let class = class.clone();
+    let request = move || Question::of(&class, &DeleteTier { force: force.get_untracked() });
+    prompt.view(text::delete(), Box::new(request))
+}
