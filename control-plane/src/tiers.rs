@@ -67,7 +67,18 @@ impl Tiers {
             ("target", target.clone()),
             ("bucket", format!("{bucket}/{prefix}")),
         ]);
-        Box::pin(self.audited(manage, after, |engine| async move { engine.create_tier(new).await }))
+        let is_other_site = self.is_other_site(&new.location);
+        Box::pin(self.audited(manage, after, move |engine| async move {
+            if is_other_site { Err(TierError::OwnBucket) } else { engine.create_tier(new).await }
+        }))
+    }
+
+    /// The engine recognizes its own buckets, but a file at the other site arrives here only later.
+    fn is_other_site(&self, location: &TierLocation) -> bool {
+        let site = crate::sites::read_site(&self.engine).ok().flatten();
+        let url = |target: &Target| target.url.trim_end_matches('/').to_ascii_lowercase();
+        let both = site.zip(self.target_of(location).ok());
+        both.is_some_and(|((site, _), target)| url(&site.peer) == url(&target))
     }
 
     /// Changes the tier of a class, which has this name.
@@ -83,6 +94,7 @@ impl Tiers {
             ("tier", Some(name.to_owned())),
             ("confirm", flag(change.confirm)),
             ("claim", flag(change.claim)),
+            ("force", flag(change.force)),
             ("draining", change.is_draining.map(|it| it.to_string())),
             ("MinIO tier", change.alias.clone()),
             ("keep deleted", change.keep_deleted_days.map(|days| format!("{days} days"))),

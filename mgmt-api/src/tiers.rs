@@ -169,6 +169,8 @@ pub struct UpdateTier {
     pub draining: Option<bool>,
     /// Declares that the other copies of this store which have used the tier are gone for good.
     pub claim: bool,
+    /// With `claim`: accept a bucket that has none of the tier's files, because they are lost.
+    pub force: bool,
     /// See [`TierInfo::minio_tier`]. An empty text removes it.
     pub minio_tier: Option<String>,
     /// See [`TierInfo::keep_deleted_days`].

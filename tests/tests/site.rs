@@ -16,7 +16,7 @@ fn drill(test: &str) {
 
 #[test]
 fn pairing_and_following() {
-    site_script("following.py").passes(5, LIMIT);
+    site_script("following.py").passes(6, LIMIT);
 }
 
 #[test]

@@ -31,6 +31,7 @@ fn in_minio() {
         ("management.py", "Management", 5),
         ("faults.py", "Faults", 3),
         ("backups.py", "Backups", 3),
+        ("recovery.py", "Recovery", 5),
     ];
     run(&["minio", "mc"], &classes);
 }

@@ -80,6 +80,9 @@ pub(crate) enum TierCommand {
     Claim {
         #[command(flatten)]
         class: ClassArg,
+        /// Accept a bucket that has none of the tier's files, because they are lost
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -156,12 +159,12 @@ impl Run for TierCommand {
                     sentence,
                 )
             }
-            Self::Claim { class: ClassArg { class }, confirmation } => {
+            Self::Claim { class: ClassArg { class }, force, confirmation } => {
                 confirmation.ask_in_terminal(&format!(
                     "Claim tier {class}? Other copies of this store that are stopped will lose the \
                      objects that you delete here."
                 ))?;
-                let request = UpdateTier { claim: true, ..UpdateTier::default() };
+                let request = UpdateTier { claim: true, force, ..UpdateTier::default() };
                 update(&class, request, format!("Claimed tier {class}."))
             }
             Self::ReleaseBackups { before, confirmation } => release(session, before, confirmation),

@@ -1,6 +1,7 @@
 //! Makes a standby's settings equal to the primary's. Every step can be repeated.
 
 use coffer_access::model::identity::Who;
+use coffer_access::record::target::TARGET;
 use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, LINK, SESSION};
 use coffer_access::{DocumentStore, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket, Versioning};
@@ -69,6 +70,9 @@ impl Sites {
     ) -> Result<Option<SiteError>> {
         let (mut removals, mut writes, mut last) = (Vec::new(), Vec::new(), Vec::new());
         let mut key_problem = None;
+        // The primary does not know the tiers of this site, and may delete a target that they need.
+        let tiers = self.engine.tiers().map_err(ObjectError::from)?;
+        let has_tier = |target: &str| tiers.iter().any(|it| it.tier.location.target == target);
         for (kind, theirs) in
             DOCUMENTS.iter().filter_map(|kind| Some((*kind, sections.get(*kind)?)))
         {
@@ -82,6 +86,7 @@ impl Sites {
                 match theirs.remove(&own.name).as_deref().map(from_text).transpose()? {
                     Some(bytes) if bytes == own.bytes => {}
                     Some(bytes) => writes.push(documents::write(kind, own.name, bytes)),
+                    None if kind == TARGET && has_tier(&own.name) => {}
                     None if kind == ACCOUNT => last.push(documents::remove(kind, own.name)),
                     None => removals.push(documents::remove(kind, own.name)),
                 }

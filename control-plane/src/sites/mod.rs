@@ -245,7 +245,7 @@ impl Sites {
 }
 
 /// The record of the pair, and its revision.
-fn read_site(engine: &Engine) -> Result<Option<(Site, u64)>> {
+pub(crate) fn read_site(engine: &Engine) -> Result<Option<(Site, u64)>> {
     let Some(document) = engine.document(SITE, PAIR)? else { return Ok(None) };
     Ok(Some((decode_site(&document.bytes)?, document.revision)))
 }

@@ -92,6 +92,7 @@ impl Handled for UpdateTier {
             confirm: asked.what.confirm,
             is_draining: asked.what.draining,
             claim: asked.what.claim,
+            force: asked.what.force,
             alias: class_name("minioTier", asked.what.minio_tier.as_deref())?,
             keep_deleted_days: keep_deleted_days(asked.what.keep_deleted_days)?,
         };
@@ -100,9 +101,10 @@ impl Handled for UpdateTier {
             && let Some(drive) = api.overview().await.drive.filter(|drive| drive.usable < needed)
         {
             let detail = format!(
-                "the tier holds {needed} bytes, and the drives have space for {}: add drives, or \
-                 delete objects",
-                drive.usable
+                "the tier holds {} MiB, and the drives have space for {} MiB: add drives, or delete \
+                 objects",
+                needed.div_ceil(1 << 20),
+                drive.usable >> 20
             );
             return Err(Failure::new(StatusCode::CONFLICT, "no-space", "Not enough space", detail));
         }
@@ -156,6 +158,9 @@ impl From<TierError> for Failure {
             TierError::OwnBucket => Self::invalid_field("bucket", detail),
             TierError::Remote { .. } => {
                 Self::bad_request("tier-failed", "The tier does not work", detail)
+            }
+            TierError::NoFiles => {
+                Self::new(StatusCode::CONFLICT, "tier-files-missing", "Files not found", detail)
             }
             TierError::Draining | TierError::NotEmpty | TierError::HasDeleted(_) => {
                 Self::new(StatusCode::CONFLICT, "tier-in-use", "Tier in use", detail)

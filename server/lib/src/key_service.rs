@@ -8,6 +8,7 @@ use coffer_connectors::tls::Trust;
 use coffer_connectors::vault::Vault;
 use coffer_environment::config::{KeyServiceSettings, Settings};
 use coffer_environment::failure::Failure;
+use coffer_environment::host::store_key_file;
 use coffer_environment::text_file::read_text;
 use coffer_runtime::{SystemClock, system_world};
 use coffer_storage_engine::drive::layout::DrivePaths;
@@ -42,6 +43,11 @@ pub(crate) enum UnwrapError {
          another node's {FILE_NAME}"
     )]
     NotWrapped,
+    #[error(
+        "the recovery copy of the store key is on a drive, where the next start would remove it: \
+         copy it to a safe place, and pass that file with --store-key-file"
+    )]
+    CopyOnDrive,
     #[error(
         "cannot unwrap the store key: {0}. To do without the service, pass your recovery copy with --store-key-file"
     )]
@@ -96,9 +102,12 @@ impl KeyServiceClient {
         settings: &Settings,
         drives: &[PathBuf],
     ) -> Result<Option<Key>, UnwrapError> {
-        let Some(name) = self.store_key_name().filter(|_| settings.store_key.is_none()) else {
-            return Ok(None);
-        };
+        let Some(name) = self.store_key_name() else { return Ok(None) };
+        if settings.store_key.is_some() {
+            let file = settings.store_key_file.as_deref();
+            let is_on_a_drive = file.is_some_and(|it| store_key_file::is_on_a_drive(it, drives));
+            return if is_on_a_drive { Err(UnwrapError::CopyOnDrive) } else { Ok(None) };
+        }
         let found = Engine::wrapped_store_keys(&system_world(), drives.to_vec()).await;
         // The start would remove what may be the only plaintext copy.
         if found.is_empty() && drives.iter().any(|it| DrivePaths::new(it).store_key().exists()) {

@@ -13,8 +13,8 @@ use crate::damage::DamagedVersion;
 use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::extents::ExtentSet;
-use crate::metadata::rows::{Row, VersionRow};
-use crate::metadata::tier::{self, DamagedRow};
+use crate::metadata::rows::{ExtentRun, Row, VersionRow};
+use crate::metadata::tier::{self, DamagedRow, StoredPiece};
 use crate::metadata::{MetadataError, query};
 use crate::object::find;
 use crate::store::Store;
@@ -31,8 +31,17 @@ pub struct UnreadableVersion {
     pub name: DamagedVersion,
     /// Its size.
     pub size: u64,
-    /// Those of its extents that cannot be read.
-    pub(crate) extents: Vec<ExtentId>,
+    /// The key of its row.
+    pub(crate) key: Vec<u8>,
+    pub(crate) lost: Vec<LostRun>,
+}
+
+/// A run that cannot be read.
+#[derive(Clone, Debug)]
+pub(crate) struct LostRun {
+    pub(crate) run: ExtentRun,
+    /// Where it begins in the stored bytes of its version.
+    pub(crate) offset: u64,
 }
 
 /// A page of unreadable versions. It can be empty although more follow.
@@ -69,8 +78,11 @@ impl Unreadable {
     /// `None` if there are none. In a cluster, this works only on the leader.
     pub(crate) fn of(store: &Store) -> Result<Option<Self>, UnreadableError> {
         let mut found = Self::on_drives(store)?;
+        let has_outage = store.extents().tiers().has_outage();
         for group in store.data_groups() {
-            if found.is_none() && tier::has_rows(&store.view(group), &DamagedRow::key(&[]))? {
+            if found.is_none()
+                && (has_outage || tier::has_rows(&store.view(group), &DamagedRow::key(&[]))?)
+            {
                 found = Some(Self::Counted(Arc::default()));
             }
         }
@@ -125,14 +137,26 @@ impl Unreadable {
             }
             let row = VersionRow::decode(&value)?;
             let (bucket, name) = query::named_version(&names, &key, &row)?;
-            let mut extents = Vec::new();
+            let (mut lost, mut offset) = (Vec::new(), 0);
             for run in query::stored_runs(&view, bucket, &row)? {
-                let is_lost = self.contains(run.extent)? || tier::is_damaged(&view, run.extent)?;
-                extents.extend(is_lost.then_some(run.extent));
+                let is_lost = match StoredPiece::live(&view, run.extent)? {
+                    Some(StoredPiece { id, piece, .. }) => {
+                        tier::is_damaged(&view, id)?
+                            || store.extents().tiers().is_offline(piece.class, group, id)
+                    }
+                    None => self.contains(run.extent)?,
+                };
+                lost.extend(is_lost.then_some(LostRun { run, offset }));
+                offset += run.len;
             }
             // The rows of a bulk delete stay until they are swept.
-            if !extents.is_empty() && name.bucket.is_some() && find::exists(store, &name) {
-                page.versions.push(UnreadableVersion { name, size: row.size, extents });
+            if !lost.is_empty() && name.bucket.is_some() && find::exists(store, &name) {
+                page.versions.push(UnreadableVersion {
+                    name,
+                    size: row.size,
+                    key: key.to_vec(),
+                    lost,
+                });
             }
         }
         Ok(page)

@@ -181,6 +181,7 @@ impl Snapshot {
         progress.begin(Stage::Rows, 0);
         let mut summary = self.summary()?;
         summary.tiered = self.tiered(includes_tiers)?;
+        summary.lacking += self.damaged_in_tiers(summary.tiered)?;
         let new_bytes = self.bytes_since(last, summary.tiered)?;
         let previous = last.map(|last| Blob::of(&last.encode()));
         let mut groups = Vec::new();

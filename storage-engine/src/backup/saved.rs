@@ -23,8 +23,7 @@ use crate::metadata::rows::{
     VersionRow,
 };
 use crate::metadata::tables::{
-    ATTRIBUTES, EXTENTS, PARTS, document_key, parse_part_key, parse_version_key, part_key,
-    version_key,
+    EXTENTS, document_key, parse_part_key, parse_version_key, part_key, version_key,
 };
 use crate::model::Attributes;
 use crate::model::FrameIndex;
@@ -87,6 +86,38 @@ impl Backup {
         })
     }
 
+    /// Those of the wanted rows that it has. Each of its files is read at most once.
+    async fn rows<R: Row>(
+        &self,
+        group: GroupId,
+        wanted: &BTreeSet<Vec<u8>>,
+    ) -> Result<BTreeMap<Vec<u8>, R>, BackupError> {
+        let mut rows = BTreeMap::new();
+        for chunk in having(self.chunks(group, R::TABLE, &[]), wanted) {
+            let table = self.repository.table(chunk).await?;
+            for (key, value) in table.rows().filter(|(key, _)| wanted.contains(*key)) {
+                rows.insert(key.to_vec(), R::decode(value)?);
+            }
+        }
+        Ok(rows)
+    }
+
+    /// The runs that held the stored bytes of these versions, by the keys of their rows.
+    pub(super) async fn stored_runs(
+        &self,
+        bucket: &BucketInfo,
+        wanted: &BTreeSet<Vec<u8>>,
+    ) -> Result<BTreeMap<Vec<u8>, Vec<ExtentRun>>, BackupError> {
+        let versions = self.rows::<VersionRow>(bucket.group, wanted).await?;
+        let wanted = versions.values().flat_map(|version| part_keys(bucket, version)).collect();
+        let parts = self.rows::<PartRow>(bucket.group, &wanted).await?;
+        let runs = |version: &VersionRow| {
+            let parts = part_keys(bucket, version).into_iter().filter_map(|key| parts.get(&key));
+            version.extents.iter().chain(parts.flat_map(|part| &part.extents)).copied().collect()
+        };
+        Ok(versions.into_iter().map(|(key, version)| (key, runs(&version))).collect())
+    }
+
     /// Appends the versions of a chunk whose rows begin with `stem`.
     pub(super) async fn histories(
         &self,
@@ -129,18 +160,11 @@ impl<'a> Contents<'a> {
         let (bucket, attributes) = (&saved.info, attributes_of(backup, saved, all).await?);
         let versions: Vec<_> =
             all.iter().flat_map(|(_, versions)| versions).map(|it| &it.row).collect();
-        let mut wanted = BTreeSet::new();
-        for parts in versions.iter().flat_map(|version| &version.parts) {
-            let numbers = parts.layout.iter().map(|part| part.number.get());
-            wanted.extend(numbers.map(|number| part_key(bucket.id, parts.holder, number)));
-        }
+        let wanted = versions.iter().flat_map(|version| part_keys(bucket, version)).collect();
         let mut parts = BTreeMap::new();
-        for chunk in having(backup.chunks(bucket.group, PARTS, &[]), &wanted) {
-            let table = backup.repository.table(chunk).await?;
-            for (key, value) in table.rows().filter(|(key, _)| wanted.contains(*key)) {
-                let (_, holder, number) = parse_part_key(key).expect("made by `part_key`");
-                parts.insert((holder, number), PartRow::decode(value)?);
-            }
+        for (key, row) in backup.rows::<PartRow>(bucket.group, &wanted).await? {
+            let (_, holder, number) = parse_part_key(&key).expect("made by `part_key`");
+            parts.insert((holder, number), row);
         }
         let wanted = (versions.iter().flat_map(|version| &version.extents))
             .chain(parts.values().flat_map(|part| &part.extents))
@@ -215,6 +239,11 @@ impl<'a> SavedExtents<'a> {
         Ok(Self { backup, places, tiered })
     }
 
+    /// Whether the backup has the bytes of this extent, or refers to them in a tier.
+    pub(super) fn has(&self, id: ExtentId) -> bool {
+        self.places.contains_key(&id) || self.tiered.has(id)
+    }
+
     pub(super) async fn read(&self, run: ExtentRun) -> Result<Bytes, BackupError> {
         let Some(&(extent, pack, at)) = self.places.get(&run.extent) else {
             return self.tiered.read(run).await;
@@ -243,14 +272,17 @@ async fn attributes_of(
             versions.iter().map(|it| version_key(saved.info.id, key.as_bytes(), it.position)),
         );
     }
-    for chunk in having(backup.chunks(saved.info.group, ATTRIBUTES, &[]), &wanted) {
-        let table = backup.repository.table(chunk).await?;
-        for (key, value) in table.rows().filter(|(key, _)| wanted.contains(*key)) {
-            let (_, position) = parse_version_key(key).expect("made by `version_key`");
-            attributes.insert(position, AttributesRow::decode(value)?.attributes);
-        }
+    for (key, row) in backup.rows::<AttributesRow>(saved.info.group, &wanted).await? {
+        let (_, position) = parse_version_key(&key).expect("made by `version_key`");
+        attributes.insert(position, row.attributes);
     }
     Ok(attributes)
+}
+
+/// The keys of a version's parts, in their order.
+fn part_keys(bucket: &BucketInfo, version: &VersionRow) -> Vec<Vec<u8>> {
+    let Some(parts) = &version.parts else { return Vec::new() };
+    parts.layout.iter().map(|part| part_key(bucket.id, parts.holder, part.number.get())).collect()
 }
 
 /// The chunks that span any of these keys.

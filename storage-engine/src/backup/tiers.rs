@@ -19,7 +19,7 @@ use crate::metadata::rows::{DocumentRow, ExtentRow, ExtentRun, Packing, Row};
 use crate::metadata::state_machine::StateMachines;
 use crate::metadata::tables::{document_key, parse_extent_key};
 use crate::metadata::tier::{DamagedRow, StoredPiece, StoredTier, TIER, TierRow, decode_document};
-use crate::model::{PieceId, TIER_CLASSES, Tier, TierProblem};
+use crate::model::{PieceId, TIER_CLASSES, Tier, TierCounts, TierProblem};
 use crate::store::Store;
 use crate::tier::backups::{self, Pin, TargetContents};
 
@@ -36,13 +36,23 @@ pub(super) fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
 
 impl Snapshot {
     pub(super) fn tiered(&self, is_included: bool) -> Result<Tiered, BackupError> {
-        let mut bytes = 0;
+        let bytes = self.tier_counts()?.bytes;
+        Ok(Tiered { bytes, is_included: is_included && bytes > 0 })
+    }
+
+    /// The damaged pieces that a backup refers to. It lacks them, so it must not replace one that has them.
+    pub(super) fn damaged_in_tiers(&self, tiered: Tiered) -> Result<u64, BackupError> {
+        Ok(if tiered.left_out() == 0 { 0 } else { self.tier_counts()?.damaged })
+    }
+
+    fn tier_counts(&self) -> Result<TierCounts, BackupError> {
+        let mut counts = TierCounts::default();
         for group in self.store.data_groups() {
             for class in TIER_CLASSES {
-                bytes += TierRow::read(&self.view(group)?, class)?.counts.bytes;
+                counts += TierRow::read(&self.view(group)?, class)?.counts;
             }
         }
-        Ok(Tiered { bytes, is_included: is_included && bytes > 0 })
+        Ok(counts)
     }
 
     /// Keeps the pieces of a backup in their tiers. This precedes its commit.

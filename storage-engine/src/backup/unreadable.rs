@@ -2,6 +2,9 @@
 //!
 //! Extents are immutable, and a backup has them under their ids. So only shards are written: each
 //! version keeps its id, place in the history, lock and encryption, and nothing deleted comes back.
+//!
+//! A version that has moved to or from a tier since the backup has other extents with the same bytes.
+//! Those are found by their offset in the version, and recognized by their checksum.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +14,12 @@ use coffer_types::{ExtentId, GroupId};
 use super::saved::SavedExtents;
 use super::{Backup, BackupError, Progress, Stage};
 use crate::background::mover::is_readable;
-use crate::background::unreadable::{Unreadable, UnreadableError, UnreadableVersion};
+use crate::background::unreadable::{LostRun, Unreadable, UnreadableError, UnreadableVersion};
 use crate::background::{damaged, packer};
 use crate::bucket::BucketInfo;
-use crate::extents::{Extent, ExtentSet, Place};
+use crate::extents::{Extent, ExtentSet, Pieces, Place};
 use crate::format::crc64;
-use crate::metadata::rows::{ExtentRow, ExtentRun};
+use crate::metadata::rows::{ExtentRow, ExtentRun, cut};
 use crate::metadata::tables::version_key_stem;
 use crate::metadata::tier::StoredPiece;
 use crate::metadata::{MetadataError, query};
@@ -54,7 +57,7 @@ pub(crate) async fn replace_unreadable(
     }
     progress.begin(Stage::Bytes, bytes);
 
-    let mut repair = Repair::new(store, bucket.group);
+    let mut repair = Repair::new(store, bucket);
     let mut next = Some(stem.clone());
     while let Some(from) = next {
         let page = unreadable.scan(store, bucket.group, &stem, &from)?;
@@ -84,6 +87,7 @@ async fn pause(store: &Store) -> Result<(), MetadataError> {
 
 struct Repair<'a> {
     store: &'a Store,
+    bucket: &'a BucketInfo,
     group: GroupId,
     /// Copies share extents, each of which is tried once.
     tried: ExtentSet,
@@ -93,9 +97,10 @@ struct Repair<'a> {
 }
 
 impl<'a> Repair<'a> {
-    fn new(store: &'a Store, group: GroupId) -> Self {
+    fn new(store: &'a Store, bucket: &'a BucketInfo) -> Self {
         let [tried, not_saved, not_written] = Default::default();
-        Self { store, group, tried, not_saved, not_written, done: Replaced::default() }
+        let (group, done) = (bucket.group, Replaced::default());
+        Self { store, bucket, group, tried, not_saved, not_written, done }
     }
 
     async fn versions(
@@ -104,12 +109,21 @@ impl<'a> Repair<'a> {
         versions: &[UnreadableVersion],
         progress: &Progress,
     ) -> Result<(), BackupError> {
-        let wanted = versions.iter().flat_map(|version| version.extents.clone()).collect();
+        let keys = versions.iter().map(|version| version.key.clone()).collect();
+        let saved_runs = match backup.stored_runs(self.bucket, &keys).await {
+            // Most extents are found without them.
+            Err(BackupError::Damaged(_)) => BTreeMap::new(),
+            result => result?,
+        };
+        let lost = versions.iter().flat_map(|version| &version.lost).map(|it| &it.run);
+        let wanted = lost.chain(saved_runs.values().flatten()).map(|run| run.extent).collect();
         let saved = SavedExtents::find(self.store, backup, self.group, wanted).await?;
         let mut batch = BTreeMap::new();
         for version in versions {
-            for &id in &version.extents {
-                batch.extend(self.read(&saved, id).await?.map(|bytes| (id, bytes)));
+            let runs = saved_runs.get(&version.key).map_or(&[][..], Vec::as_slice);
+            for lost in &version.lost {
+                let bytes = self.read(&saved, runs, lost).await?;
+                batch.extend(bytes.map(|bytes| (lost.run.extent, bytes)));
                 if batch.values().map(Bytes::len).sum::<usize>() >= self.store.limits().pack_max {
                     self.write(std::mem::take(&mut batch)).await?;
                 }
@@ -118,7 +132,7 @@ impl<'a> Repair<'a> {
         }
         self.write(batch).await?;
         for version in versions {
-            let is_in = |set: &ExtentSet| version.extents.iter().any(|id| set.contains(*id));
+            let is_in = |set: &ExtentSet| version.lost.iter().any(|it| set.contains(it.run.extent));
             if is_in(&self.not_saved) {
                 self.done.not_saved += 1;
             } else if is_in(&self.not_written) {
@@ -134,13 +148,33 @@ impl<'a> Repair<'a> {
     async fn read(
         &mut self,
         saved: &SavedExtents<'_>,
-        id: ExtentId,
+        saved_runs: &[ExtentRun],
+        lost: &LostRun,
     ) -> Result<Option<Bytes>, BackupError> {
+        let id = lost.run.extent;
         let row = query::get::<ExtentRow>(&self.store.view(self.group), &id.to_bytes())?;
         let Some(extent) = row.filter(|_| self.tried.insert(id)) else { return Ok(None) };
-        match saved.read(ExtentRun { extent: id, offset: 0, len: extent.len }).await {
+        if extent.piece().is_some_and(|piece| self.store.extents().tiers().is_down(piece.class)) {
+            self.not_written.insert(id);
+            return Ok(None);
+        }
+        let runs = if saved.has(id) {
+            vec![ExtentRun { extent: id, offset: 0, len: extent.len }]
+        } else {
+            cut(saved_runs, 0, lost.offset, lost.run.len)
+        };
+        let read = async {
+            let mut body = Pieces::default();
+            for run in runs {
+                body.push(saved.read(run).await?);
+            }
+            Ok(body.join())
+        };
+        match read.await {
             // The backup of another store may have other bytes under the same id.
-            Ok(bytes) if crc64(&bytes) == extent.crc64 => Ok(Some(bytes)),
+            Ok(bytes) if bytes.len() as u64 == extent.len && crc64(&bytes) == extent.crc64 => {
+                Ok(Some(bytes))
+            }
             Ok(_) | Err(BackupError::Damaged(_)) => {
                 self.not_saved.insert(id);
                 Ok(None)

@@ -19,6 +19,8 @@ pub struct Verified {
     pub problems: Vec<String>,
     /// Bytes that were read.
     pub bytes: u64,
+    /// The numbers of the backups that refer to data in tiers, which was not read.
+    pub needing_tiers: BTreeSet<u64>,
 }
 
 impl Repository {
@@ -42,6 +44,9 @@ impl Repository {
                     let why =
                         format!("backup {number} lacks objects that the store could not read");
                     verified.note([number], why);
+                }
+                if manifest.summary.tiered.left_out() > 0 {
+                    verified.needing_tiers.insert(number);
                 }
                 for file in manifest.chunks().flat_map(files_of) {
                     files.entry(file).or_default().insert(number);

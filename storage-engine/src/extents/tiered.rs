@@ -58,6 +58,23 @@ impl TierLink {
     pub(crate) fn observed(&self) -> MutexGuard<'_, BTreeMap<u8, Observed>> {
         crate::sync::lock(&self.observed)
     }
+
+    /// Whether any tier is down, or has failed a read that was not repeated successfully.
+    pub(crate) fn has_outage(&self) -> bool {
+        self.observed().values().any(|it| it.unavailable.is_some() || !it.suspects.is_empty())
+    }
+
+    /// Whether the last heartbeat of a tier has failed.
+    pub(crate) fn is_down(&self, class: u8) -> bool {
+        self.observed().get(&class).is_some_and(|it| it.unavailable.is_some())
+    }
+
+    /// Whether a piece cannot be read for now.
+    pub(crate) fn is_offline(&self, class: u8, group: GroupId, id: ExtentId) -> bool {
+        let fails =
+            |it: &Observed| it.unavailable.is_some() || it.suspects.contains_key(&(group, id));
+        self.observed().get(&class).is_some_and(fails)
+    }
 }
 
 impl Extents {
@@ -198,13 +215,18 @@ impl PieceReader {
     }
 
     pub(super) async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
-        let problem = match self.try_next().await {
+        let mut problem = match self.try_next().await {
             Ok(bytes) => return bytes.map(Ok),
             Err(problem) => problem,
         };
         if let Some(group) = self.reports_for {
             let mut observed = self.extents.tiers.observed();
-            let suspects = &mut observed.entry(self.tier.class).or_default().suspects;
+            let Observed { suspects, unavailable, .. } =
+                observed.entry(self.tier.class).or_default();
+            // The target may lead to another server, which says nothing about the file.
+            if let (TierProblem::Missing, Some(why)) = (&problem, unavailable) {
+                problem = TierProblem::Unavailable(why.clone());
+            }
             if suspects.len() < SUSPECTS_MAX {
                 suspects.insert((group, self.stored.id), problem.clone());
             }

@@ -24,6 +24,8 @@ pub(crate) struct Pin {
     time: Timestamp,
     /// By group number.
     positions: Vec<u64>,
+    /// Another copy of the store may have made the backup, so its positions are from another log.
+    is_foreign: bool,
 }
 
 pub(crate) fn chain_of(manifest: &Manifest) -> Option<u64> {
@@ -33,7 +35,12 @@ pub(crate) fn chain_of(manifest: &Manifest) -> Option<u64> {
 impl Pin {
     pub(crate) fn of(manifest: &Manifest) -> Self {
         let positions = manifest.groups.iter().map(|rows| rows.index).collect();
-        Self { chain: chain_of(manifest), time: manifest.summary.time, positions }
+        Self {
+            chain: chain_of(manifest),
+            time: manifest.summary.time,
+            positions,
+            is_foreign: false,
+        }
     }
 
     /// `None` if the backup can be restored without any tier.
@@ -45,10 +52,12 @@ impl Pin {
         encode_document(self)
     }
 
-    /// Whether the backup was made between the upload of a piece and its deletion.
+    /// Whether the backup was made between the upload of a piece and its deletion. Another copy shares
+    /// the pieces from before the two diverged, and does not see this one's deletions.
     pub(super) fn covers(&self, group: GroupId, piece: ExtentId, deleted_at: u64) -> bool {
-        let position = self.positions.get(usize::from(group.0));
-        position.is_some_and(|position| (PieceId::position(piece)..deleted_at).contains(position))
+        let lifetime =
+            PieceId::position(piece)..if self.is_foreign { u64::MAX } else { deleted_at };
+        self.positions.get(usize::from(group.0)).is_some_and(|position| lifetime.contains(position))
     }
 }
 
@@ -94,7 +103,8 @@ pub(crate) async fn follow(store: &Store, target: TargetContents) -> Result<(), 
     };
     // New pins come first, because these writes may take several commands.
     let added = target.kept.iter().filter(|(name, _)| !pins.contains_key(*name));
-    let added = added.filter_map(|(name, pin)| Some((name, Some(pin.as_ref()?.encode()))));
+    let foreign = |pin: &Pin| Pin { is_foreign: true, ..pin.clone() }.encode();
+    let added = added.filter_map(|(name, pin)| Some((name, Some(foreign(pin.as_ref()?)))));
     let gone = pins.iter().filter(|(name, pin)| is_gone(name, pin)).map(|(name, _)| (name, None));
     let puts: Vec<_> =
         added.chain(gone).map(|(name, it)| document(KIND, name.clone(), it)).collect();

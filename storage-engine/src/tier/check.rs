@@ -50,12 +50,17 @@ async fn examine_suspects(store: &Store, class: u8) -> Result<(), WorkError> {
         }
         let mut observed = link.observed();
         let suspects = &mut observed.entry(class).or_default().suspects;
-        match &result {
+        match result {
             Ok(()) => drop(suspects.remove(&(group, id))),
-            Err(WorkError::Tier(problem)) => drop(suspects.insert((group, id), problem.clone())),
-            Err(_) => {}
+            Err(WorkError::Version(why)) => {
+                suspects.insert((group, id), TierProblem::Unavailable(why));
+            }
+            Err(WorkError::Tier(problem)) => {
+                suspects.insert((group, id), problem.clone());
+                return Err(problem.into());
+            }
+            Err(other) => return Err(other),
         }
-        result?;
     }
     Ok(())
 }
@@ -69,12 +74,15 @@ async fn examine(
     len: u64,
 ) -> Result<bool, WorkError> {
     let (id, file) = (piece.id, tier.piece_name(piece.id, piece.piece.nonce));
-    let problem = match store.extents().piece_reader(tier, piece, 0..len).verify().await {
-        Err(problem) if !problem.is_damage() => return Err(problem.into()),
-        result => result.err(),
-    };
-    if problem.is_some() {
+    let problem = store.extents().piece_reader(tier, piece, 0..len).verify().await.err();
+    if let Some(problem) = &problem {
         copies::probe(&**store.extents().tiers().store()?, tier).await?;
+        if !problem.is_damage() {
+            return Err(WorkError::Version(format!(
+                "it responds, but not with the file {file} ({problem}); `coffer object unreadable` \
+                 names its object"
+            )));
+        }
     }
     let is_damaged = problem.is_some();
     if is_damaged != tier::is_damaged(&store.view(group), id)? {

@@ -85,14 +85,28 @@ pub(super) async fn probe(remote: &dyn TierStore, tier: &Tier) -> Result<(), Tie
     }
 }
 
-/// Marks the location as the tier's, and removes all markers. Copies that still run write theirs again.
-pub(super) async fn claim(remote: &dyn TierStore, tier: &Tier) -> Result<(), TierProblem> {
+/// Whether the location has the tier's `README`, or any of its pieces.
+pub(super) async fn has_files(store: &Store, tier: &Tier) -> Result<bool, TierProblem> {
+    let remote = &**store.extents().tiers().store()?;
+    let mut is_found = probe(remote, tier).await.is_ok();
+    for group in store.data_groups() {
+        is_found = is_found
+            || !remote.list(&tier.location, &tier.piece_prefix(group), "").await?.is_empty();
+    }
+    Ok(is_found)
+}
+
+/// Marks the location as the tier's, and removes the markers of other copies. Those that still run
+/// write theirs again. This copy's marker stays, because a full tier would reject a new one.
+pub(super) async fn claim(store: &Store, tier: &Tier) -> Result<(), TierProblem> {
+    let remote = &**store.extents().tiers().store()?;
+    let own = identity(store, tier).map(|it| it.markers).unwrap_or_default();
     let (location, name) = (standard_class(tier), tier.directory() + README);
     if probe(remote, tier).await.is_err() {
         remote.put(&location, &name, vec![Bytes::from_static(README_TEXT)]).await?;
     }
-    for marker in list_markers(remote, tier).await? {
-        remote.remove(&location, &marker).await?;
+    for marker in list_markers(remote, tier).await?.iter().filter(|it| !own.contains(it)) {
+        remote.remove(&location, marker).await?;
     }
     Ok(())
 }

@@ -37,6 +37,8 @@ pub struct TierChange {
     pub is_draining: Option<bool>,
     /// Declares that other copies of the store are gone.
     pub claim: bool,
+    /// Lets a claim accept a location that has none of the tier's files.
+    pub force: bool,
     /// Sets the alias, or removes it if it is empty.
     pub alias: Option<String>,
     /// See [`Tier::keep_deleted_days`].
@@ -63,14 +65,21 @@ pub enum TierError {
         /// What went wrong.
         problem: TierProblem,
     },
-    /// The location is in this store, whose files could then move to the tier again, without end.
-    #[error("that bucket is in this store: a tier must be in another one")]
+    /// The location is in this store or its other site, so its files could move to the tier again,
+    /// without end.
+    #[error("that bucket is in this store or its other site: a tier must be in another one")]
     OwnBucket,
+    /// New pieces would go to a location that is probably a wrong one.
+    #[error(
+        "its bucket has none of its files: check that its target leads to the right server. If they \
+         are lost for good, claim it with --force, and run `coffer scrub`"
+    )]
+    NoFiles,
     /// Nothing moves to a tier that is draining.
     #[error("the tier is draining: first run `coffer tier drain --cancel`")]
     Draining,
     /// Versions still have bytes in the tier.
-    #[error("the tier still holds objects: first run `coffer tier drain`")]
+    #[error("the tier still holds objects: run `coffer tier drain`, and wait until it is drained")]
     NotEmpty,
     /// Deleted pieces are still in the tier.
     #[error(
@@ -95,9 +104,11 @@ impl TierError {
         match self {
             Self::NotFound => ErrorKind::NotFound,
             Self::InvalidClass | Self::OwnBucket | Self::Remote { .. } => ErrorKind::Invalid,
-            Self::Exists | Self::Draining | Self::NotEmpty | Self::HasDeleted(_) => {
-                ErrorKind::Conflict
-            }
+            Self::Exists
+            | Self::NoFiles
+            | Self::Draining
+            | Self::NotEmpty
+            | Self::HasDeleted(_) => ErrorKind::Conflict,
             Self::Document(error) => error.kind(),
         }
     }
@@ -139,7 +150,7 @@ pub(crate) async fn create(store: &Store, new: NewTier) -> Result<(), TierError>
         created: store.world().clock.wall(),
     };
     test(store, &tier).await?;
-    copies::claim(remote(store)?, &tier).await.map_err(failed("writing a file"))?;
+    copies::claim(store, &tier).await.map_err(failed("writing a file"))?;
     store.require_feature(TIERS).await?;
     replace(store, 0, tier).await.map(drop)
 }
@@ -191,7 +202,13 @@ pub(crate) async fn change(store: &Store, class: u8, change: TierChange) -> Resu
         (false, false) => {}
     }
     if change.claim {
-        copies::claim(remote(store)?, &tier).await.map_err(failed("claiming the tier"))?;
+        if !change.force
+            && status::counts(store, class)?.pieces > 0
+            && !copies::has_files(store, &tier).await.map_err(failed("listing its files"))?
+        {
+            return Err(TierError::NoFiles);
+        }
+        copies::claim(store, &tier).await.map_err(failed("claiming the tier"))?;
     }
     replace(store, revision, tier).await.map(drop)
 }

@@ -2,6 +2,7 @@
 
 use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 
+use super::transfer::check_space;
 use super::{batch_len, propose};
 use crate::bucket::BucketRef;
 use crate::metadata::command::{Direction, Outcome, TierCommand};
@@ -60,6 +61,7 @@ pub(crate) async fn restore(
             None if is_queued.is_some()
                 || has_pieces(view, &query::stored_runs(view, target.bucket, &found.row)?)? =>
             {
+                check_space(store, 0)?;
                 RestoreOutcome::Accepted
             }
             None => return Ok(RestoreOutcome::NotInTier),

@@ -7,7 +7,8 @@ use futures::stream::{FuturesUnordered, StreamExt, TryStreamExt};
 use tokio::sync::Semaphore;
 
 use super::plan::{Goal, Unit};
-use super::{WorkError, batch_len, propose, unique_number};
+use super::{WorkError, batch_len, copies, propose, unique_number};
+use crate::drive::{capacity, placement};
 use crate::error::chain;
 use crate::extents::{Opened, Pieces, Written};
 use crate::format::Crc64;
@@ -77,7 +78,7 @@ impl Transfer<'_> {
             }
             Some(applied.index)
         } else {
-            store.refuse_if_full()?;
+            check_space(store, units.iter().map(|unit| unit.range.len()).sum())?;
             None
         };
         let (ready, skipped, failure) = self.move_all(units, reserved_at, nonce).await;
@@ -174,7 +175,9 @@ impl Transfer<'_> {
             Err(ReadError::Tier(error))
                 if self.goal.direction == Direction::Back && !error.problem.is_damage() =>
             {
-                return Err(error.problem.into());
+                // The tier may reject only this file, which must not hold up the others.
+                copies::probe(&**self.store.extents().tiers().store()?, self.tier).await?;
+                error.problem.to_string()
             }
             Err(error) => chain(&error),
         };
@@ -186,6 +189,18 @@ impl Transfer<'_> {
         let (_, name) = query::named_version(&names, version, &row)?;
         Err(WorkError::Version(format!("{name} cannot be read: {why}")))
     }
+}
+
+/// Data that comes back is safe where it is, so it leaves a twentieth of the space to uploads. In a
+/// cluster, this node's drives stand for all, because they fill evenly.
+pub(super) fn check_space(store: &Store, len: u64) -> Result<(), MetadataError> {
+    store.refuse_if_full()?;
+    let members = store.drives().members();
+    let usable = |spaces| placement::usable(spaces, members.parity_for(&members.roster));
+    let free = capacity::free_space(members.targets().map(|pool| &**pool)).into_iter();
+    let free = usable(free.map(|bytes| bytes.saturating_sub(store.extents().headroom())).collect());
+    let reserve = usable(capacity::sizes(&store.drives().serving())) / 20;
+    if free >= len + reserve { Ok(()) } else { Err(MetadataError::DriveFull) }
 }
 
 /// Uploads a piece, and reads all of it back: a server can confirm a write and store something else.

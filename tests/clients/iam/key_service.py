@@ -120,6 +120,8 @@ class StoreKey(VaultCase):
         node.stop()
         node.environment |= self.settings(store_key=self.key)
         assert_start_fails(node, "recovery copy")
+        node.launch("--store-key-file", f"{node.drives[0]}/store.key")
+        self.assertNotEqual(node.exit_code(), 0)
         recovery = shutil.copy(Path(node.drives[0], "store.key"), self.directory / "recovery")
         node.start("--store-key-file", recovery)
         self.assertIn("still supply it in plaintext", node.coffer("kms", "status", code=1))

@@ -159,6 +159,22 @@ class Following(Pair):
         self.assertEqual([it["key"] for it in hook.objects()], ["first", "second"])
         self.assertEqual(b.manage("GET", "buckets/data/quota").json()["bytes"], 1 << 20)
 
+    def test_a_tier_of_the_standby_keeps_its_target_and_is_not_at_the_primary(self):
+        self.create()
+        third = Site(self)
+        for name, site in {"cold": third, "first": self.a}.items():
+            site.s3().create_bucket(Bucket="tier")
+            self.a.add_target(name, site)
+        self.pair()
+        create = ["tier", "create", "GLACIER_IR", "--bucket", "tier", "--target"]
+        self.assertIn("its other site", self.b.coffer(*create, "first", code=1))
+        self.b.coffer(*create, "cold")
+        for name in "cold", "first":
+            self.a.coffer("target", "delete", name, "--yes")
+        self.a.sync()
+        targets = self.b.coffer("target", "list")
+        self.assertEqual([name in targets for name in ("cold", "first")], [True, False], targets)
+
     def test_an_absent_standby_raises_an_alert_and_catches_up(self):
         a, b = self.a, self.b
         self.primary.create_bucket(Bucket="data")

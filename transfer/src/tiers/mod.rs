@@ -46,7 +46,9 @@ pub async fn warnings(target: &Target, location: &TierLocation, world: &World) -
 /// What is wrong with a tier, the worst first.
 fn problems(status: &TierStatus) -> Vec<String> {
     let TierStatus { tier, counts, other_copies, .. } = status;
-    let with = |what: &str, why: &Option<String>| why.as_ref().map(|why| format!("{what}: {why}"));
+    let with = |what: &str, why: &Option<String>| {
+        why.as_ref().map(|why| format!("{what}: {}", why.trim_end_matches('.')))
+    };
     let damaged = format!(
         "files that are missing or corrupt: {}; `coffer object unreadable` names their objects",
         counts.damaged

@@ -5,18 +5,21 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io::ErrorKind;
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
+use coffer_connectors::guarded::GuardedResponse;
 use coffer_connectors::s3::{Read, S3Client, S3Error, Write};
 use coffer_control_plane::targets::Target;
 use coffer_control_plane::tiers::Tiers;
 use coffer_storage_engine::ports::{TierBody, TierCall, TierFile, TierStore, World};
 use coffer_storage_engine::tier::{TierLocation, TierProblem};
 use coffer_types::BucketName;
-use futures::{StreamExt, stream};
+use futures::{FutureExt, StreamExt, stream};
 use hyper::{HeaderMap, Method, StatusCode};
+use tokio::sync::Semaphore;
 
 use crate::source::Source;
 use crate::source::xml::Element;
@@ -28,6 +31,7 @@ const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_
 const EMPTY_PAGES_MAX: usize = 10_000;
 /// Smaller files are the engine's markers, which must not wait behind uploads.
 const PACED_MIN: u64 = 4 << 10;
+const TRIALS_MAX: usize = 4;
 
 /// Reaches every tier through its target.
 pub struct S3Targets {
@@ -42,6 +46,21 @@ struct Connection {
     client: S3Client,
     /// Obeys the target's concurrency and bandwidth.
     paced: S3Client,
+    /// Set from the timeout of a read until the next response.
+    is_hung: AtomicBool,
+    /// The reads that may wait for a server that hangs.
+    trials: Semaphore,
+}
+
+impl Connection {
+    /// Each waiting read holds the connection of a client, so most fail at once while the server hangs.
+    async fn open(&self, read: Read<'_>) -> Option<Result<GuardedResponse, S3Error>> {
+        let is_hung = self.is_hung.load(Ordering::Relaxed);
+        let _trial = is_hung.then(|| self.trials.try_acquire()).transpose().ok()?;
+        let result = self.client.open(read).await;
+        self.is_hung.store(result.as_ref().is_err_and(S3Error::is_timeout), Ordering::Relaxed);
+        Some(result)
+    }
 }
 
 fn unavailable(error: impl Display) -> TierProblem {
@@ -73,7 +92,9 @@ impl S3Targets {
         let bucket = BucketName::parse(&at.bucket).map_err(unavailable)?;
         let server = Source::new(&target, &self.world).map_err(unavailable)?.0.without_retries();
         let paced = server.bucket(bucket.clone()).with_limiter(Arc::new(limiter(&target)));
-        let connection = Arc::new(Connection { client: server.bucket(bucket), paced, target });
+        let (client, trials) = (server.bucket(bucket), Semaphore::new(TRIALS_MAX));
+        let connection =
+            Arc::new(Connection { target, client, paced, is_hung: false.into(), trials });
         lock(&self.connections).insert(key, Arc::clone(&connection));
         Ok(connection)
     }
@@ -121,7 +142,10 @@ impl TierStore for S3Targets {
             let connection = self.connect(at)?;
             let wanted = format!("bytes={}-{}", range.start, range.end - 1);
             let read = Read { key, headers: &[("range", &wanted)], ..Read::default() };
-            let response = self.with_retries(|| connection.client.open(read)).await?;
+            let response =
+                self.with_retries(|| connection.open(read).map(Option::transpose)).await?;
+            let response =
+                response.ok_or_else(|| unavailable("its last requests have timed out"))?;
             if response.status() != StatusCode::PARTIAL_CONTENT && range.start > 0 {
                 return Err(unavailable("the server ignores ranges"));
             }

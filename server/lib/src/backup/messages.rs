@@ -146,10 +146,16 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
     let Verified { whole, damaged, problems, .. } = verified;
     if problems.is_empty() {
         let (count, read) = (whole.len(), bytes(verified.bytes));
-        return JobOutcome::new(
-            JobState::Done,
-            format!("All backups are intact ({count}); {read} verified."),
-        );
+        let text = if verified.needing_tiers.is_empty() {
+            format!("All backups are intact ({count}); {read} verified.")
+        } else {
+            format!(
+                "The files of all backups ({count}) are intact; {read} verified. Backups {:?} also \
+                 need data in tiers, which was not checked.",
+                Vec::from_iter(&verified.needing_tiers)
+            )
+        };
+        return JobOutcome::new(JobState::Done, text);
     }
     // A new backup rewrites only the files that it needs itself.
     let advice = if whole.last() > damaged.last() {
@@ -239,8 +245,8 @@ pub(super) fn replaced(number: u64, summary: &Summary, done: Replaced) -> JobOut
         }),
     );
     text.extend((not_written > 0).then(|| {
-        format!("Could not be written: {not_written}. While drives are offline, a fifth of the space is \
-             kept for uploads; check `coffer status`, and try again.")
+        format!("Could not be written: {not_written}. A tier may be unavailable. While drives are \
+             offline, a fifth of the space is kept for uploads; check `coffer status`, and try again.")
     }));
     if done == Replaced::default() {
         text.push("None is known to be unreadable; `coffer scrub` finds hidden damage.".to_owned());

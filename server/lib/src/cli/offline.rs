@@ -53,7 +53,7 @@ async fn with_unwrapped_key(settings: &Settings) -> Result<Settings, Failure> {
     if let Some(key_service) = KeyServiceClient::of(&settings)? {
         match key_service.unwrap_store_key(&settings, &settings.drives).await {
             Ok(Some(key)) => settings.store_key = Some(key),
-            Ok(None) | Err(UnwrapError::NotWrapped) => {}
+            Ok(None) | Err(UnwrapError::NotWrapped | UnwrapError::CopyOnDrive) => {}
             Err(error @ UnwrapError::Service(_)) => return Err(Failure::failed(error.to_string())),
         }
     }

@@ -178,6 +178,11 @@ fn describe_restore(
             false,
         );
     }
+    if summary.tiered.bytes > 0 && !summary.tiered.is_included {
+        lines.push(
+            "The data in tiers was not checked: run `coffer scrub` after the start.".to_owned(),
+        );
+    }
     lines.extend(clock_warning(summary.time, SystemClock::new().wall()).map(str::to_owned));
     lines.push(match &key.place {
         KeyPlace::Drives => format!(

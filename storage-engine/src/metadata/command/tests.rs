@@ -276,3 +276,18 @@ fn a_pack_keeps_its_bytes() {
     assert_eq!(command.encode(), golden);
     assert_eq!(Command::decode(&golden).expect("golden bytes decode"), command);
 }
+
+#[test]
+fn a_swap_to_a_tier_keeps_its_bytes() {
+    use crate::metadata::rows::{ExtentRun, Piece};
+
+    let id = |epoch, counter| ExtentId { epoch: WriterEpoch(epoch), counter };
+    let runs = vec![ExtentRun { extent: id(1, 9), offset: 2, len: 7 }];
+    let range = StoredRange { version: vec![b'v'], part: 3, offset: 4, runs };
+    let piece = Piece { class: 5, nonce: 6, is_first: true, block_len: 8, checksums: vec![10] };
+    let swap = Swap { range, to: Replacement::Piece { id: id(0, 64), crc64: 11, piece } };
+    assert_golden(
+        &Command::Tier(5, Box::new(TierCommand::Swap(vec![swap]))),
+        &[&[2, 39, 5, 6, 1], &[1, b'v', 3, 4, 1, 1, 9, 2, 7], &[0, 0, 64, 11, 5, 6, 1, 8, 1, 10]],
+    );
+}

@@ -32,6 +32,7 @@ pub(super) fn parse(bucket: &Bucket, mut root: Element) -> Result<Option<Value>>
         rule.children.retain(has_text);
         add_empty_tag_values(rule);
         rename_tiers(rule, &tiers);
+        add_zero_days(rule);
         if rule.child("Filter").or(rule.child("Prefix")).is_none() {
             rule.children.push(Element::named("Filter"));
         }
@@ -50,6 +51,21 @@ fn rename_tiers(rule: &mut Element, tiers: &[TierStatus]) {
         let mut tiers = tiers.iter().map(|status| &status.tier);
         if let Some(tier) = tiers.find(|tier| tier.alias.as_ref() == Some(&class.text)) {
             class.text.clone_from(&tier.name);
+        }
+    }
+}
+
+/// MinIO leaves out the days of a transition if they are 0.
+fn add_zero_days(rule: &mut Element) {
+    for action in &mut rule.children {
+        let field = match action.name.as_str() {
+            "Transition" if action.text("Date").is_empty() => "Days",
+            "NoncurrentVersionTransition" => "NoncurrentDays",
+            _ => continue,
+        };
+        if action.text(field).is_empty() {
+            action.children.retain(|it| it.name != field);
+            action.children.push(Element { text: "0".to_owned(), ..Element::named(field) });
         }
     }
 }
