@@ -177,6 +177,7 @@ mod tests {
             drives: Some(Drives { index_verification_percent, ..Drives::default() }),
             stored: None,
             backup: None,
+            tiers: Vec::new(),
             certificate_expires_at: None,
             scrub: Some(Scrub { last: None, running, index_verification_percent }),
             other_scrubs: vec!["node b: waiting".to_owned()],

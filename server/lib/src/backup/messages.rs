@@ -298,7 +298,7 @@ mod tests {
                 whole: whole.iter().copied().collect(),
                 damaged: damaged.iter().copied().collect(),
                 problems: vec!["a file is corrupt".to_owned()],
-                bytes: 0,
+                ..Verified::default()
             };
             verified(&result).message.contains("Create a new backup")
         };
