@@ -138,7 +138,7 @@ impl Worker<'_> {
                 self.store.sleep(self.store.limits().look_every).await;
             }
         };
-        first(deleted, loops.map(drop)).await;
+        Box::pin(first(deleted, loops.map(drop))).await;
         self.id
     }
 

@@ -51,7 +51,7 @@ class Management(TierCase):
         ]:
             relay.spoil(request, error(403, "AccessDenied"))
             self.assertRegex(rejected(), f"{step}.*AccessDenied")
-        self.assertEqual((tiers(node)["tiers"], self.minio.keys(self.remote)), ([], set()))
+        self.assertEqual((tiers(node)["tiers"], self.files()), ([], set()))
         self.assertIn(
             "InvalidStorageClass", self.create_tier(node, "--remote-class=COLD", code=None)
         )

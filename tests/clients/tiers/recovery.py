@@ -36,6 +36,11 @@ def put_parts(s3, key):
     return b"".join(bodies)
 
 
+def advance_log(s3, commands):
+    for _ in range(commands):
+        put(s3, "hot", 10, StorageClass="STANDARD")
+
+
 class Recovery(TierCase):
     def setUp(self):
         super().setUp()
@@ -43,7 +48,7 @@ class Recovery(TierCase):
 
     def test_a_lost_bucket_is_repaired_from_a_backup_from_before_the_move(self):
         node = self.node(COFFER_BACKUP_TARGET=self.target, COFFER_BACKUP_KEEP="1")
-        node.announced.extend([*OUTAGE, DAMAGED, "is missing objects"])
+        node.announced.extend([*OUTAGE, DAMAGED, "is missing objects", "Could not be written"])
         s3 = self.connect(node)
         bodies = {"large": put(s3, "large", 3 * MIB), "parts": put_parts(s3, "parts")}
         node.coffer("backup", "create")
@@ -78,8 +83,7 @@ class Recovery(TierCase):
         node.stop()
         snapshot = shutil.copytree(node.drives[0], self.directory / "snapshot")
         node.start()
-        for _ in range(100):
-            put(s3, "hot", 10, StorageClass="STANDARD")
+        advance_log(s3, 50)
         node.coffer("backup", "create")
         node.stop()
         shutil.rmtree(node.drives[0])
@@ -90,6 +94,8 @@ class Recovery(TierCase):
         s3.delete_object(Bucket="data", Key="kept")
         node.coffer("backup", "create", "--take-over")
         node.coffer("tier", "claim", CLASS)
+        # No backup can have this one, and its removal shows that the other has had its turn.
+        advance_log(s3, 100)
         put(s3, "later")
         await_tier(node, versions=1)
         s3.delete_object(Bucket="data", Key="later")

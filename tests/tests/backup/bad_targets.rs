@@ -135,8 +135,8 @@ fn a_restore_leaves_the_endpoint_of_backups_alone() {
 fn a_backup_of_a_newer_version_is_refused() {
     let site = Site::new();
     site.run("backup b", 0, "");
-    let name = format!("b/backups/000002-{}", blake3::hash(b"CBAK\x03"));
-    fs::write(site.at(&name), b"CBAK\x03").expect("ours");
+    let name = format!("b/backups/000002-{}", blake3::hash(b"CBAK\x7f"));
+    fs::write(site.at(&name), b"CBAK\x7f").expect("ours");
     for line in ["restore b new --store-key-file KEY", "backup b", "backup verify b"] {
         site.run(line, 1, "a newer version of Coffer");
     }

@@ -182,7 +182,7 @@ impl TierStore for S3Targets {
                 if !files.is_empty() || page.text("IsTruncated") != "true" {
                     return Ok(files);
                 }
-                token = page.text("NextContinuationToken").to_owned();
+                page.text("NextContinuationToken").clone_into(&mut token);
             }
             Err(unavailable("the response is not a listing of a bucket"))
         })
