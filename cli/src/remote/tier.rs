@@ -69,6 +69,7 @@ pub(crate) enum TierCommand {
         settings: Settings,
     },
     /// Move all data of a tier back to the drives
+    #[command(arg = dry_run::flag().conflicts_with("cancel"))]
     Drain {
         #[command(flatten)]
         class: ClassArg,
@@ -144,6 +145,11 @@ impl Run for TierCommand {
                     return Err(Failure::usage("give a setting to change, such as --minio-tier"));
                 }
                 update(&class, request, format!("Changed tier {class}."))
+            }
+            Self::Drain { class: ClassArg { class }, .. } if session.is_dry_run() => {
+                let TierInfo { files, bytes: len, .. } = find(session, &class)?;
+                let (files, len) = (count(files, "file"), bytes(len));
+                session.would_delete(format!("{files} of tier {class}, after copying {len} back"))
             }
             Self::Drain { class: ClassArg { class }, cancel } => {
                 let sentence = if cancel {
@@ -221,15 +227,18 @@ fn release(
     session.report(&done, &format!("Released {}.", count(done.released, "backup")))
 }
 
+fn find(session: &Session, class: &TierClass) -> Result<TierInfo, Failure> {
+    let found = session.call(&(), &ListTiers {})?.tiers.into_iter().find(|it| it.class == *class);
+    found.ok_or_else(|| Failure::failed(format!("{class} has no tier")))
+}
+
 fn delete(session: &Session, class: &TierClass, force: bool) -> Result<(), Failure> {
     if session.is_dry_run() {
-        let all = session.call(&(), &ListTiers {})?.tiers;
-        return match all.iter().find(|tier| tier.class == *class) {
-            None => Err(Failure::failed(format!("{class} has no tier"))),
-            Some(tier) if tier.files > 0 || (tier.deleted_files > 0 && !force) => {
-                Err(Failure::failed(format!("tier {class} is not empty: see `coffer tier list`")))
-            }
-            Some(_) => session.would_delete(format!("tier {class}")),
+        let tier = find(session, class)?;
+        return if tier.files > 0 || (tier.deleted_files > 0 && !force) {
+            Err(Failure::failed(format!("tier {class} is not empty: see `coffer tier list`")))
+        } else {
+            session.would_delete(format!("tier {class}"))
         };
     }
     session.call(class, &DeleteTier { force })?;

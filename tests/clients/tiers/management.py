@@ -121,6 +121,7 @@ class Management(TierCase):
         self.assertIn(CLASS, node.coffer("target", "delete", "cold", code=None))
 
         node.coffer("tier", "set", CLASS, "--keep-deleted-days", "1000")
+        self.assertIn("Would delete", node.coffer("tier", "drain", CLASS, "--dry-run"))
         node.coffer("tier", "drain", CLASS)
         bodies["during"] = put(s3, "during")
         await_tier(node, state="drained", versions=0, deletedFiles=2)
