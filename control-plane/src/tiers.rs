@@ -46,7 +46,7 @@ impl Tiers {
         self.engine.dependent_backups()
     }
 
-    /// The current settings of a location's target. Whoever created its tier was allowed to use it.
+    /// The current settings of a location's target. The tier's creator was allowed to use it.
     pub fn target_of(&self, location: &TierLocation) -> Result<Target, TargetError> {
         let name =
             TargetName::parse(&location.target).expect("a tier is created with a valid name");

@@ -69,7 +69,7 @@ impl TierLink {
         self.observed().get(&class).is_some_and(|it| it.unavailable.is_some())
     }
 
-    /// Whether a piece cannot be read for now.
+    /// Whether its tier is down, or the last read of this piece has failed.
     pub(crate) fn is_offline(&self, class: u8, group: GroupId, id: ExtentId) -> bool {
         let fails =
             |it: &Observed| it.unavailable.is_some() || it.suspects.contains_key(&(group, id));

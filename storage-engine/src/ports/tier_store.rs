@@ -11,7 +11,7 @@ use crate::model::{TierLocation, TierProblem};
 /// The result of a call. Every call ends once it has made no progress for a while.
 pub type TierCall<'a, T> = BoxFuture<'a, Result<T, TierProblem>>;
 
-/// Bytes of a file, which nobody has verified.
+/// The unverified bytes of a file.
 pub type TierBody = BoxStream<'static, Result<Bytes, TierProblem>>;
 
 /// A file in a listing.

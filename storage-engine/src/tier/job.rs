@@ -284,7 +284,7 @@ impl Worker<'_> {
         self.work_on_queue(transfer, cursor, state.is_open).await
     }
 
-    /// Restores come first: somebody waits for them.
+    /// Restores come first, because clients wait for them.
     async fn step_back(
         &self,
         transfer: &mut Transfer<'_>,

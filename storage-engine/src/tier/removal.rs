@@ -58,7 +58,7 @@ impl Remover {
         Ok(())
     }
 
-    /// Those of the next rows that have waited long enough, and that nobody reads.
+    /// Those of the next rows that have waited long enough, and that have no readers.
     fn next_page(
         &mut self,
         store: &Store,
