@@ -1,6 +1,8 @@
 """Writes the sample stores of one release into `stores/`, each with its expected contents.
 
-    COFFER=/path/to/old/coffer .tools/venv/bin/python -B tests/tests/released/generate.py COMMIT
+    COFFER=/path/to/old/coffer .tools/venv/bin/python -B tests/tests/released/generate.py COMMIT [SAMPLE...]
+
+A sample with wrapped keys also needs `VAULT`, the path of Vault's binary.
 
 Add a line to `RELEASES`, and a test to `mod.rs`, for each release that changes a stored format.
 Never regenerate the stores of an earlier release with a newer binary.
@@ -11,6 +13,7 @@ expected bytes and metadata are those that were sent; ids and dates are those th
 
 import contextlib
 import dataclasses
+import functools
 import hashlib
 import json
 import pathlib
@@ -23,15 +26,19 @@ import urllib.parse
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = HERE.parents[1] / "clients"
-sys.path.extend(str(CLIENTS / name) for name in ("packages", "events", "imports"))
+sys.path.extend(str(CLIENTS / name) for name in ("packages", "events", "imports", "iam"))
 
 import archives
 import enforced
 import formats
+import newer_repositories
 import outbound
 import repository_kinds
-from sample_store import DIRECTORY, SampleCluster, SampleStore, content, policy, reading
-from store import ROOT
+import storage_forms
+from sample_store import DIRECTORY, PORTS, SampleCluster, SampleStore, content, policy, reading
+from standby import Standby
+from store import ROOT, until
+from wrapped_keys import WrappedKeys
 
 PASSWORD = "the password of a sample user"
 PASSPHRASE = "the passphrase of a sample backup"
@@ -52,6 +59,18 @@ class Sample:
     has_other_servers: bool = False
     # Each drive belongs to a node of its own.
     is_cluster: bool = False
+    # What `newer_repositories.py` writes. It needs other servers.
+    has_newer_repositories: bool = False
+    # The groups whose indexes have sorted runs.
+    runs: tuple[int, ...] = ()
+    # They need three drives.
+    has_packs: bool = False
+    has_compression: bool = False
+    # It needs compression. With a backup, there is also a second one, which has a delta.
+    has_tier: bool = False
+    has_wrapped_keys: bool = False
+    # It needs users.
+    has_standby: bool = False
 
 
 RELEASES = {
@@ -69,6 +88,39 @@ RELEASES = {
     "be12eb54": [
         Sample("one-drive", 1, has_settings=True, has_rules=True, has_other_servers=True),
         Sample("cluster", 3, has_other_servers=True, is_cluster=True),
+    ],
+    "9a1d7471": [
+        Sample(
+            "one-drive",
+            1,
+            has_settings=True,
+            has_rules=True,
+            has_other_servers=True,
+            has_newer_repositories=True,
+            runs=(0, 1, 2, 3, 4),
+            has_compression=True,
+            has_tier=True,
+        ),
+        Sample(
+            "erasure-coded",
+            4,
+            has_backup=True,
+            runs=(1, 2),
+            has_packs=True,
+            has_compression=True,
+            has_tier=True,
+            has_wrapped_keys=True,
+        ),
+        Sample(
+            "cluster",
+            3,
+            is_cluster=True,
+            runs=(1, 2, 3),
+            has_packs=True,
+            has_compression=True,
+            has_tier=True,
+        ),
+        Sample("sites", 1, has_settings=True, has_compression=True, has_standby=True),
     ],
 }
 
@@ -245,7 +297,7 @@ def write_packages(store):
         store.expected.setdefault("repositories", []).append(repository.name)
 
 
-def start_other_servers(store, cleanup):
+def start_other_servers(store, sample, cleanup):
     """Returns the function that writes one phase with them."""
     servers = outbound.Outbound(store, cleanup)
     upstream = repository_kinds.Upstream(servers.far)
@@ -253,49 +305,45 @@ def start_other_servers(store, cleanup):
 
     def write_phase(phase):
         servers.write(phase)
+        if sample.has_newer_repositories:
+            newer_repositories.write(store, upstream, phase)
         repository_kinds.write(store, upstream, phase)
 
     return write_phase
 
 
-def write(store, sample, cleanup):
+def write_once(store, sample):
     for bucket in ("plain", "versioned", "suspended"):
         store.call("PUT", f"/{bucket}")
     for bucket in ("versioned", "suspended"):
         store.set_versioning(bucket, "Enabled")
-    write_objects(store, "early")
     store.put("/suspended/key", 40)
     store.set_versioning("suspended", "Suspended")
     store.put("/suspended/key", 50)
     write_uploads(store)
     if sample.has_settings:
         write_settings(store)
-        write_configured_objects(store, "early")
     if sample.has_users:
         write_packages(store)
-    if sample.has_rules:
-        enforced.write(store, "early")
-    if sample.has_other_servers:
-        write_with_other_servers = start_other_servers(store, cleanup)
-        write_with_other_servers("early")
-    # Enough log for dumps to be written.
+    if sample.runs:
+        storage_forms.write_all_groups(store)
+        # A checkpoint, so that later rows and removals are merged with runs.
+        store.stop()
+        store.start()
+        storage_forms.remove_from_all_groups(store)
+    if sample.has_backup and sample.has_tier:
+        storage_forms.write_long_rows(store)
+
+
+def write_dumps(store):
     while not list(DIRECTORY.glob("drive-*/dump/*.dump")):
         for _ in range(64):
             store.call("PUT", "/plain/churn", bytes(65536))
         time.sleep(0.5)
     store.call("DELETE", "/plain/churn")
-    # The indexes get all of the above. What follows is only in the log.
-    store.stop()
-    store.start()
-    write_objects(store, "late")
-    if sample.has_settings:
-        write_configured_objects(store, "late")
-    if sample.has_rules:
-        enforced.write(store, "late")
-    if sample.has_other_servers:
-        write_with_other_servers("late")
-    if sample.has_users:
-        write_users(store)
+
+
+def expect_listings(store, sample):
     for bucket in ("plain", "versioned", "suspended"):
         names = ("Key", "VersionId", "IsLatest", "LastModified", "ETag", "Size")
         store.expect_elements(f"/{bucket}?versions=", *names)
@@ -304,44 +352,119 @@ def write(store, sample, cleanup):
     if sample.has_users:
         entries = store.coffer("audit", "--json").splitlines()
         store.expected["audit"] = [json.loads(entry) for entry in entries]
+
+
+def write_backup(store, sample):
+    (DIRECTORY / "passphrase").write_text(PASSPHRASE)
+    store.coffer("backup", f"{DIRECTORY}/backup", "--passphrase-file", "passphrase")
+    if sample.has_tier:
+        storage_forms.add_backup_with_delta(store)
+
+
+def start(store, sample):
+    if sample.has_standby:
+        store.listen_at(PORTS["primary"])
+    store.start()
+    if sample.runs:
+        store.stop()
+        storage_forms.enable_runs(store, sample.runs)
+        store.start()
+
+
+def write(store, sample, cleanup):
+    """Leaves the store killed."""
+    wrapped_keys = sample.has_wrapped_keys and WrappedKeys(store, cleanup)
+    cleanup.callback(store.kill)
+    start(store, sample)
+    write_once(store, sample)
+    tier = sample.has_tier and storage_forms.Tier(store, cleanup)
+    standby = sample.has_standby and Standby(store, cleanup)
+    writers = [
+        sample.has_packs and functools.partial(storage_forms.write_packs, store),
+        functools.partial(write_objects, store),
+        sample.has_settings and functools.partial(write_configured_objects, store),
+        sample.has_rules and functools.partial(enforced.write, store),
+        sample.has_other_servers and start_other_servers(store, sample, cleanup),
+        sample.has_compression and functools.partial(storage_forms.write_compressed, store),
+        tier and tier.write,
+        wrapped_keys and wrapped_keys.write,
+    ]
+    for writer in filter(None, writers):
+        writer("early")
+    write_dumps(store)
+    if standby:
+        standby.pair()
+    # The indexes get all of the above. What follows is only in the log.
+    store.stop()
+    store.start()
+    for writer in filter(None, writers):
+        writer("late")
+    if standby:
+        standby.lose()
+        write_objects(store, "unsent")
+        until("changes wait for the standby", standby.has_backlog)
+    if sample.has_users:
+        write_users(store)
+    if tier:
+        tier.leave_one_waiting()
+    expect_listings(store, sample)
     if sample.has_backup:
-        (DIRECTORY / "passphrase").write_text(PASSPHRASE)
-        store.coffer("backup", f"{DIRECTORY}/backup", "--passphrase-file", "passphrase")
+        write_backup(store, sample)
+    # The log gets its final mark after a second without writes.
+    time.sleep(2)
+    store.kill()
+    if sample.runs:
+        storage_forms.assert_runs(store, sample.runs)
+    if tier:
+        tier.save_files()
+    if wrapped_keys:
+        wrapped_keys.save()
+
+
+def without_stand_ins(value):
+    """9a1d7471 reports a newer format or kind as an older one, and the true one in a second field.
+    Later versions have only the first field, so neither is expected where they differ."""
+    if isinstance(value, list):
+        return [without_stand_ins(it) for it in value]
+    if not isinstance(value, dict):
+        return value
+    value = {name: without_stand_ins(it) for name, it in value.items()}
+    for name in ("format", "kind"):
+        if (exact := value.pop(f"{name}Name", None)) and exact != value.get(name):
+            value.pop(name, None)
+    return value
 
 
 def pack(name, expected):
     for unwanted in ("log", "coffer.toml"):
         (DIRECTORY / unwanted).unlink()
     files = sorted(path.name for path in DIRECTORY.iterdir())
-    for segment in DIRECTORY.glob("drive-*/seg/*"):
+    for segment in DIRECTORY.glob("*/seg/*"):
         subprocess.run(["fallocate", "--dig-holes", segment], check=True)
     neutral = ["--sort=name", "--mtime=@0", "--owner=0", "--group=0", "--numeric-owner"]
-    archive = ["--sparse", "-I", "xz -6", "-cf", HERE / "stores" / f"{name}.tar.xz"]
+    archive = ["--sparse", "-I", "xz -9", "-cf", HERE / "stores" / f"{name}.tar.xz"]
     subprocess.run(["tar", *neutral, *archive, *files], cwd=DIRECTORY, check=True)
-    text = json.dumps({"root": ROOT._asdict(), **expected}, indent=1, ensure_ascii=False)
+    expected = {"root": ROOT._asdict(), **without_stand_ins(expected)}
+    text = json.dumps(expected, indent=1, ensure_ascii=False)
     (HERE / "stores" / f"{name}.json").write_text(text + "\n")
 
 
-def main(release):
+def main(release, *names):
     for sample in RELEASES[release]:
+        if names and sample.name not in names:
+            continue
         DIRECTORY.mkdir()
         try:
             kind = SampleCluster if sample.is_cluster else SampleStore
             settings = enforced.SETTINGS if sample.has_rules else ""
             settings += outbound.SETTINGS if sample.has_other_servers else ""
             store = kind(sample.drives, settings)
-            try:
-                store.start()
-                with contextlib.ExitStack() as cleanup:
-                    write(store, sample, cleanup)
-                # The log gets its final mark after a second without writes.
-                time.sleep(2)
-            finally:
-                store.kill()
+            with contextlib.ExitStack() as cleanup:
+                write(store, sample, cleanup)
             pack(f"{release}-{sample.name}", store.expected)
         finally:
             shutil.rmtree(DIRECTORY)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(*sys.argv[1:])

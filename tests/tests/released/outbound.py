@@ -66,9 +66,9 @@ def create_target(store, name, kind, url, *flags, **files):
 
 
 def expect_target(store, name):
-    store.expect(
-        f"/api/v1/targets/{name}", "management", json=store.manage("GET", f"targets/{name}").json()
-    )
+    shown = store.manage("GET", f"targets/{name}").json()
+    stored = {field: it for field, it in shown.items() if field not in ("health", "usedBy")}
+    store.expect(f"/api/v1/targets/{name}", "management", json=stored)
 
 
 def write_unused_targets(store, phase, ca):

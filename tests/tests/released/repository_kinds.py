@@ -134,7 +134,8 @@ def expect_settings(store):
     listed = store.manage("GET", "repositories").expect(200).json()["repositories"]
     # The other fields are made for each response, and name the server's address.
     stored = ("name", "format", "kind", "prefix", "created", "settings", "sources", "cleanup")
-    expected = [{field: it[field] for field in stored} for it in listed]
+    stored += ("formatName",)
+    expected = [{field: it[field] for field in stored if field in it} for it in listed]
     store.expect("/api/v1/repositories", "management", json={"repositories": expected})
     store.expected["repositorySettings"] = {
         it["name"]: it["settings"] for it in listed if it["name"] in store.expected["repositories"]

@@ -10,7 +10,7 @@ import subprocess
 import urllib.parse
 
 import archives
-from store import COFFER, ROOT, Request, Store, free_port, until
+from store import COFFER, ROOT, Request, Store, Wire, free_port, until
 
 # Drives and backups record their paths, so this one is the same on every machine.
 DIRECTORY = pathlib.Path("/tmp/coffer-fixture")
@@ -18,7 +18,9 @@ DIRECTORY = pathlib.Path("/tmp/coffer-fixture")
 # these are below the ports that tests use.
 PEERS = ["127.0.0.1:7611", "127.0.0.1:7612", "127.0.0.1:7613"]
 # Likewise for targets and upstreams. Only `generate.py` listens there.
-PORTS = {"s3": 7621, "webhook": 7622, "upstream": 7623, "unused": 7624}
+PORTS = {"s3": 7621, "webhook": 7622, "upstream": 7623, "unused": 7624, "tier": 7625}
+# The sites of a pair record each other's address, and `sites.rs` starts them there again.
+PORTS |= {"primary": 7626, "standby": 7627}
 
 
 def listen_at(name):
@@ -62,14 +64,20 @@ class SampleStore(Store):
         self.environment = {}
         self.folder = str(DIRECTORY)
         self.drives = [f"{DIRECTORY}/drive-{number}" for number in range(drives)]
-        self.port, self.management = free_port(), free_port()
-        self.host = f"127.0.0.1:{self.port}"
-        self.url = f"http://{self.host}"
+        self.management = free_port()
+        self.listen_at(free_port())
         self.log_read, self.process = 0, None
         self.expected = {"drives": drives, "requests": [], "uploads": []}
         if settings:
             self.expected["settings"] = settings
         self.configure(f'segment_size = "4 MiB"\n{settings}')
+
+    def listen_at(self, port):
+        self.port, self.host = port, f"127.0.0.1:{port}"
+        self.url = f"http://{self.host}"
+
+    def total(self, metric):
+        return self.metric(metric)
 
     def call(self, method, path, body=b"", headers=None):
         return self.signed(Request(method, path, body, headers or {})).expect(200, 204)
@@ -130,9 +138,10 @@ class SampleCluster(SampleStore):
         key = DIRECTORY / "cluster.key"
         key.touch(0o600)
         key.write_text(hashlib.sha256(b"the key of a sample cluster").hexdigest() + "\n")
-        self.nodes = []
+        self.nodes, self.management_ports = [], []
         for drive, address in zip(self.drives, PEERS, strict=True):
             ports = (free_port(), free_port()) if self.nodes else (self.port, self.management)
+            self.management_ports.append(ports[1])
             environment = {
                 "COFFER_ROOT_ACCESS_KEY": ROOT.access,
                 "COFFER_ROOT_SECRET_KEY": ROOT.secret,
@@ -150,6 +159,11 @@ class SampleCluster(SampleStore):
                 )
         self.process = self.nodes[0]
         until("the cluster is healthy", self.is_healthy, 120)
+
+    def total(self, metric):
+        pages = (Wire(port, Request("GET", "/metrics")).answer() for port in self.management_ports)
+        pattern = rf"(?m)^coffer_{metric} (\d+)$"
+        return sum(int(re.search(pattern, page.body.decode())[1]) for page in pages)
 
     def is_healthy(self):
         return self.is_ready() and self.manage("GET", "nodes").json().get("healthy")
