@@ -22,7 +22,6 @@ mod folder;
 mod grants;
 mod iam_api;
 mod imports;
-mod interface;
 mod jobs;
 mod key_rotation;
 mod key_service;

@@ -12,7 +12,7 @@ use coffer_tests::{Launch, coffer, files_in, installed, run_for_output};
 
 const TIMEOUT: Duration = Duration::from_mins(4);
 /// The directories whose Markdown pages are checked.
-const PAGE_DIRECTORIES: [&str; 14] = [
+const PAGE_DIRECTORIES: [&str; 13] = [
     "",
     "tools/benches",
     "docs",
@@ -26,7 +26,6 @@ const PAGE_DIRECTORIES: [&str; 14] = [
     "docs/s3",
     "docs/start",
     "helm",
-    "tests/interface",
 ];
 
 #[test]

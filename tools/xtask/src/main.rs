@@ -2,7 +2,6 @@
 //!
 //! `tidy` checks what neither rustc nor clippy sees: crate arrows, module docs, sizes, forbidden
 //! words and calls. It prints one line per finding and exits 1 if there is any.
-//! `interface` prints the names that tidy compares with a snapshot in `tests/interface/`.
 //! `summary` copies the output of test runs, and ends it with the totals and what was skipped.
 
 mod summary;
@@ -15,7 +14,6 @@ use std::process::ExitCode;
 use anyhow::{Context, Result};
 
 const USAGE: &str = "usage: cargo xtask tidy [ROOT]
-       cargo xtask interface SNAPSHOT [ROOT]
        cargo xtask summary < TEST-OUTPUT";
 
 fn main() -> Result<ExitCode> {
@@ -24,8 +22,6 @@ fn main() -> Result<ExitCode> {
     match words.as_slice() {
         [Some("tidy")] => run_tidy(&repository_root()?),
         [Some("tidy"), _] => run_tidy(Path::new(&arguments[1])),
-        [Some("interface"), Some(file)] => print_interface(&repository_root()?, file),
-        [Some("interface"), Some(file), _] => print_interface(Path::new(&arguments[2]), file),
         [Some("summary")] => {
             let passed = summary::run(std::io::stdin().lock(), std::io::stdout().lock())?;
             Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -49,13 +45,6 @@ fn run_tidy(root: &Path) -> Result<ExitCode> {
         println!("tidy: {} findings in {} files", report.findings.len(), report.files);
         Ok(ExitCode::FAILURE)
     }
-}
-
-fn print_interface(root: &Path, file: &str) -> Result<ExitCode> {
-    for line in tidy::interface::current(root, file)? {
-        println!("{line}");
-    }
-    Ok(ExitCode::SUCCESS)
 }
 
 fn repository_root() -> Result<PathBuf> {

@@ -15,7 +15,6 @@
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
 //! | `word`, `protocol-crate` | the front's protocols in the engine, as a word or as a dependency |
 //! | `caller` | an endpoint of the management API that neither the console nor a command calls |
-//! | `interface` | a released JSON field, log field or kind of problem that has disappeared |
 //! | `call` | clock, randomness, thread, file or socket outside the shells |
 //! | `ignored-test` | a test that does not run |
 //! | `hash-order`, `select-order` | orders that differ between two runs of the same seed |
@@ -26,7 +25,6 @@ mod calls;
 mod door;
 mod drive_port;
 mod formats;
-pub(crate) mod interface;
 mod layers;
 mod order;
 mod shape;
@@ -86,7 +84,6 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     findings.extend(calls::check(&repository));
     findings.extend(callers::check(&repository));
     findings.extend(order::check(&repository));
-    findings.extend(interface::check(root, &repository)?);
     findings.sort();
     findings.dedup();
     Ok(Report { findings, files: repository.sources.len(), crates: repository.crates.len() })

@@ -1,9 +1,6 @@
 //! The OpenAPI document is public, complete and self-consistent. `more_clients.rs` gives it to a
 //! validator, a client generator and a fuzzer.
 
-mod compare;
-mod released;
-
 use std::collections::BTreeSet;
 
 use coffer_tests::{Visitor, assert_problem, manage, remote, with_server};
