@@ -1,5 +1,5 @@
 # For `promtool test rules`. Each case lists all alerts that fire.
-rule_files: [alerts.yaml, alerts-by-metric.yaml]
+rule_files: [alerts.yaml]
 tests:
   - name: an ordinary day, with a restart, mistakes of clients and a drive that was once full
     interval: 1m
@@ -11,8 +11,6 @@ tests:
       - {series: 'coffer_ready', values: 1x115 0x2 1x9}
       - {series: 'coffer_uptime_seconds', values: 0+60x115 0+60x9}
       - {series: 'coffer_alerts{kind="oneCopy", severity="info"}', values: 1x200}
-      - {series: 'coffer_damaged', values: 0x200}
-      - {series: 'coffer_writes_refused', values: 0x200}
       - {series: 'coffer_s3_requests_total{status="404"}', values: 0+50x200}
       - {series: 'coffer_s3_requests_total{status="501"}', values: 0+50x200}
       - {series: 'coffer_s3_connections_gave_way_total', values: 7x200}
@@ -86,9 +84,6 @@ tests:
     input_series:
       - {series: 'up{job="coffer"}', values: 1x200}
       - {series: 'coffer_ready', values: 0x20}
-      - {series: 'coffer_writes_refused', values: 1x20}
-      - {series: 'coffer_damaged', values: 2x20}
-      - {series: 'coffer_member_in_service{slot="1"}', values: 0x20}
       - {series: 'coffer_s3_requests_total{status="200"}', values: 0+90x20}
       - {series: 'coffer_s3_requests_total{status="503"}', values: 0+10x20}
     promql_expr_test:
@@ -96,23 +91,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="CofferNotReady"}', value: 1}
-          - {labels: '{alertname="CofferWritesRefused"}', value: 1}
-          - {labels: '{alertname="CofferDamage"}', value: 1}
-          - {labels: '{alertname="CofferDriveOutOfService"}', value: 1}
           - {labels: '{alertname="CofferServerErrors"}', value: 1}
-
-  - name: little room
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x200}
-      - {series: 'coffer_drive_total_bytes', values: 1000x200}
-      - {series: 'coffer_drive_available_bytes', values: 100x200}
-      - {series: 'coffer_drive_reusable_bytes', values: 10x200}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 2h
-        exp_samples:
-          - {labels: '{alertname="CofferDriveNearlyFull"}', value: 1}
 
   - name: less and less room
     interval: 1m
@@ -142,122 +121,16 @@ tests:
           - {labels: '{alertname="CofferOutOfConnections"}', value: 1}
           - {labels: '{alertname="CofferLogDropped"}', value: 1}
 
-  - name: lifecycle rules fail once in one store, and every minute in another
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x30}
-      - {series: 'coffer_lifecycle_failures_total{instance="once"}', values: 0x17 1x12}
-      - {series: 'coffer_lifecycle_failures_total{instance="always"}', values: 0+1x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="CofferLifecycleFailing"}', value: 1}
-
-  - name: a follower fails briefly in one store, and for good in another
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x30}
-      - {series: 'coffer_declarative_followers_failing{instance="briefly"}', values: 0x17 1x12}
-      - {series: 'coffer_declarative_followers_failing{instance="always"}', values: 1x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="CofferFollowerFailing"}', value: 1}
-
-  - name: the first backup keeps failing
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x200}
-      - {series: 'coffer_backup_exists', values: 0x200}
-      - {series: 'coffer_backup_failing', values: 1x200}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 2h
-        exp_samples:
-          - {labels: '{alertname="CofferNoBackup"}', value: 1}
-          - {labels: '{alertname="CofferBackupFailing"}', value: 1}
-
-  - name: a large upload that does not fit
+  - name: one node of three fails
     interval: 1m
     input_series:
       - {series: 'up{job="coffer"}', values: 1x20}
-      - {series: 'coffer_drive_total_bytes', values: 1000x20}
-      - {series: 'coffer_drive_available_bytes', values: 10x20}
-      - {series: 'coffer_drive_reusable_bytes', values: 10x20}
-      - {series: 'coffer_s3_requests_total{status="503"}', values: 1 2x20}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - {labels: '{alertname="CofferWritesRefused"}', value: 1}
-
-  - name: one node of three fails, and later another
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x20}
-      - {series: 'coffer_cluster_nodes{state="away"}', values: 1x10 2x10}
       - {series: 'coffer_cluster_tolerated_failures', values: 0x20}
-      - {series: 'coffer_cluster_has_leader', values: 1x10 0x10}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 8m
-        exp_samples:
-          - {labels: '{alertname="CofferNodeAway"}', value: 1}
+        exp_samples: []
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
-          - {labels: '{alertname="CofferNodeAway"}', value: 1}
-          - {labels: '{alertname="CofferNoLeader"}', value: 1}
           - {labels: '{alertname="CofferClusterAtRisk"}', value: 1}
-
-  - name: the clock has jumped
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x10}
-      - {series: coffer_clock_jump_seconds, values: 0x4 7200x5}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 3m
-        exp_samples: []
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - {labels: '{alertname="CofferClockJumped"}', value: 1}
-
-  - name: orders of a certificate keep failing, and the audit file is behind
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x70}
-      - {series: coffer_acme_failing, values: 1x70}
-      - {series: coffer_audit_file_behind, values: 1x70}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 65m
-        exp_samples:
-          - {labels: '{alertname="CofferCertificateNotRenewed"}', value: 1}
-          - {labels: '{alertname="CofferAuditFileBehind"}', value: 1}
-
-  - name: deliveries fall behind, lose events and fail for some keys
-    interval: 1m
-    input_series:
-      - {series: 'up{job="coffer"}', values: 1x20}
-      - {series: 'coffer_delivery_lag_seconds{kind="notification"}', values: 0+60x20}
-      - {series: 'coffer_delivery_backlog{kind="notification"}', values: 0+7x20}
-      - {series: 'coffer_delivery_backlog_limit{kind="notification"}', values: 1000x20}
-      - {series: 'coffer_delivery_backlog{kind="replication"}', values: 0x20}
-      - {series: 'coffer_delivery_backlog_limit{kind="replication"}', values: 0x20}
-      - {series: coffer_delivery_lost_events, values: 0x15 1x4}
-      - {series: coffer_delivery_failed_keys, values: 1x20}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 14m
-        exp_samples: []
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 18m
-        exp_samples:
-          - {labels: '{alertname="CofferDeliveryBehind"}', value: 1}
-          - {labels: '{alertname="CofferDeliveryBacklog"}', value: 1}
-          - {labels: '{alertname="CofferEventsLost"}', value: 1}
-          - {labels: '{alertname="CofferReplicationKeysFailed"}', value: 1}

@@ -21,18 +21,18 @@ class Monitoring(Case):
                         "COFFER_AUDIT_FILE": str(self.folder / "audit.log")})
         self.aws(f"http://{self.s3}", "s3", "mb", "s3://first")
         key = {"COFFER_ACCESS_KEY": ACCESS, "COFFER_SECRET_KEY": SECRET}
-        run(COFFER, "backup", self.folder / "b", "--endpoint", f"http://{self.console}", env=key)
+        run(COFFER, "backup", "create", self.folder / "b", "--endpoint", f"http://{self.console}", env=key)
 
     @needs("promtool")
     def test_each_rule_has_a_test_and_passes_it(self):
         run("promtool", "test", "rules", FOLDER / "alerts.test.yaml")
-        alerts = set(re.findall(r"alert: (\w+)", text("alerts.yaml") + text("alerts-by-metric.yaml")))
+        alerts = set(re.findall(r"alert: (\w+)", text("alerts.yaml")))
         self.assertEqual(alerts, set(re.findall(r'alertname="(\w+)"', text("alerts.test.yaml"))))
 
     def test_each_metric_that_is_named_exists(self):
         self.serve_a_request()
         served = set(re.findall(r"^\w+", get(f"http://{self.console}/metrics"), re.M))
-        named = set(re.findall(r"coffer_\w+", text("alerts.yaml") + text("alerts-by-metric.yaml") + text("grafana.json")))
+        named = set(re.findall(r"coffer_\w+", text("alerts.yaml") + text("grafana.json")))
         self.assertGreater(len(named), 15)
         # Those of a cluster and of ACME are checked in tests/clients/cluster/.
         self.assertEqual({name for name in named - served if not re.search("_(cluster|acme)_", name)}, set())
