@@ -103,7 +103,7 @@ class Authorities(PodCase):
 
         (self.folder / "far.key").write_text(f"{ACCESS}:{SECRET}")
         target = ["s3://far/coffer", "--s3-url", f"https://{servers['backup'].address}"]
-        self.start(COFFER, "backup", *target, "--s3-key-file", "far.key", env=key)
+        self.start(COFFER, "backup", "create", *target, "--s3-key-file", "far.key", env=key)
 
         coffer("registry", "create", "files", "--format", "files", "--notify", "a@coffer.test")
         curl("files/tool/1.0.0/tool.txt", "-XPUT", "-dtext")

@@ -79,7 +79,7 @@ class Proxy:
     def test_the_console_is_published_and_the_metrics_are_not(self):
         self.assertIn("<html", get(self.console_url, context=self.trust))
         key = {"COFFER_ACCESS_KEY": ACCESS, "COFFER_SECRET_KEY": SECRET}
-        self.assertIn("bucket/first", run(COFFER, "audit", "--endpoint", self.console_url, "--ca", self.cert, env=key))
+        self.assertIn("bucket/first", run(COFFER, "audit", "list", "--endpoint", self.console_url, "--ca", self.cert, env=key))
         self.assertIn("S3 uploads", run(COFFER, "doctor", "--endpoint", self.console_url, "--ca", self.cert, env=key))
         for url in (f"{self.url}/-/metrics", f"{self.console_url}/metrics", f"{self.console_url}/healthz"):
             self.assertRaisesRegex(urllib.error.HTTPError, "404", get, url, context=self.trust)

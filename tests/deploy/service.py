@@ -152,7 +152,7 @@ class Pages(Case):
         self.type("echo '[audit]' >> /etc/coffer/coffer.toml")
         for lines in (drill, re.sub("coffer restore .*\n", from_far, drill)):
             self.type("systemctl stop coffer", "rm -r /var/lib/coffer/*", "systemctl reset-failed")
-            self.assertIn("No problems found", self.type(lines, HAS_THE_OBJECT, "coffer backup"))
+            self.assertIn("No problems found", self.type(lines, HAS_THE_OBJECT, "coffer backup create"))
             self.assertNotIn("store.key", self.type("ls /var/lib/coffer; journalctl -u coffer --output cat"))
             self.type("rm /etc/coffer/store.key")
 

@@ -97,12 +97,12 @@ class Rollback(Case):
         self.assertEqual(last.curl("bucket/later", "-T ../body"), "")
         self.on_all(machines, "systemctl stop")
         for machine in machines:
-            self.assertIn("No problems found", machine.type("coffer check drive*"))
+            self.assertIn("No problems found", machine.type("coffer store check drive*"))
 
     def test_four_drives(self):
         machine = self.machine("one", 4)
         self.upgrade_and_roll_back([machine])
-        after = "target/release/coffer check drive*/.after-upgrade.*"
+        after = "target/release/coffer store check drive*/.after-upgrade.*"
         self.assertIn("No problems found", machine.type(after))
 
     def test_a_cluster(self):

@@ -102,7 +102,7 @@ pub fn flip_a_byte(drive: &Path, bytes: &[u8]) {
     panic!("the bytes are in no segment of {}", drive.display());
 }
 
-/// Runs `coffer COMMAND DRIVE` to its end.
+/// Runs `coffer store COMMAND DRIVE` to its end.
 pub fn offline(command: &str, drive: &Path) -> Output {
-    run_for_output(coffer().arg(command).arg(drive), PATIENCE)
+    run_for_output(coffer().args(["store", command]).arg(drive), PATIENCE)
 }

@@ -7,7 +7,7 @@
 //!   WARN or ERROR line that the test did not announce.
 //! - [`Connection`] sends bytes exactly as given; [`Signer`] signs requests for it.
 //! - [`Visitor`] is a browser by hand, [`manage`] calls the management API with an access key.
-//! - [`segments`] reads the headers on a drive, [`offline`] runs `coffer check` and the like.
+//! - [`segments`] reads the headers on a drive, [`offline`] runs `coffer store check` and the like.
 //! - [`client_script`] runs a script with the pinned clients of `make tools`.
 //!
 //! `COFFER_BIN` names the binary. The default is the `coffer` that was built in the same target

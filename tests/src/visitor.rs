@@ -137,7 +137,7 @@ pub fn remote(server: &Server, keys: &Keys, arguments: &[&str]) -> String {
 
 /// The entries of the root account's audit that `coffer audit` lists with these filters.
 pub fn audit(server: &Server, filters: &[&str]) -> Vec<serde_json::Value> {
-    let lines = remote(server, &server.keys, &[&["audit", "--json"], filters].concat());
+    let lines = remote(server, &server.keys, &[&["audit", "list", "--json"], filters].concat());
     lines.lines().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect()
 }
 

@@ -46,7 +46,7 @@ fn a_script_touches_everything_and_the_audit_tells_it_after_kill_nine() {
     let mut server = launch.configured("[audit]\nmax_age = \"7 d\"").start();
     let made = format!("iam:CreateAccessKey key/{}", key["accessKey"].as_str().expect("an id"));
     assert_eq!(
-        told(&server, &["--topic", "identity", "--who", &server.keys.access]),
+        told(&server, &["--category", "identity", "--user", &server.keys.access]),
         [
             "iam:CreatePolicy policy/all",
             "iam:CreateUser user/anna",
@@ -56,7 +56,7 @@ fn a_script_touches_everything_and_the_audit_tells_it_after_kill_nine() {
         ]
     );
     assert_eq!(
-        told(&server, &["--who", "ANNA"]),
+        told(&server, &["--user", "ANNA"]),
         ["coffer:SignIn user/anna", "s3:DeleteBucket bucket/photos"]
     );
     let entry = &api(&server, "GET", "audit?target=photos", &Value::Null)["entries"][0];
@@ -103,26 +103,26 @@ fn a_flood_of_refusals_or_sign_ins_pushes_no_change_out() {
         Visitor::signed_in(&server, &server.keys.access, &server.keys.secret);
     }
     assert_eq!(Visitor::console(&server).signs_in("typed-my-password-here", "x").status, 401);
-    assert_eq!(count(&audit(&server, &["--topic", "refusals"])), 501, "while they are counted");
+    assert_eq!(count(&audit(&server, &["--category", "refusals"])), 501, "while they are counted");
     server.stop();
 
     let mut server = launch.start();
-    let refusals = audit(&server, &["--topic", "refusals"]);
+    let refusals = audit(&server, &["--category", "refusals"]);
     assert!(refusals.len() <= 6 && count(&refusals) == 501, "{refusals:?}");
     assert!(!format!("{refusals:?}").contains("typed-my-password"));
     assert_eq!(
-        count(&audit(&server, &["--action", "Authenticate", "--target", &forged.access])),
+        count(&audit(&server, &["--action", "Authenticate", "--resource", &forged.access])),
         250
     );
-    assert_eq!(told(&server, &["--topic", "sessions"]).len(), 100);
-    assert_eq!(told(&server, &["--topic", "buckets"]), ["s3:CreateBucket bucket/photos"]);
-    let theirs = remote(&server, &other, &["audit"]);
+    assert_eq!(told(&server, &["--category", "sessions"]).len(), 100);
+    assert_eq!(told(&server, &["--category", "buckets"]), ["s3:CreateBucket bucket/photos"]);
+    let theirs = remote(&server, &other, &["audit", "list"]);
     assert!(theirs.contains(&other.access) && !theirs.contains("photos"), "{theirs}");
 
     // The requests before the restart are still in the charts, which an auditor may see, too.
     api(&server, "POST", "users", &json!({"name": "ida", "policies": ["auditor"]}));
     let auditor = Keys::made(&server, &json!({"user": "ida"}));
-    assert!(remote(&server, &auditor, &["audit"]).contains("user/ida"));
+    assert!(remote(&server, &auditor, &["audit", "list"]).contains("user/ida"));
     for range in ["hour", "day", "month"] {
         let metrics =
             manage(&server, &auditor, "GET", &format!("/api/v1/metrics?range={range}"), "").json();

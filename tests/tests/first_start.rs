@@ -55,7 +55,7 @@ fn a_folder_may_be_named_by_its_name_alone() {
     server.create_bucket("bucket");
     server.stop();
     let mut check = coffer();
-    check.args(["check", "store"]).current_dir(folder.path());
+    check.args(["store", "check", "store"]).current_dir(folder.path());
     let output = run_for_output(&mut check, PATIENCE);
     assert_eq!(output.code, Some(0), "{}", output.text);
 }

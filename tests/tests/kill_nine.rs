@@ -70,7 +70,7 @@ fn nothing_acknowledged_is_lost_in_ten_rounds() {
     let report = report.prints(Duration::from_mins(4));
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
     println!("kill -9, {ROUNDS} rounds: raw {acknowledged} answers and boto3 {}", report.trim());
 }
 

@@ -48,5 +48,5 @@ fn every_answer_is_the_models_across_restarts() {
     assert!(requests >= REQUESTS_MIN && kills == KILLS, "{requests} requests, {kills} kills");
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
 }

@@ -1,5 +1,5 @@
-//! Damage and repair with the server stopped: `coffer check` names what is rotten, a read never
-//! gives wrong bytes, and `coffer rebuild-index` brings back everything the index held.
+//! Damage and repair with the server stopped: `coffer store check` names what is rotten, a read never
+//! gives wrong bytes, and `coffer store rebuild-index` brings back everything the index held.
 
 use std::fs;
 use std::path::Path;

@@ -60,7 +60,7 @@ fn hundreds_of_slow_uploads_stop_no_other_write_and_take_bounded_memory() {
     assert_eq!((got.status, got.body == whole), (200, true));
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
 }
 
 /// Puts an object and reads it back while the slow uploads wait.

@@ -59,7 +59,7 @@ fn ten_thousand_open_uploads_survive_kill_nine_and_take_no_memory() {
     assert_eq!(all_open(&server).len(), UPLOADS);
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn parts_that_stop_half_way_leave_space_that_is_used_again() {
     assert_eq!((whole.status, whole.body == body), (200, true));
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
 }
 
 /// Waits until only the segments that writers are filling are in use.

@@ -125,7 +125,7 @@ class OneNode(Case):
         serial = self.wait_for_certificate(node)
         self.assertEqual(health(node)["state"], "serving")
         self.assertIn("Certificate expires", self.coffer("status"))
-        self.assertIn("IssueCertificate", self.coffer("audit", "--json"))
+        self.assertIn("IssueCertificate", self.coffer("audit", "list", "--json"))
         self.assertIn(f"https://{NAME}:{node.management}/", self.coffer("signin"))
         self.assertIn("<html", fetch(node.management, "/", NAME))
         self.assertRegex(fetch(node.port, "/-/metrics"), r"expiry_timestamp_seconds \d{10}\n")
@@ -145,7 +145,7 @@ class OneNode(Case):
         self.pebble.start(node.port)
         node.launch()
         serial = self.wait_for_certificate(node)
-        self.coffer("backup", backup)
+        self.coffer("backup", "create", backup)
         node.stop()
         node.drives = [f"{node.folder}/restored"]
         run([COFFER, "restore", backup, *node.drives], node.folder, node.environment)

@@ -163,7 +163,7 @@ class Directories(unittest.TestCase):
             first.peers = []
             assert_fails(first, "member of a cluster")
             first.peers = cluster.peers
-            self.assertIn("cluster", first.coffer("reset-store-key", *first.drives, code=1))
+            self.assertIn("cluster", first.coffer("store", "reset-key", *first.drives, code=1))
             first.drives.append(second.drives[0])
             assert_fails(first, "different nodes")
             first.drives.pop()

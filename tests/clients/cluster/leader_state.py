@@ -68,7 +68,7 @@ class LeaderState(unittest.TestCase):
         added = self.cluster.add()
         self.cluster.wait_healthy()
         leader = self.cluster.leader()
-        self.assertIn("can be drained", leader.coffer("node", "drain", leader.address, "--preview"))
+        self.assertIn("can be drained", leader.coffer("node", "drain", leader.address, "--dry-run"))
         drained = leader.cli_json("node", "drain", leader.address)
         self.assertEqual(leader.exit_code(), 0)
         [entry] = added.manage("GET", "audit?action=DrainNode").json()["entries"]

@@ -112,13 +112,13 @@ class FromBackup(unittest.TestCase):
             cluster.announce("Missing or corrupt in this backup")
             self.assertEqual(len(re.findall(r"Node \S+ .* verified", node.coffer("scrub", warnings=True))), 3)
             self.assertTrue(all(each.manage("GET", "scrub").json()["last"] for each in cluster.nodes))
-            node.coffer("backup", f"{node.folder}/backup")
+            node.coffer("backup", "create", f"{node.folder}/backup")
             newer = node.s3().put_object(Bucket="data", Key="newer", Body=bytes(200_000))["VersionId"]
             recover_alone(cluster, node)
             lost = wait("it has counted", lambda: unreadable(node))
-            self.assertIn("data/newer", node.coffer("unreadable", code=3))
+            self.assertIn("data/newer", node.coffer("object", "unreadable", code=3))
             node.kill()
-            self.assertIn("data/newer", node.coffer("check", *node.drives, code=3))
+            self.assertIn("data/newer", node.coffer("store", "check", *node.drives, code=3))
             node.start()
 
             report = repair(node, code=3)
@@ -148,7 +148,7 @@ class FromBackup(unittest.TestCase):
                 node.peers = []
                 node.start()
                 objects = Objects(node)
-                node.coffer("backup", f"{node.folder}/backup")
+                node.coffer("backup", "create", f"{node.folder}/backup")
                 node.stop()
                 node.start()
                 damaged = {key: objects.expected[key] for key in ("object-1", "object-2")}
@@ -163,7 +163,7 @@ class FromBackup(unittest.TestCase):
                 node.start()
                 objects.check([node])
                 wait("none is listed", lambda node=node: unreadable(node) == {})
-                self.assertEqual(json.loads(node.coffer("unreadable", "--json"))["objects"], [])
+                self.assertEqual(json.loads(node.coffer("object", "unreadable", "--json"))["objects"], [])
 
 
 if __name__ == "__main__":

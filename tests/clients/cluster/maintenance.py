@@ -59,13 +59,13 @@ class Backup(Case):
         with_key = ["--passphrase-file", str(passphrase)]
         follower = self.cluster.followers()[0]
         user = follower.user("reader")
-        follower.coffer("backup", target, *with_key)
+        follower.coffer("backup", "create", target, *with_key)
 
         # The next leader continues in the same target, with a node away.
         self.fill("second")
         self.kill(self.cluster.leader())
         self.fill("third")
-        follower.coffer("backup", target)
+        follower.coffer("backup", "create", target)
         follower.coffer("restore", target, "--bucket", BUCKET, "--as", "copy")
         self.verify(follower, "copy")
 
@@ -124,9 +124,9 @@ class Healing(Case):
         self.cluster.announce("damaged")
         node, other = self.cluster.followers()
         node.stop()
-        self.assertIn("one node of a cluster", node.coffer("check", *node.drives, warnings=True))
+        self.assertIn("one node of a cluster", node.coffer("store", "check", *node.drives, warnings=True))
         self.assertGreater(self.corrupt(node), 0)
-        self.assertIn("shards are damaged", node.coffer("check", *node.drives, code=None))
+        self.assertIn("shards are damaged", node.coffer("store", "check", *node.drives, code=None))
         self.cluster.start()
         node.coffer("scrub", "--no-wait")
         wait("shards are repaired", lambda: "shards were moved" in self.cluster.leader().log())
@@ -161,7 +161,7 @@ class Healing(Case):
         self.start(4)
         leader = self.cluster.leader()
         drained, other, _ = self.cluster.followers()
-        other.coffer("drive", "pace", "0")
+        other.coffer("drive", "throttle", "0")
         before = drained.live_bytes()
         other.coffer("node", "drain", drained.address, "--no-wait")
         self.kill(leader)
@@ -169,7 +169,7 @@ class Healing(Case):
         wait("all are counted", lambda: "without data loss" in leader.coffer("drive", "list"))
         self.assertIn("paused", leader.coffer("drive", "list"))
         self.assertEqual(drained.live_bytes(), before)
-        leader.coffer("drive", "pace", "100")
+        leader.coffer("drive", "throttle", "100")
         self.assertEqual(drained.exit_code(), 0)
         self.cluster.wait_healthy()
         self.kill(other)

@@ -26,7 +26,7 @@ class Removal(unittest.TestCase):
             cluster.announce("cannot be read", "unreadable", "paused")
             node, first, second = cluster.nodes
             # The objects stay on the first three nodes.
-            node.coffer("drive", "pace", "0")
+            node.coffer("drive", "throttle", "0")
             cluster.add()
             cluster.add()
             wait("five vote", lambda: list(members(node, "role").values()) == ["voter"] * 5)
@@ -148,13 +148,13 @@ class DamagedMember(unittest.TestCase):
             identity = (drive / "drive.id").read_bytes()
             for file in drive.glob("drive.id*"):
                 file.unlink()
-            self.assertIn("Restore that file", node.coffer("rebuild-index", drive, code=1))
+            self.assertIn("Restore that file", node.coffer("store", "rebuild-index", drive, code=1))
             (drive / "drive.id").write_bytes(identity)
 
             for segment in drive.glob("seg/*.seg"):
                 segment.write_bytes(segment.read_bytes().replace(b"object-4", b"damaged!"))
             shutil.rmtree(drive / "idx")
-            advice = node.coffer("rebuild-index", drive, "--accept-loss", code=1)
+            advice = node.coffer("store", "rebuild-index", drive, "--accept-loss", code=1)
             self.assertIn("`coffer serve` once with --accept-loss", advice)
             node.start("--accept-loss")
             check_carries_its_share(cluster, objects, node)

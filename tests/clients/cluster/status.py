@@ -84,7 +84,7 @@ class Status(unittest.TestCase):
             capacity = node.manage("GET", "overview").json()["drive"]
             self.assertLess(capacity["usable"], capacity["available"])
         with self.subTest("the preview lists where the data goes"):
-            preview = node.cli_json("drive", "drain", drive, "--preview")
+            preview = node.cli_json("drive", "drain", drive, "--dry-run")
             gains = {gain["path"]: gain["bytes"] for gain in preview["gains"]}
             self.assertEqual(set(gains), set(self.cluster.peers))
             self.assertAlmostEqual(gains[node.address], preview["bytes"], delta=MIB)
@@ -93,12 +93,12 @@ class Status(unittest.TestCase):
                 response = node.manage("POST", path, {"path": drive, "node": "127.0.0.1:1"})
                 self.assertEqual(response.expect(409).json()["code"], "WrongNode")
         with self.subTest("a balancer is detected"), ManagementBalancer([node, other]) as balancer:
-            node.coffer("drive", "pace", "0")
+            node.coffer("drive", "throttle", "0")
             for command in (["drive", "drain", drive], ["scrub", "--this-node"], ["node", "can-stop"]):
                 output = node.coffer(*command, "--endpoint", balancer.url, code=2)
                 self.assertIn("own management port", output)
         with self.subTest("equal alerts of several nodes are all shown"):
-            alerts = str(node.manage("GET", "overview").json()["needs"])
+            alerts = str(node.manage("GET", "overview").json()["alerts"])
             self.assertIn(alerts.count("share a device"), (0, 3))
         with self.subTest("another node's drive fails"):
             Path(other.drives[1]).rename(f"{other.folder}/unplugged")
@@ -114,19 +114,19 @@ class Status(unittest.TestCase):
         with self.subTest("followers have the history"):
             wait("it arrives", lambda: node.cli_json("drive", "list")["history"], 5)
         with self.subTest("preview"):
-            preview = node.cli_json("node", "drain", added.address, "--preview")
+            preview = node.cli_json("node", "drain", added.address, "--dry-run")
             effect = preview["effect"]
             self.assertEqual([effect["parityBefore"], effect["parityAfter"]], [2, 1])
             self.assertEqual([gain["path"] for gain in effect["gains"]], sorted(self.cluster.peers))
             self.assertAlmostEqual(preview["bytesToWrite"], 12 * MIB, delta=MIB)
             self.assertGreater(preview["seconds"], 0)
-            text = node.coffer("node", "drain", added.address, "--preview")
+            text = node.coffer("node", "drain", added.address, "--dry-run")
             self.assertRegex(text, r"Duration: +about \d")
         with self.subTest("a paused drain says so"):
-            node.coffer("drive", "pace", "0")
+            node.coffer("drive", "throttle", "0")
             node.coffer("node", "drain", added.address, "--no-wait")
             wait("it says so", lambda: "drive throttle 33" in self.warnings(node), 5)
-        node.coffer("drive", "pace", "33")
+        node.coffer("drive", "throttle", "33")
         self.assertEqual(added.exit_code(), 0)
 
 

@@ -25,7 +25,7 @@ class TemporaryCredentials(unittest.TestCase):
             session, token = assume(second, role), create_token(first, scope="read")
             self.assertEqual(statuses(session, token), {(200, 200)})
             first.coffer("role", "revoke-sessions", role)
-            second.coffer("token", "revoke", token.id)
+            second.coffer("token", "delete", token.id)
             self.assertEqual(statuses(session, token), {(403, 401)})
 
             session, token = assume(first, role), create_token(second, scope="read")

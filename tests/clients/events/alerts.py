@@ -96,7 +96,7 @@ class Case(unittest.TestCase):
                 for overview in overviews:
                     [same] = [it for it in overview["alerts"] if it["id"] == alert["id"]]
                     self.assertEqual(same["since"], alert["since"])
-                    self.assertIn(start, json.dumps(overview["needs"]))
+                    self.assertIn(start, same["message"])
                 self.assertGreater(counted(store, alert["kind"]), 0)
 
     def assert_ended(self, ids):

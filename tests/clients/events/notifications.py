@@ -143,7 +143,7 @@ class Notifications(migration.Case):
         self.hook.rejects = lambda _: True
         notify(self.s3, self.bucket, self.hook.rule(), other.rule())
         self.put("a")
-        self.store.coffer("empty", self.bucket, "--yes")
+        self.store.coffer("bucket", "empty", self.bucket, "--yes")
         self.s3.delete_bucket(Bucket=self.bucket)
         self.s3.create_bucket(Bucket=self.bucket)
         self.put("of-the-new-bucket")

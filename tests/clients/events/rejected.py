@@ -143,7 +143,7 @@ class Rejected(migration.Case):
         self.store.manage("POST", f"{path}/control", drop, key=key).expect(403)
         for mistake in {"target": None}, {"action": "replay", "number": 0}:
             self.store.manage("POST", f"{path}/control", drop | mistake).expect(400)
-        self.store.coffer("empty", self.bucket, "--yes")
+        self.store.coffer("bucket", "empty", self.bucket, "--yes")
         self.s3.delete_bucket(Bucket=self.bucket)
         wait("they end with their bucket", lambda: not self.alerts(), 80)
 

@@ -44,7 +44,7 @@ class OneNode(AuditCase):
         self.store.announced.append(DIVERGED)
         self.settle()
         target, drive = f"{self.store.folder}/backups", self.store.drives[0]
-        self.store.coffer("backup", target)
+        self.store.coffer("backup", "create", target)
         self.put()
         self.store.stop()
         before = self.file.read_bytes()
@@ -55,7 +55,7 @@ class OneNode(AuditCase):
         self.put(1)
         self.settle()
         self.assertTrue(self.file.read_bytes().startswith(before))
-        (write,) = listed(self.store, "--topic", "writes")
+        (write,) = listed(self.store, "--category", "writes")
         self.assertIn(write["id"], entry_ids(self.file))
         self.rejects("does not confirm")
         self.assertIn("does not confirm", self.verify("--accept-unconfirmed"))
@@ -126,7 +126,7 @@ class ThreeNodes(unittest.TestCase):
             cluster.leader().kill()
             cluster.leader().signed(Request("PUT", "/photos/small", b"x")).expect(200)
             cluster.start()
-        self.assertEqual(len(listed(first, "--topic", "writes")), 8)
+        self.assertEqual(len(listed(first, "--category", "writes")), 8)
         for file in files:
             wait_complete(first, file)
             self.assertEqual(entry_ids(file), sorted(entry["id"] for entry in listed(first)))

@@ -34,7 +34,7 @@ class AuditFile(AuditCase):
         actions = ["s3:PutObject"] * 4 + ["s3:PutObjectTagging", "s3:DeleteObject"]
         self.assertEqual([line["action"] for line in writes], actions)
         self.assertEqual({line["target"] for line in writes}, {f"bucket/photos/{key}"})
-        for line, entry in zip(writes, listed(self.store, "--topic", "writes"), strict=True):
+        for line, entry in zip(writes, listed(self.store, "--category", "writes"), strict=True):
             self.assertEqual(line | entry, line)
         self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
         self.store.manage("PUT", "buckets/missing/audit", {"writes": True}).expect(404)

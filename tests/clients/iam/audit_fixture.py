@@ -25,7 +25,7 @@ def entry_ids(*paths):
 
 def listed(store, *filters):
     """The committed entries, oldest first."""
-    entries = map(json.loads, store.coffer("audit", "--json", *filters).split("\n")[:-1])
+    entries = map(json.loads, store.coffer("audit", "list", "--json", *filters).split("\n")[:-1])
     return [entry for entry in entries if entry["id"]][::-1]
 
 

@@ -223,7 +223,7 @@ class Rechecks(DirectoryCase):
             with self.subTest(wrong):
                 self.restart(store, self.ldap.settings(**wrong))
                 self.assertNotIn(named.encode(), console_login(store, "anna").expect(503).body)
-                self.assertIn(named, json.dumps(store.manage("GET", "overview").json()["needs"]))
+                self.assertIn(named, json.dumps(store.manage("GET", "overview").json()["alerts"]))
                 self.assertEqual(status_of(store, key), 200)
 
     def test_a_filter_that_matches_nothing_raises_an_alert(self):

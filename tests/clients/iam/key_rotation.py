@@ -38,7 +38,7 @@ class StoreKey(NodeCase):
         node.rebuild_index()
         before.check(node)
         during.check(node)
-        self.assertEqual(node.coffer("audit").count("coffer:RotateStoreKey"), 2)
+        self.assertEqual(node.coffer("audit", "list").count("coffer:RotateStoreKey"), 2)
         node.stop()
         previous = Path(drive, f"store.key.{first}")
         self.assertEqual(previous.stat().st_mode & 0o777, 0o600)
@@ -62,17 +62,17 @@ class StoreKey(NodeCase):
         node.start()
         data.check(node)
         self.assertEqual(list(Path(node.drives[0]).glob("store.key*")), [])
-        self.assertNotIn(Path(file).read_text(), node.log() + node.coffer("audit", "--json"))
+        self.assertNotIn(Path(file).read_text(), node.log() + node.coffer("audit", "list", "--json"))
 
     def test_backups_stay_restorable(self):
         node, target = self.node(), str(self.directory / "backups")
         node.announced.append("--passphrase-file")
         data = Secrets(node)
         passphrase = ["--passphrase-file", write_secret(self.directory / "passphrase")]
-        node.coffer("backup", target, *passphrase)
+        node.coffer("backup", "create", target, *passphrase)
         current = f"{node.drives[0]}/store.key"
         previous = f"{current}.{rotate(node)['previousId']}"
-        self.assertIn("without the store key", node.coffer("backup", target, code=None))
+        self.assertIn("without the store key", node.coffer("backup", "create", target, code=None))
         node.coffer("restore", target, "unused", "--store-key-file", previous, code=2)
         restored = self.restored(target, "--store-key-file", current)
         data.check(restored)
@@ -136,16 +136,16 @@ class Failures(NodeCase):
         node.announced.append("--passphrase-file")
         data = Secrets(node)
         passphrase = ["--passphrase-file", write_secret(self.directory / "passphrase")]
-        node.coffer("backup", target, *passphrase)
+        node.coffer("backup", "create", target, *passphrase)
         rotate(node)
         for _ in range(2):
-            self.assertIn("newer than backup 1", node.coffer("backup", target, code=None))
+            self.assertIn("newer than backup 1", node.coffer("backup", "create", target, code=None))
         self.assertIn(b"--passphrase-file", node.manage("GET", "overview").body)
         node.check()
         self.assertIn(b"is incomplete", node.manage("GET", "overview").body)
         data.check(self.restored(target, "--number", "1", *passphrase))
-        node.coffer("backup", target, *passphrase)
-        self.assertIn("with the store key", node.coffer("backup", target))
+        node.coffer("backup", "create", target, *passphrase)
+        self.assertIn("with the store key", node.coffer("backup", "create", target))
         self.assertEqual(len(list(Path(target, "backups").iterdir())), 1)
         data.check(self.restored(target, *passphrase))
 
@@ -198,17 +198,17 @@ class Failures(NodeCase):
         data = Secrets(node)
         rotate(node)
         node.coffer("store-key", "retire")
-        node.coffer("backup", target)
+        node.coffer("backup", "create", target)
         self.assertFalse(works(self.restored(target, "--without-store-key"), data.key))
         node.stop()
-        reset = ["reset-store-key", drive, "--yes", "--discard-encrypted"]
+        reset = ["store", "reset-key", drive, "--yes", "--discard-encrypted"]
         self.assertIn("is not lost", node.coffer(*reset, code=1))
         node.configure(f'store_key_file = "{write_secret(self.directory / "wrong")}"')
         node.coffer(*reset, code=1)
         node.configure("")
         for file in Path(drive).glob("drive.id*"):
             file.unlink()
-        node.coffer("rebuild-index", drive)
+        node.coffer("store", "rebuild-index", drive)
         node.start()
         data.check(node)
         node.stop()
@@ -242,7 +242,7 @@ class RootKey(NodeCase):
         node.manage("DELETE", f"access-keys/{first.access}", key=second).expect(204)
         third = rotate_root(node, "1s", second)
         wait("the overlap ends", lambda: not works(node, second))
-        audit = node.coffer("audit", "--json", key=third)
+        audit = node.coffer("audit", "list", "--json", key=third)
         self.assertIn("coffer:RotateRootKey", audit)
         self.assertNotIn(third.secret, audit + node.log())
 

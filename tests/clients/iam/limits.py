@@ -12,9 +12,9 @@ from formats import Files
 
 
 class Quotas(IamCase):
-    def quota(self, *arguments, **options):
+    def quota(self, verb, *size, **options):
         return json.loads(
-            self.store.coffer("bucket", "quota", self.name, *arguments, "--json", **options)
+            self.store.coffer("bucket", "quota", verb, self.name, *size, "--json", **options)
         )
 
     def put(self, key, size, s3=None):
@@ -22,30 +22,29 @@ class Quotas(IamCase):
 
     def test_concurrent_writes_fill_it_exactly(self):
         self.s3.create_bucket(Bucket=self.name)
-        self.s3.create_bucket(Bucket="2026")
-        self.assertIn("None", self.store.coffer("bucket", "quota", "show", "2026"))
-        self.quota("20kB")
-        for verb, size, expected in [("show", [], 20_000), ("rm", [], None), ("set", ["10kB"], 10_000)]:
-            printed = self.store.coffer("bucket", "quota", verb, self.name, *size, "--json")
-            self.assertEqual(json.loads(printed)["bytes"], expected)
+        self.assertIn("None", self.store.coffer("bucket", "quota", "show", self.name))
+        self.quota("set", "20kB")
+        self.assertEqual(self.quota("show")["bytes"], 20_000)
+        self.assertIsNone(self.quota("rm")["bytes"])
+        self.assertEqual(self.quota("set", "10kB")["bytes"], 10_000)
         with ThreadPoolExecutor(10) as pool:
             codes = list(pool.map(lambda key: self.put(key, 1000), range(30)))
         self.assertEqual((codes.count(None), codes.count("QuotaExceeded")), (10, 20))
         self.restart()
         self.store.rebuild_index()
-        self.assertEqual(self.quota()["usedBytes"], 10_000)
+        self.assertEqual(self.quota("show")["usedBytes"], 10_000)
         self.assertEqual(self.put("more", 1), "QuotaExceeded")
         self.assertIn(
-            "is full", self.store.coffer("bucket", "quota", self.name, "1", warnings=True)
+            "is full", self.store.coffer("bucket", "quota", "set", self.name, "1", warnings=True)
         )
         self.assertIsNone(self.put(codes.index(None), 999))
-        self.assertIsNone(self.quota("--delete")["bytes"])
+        self.assertIsNone(self.quota("delete")["bytes"])
         self.assertIsNone(self.put("more", 1))
         self.store.check()
 
     def test_parts_and_copies_count(self):
         self.s3.create_bucket(Bucket=self.name)
-        self.quota("100")
+        self.quota("set", "100")
         self.put("a", 40)
         at, source = {"Bucket": self.name, "Key": "b"}, f"{self.name}/a"
         upload = at | {"UploadId": self.s3.create_multipart_upload(**at)["UploadId"]}
@@ -64,7 +63,7 @@ class Quotas(IamCase):
 
     def test_registries_obey_it(self):
         files = Files(self.store)
-        self.store.coffer("bucket", "quota", "packages", "100kB")
+        self.store.coffer("bucket", "quota", "set", "packages", "100kB")
         files.published("tool", "1.0.0", size=70_000)
         rejected = files.publish("tool", "2.0.0", seed=1, size=70_000).expect(413)
         self.assertIn("quota", files.complaint(rejected))
@@ -74,13 +73,13 @@ class Quotas(IamCase):
     def test_a_tenant_sees_its_quota_but_cannot_lift_it(self):
         s3 = client(self.store, "s3", TENANT)
         s3.create_bucket(Bucket=self.name)
-        self.quota("5")
-        self.assertEqual(self.quota(key=TENANT), self.quota())
+        self.quota("set", "5")
+        self.assertEqual(self.quota("show", key=TENANT), self.quota("show"))
         self.store.manage("DELETE", f"buckets/{self.name}/quota", key=TENANT).expect(403)
         self.assertEqual(self.put("a", 6, s3), "QuotaExceeded")
-        self.assertIn("coffer:SetBucketQuota", self.store.coffer("audit"))
+        self.assertIn("coffer:SetBucketQuota", self.store.coffer("audit", "list"))
         for size in ("-1", "lots", "99999999999TiB"):
-            self.store.coffer("bucket", "quota", self.name, size, code=2)
+            self.store.coffer("bucket", "quota", "set", self.name, size, code=2)
 
 
 class Rates(IamCase):

@@ -17,7 +17,7 @@ class RemovedNode(unittest.TestCase):
         wait_complete(leader, final)
         with self.subTest("another spelling of the address"):
             name = leaving.address.replace("127.0.0.1", "localhost")
-            self.assertEqual(leader.cli_json("node", "drain", name, "--preview")["id"], leaving_id)
+            self.assertEqual(leader.cli_json("node", "drain", name, "--dry-run")["id"], leaving_id)
             self.assertIn("no node has", leader.coffer("node", "drain", "localhost:1", code=None))
         leader.coffer("node", "drain", leaving.address)
         leaving.exit_code()

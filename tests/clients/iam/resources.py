@@ -111,7 +111,7 @@ class Resources(IamCase):
             self.store.coffer("user", change, self.name)
         s3.list_buckets()
         self.assertEqual(iam.list_attached_user_policies(**user)["AttachedPolicies"], [])
-        self.assertIn("iam:PutGroupPolicy", self.store.coffer("audit"))
+        self.assertIn("iam:PutGroupPolicy", self.store.coffer("audit", "list"))
 
     def test_access_keys_and_passwords(self):
         iam, user = self.iam, {"UserName": self.name}

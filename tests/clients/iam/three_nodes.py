@@ -67,7 +67,7 @@ class ThreeNodes(unittest.TestCase):
 
         clients = [node.s3() for node in self.cluster.nodes]
         clients[0].create_bucket(Bucket="data")
-        self.one.coffer("bucket", "quota", "data", "5")
+        self.one.coffer("bucket", "quota", "set", "data", "5")
         with ThreadPoolExecutor(12) as pool:
             codes = list(pool.map(put, range(24)))
         self.assertEqual((codes.count(None), codes.count("QuotaExceeded")), (5, 19))

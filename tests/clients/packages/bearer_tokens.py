@@ -77,9 +77,9 @@ class BearerTokens(Case):
     def test_a_token_ends_with_its_record_key_or_user(self):
         store = self.store
         for command in (
-            "token revoke {token}",
+            "token delete {token}",
             "key disable {key}",
-            "key update {key} --read anything",
+            "key set {key} --read anything",
             "user delete {user} --yes",
         ):
             name = unique("user")

@@ -176,7 +176,7 @@ class Community(Case):
         self.api("GET", ROUTE).expect(404)
         self.cli("restore", PACKAGE, "v1.0.0")
         self.zig.fetch(self.first["tarball_url"]).expect(200)
-        self.assertRegex(self.cli("remove", PACKAGE, "v1.0.0", warnings=True), "warning.*team/app")
+        self.assertRegex(self.cli("unpublish", PACKAGE, "v1.0.0", warnings=True), "warning.*team/app")
 
     def test_only_publishers_see_drafts(self):
         self.zig.release(PACKAGE, "2.0.0", key=self.owner, draft=True, notes="**new**")
@@ -208,7 +208,7 @@ class Community(Case):
         changes = [f"{it['changed_by']} {it['action']}" for it in history]
         self.assertEqual(changes, ["root deleted", "root set", "owner set"])
         self.assertRegex(self.cli("alias history", "zcrypto"), "set +team/http +owner")
-        audit = self.store.coffer("audit", "--json").splitlines()
+        audit = self.store.coffer("audit", "list", "--json").splitlines()
         self.assertEqual(sorted('"owner"' in it for it in audit if "zcrypto" in it), [0, 0, 1])
 
     def test_a_taken_alias_gets_suggestions(self):
@@ -293,7 +293,7 @@ class Community(Case):
         self.api("POST", COMMENTS, {"content": "x"}, None).expect(401)
         self.api("PATCH", f"{COMMENTS}/1", {"content": "x"}).expect(403)
         self.api("DELETE", f"{COMMENTS}/2", key=self.other).expect(403)
-        self.cli("comment edit", PACKAGE, "1", "edited", key=self.other)
+        self.cli("comment set", PACKAGE, "1", "edited", key=self.other)
         self.assertRegex(self.cli("comment list", PACKAGE), "other +edited")
         self.cli("comment delete", PACKAGE, "1", key=self.other)
         self.assertEqual(self.get(COMMENTS)["comments"], [reply | {"parent_id": None}])
@@ -345,12 +345,12 @@ class Community(Case):
         files.published("tool", "1.0.0")
         self.store.registry("comment", "add", files.name, "tool", "durable")
         self.store.registry("star", "add", files.name, "tool")
-        self.store.registry("remove", files.name, "tool", "1.0.0")
+        self.store.registry("unpublish", files.name, "tool", "1.0.0")
         self.store.kill()
         self.store.start()
         self.store.registry("restore", files.name, "tool", "1.0.0")
         self.assertIn("durable", self.store.registry("comment", "list", files.name, "tool"))
-        self.store.registry("remove", files.name, "tool", "1.0.0")
+        self.store.registry("unpublish", files.name, "tool", "1.0.0")
         self.store.registry("purge", files.name, "--yes")
         self.store.registry("forget", files.name, "tool", "--all")
         # Only the name stays, so that groups never request it upstream.

@@ -111,7 +111,7 @@ class Recovery(Case):
         error = self.store.registry(*command, key=self.store.user("writer", "readwrite"), code=1)
         self.assertIn("was not created", error)
         self.assertIn("coffer bucket empty packages --prefix signed/", error)
-        self.store.coffer("empty", BUCKET, "--prefix", "signed/", "--yes")
+        self.store.coffer("bucket", "empty", BUCKET, "--prefix", "signed/", "--yes")
         repository = json.loads(self.store.registry(*command))["repository"]
         self.assertEqual(repository["settings"]["signatures"], "trusted")
 

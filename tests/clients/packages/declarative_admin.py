@@ -47,12 +47,12 @@ class Schemas(AdminCase):
         self.store.registry("create", "first", "--format", "declarative")
         default = self.store.registry("schema", "default").encode()
         self.assertEqual(self.store.ask("GET", "/r/first/schema").expect(200).body, default)
-        routes = self.result("schema", "describe", "first")["routes"]
+        routes = self.result("schema", "show", "first")["routes"]
         self.assertEqual(
             [it["id"] for it in routes], [it["id"] for it in self.default["api"]["routes"]]
         )
         self.assertTrue(all(it["sentence"] for each in routes for it in each["steps"]))
-        self.assertIn("# Route publish: PUT /v1/", self.store.registry("schema", "describe", "first"))
+        self.assertIn("# Route publish: PUT /v1/", self.store.registry("schema", "show", "first"))
 
         text = b"\xef\xbb\xbf" + default.replace(b"\n", b"\r\n")
         self.store.registry("create", "own", "--format", "declarative", "--schema", self.file(text))
@@ -96,7 +96,7 @@ class Schemas(AdminCase):
 
     def test_a10_each_scope_is_a_row(self):
         repository = self.repository()
-        scopes = self.result("schema", "describe", repository.name)["scopes"]
+        scopes = self.result("schema", "show", repository.name)["scopes"]
         self.assertEqual(
             {it["name"]: it["policyActions"] for it in scopes},
             {
@@ -122,7 +122,7 @@ class Schemas(AdminCase):
         self.store.start()
 
         self.assertEqual(self.store.registry("schema", "export", repository.name), exported)
-        tables = self.result("schema", "describe", repository.name)["entities"]
+        tables = self.result("schema", "show", repository.name)["entities"]
         self.assertIn("Entity device", [it["title"] for it in tables])
         repository.get(f"/v1/{ARTIFACT}/labels").expect(200)
         connections = self.result("secret", "list", repository.name)
@@ -217,12 +217,12 @@ class Packages(AdminCase):
         self.assertIn("acme/tool", self.store.registry("search", "tool", "--repository", name))
 
         repository.publish("acme/tool/1.0.0/mac").expect(201)
-        self.assert_fails("2 variants", "remove", name, "acme/tool", "1.0.0")
-        self.assert_fails("stable", "remove", name, "acme/tool", "1.0.0/linux")
+        self.assert_fails("2 variants", "unpublish", name, "acme/tool", "1.0.0")
+        self.assert_fails("stable", "unpublish", name, "acme/tool", "1.0.0/linux")
         for absent in "9.9.9", "9.9.9+build":
-            self.assert_fails("no version or tag", "remove", name, "acme/tool", absent)
+            self.assert_fails("no version or tag", "unpublish", name, "acme/tool", absent)
         for target in "Stable", "1.0.0/linux", "1.0.0":
-            self.assertIn("permanently", self.store.registry("remove", name, "acme/tool", target))
+            self.assertIn("permanently", self.store.registry("unpublish", name, "acme/tool", target))
         self.assert_fails("no package", "package", name, "acme/tool")
         self.assertEqual(self.result("search", "--repository", name)["packages"], [])
 

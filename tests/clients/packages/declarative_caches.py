@@ -184,7 +184,7 @@ class Caches(DeclarativeCase):
             offered.result()
         self.assertIsNone(repository.cached("a"))
         # A published package is not fetched.
-        self.store.registry("remove", repository.name, "acme/tool", "1.0.0")
+        self.store.registry("unpublish", repository.name, "acme/tool", "1.0.0")
         self.store.registry("forget", repository.name, "acme/tool", "--all")
         repository.offer("a", "fresh")
         self.assertEqual(repository.cached("a"), "fresh")

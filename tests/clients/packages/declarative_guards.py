@@ -97,7 +97,7 @@ class Guards(DeclarativeCase):
     def test_a_public_repository_does_not_open_them_to_its_own_account(self):
         repository = self.repository(public=True)
         repository.publish("secret/tool/1.0.0/any", CONTENT).expect(201)
-        self.store.registry("remove", repository.name, "secret/tool", "1.0.0")
+        self.store.registry("unpublish", repository.name, "secret/tool", "1.0.0")
         administer = statement("Allow", "coffer:AdministerRepository", repository.name)
         for key in (self.store.user("without-policies"), self.user(administer)):
             self.assertEqual(self.log_and_blob(repository, key), [403] * 4)

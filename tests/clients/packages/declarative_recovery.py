@@ -64,7 +64,7 @@ class Objects(DeclarativeCase):
 
     def back_up(self):
         self.target = f"{self.store.folder}/backup"
-        self.store.coffer("backup", self.target)
+        self.store.coffer("backup", "create", self.target)
 
 
 class Damage(Objects):

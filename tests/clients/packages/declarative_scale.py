@@ -25,7 +25,7 @@ class Latest(DeclarativeCase):
             repository.publish(f"acme/tool/{version}/any").expect(201)
             computed, cached = (repository.get("/v1/acme/tool/latest").json() for _ in range(2))
             self.assertEqual((computed["version"], cached), (version, computed))
-        self.store.registry("remove", repository.name, "acme/tool", "2.0.0/any")
+        self.store.registry("unpublish", repository.name, "acme/tool", "2.0.0/any")
         self.assertEqual(self.latest(repository), "1.0.0")
 
 

@@ -482,7 +482,7 @@ class Permissions(UpstreamCase):
         self.store.start()
         repository.get("/status").expect(200)
         self.assertEqual(mock.header("Authorization"), [f"Bearer {SECRET}"])
-        audit = self.store.coffer("audit", "--topic", "buckets", "--json")
+        audit = self.store.coffer("audit", "list", "--category", "buckets", "--json")
         self.assertIn(f"token for {mock.url}", audit)
         self.assertIn("coffer:ApproveUpstream", audit)
         self.assertNotIn(SECRET, audit)
@@ -517,7 +517,7 @@ class LostStoreKey(UpstreamCase):
         self.store.stop()
         os.remove(f"{self.store.drives[0]}/store.key")
         self.assertIn(
-            "Upstream secrets", self.store.coffer("reset-store-key", *self.store.drives, "--yes")
+            "Upstream secrets", self.store.coffer("store", "reset-key", *self.store.drives, "--yes")
         )
         self.store.start()
         self.assertEqual(repository.fetch(ARTIFACT).body, CONTENT)

@@ -128,7 +128,7 @@ class Deletions(DeclarativeCase):
             self.forget(repository, "acme/tool", "1.0.0", publisher).expect(403)
             self.store.registry("forget", repository.name, "ACME/Tool", forget)
             repository.publish(ARTIFACT, new).expect(201)
-        entries = self.store.coffer("audit", "--topic", "packages", "--json").splitlines()
+        entries = self.store.coffer("audit", "list", "--category", "packages", "--json").splitlines()
         audited = [it for it in entries if "forgotten" in it and f'/{repository.name}"' in it]
         self.assertEqual(len(audited), 3, entries)
 

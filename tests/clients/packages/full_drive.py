@@ -63,7 +63,7 @@ class FullDrive(Case):
                 self.assertEqual(repository.objects(), before)
                 self.assertEqual(repository.read(repository.PACKAGE, "1.0.0").body, artifact)
                 self.store.registry("set", repository.name, "--public", "false")
-                self.store.registry("remove", repository.name, repository.PACKAGE, "1.0.0")
+                self.store.registry("unpublish", repository.name, repository.PACKAGE, "1.0.0")
 
         for route in removable:
             self.fill_gaps(filling)

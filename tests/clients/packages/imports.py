@@ -333,7 +333,7 @@ class Moves(Importing):
                 self.assertIn(f"{files[format][0]}: it was not copied", findings(report))
             self.assertIn(f"{name}-own: publish its packages again", "".join(report["toDo"]))
             made = self.repositories()
-            self.assertEqual(made[f"{name}-own"]["formatName"], format)
+            self.assertEqual(made[f"{name}-own"]["format"], format)
             self.assertNotIn(name, made)
             self.assertEqual(made[f"{name}-cache"]["sources"]["upstream"], f"{source.url}/public")
 

@@ -61,7 +61,7 @@ class ManyAndSlow(Case):
         oci = Oci(self.store)
         for tag in ("unreadable", "deleted", "1", "2"):
             oci.published("app", tag)
-        self.store.registry("remove", oci.name, "app", "deleted")
+        self.store.registry("unpublish", oci.name, "app", "deleted")
         self.addCleanup(bypass(self.store))
         for key in self.store.objects(f"{oci.name}/.coffer/"):
             if key.endswith("/unreadable"):

@@ -63,7 +63,7 @@ class Mistakes(Case):
         both = []
         for seed in ["original", "mistake"]:
             both.append(repository.published("tool", "1.0.0", seed))
-            registry("remove", repository.name, "tool", "1.0.0")
+            registry("unpublish", repository.name, "tool", "1.0.0")
             if seed == "original":
                 registry("forget", repository.name, "tool", "1.0.0")
         restore = ["restore", repository.name, "tool", "1.0.0", "--digest", digest(both[0])]
@@ -96,14 +96,14 @@ class Mistakes(Case):
         kept = repository.published(tool, "1.0.0")
         before = self.store.live_bytes()
         gone = repository.published(tool, "2.0.0", name, 2 * MIB)
-        registry("remove", name, tool, digest(gone) if repository.FORMAT == "oci" else "2.0.0")
+        registry("unpublish", name, tool, digest(gone) if repository.FORMAT == "oci" else "2.0.0")
         self.assertGreater(self.store.live_bytes(), before + MIB)
         registry("purge", name, code=2)
         registry("purge", name, "--yes")
         until("the space is back", lambda: self.store.live_bytes() < before + MIB)
         registry("restore", name, tool, "2.0.0", code=1)
         self.assertEqual(repository.read(tool, "1.0.0").body, kept)
-        self.assertIn("purged", self.store.coffer("audit", "--json", "--target", name))
+        self.assertIn("purged", self.store.coffer("audit", "list", "--json", "--resource", name))
         repository.verify()
 
 

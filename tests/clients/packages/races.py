@@ -155,7 +155,7 @@ class Collection(Case):
         kept, name = repository.published(tool, "1.0.0"), repository.name
         live = self.store.live_bytes()
         data = repository.published(tool, "2.0.0", seed=name, size=2 << 20)
-        self.store.registry("remove", name, tool, "2.0.0")
+        self.store.registry("unpublish", name, tool, "2.0.0")
         if isinstance(repository, Oci):
             self.store.ask("DELETE", repository.download(tool, digest(data))).expect(202)
         until("the space is back", lambda: self.store.live_bytes() < live + 2**20)

@@ -94,10 +94,10 @@ class Readmes(Case):
         publish(npm, "2.0.0", "usage-two")
         publish(npm, "1.0.1", "usage-one", tag="old")
         self.assertEqual(readme(), "usage-two")
-        for command, expected in [("remove", "usage-one"), ("restore", "usage-two")]:
+        for command, expected in [("unpublish", "usage-one"), ("restore", "usage-two")]:
             self.store.registry(command, npm.name, "tool", "2.0.0")
             self.assertEqual([readme(), *self.shown(npm)], [expected] * 2)
-        self.store.registry("remove", npm.name, "tool", "2.0.0")
+        self.store.registry("unpublish", npm.name, "tool", "2.0.0")
         self.store.registry("purge", npm.name, "--yes")
         self.assertEqual(len(self.store.objects(f"{npm.name}/.coffer/readmes/")), 1)
         npm.published("tool", "3.0.0")

@@ -295,7 +295,7 @@ class Others(Case):
         repository.verify()
         layer = repository.blob("app", entries[0]["digest"])
         self.store.ask("DELETE", layer).expect(409)
-        registry("remove", repository.name, "app", digest(index))
+        registry("unpublish", repository.name, "app", digest(index))
         registry("purge", repository.name, "--yes")
         self.store.ask("GET", layer).expect(404)
 
@@ -319,7 +319,7 @@ class Others(Case):
         self.store.ask("PUT", repository.index("tool"), as_json(document), JSON).expect(201)
         for _ in range(2):
             self.store.ask("PUT", f"{files.base}/tool/1/a%E2%80%A8FORGED", b"x").expect(201)
-            self.store.registry("remove", files.name, "tool", "1")
+            self.store.registry("unpublish", files.name, "tool", "1")
         self.store.registry("restore", files.name, "tool", "1")
         for command, code, count in [
             (["package", repository.name, "tool"], 0, 5),

@@ -49,7 +49,7 @@ class ReleaseDisplay(Case):
         self.assertIn("/url/VERSION", self.in_console(self.zig)["install"])
         pypi = Pypi(self.store)
         pypi.published("tool", "1.0.0")
-        self.store.registry("remove", pypi.name, "tool", "1.0.0")
+        self.store.registry("unpublish", pypi.name, "tool", "1.0.0")
         self.assertEqual(self.in_console(pypi, "tool")["install"], "pip install tool==VERSION")
 
     def test_the_title_and_the_prerelease_flag_are_shown(self):

@@ -67,7 +67,7 @@ class Commands(Case):
         self.assertEqual([row["version"] for row in versions], ["1.1.0", "1.0.0"])
         (version,) = self.shown("package", name, "straw")["versions"]
         self.assertIn(f"sha256:{sha256(data)}", [file["digest"] for file in version["files"]])
-        entries = self.store.coffer("audit", "--json").splitlines()
+        entries = self.store.coffer("audit", "list", "--json").splitlines()
         about = [x for x in entries if "PublishPackage" in x and f"{name}/needle" in x]
         self.assertEqual(len(about), 2, about)
 
@@ -103,8 +103,8 @@ class Commands(Case):
         repository, coffer = Files(self.store), self.store.coffer
         data, target = repository.published("tool", "1.0.0"), f"{self.store.folder}/backups"
         self.store.announced += ["belongs to the repository"]
-        coffer("backup", target)
-        self.store.registry("remove", repository.name, "tool", "1.0.0")
+        coffer("backup", "create", target)
+        self.store.registry("unpublish", repository.name, "tool", "1.0.0")
         restore = ["restore", target, "--bucket", BUCKET, "--prefix", f"{repository.name}/"]
         self.assertIn("--as", coffer(*restore, code=1))
         repository.read("tool", "1.0.0").expect(404)
@@ -127,9 +127,9 @@ class Commands(Case):
         before = repository.objects()
         for prefix in [[], ["--prefix", "fi"], ["--prefix", f"{repository.name}/tool/"]]:
             self.assertIn(
-                "repository", self.store.coffer("empty", BUCKET, "--yes", *prefix, code=1)
+                "repository", self.store.coffer("bucket", "empty", BUCKET, "--yes", *prefix, code=1)
             )
-        self.store.coffer("empty", BUCKET, "--yes", "--prefix", "beside/", "--no-wait")
+        self.store.coffer("bucket", "empty", BUCKET, "--yes", "--prefix", "beside/", "--no-wait")
         self.assertEqual(repository.objects(), before)
 
     def test_many_deletions_in_a_row_leave_no_objects(self):
@@ -261,7 +261,7 @@ class Addresses(Case):
         known = self.store.ask("GET", path, headers=repository.ACCEPT).expect(200).headers["ETag"]
         again = Request("GET", path, headers={"If-None-Match": known, **repository.ACCEPT})
         self.store.send(again).expect(304)
-        self.store.registry("remove", repository.name, tool, "1.0.0")
+        self.store.registry("unpublish", repository.name, tool, "1.0.0")
         self.store.send(again).expect(200, 404)
 
     def test_files_have_checksums_and_conditions(self):

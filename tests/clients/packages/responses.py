@@ -147,7 +147,7 @@ class Keys(Responses):
             self.get(repository.download("more", "1.0.0"), key=key).expect(more)
             self.get(other.download("tool", "1.0.0"), key=key).expect(403)
             repository.publish("tool", "2.0.0", key=key).expect(403)
-            self.store.registry("remove", repository.name, "tool", "1.0.0", key=key, code=1)
+            self.store.registry("unpublish", repository.name, "tool", "1.0.0", key=key, code=1)
         self.store.registry("token", repository.name, code=2)
 
     def test_policies_see_the_referer_and_user_agent(self):

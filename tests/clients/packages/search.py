@@ -92,7 +92,7 @@ class Search(Case):
         for version in ["1.0.0", "1.1.0"]:
             repository.published("needle", version)
             self.assertEqual(self.hits(repository, "eedl")[0]["latest"], version)
-        for command, latest in [("remove", "1.0.0"), ("restore", "1.1.0")]:
+        for command, latest in [("unpublish", "1.0.0"), ("restore", "1.1.0")]:
             self.store.registry(command, repository.name, "needle", "1.1.0")
             self.assertEqual([hit["latest"] for hit in self.hits(repository)], [latest])
         self.store.registry("delete", repository.name, "--objects", "delete")

@@ -84,7 +84,7 @@ class Site(Case):
                 name = {Zig: "acme/tool", Oci: "team/tool"}.get(kind, "tool")
                 for seed, version in enumerate(["0.9.7", "1.0.0", "1.1.0"]):
                     repository.published(name, version, seed)
-                self.store.registry("remove", repository.name, name, "0.9.7")
+                self.store.registry("unpublish", repository.name, name, "0.9.7")
                 self.assertNotIn("0.9.7", self.all_text(repository))
                 self.assertEqual(self.page(repository, "search?q=tool").packages(), [name])
                 tool = tools.get(kind.FORMAT, kind.FORMAT)
@@ -113,7 +113,7 @@ class Site(Case):
     def test_an_image_without_tags_has_a_page(self):
         repository = Oci(self.store, *PUBLIC)
         repository.published("app", "one")
-        self.store.registry("remove", repository.name, "app", "one")
+        self.store.registry("unpublish", repository.name, "app", "one")
         self.assertIn("No tags", self.page(repository, "packages/app?tab=versions").text)
 
     def test_the_download_command_works_for_a_name_with_shell_syntax(self):

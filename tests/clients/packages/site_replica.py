@@ -149,7 +149,7 @@ class SiteReplica(Case):
             for it in first, second:
                 self.assertEqual(it.versions(package), ["1.0.0", "2.0.0", "3.0.0"])
                 it.verify()
-        audit = self.other.coffer("audit", "--topic", "packages", "--json")
+        audit = self.other.coffer("audit", "list", "--category", "packages", "--json")
         self.assertEqual(audit.count('"replica"'), 4)
 
     def test_a_repository_from_before_versioning_can_be_demoted(self):

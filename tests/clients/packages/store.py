@@ -142,13 +142,13 @@ class Store:
         for drive in self.drives:
             for name in os.listdir(f"{drive}/idx"):
                 os.remove(f"{drive}/idx/{name}")
-        self.coffer("rebuild-index", *self.drives)
+        self.coffer("store", "rebuild-index", *self.drives)
         self.start()
 
     def check(self):
-        """Stops, insists that `coffer check` finds nothing, and starts again."""
+        """Stops, insists that `coffer store check` finds nothing, and starts again."""
         self.stop()
-        self.coffer("check", *self.drives)
+        self.coffer("store", "check", *self.drives)
         self.start()
 
     def new_log(self):

@@ -260,7 +260,7 @@ secret_key = "{OTHER.secret}"
         self.assertIn("--trust-user", store.coffer("role", "create", role, code=2))
         store.coffer("role", "create", role, "--trust-user", name, "--policy", role)
         self.assertIn("detach", store.coffer("policy", "delete", role, "--yes", code=1))
-        store.coffer("role", "update", role, "--max-session", "2h", "--description", "nightly")
+        store.coffer("role", "set", role, "--max-session", "2h", "--description", "nightly")
         self.assertIn("nightly", store.coffer("role", "list"))
         self.assertIn(f"user/{name}", store.coffer("role", "show", role))
         for denied in (role, "missing"):
@@ -274,7 +274,7 @@ secret_key = "{OTHER.secret}"
         self.assertEqual(run(command, store.folder, variables), "text")
         command = [COFFER, "object", "upload", "coffer.toml", self.bucket]
         self.assertIn("denied", run(command, store.folder, variables, code=1).lower())
-        entries = map(json.loads, store.coffer("audit", "--json").splitlines())
+        entries = map(json.loads, store.coffer("audit", "list", "--json").splitlines())
         issued = json.dumps([entry for entry in entries if entry["action"] == "sts:AssumeRole"])
         self.assertIn(variables["AWS_ACCESS_KEY_ID"], issued)
 

@@ -70,7 +70,7 @@ class Transfer(Case):
                 repository, name = kind(self.store), "team/tool" if kind is Zig else "tool"
                 first = repository.published(name, "1.0.0", size=100_000)
                 repository.published(name, "1.1.0", seed=1)
-                self.store.registry("remove", repository.name, name, "1.1.0")
+                self.store.registry("unpublish", repository.name, name, "1.1.0")
                 objects, packages = contents(repository), listing(repository)
 
                 self.move(repository)
@@ -133,7 +133,7 @@ class Transfer(Case):
                 start += export.stdout.read(1 << 16) or self.fail(export.stderr.read())
             for name in ("early", "late"):
                 repository.published(name, "2")
-                self.store.registry("remove", repository.name, name, "1")
+                self.store.registry("unpublish", repository.name, name, "1")
             rest, errors = export.communicate()
         self.assertEqual(export.returncode, 0, errors)
         path = Path(self.store.folder, "changing.tar")

@@ -164,7 +164,7 @@ class Counting(UsageCase):
         files.read("tool", "1").expect(200)
         self.restart()
         files.read("tool", "1").expect(200)
-        self.store.registry("remove", files.name, "tool", "1")
+        self.store.registry("unpublish", files.name, "tool", "1")
         self.assertEqual(self.downloads(files, "tool")["total"], 2)
         self.store.registry("purge", files.name, "--yes")
         files.published("tool", "1")

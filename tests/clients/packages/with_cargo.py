@@ -72,7 +72,7 @@ class Crates(Walk):
         self.assertEqual([greeting(), greeting(lock)], ["hello 1.0.0", "hello 1.1.0"])
         author.sh(f"{yank} --undo")
         # This one has the index in its cache, and has to learn of the change.
-        self.store.registry("remove", "our-crates", "greeter", "1.1.0")
+        self.store.registry("unpublish", "our-crates", "greeter", "1.1.0")
         self.assertEqual(first.sh("cargo update -q; cargo run -q", "user"), "hello 1.0.0")
         self.store.registry("restore", "our-crates", "greeter", "1.1.0")
         self.assertEqual(first.sh("cargo update -q; cargo run -q", "user"), "hello 1.1.0")

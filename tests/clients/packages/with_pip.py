@@ -62,7 +62,7 @@ class Python(Walk):
         pinned = self.user(self.INSTALLER).sh(f"{self.INSTALL} --target site {NAME}==1.10 2>&1")
         self.assertIn("it is rude", pinned)
         self.store.registry("yank", repository.name, NAME, "1.10", "--undo")
-        self.store.registry("remove", repository.name, NAME, "1.10")
+        self.store.registry("unpublish", repository.name, NAME, "1.10")
         self.assertEqual(self.installed(), "1.9")
         self.store.registry("restore", repository.name, NAME, "1.10")
         self.assertEqual(self.installed(), "1.10")

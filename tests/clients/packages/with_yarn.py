@@ -18,7 +18,7 @@ class Yarn(JavaScript):
         self.assertEqual(self.greeting(f"{yarn} add"), "hello 1.1.0")
         author.sh(f"{yarn} tag add {self.package}@1.0.0 stable", "library")
         self.assertEqual(self.greeting(f"{yarn} add", "@stable"), "hello 1.0.0")
-        self.store.registry("remove", self.repository.name, self.package, "1.1.0")
+        self.store.registry("unpublish", self.repository.name, self.package, "1.1.0")
         self.assertEqual(self.greeting(f"{yarn} add"), "hello 1.0.0")
 
     def test_yarn_4(self):

@@ -86,7 +86,7 @@ class WrongClocks(unittest.TestCase):
         repositories = [Files(store), Oci(store)]
         for repository in repositories:
             repository.published("tool", "1.0.0")
-            store.registry("remove", repository.name, "tool", "1.0.0")
+            store.registry("unpublish", repository.name, "tool", "1.0.0")
         for offset in (0, YEARS):
             store.restart(offset)
             # An unused layer shows that a round has run.
@@ -138,7 +138,7 @@ class WrongClocks(unittest.TestCase):
         for offset in (0, YEARS, 0):
             store.set_clock(offset)
             files.published("tool", f"{offset}.{store.now().microsecond}")
-            store.registry("remove", files.name, "tool", files.versions("tool")[0])
+            store.registry("unpublish", files.name, "tool", files.versions("tool")[0])
             until("a round has run", lambda: notes(files) == 0)
         store.ask("GET", images.blob("app", digest(b"layer"))).expect(200)
         store.send(images.completion(location, digest(b"part"))).expect(201)
@@ -150,7 +150,7 @@ class WrongClocks(unittest.TestCase):
         store.set_clock(YEARS)
         manifest = images.download("tool", digest(images.published("tool", "1.0.0")))
         store.ask("DELETE", manifest).expect(202)
-        store.registry("remove", files.name, "tool", "1.0.0")
+        store.registry("unpublish", files.name, "tool", "1.0.0")
         store.set_clock(0)
         until("all is removed", lambda: notes(files) + notes(images) == 0)
         store.registry("restore", files.name, "tool", "1.0.0", code=None)
@@ -207,7 +207,7 @@ class WrongClocks(unittest.TestCase):
         lock = ["--mode", "compliance", "--days", "1", "--yes"]
         store.coffer("bucket", "lock", "set", "locked", *lock)
         version = store.s3().put_object(Bucket="locked", Key="key", Body=b"x")["VersionId"]
-        store.coffer("backup", f"{store.folder}/backup")
+        store.coffer("backup", "create", f"{store.folder}/backup")
         store.stop()
         key = shutil.copy(f"{store.drives[0]}/store.key", store.folder)
         shutil.rmtree(store.drives[0])

@@ -152,7 +152,7 @@ class Buckets(Coffer):
         self.assertEqual(rule, {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
         self.coffer("object upload", self.file("report", 10), f"{self.bucket}/report")
         self.fails("bucket versioning suspend B", "object lock")
-        self.fails("empty B --yes", "object lock")
+        self.fails("bucket empty B --yes", "object lock")
         self.fails("bucket delete B --yes", "object lock")
         delete = "object delete B/report --all-versions --yes"
         self.fails(delete, "governance mode until")

@@ -12,15 +12,15 @@ use crate::backup::{Site, flip, until};
 #[test]
 fn what_is_no_target_of_this_store_is_left_alone() {
     let (site, other) = (Site::new(), Site::new());
-    site.run("backup", 1, "specify a target");
-    site.run("backup .", 1, "is not a Coffer backup");
-    site.run("backup data/b", 1, "inside this store");
-    site.run("backup no/such/folder", 1, "see that it exists");
-    site.run("backup s3://far", 1, "--s3-url");
-    site.run(&format!("backup s3://far {}", site.as_remote()), 1, "inside this store");
-    site.run(&format!("backup s3://missing {}", other.as_remote()), 1, "NoSuchBucket");
-    other.run(&format!("backup {}", site.at("b").display()), 0, "");
-    site.run("backup b", 1, "another store");
+    site.run("backup create", 1, "specify a target");
+    site.run("backup create .", 1, "is not a Coffer backup");
+    site.run("backup create data/b", 1, "inside this store");
+    site.run("backup create no/such/folder", 1, "see that it exists");
+    site.run("backup create s3://far", 1, "--s3-url");
+    site.run(&format!("backup create s3://far {}", site.as_remote()), 1, "inside this store");
+    site.run(&format!("backup create s3://missing {}", other.as_remote()), 1, "NoSuchBucket");
+    other.run(&format!("backup create {}", site.at("b").display()), 0, "");
+    site.run("backup create b", 1, "another store");
     assert_eq!(site.server.figure("coffer_backup_exists"), 0);
     site.run("api GET /api/v1/overview", 0, "oneCopy");
     assert!(!site.run("backup status --json", 0, "http").contains(&other.server.keys.secret));
@@ -30,33 +30,33 @@ fn what_is_no_target_of_this_store_is_left_alone() {
 fn a_restore_takes_only_an_empty_folder() {
     let mut site = Site::new().with_photos();
     site.run("restore b new --store-key-file KEY", 1, "no such backup");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("restore b data --store-key-file KEY", 1, "in use by another process");
     site.server.stop();
     site.run("restore b data --store-key-file KEY", 1, "is not empty");
     site.run("restore b b --store-key-file KEY", 1, "is not empty");
-    site.run("check data", 0, "No problems found");
+    site.run("store check data", 0, "No problems found");
 }
 
 #[test]
 #[cfg(target_os = "linux")]
 fn a_file_on_a_bad_sector_counts_as_damaged() {
     let site = Site::new().with_photos();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     let pack = site.largest("b/packs");
     fs::remove_file(&pack).expect("ours");
     // Reading the start of this file fails with EIO.
     std::os::unix::fs::symlink("/proc/self/mem", &pack).expect("ours");
     site.run("backup verify b", 3, "Corrupt backups: [1]");
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer store check back");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("backup verify b", 0, "intact (2)");
 }
 
 #[test]
 fn damage_is_found_and_the_next_backup_mends_it() {
     let site = Site::new().with_photos();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     flip(&site.largest("b/packs"));
     site.run("restore b back --store-key-file KEY", 1, "--accept-loss");
     site.run(
@@ -65,51 +65,51 @@ fn damage_is_found_and_the_next_backup_mends_it() {
         "was interrupted",
     );
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer store check back");
-    assert!(site.run("check back", 3, "parts").contains("1 problem"));
+    assert!(site.run("store check back", 3, "parts").contains("1 problem"));
     site.run("restore b --bucket photos --as again", 3, "including [\"parts\"]");
     assert!(!site.ok("GET", "/again?uploads=", b"").text().contains("<Upload>"));
 
     site.run("backup verify b", 3, "Corrupt backups: [1]");
     assert_eq!(site.server.figure("coffer_backup_exists"), 0);
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("backup verify b", 0, "intact (2)");
     // What is missing needs no verification to be noticed.
     fs::remove_dir_all(site.at("b/packs")).expect("ours");
     fs::remove_file(site.at("b/coffer-backup")).expect("ours");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("backup verify b", 0, "intact (3)");
 
     flip(&files_in(&site.at("b/backups")).into_iter().max().expect("the newest"));
     site.run("restore b older --store-key-file KEY", 1, "backups/000003-");
     site.run("restore b older --store-key-file KEY --number 2", 0, "Backup 2 of");
-    site.run("backup b", 3, "remove that file");
+    site.run("backup create b", 3, "remove that file");
 }
 
 #[test]
 fn a_backup_does_not_build_on_damaged_metadata() {
     let site = Site::new().with_photos();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     flip(&site.largest("b/rows"));
     flip(&site.largest("b/places"));
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("restore b back --store-key-file KEY", 0, "Backup 2 of");
 }
 
 #[test]
 fn a_missing_mount_is_not_taken_for_a_new_target() {
     let site = Site::new();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     fs::rename(site.at("b"), site.at("unmounted")).expect("ours");
-    site.run("backup", 1, "mount it again");
-    site.run("backup --take-over", 0, "Backup 1 of");
+    site.run("backup create", 1, "mount it again");
+    site.run("backup create --take-over", 0, "Backup 1 of");
 }
 
 #[test]
 fn making_room_spares_the_last_whole_backup() {
     let mut site = Site::new();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site = site.with_photos();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     let pack = site.largest("b/packs");
     fs::remove_file(&pack).expect("ours");
     // The next backup fails when it writes this pack again.
@@ -117,7 +117,7 @@ fn making_room_spares_the_last_whole_backup() {
     site.server.stop();
     fs::write(site.at("settings.toml"), "backup.keep = 1").expect("ours");
     site.serve("data");
-    site.run("backup b", 1, "the target cannot be used");
+    site.run("backup create b", 1, "the target cannot be used");
     site.run("backup verify b", 3, "intact: [1]");
 }
 
@@ -125,16 +125,16 @@ fn making_room_spares_the_last_whole_backup() {
 fn a_restore_leaves_the_endpoint_of_backups_alone() {
     let (site, far) = (Site::new(), Site::new());
     let flags = far.as_remote();
-    site.run(&format!("backup s3://far {flags}"), 0, "");
+    site.run(&format!("backup create s3://far {flags}"), 0, "");
     let other = flags.replace(&far.server.endpoint(), &site.server.endpoint());
     site.run(&format!("restore s3://far --bucket any {other}"), 2, "already uses");
-    site.run("backup", 0, "Backup 2 of");
+    site.run("backup create", 0, "Backup 2 of");
 }
 
 #[test]
 fn a_backup_of_a_newer_version_is_refused() {
     let site = Site::new();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     let name = format!("b/backups/000002-{}", blake3::hash(b"CBAK\x7f"));
     fs::write(site.at(&name), b"CBAK\x7f").expect("ours");
     for line in ["restore b new --store-key-file KEY", "backup b", "backup verify b"] {
@@ -221,15 +221,15 @@ fn pass(mut client: TcpStream, to: SocketAddr, relay: &Mutex<(Way, usize)>) -> i
 #[test]
 fn a_backup_that_was_cut_short_goes_on_where_it_was() {
     let mut it = Relayed::stalled("");
-    it.site.run("backup b", 1, "another job is running (Backup to s3://far/)");
+    it.site.run("backup create b", 1, "another job is running (Backup to s3://far/)");
     it.ends(Way::Refused("507", "Full"), "free some space there");
     it.ends(Way::Refused("403", "AccessDenied"), "");
-    it.site.run("backup s3://far", 1, "let Coffer read and write there");
+    it.site.run("backup create s3://far", 1, "let Coffer read and write there");
     it.site.server.kill();
     it.site.serve("data");
     it.ends(Way::Open, "");
     let before = it.packs();
-    it.site.run("backup s3://far", 0, "Backup 1 of");
+    it.site.run("backup create s3://far", 0, "Backup 1 of");
     assert_eq!(it.packs() - before, 2, "the first pack is not sent again");
     it.site.run("backup verify", 0, "intact (1)");
 }
@@ -246,9 +246,9 @@ fn a_store_that_crashed_knows_its_own_lock_from_that_of_a_clone() {
     let (name, _token) = lock.split_once('.').expect("a name");
     let of_clone = format!("/far/{name}.0123456789abcdef.lock");
     it.far.ok("PUT", &of_clone, &it.far.ok("GET", &format!("/far/{lock}"), b"").body);
-    it.site.run("backup s3://far", 1, "is writing to the target");
+    it.site.run("backup create s3://far", 1, "is writing to the target");
     it.far.ok("DELETE", &of_clone, b"");
-    it.site.run("backup s3://far", 0, "Backup 1 of");
+    it.site.run("backup create s3://far", 0, "Backup 1 of");
 }
 
 #[test]
@@ -265,7 +265,7 @@ fn a_target_that_hangs_holds_up_neither_a_cancel_nor_a_stop() {
 #[test]
 fn a_target_that_is_emptied_or_gone_half_way_gets_no_backup() {
     let it = Relayed::stalled("");
-    it.far.run("empty far --prefix packs/ --yes", 0, "");
+    it.far.run("bucket empty far --prefix packs/ --yes", 0, "");
     it.ends(Way::Open, "was removed from the target");
     it.site.run("backup list s3://far", 1, "no backups found");
 
@@ -293,19 +293,19 @@ fn what_is_deleted_is_kept_for_a_backup_up_to_a_bound() {
 #[test]
 fn two_copies_of_a_store_do_not_write_to_a_target_at_once() {
     let site = Site::new();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     fs::create_dir(site.at("b/locks/@eaDir")).expect("as some file servers do");
     let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_millis();
     fs::write(site.at("b/locks/a-copy.lock"), now.to_string()).expect("ours");
-    site.run("backup b", 1, "remove locks/a-copy");
+    site.run("backup create b", 1, "remove locks/a-copy");
     fs::write(site.at("b/locks/a-copy.lock"), (now - 16 * 60_000).to_string()).expect("ours");
-    site.run("backup b", 0, "Backup 2 of");
+    site.run("backup create b", 0, "Backup 2 of");
 }
 
 #[test]
 fn a_writer_that_has_lost_its_lock_neither_commits_nor_prunes() {
     let it = Relayed::stalled("");
-    it.far.run("empty far --prefix locks/ --yes", 0, "");
+    it.far.run("bucket empty far --prefix locks/ --yes", 0, "");
     it.ends(Way::Open, ".lock was removed from the target");
     it.site.run("backup list s3://far", 1, "no backups found");
 }
@@ -313,9 +313,9 @@ fn a_writer_that_has_lost_its_lock_neither_commits_nor_prunes() {
 #[test]
 fn a_restart_does_not_forget_that_a_backup_has_failed() {
     let mut site = Site::new();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     fs::remove_dir_all(site.at("b")).expect("ours");
-    for (line, code) in [("backup", 1), ("backup --take-over", 0)] {
+    for (line, code) in [("backup create", 1), ("backup create --take-over", 0)] {
         site.run(line, code, "");
         site.server.kill();
         site.serve("data");
@@ -327,8 +327,8 @@ fn a_restart_does_not_forget_that_a_backup_has_failed() {
 fn a_way_to_s3_that_fails_does_not_replace_one_that_works() {
     let (site, far) = (Site::new(), Site::new());
     let flags = far.as_remote();
-    site.run(&format!("backup s3://far {flags}"), 0, "");
+    site.run(&format!("backup create s3://far {flags}"), 0, "");
     fs::write(far.at("far.key"), "MISTYPED:mistyped").expect("ours");
-    site.run(&format!("backup s3://far {flags}"), 1, "InvalidAccessKeyId");
-    site.run("backup", 0, "Backup 2");
+    site.run(&format!("backup create s3://far {flags}"), 1, "InvalidAccessKeyId");
+    site.run("backup create", 0, "Backup 2");
 }

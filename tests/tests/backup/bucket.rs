@@ -10,14 +10,14 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
     let mut site = Site::new().with_photos();
     let photos = site.photos_in("photos");
     site.server.create_bucket("other");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     let listed = site.run("backup list", 0, "");
     let row: Vec<_> = listed.lines().nth(1).expect("a backup").split_whitespace().collect();
     let time = format!("{}T{}Z", row[1], row[2]);
-    site.run("empty photos --yes", 0, "");
+    site.run("bucket empty photos --yes", 0, "");
     site.ok("DELETE", "/photos", b"");
     thread::sleep(Duration::from_secs(1));
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.run("restore b --bucket photos", 1, "backup 2 has no bucket photos");
     site.run("restore b --bucket photos --at 2001-01-01", 1, "no such backup");
 
@@ -37,16 +37,16 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
     let versions = site.ok("GET", "/photos?versions=", b"").text();
     assert_eq!(["a/small<", "<DeleteMarker>"].map(|it| versions.matches(it).count()), [2, 1]);
     assert_eq!(site.ask("PUT", "/photos/closed/x", b"").status, 403, "the policy is back");
-    site.run("audit --action RestoreBucket", 0, "bucket/photos");
+    site.run("audit list --action RestoreBucket", 0, "bucket/photos");
     site.server.stop();
-    site.run("check data", 0, "No problems found");
+    site.run("store check data", 0, "No problems found");
 }
 
 #[test]
 fn nothing_that_is_there_is_replaced() {
     let site = Site::new().with_photos();
     let photos = site.photos_in("photos");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.ok("PUT", "/photos/a/small", b"newer");
     site.ok("DELETE", "/photos/b/large", b"");
     site.run(
@@ -68,7 +68,7 @@ fn nothing_that_is_there_is_replaced() {
 fn what_was_rolled_back_since_the_backup_stays_so() {
     let site = Site::new().with_photos();
     let bad = [site.ok("PUT", "/photos/a/small", b"bad"), site.ok("DELETE", "/photos/parts", b"")];
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     for (key, version) in ["a/small", "parts"].into_iter().zip(bad) {
         let id = version.header("x-amz-version-id").expect("an id");
         site.ok("DELETE", &format!("/photos/{key}?versionId={id}"), b"");
@@ -81,8 +81,8 @@ fn what_was_rolled_back_since_the_backup_stays_so() {
 #[test]
 fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
     let site = Site::new().with_photos();
-    site.run("backup b", 0, "");
-    site.run("empty photos --yes", 0, "");
+    site.run("backup create b", 0, "");
+    site.run("bucket empty photos --yes", 0, "");
     site.ok("DELETE", "/photos", b"");
     site.server.create_bucket("photos");
     site.run("restore b --bucket photos --prefix none", 0, "policy of the backup is not in effect");

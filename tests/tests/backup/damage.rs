@@ -38,7 +38,7 @@ fn the_scrub_names_rot_and_the_backup_mends_it() {
         bytes
     });
     site.run("status", 0, "Last scrub:   Never");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     let status = site.json("scrub --json");
     assert!(status["healthy"] == true && status["scrub"]["last"]["done"] == 906_001, "{status}");
     assert!(site.server.figure("coffer_scrub_last_timestamp_seconds") > 0);
@@ -52,13 +52,13 @@ fn the_scrub_names_rot_and_the_backup_mends_it() {
     site.ok("DELETE", "/bucket/large", b"");
     site.run("restore b --bucket bucket", 0, "Objects restored: 2");
     site.run("scrub", 0, "corrupt extents: 0");
-    site.run("audit", 0, "coffer:BeginScrub");
+    site.run("audit list", 0, "coffer:BeginScrub");
 }
 
 #[test]
 fn a_store_that_was_restored_with_a_loss_says_what_it_lacks() {
     let mut site = Site::new().with_photos();
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     flip(&site.largest("b/packs"));
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "");
     site.serve("back");
@@ -93,7 +93,7 @@ fn an_upload_with_a_damaged_part_is_named_and_not_completed() {
     let named = format!("bucket/key (part 1 of the open upload {upload})");
     site.run("scrub", 3, &named);
     site.server.stop();
-    site.run("check data", 3, &named);
+    site.run("store check data", 3, &named);
 
     site.serve("data");
     site.server.announce(DAMAGE);
@@ -115,11 +115,11 @@ fn a_damaged_backup_stays_if_it_has_the_last_copy_of_an_object() {
     let rare = pattern(1, 3_000);
     site.ok("PUT", "/bucket/rare", &rare);
     site.ok("PUT", "/bucket/other", &pattern(2, 50_000));
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     flip(&site.largest("b/packs"));
     rot(&site, &rare);
     site.run("backup verify", 3, "");
-    site.run("backup", 3, "It is missing objects");
+    site.run("backup create", 3, "It is missing objects");
     site.run("restore b --number 1 --bucket bucket --prefix rare --as again", 0, "");
     assert_eq!(site.ok("GET", "/again/rare", b"").body, rare);
 }

@@ -23,7 +23,7 @@ fn objects_on_unplugged_drives_are_not_called_damaged() {
     site.ok("PUT", "/bucket/large", &pattern(1, 900_000));
     // A stripe needs two of the three drives. Open files of a renamed directory would still be read.
     site.shell("mv d2 d2.away && mv d3 d3.away && truncate -s 0 d?.away/seg/*.seg");
-    let said = site.run("backup b", 3, "reconnect the drives");
+    let said = site.run("backup create b", 3, "reconnect the drives");
     assert!(!said.contains("delete") && !said.contains("corrupt"), "{said}");
     assert_eq!(site.health()["failing"], true);
     site.server.kill();
@@ -37,7 +37,7 @@ fn restore_pack_by_pack(drives: &str) {
         site.ok("PUT", &format!("/{bucket}/k"), &pattern(seed, 300_000));
     }
     let (photos, other) = (site.photos_in("photos"), site.seen("/three/k"));
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.server.stop();
     site.shell("mv b/packs hidden && mkdir b/packs");
     let packs = files_in(&site.at("hidden")).len();
@@ -50,7 +50,7 @@ fn restore_pack_by_pack(drives: &str) {
         site.shell(&format!("rm -f b/packs/* && mv hidden/{name} b/packs"));
     }
     site.run(&restore, 0, "was restored");
-    site.run(&format!("check {drives}"), 0, "No problems found");
+    site.run(&format!("store check {drives}"), 0, "No problems found");
     site.serve("r1");
     assert_eq!((site.photos_in("photos"), site.seen("/three/k")), (photos, other));
 }
@@ -69,9 +69,9 @@ fn an_interrupted_restore_to_several_drives_resumes() {
 fn a_restore_with_another_backup_or_key_begins_anew() {
     let mut site = Site::new().with_photos();
     let photos = site.photos_in("photos");
-    site.run("backup b", 0, "");
-    site.run("empty photos --yes", 0, "");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
+    site.run("bucket empty photos --yes", 0, "");
+    site.run("backup create b", 0, "");
     site.server.stop();
     let pack = site.largest("b/packs");
     fs::rename(&pack, site.at("hidden")).expect("ours");
@@ -81,7 +81,7 @@ fn a_restore_with_another_backup_or_key_begins_anew() {
     fs::rename(site.at("hidden"), &pack).expect("ours");
 
     site.run("restore b other-backup --without-store-key", 0, "objects: 0");
-    site.run("check other-backup", 0, "No problems found");
+    site.run("store check other-backup", 0, "No problems found");
     site.run("restore b other-key --number 1 --store-key-file KEY", 0, "Backup 1 of");
     site.serve("other-key");
     assert_eq!(site.photos_in("photos"), photos);

@@ -25,12 +25,12 @@ fn with_files() -> Site {
 #[test]
 fn a_passphrase_is_the_same_in_any_encoding() {
     let site = with_files();
-    site.run("backup b --passphrase-file utf16", 0, "with the store key");
+    site.run("backup create b --passphrase-file utf16", 0, "with the store key");
     for file in ["plain", "bom"] {
         site.run(&format!("restore b from-{file} --passphrase-file {file}"), 0, "was restored");
     }
     fs::write(site.at("latin1"), b"twelve l\xe9tters or more").expect("ours");
-    site.run("backup b --passphrase-file latin1", 2, "not valid UTF-8");
+    site.run("backup create b --passphrase-file latin1", 2, "not valid UTF-8");
     site.run("restore b no --passphrase-file latin1", 2, "not valid UTF-8");
 }
 
@@ -55,6 +55,6 @@ fn a_key_file_is_the_same_in_any_encoding() {
     let key = format!("{}:{}", far.server.keys.access, far.server.keys.secret);
     for bytes in [format!("\u{feff}{key}\r\n").into_bytes(), utf16(&key)] {
         fs::write(far.at("far.key"), bytes).expect("ours");
-        site.run(&format!("backup s3://far {flags}"), 0, "was created");
+        site.run(&format!("backup create s3://far {flags}"), 0, "was created");
     }
 }

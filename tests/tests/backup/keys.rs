@@ -11,14 +11,14 @@ fn an_external_key_stays_off_the_drives_and_a_start_removes_its_copies() {
     let mut site = Site::new();
     site.server.create_bucket("bucket");
     site.ok("PUT", "/bucket/key", b"kept");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.server.stop();
     site.shell("chmod 600 KEY");
 
     site.run("restore b x --external-key-file missing", 2, "--external-key-file: ");
     site.run("restore b x{1..2} --external-key-file KEY", 2, "invalid range");
     site.run("restore b x{1...2} --external-key-file KEY", 0, "x1 x2 --store-key-file KEY");
-    site.run("check x{1...2}", 1, "store.key is missing");
+    site.run("store check x{1...2}", 1, "store.key is missing");
     site.run("restore b y --store-key-file KEY --external-key-file data/key", 2, "is on a drive");
     site.run("restore b y --store-key-file KEY --external-key-file saved", 0, "");
     site.run("restore b z1 z2 --store-key-file saved", 0, "key was written to the drives");
@@ -36,11 +36,11 @@ fn a_restore_without_the_newest_key_names_the_backup_that_opens() {
     let mut site = Site::new();
     site.server.announce("--passphrase-file");
     fs::write(site.at("words"), "twelve letters or more\n").expect("written");
-    site.run("backup b", 0, "");
-    site.run("backup b --passphrase-file words", 0, "");
+    site.run("backup create b", 0, "");
+    site.run("backup create b --passphrase-file words", 0, "");
     site.run("store-key rotate --yes", 0, "");
     site.run("backup status", 0, "includes the previous store key");
-    site.run("backup b", 3, "");
+    site.run("backup create b", 3, "");
     site.server.stop();
 
     let listed = site.run("backup list b", 0, "opens nothing after backup 2");
@@ -66,7 +66,7 @@ fn the_list_and_the_status_tell_whether_backups_include_the_key() {
     };
     fs::write(site.at("words"), "twelve letters or more\n").expect("written");
     assert_eq!(warning(&site), "");
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.server.stop();
     site.serve("data");
     site.run("backup status", 0, "does not include the store key");
@@ -74,8 +74,8 @@ fn the_list_and_the_status_tell_whether_backups_include_the_key() {
     site.run("store-key rotate --yes", 0, "");
     assert!(warning(&site).contains("needs the store key that has since been replaced"));
 
-    site.run("backup b --passphrase-file words", 0, "");
-    site.run("backup b", 0, "");
+    site.run("backup create b --passphrase-file words", 0, "");
+    site.run("backup create b", 0, "");
     assert_eq!(warning(&site), "");
     let listed = site.json("backup list --json");
     assert_eq!(

@@ -57,23 +57,25 @@ fn the_key_file_of_the_settings_is_read_for_each_backup() {
     let far = Site::new();
     let (flags, file) = (far.as_remote(), far.at("far.key"));
     let site = Site::with(|_| format!("backup.s3_key_file = \"{}\"", file.display()));
-    site.run(&format!("backup s3://far {flags}"), 0, "Backup 1 of");
+    site.run(&format!("backup create s3://far {flags}"), 0, "Backup 1 of");
     let key = fs::read(&file).expect("ours");
     fs::write(&file, "EXPIRED:expired").expect("ours");
-    site.run("backup", 1, "InvalidAccessKeyId");
+    site.run("backup create", 1, "InvalidAccessKeyId");
     fs::write(&file, key).expect("ours");
-    site.run("backup", 0, "Backup 2 of");
+    site.run("backup create", 0, "Backup 2 of");
 }
 
 #[test]
 fn a_versioned_bucket_gets_a_warning() {
     let (site, far) = (Site::new(), Site::new());
     assert!(
-        !site.run(&format!("backup s3://far {}", far.as_remote()), 0, "").contains("versioned")
+        !site
+            .run(&format!("backup create s3://far {}", far.as_remote()), 0, "")
+            .contains("versioned")
     );
     let enabled = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
     far.ok("PUT", "/far?versioning=", enabled);
-    site.run("backup", 0, "expires noncurrent versions");
+    site.run("backup create", 0, "expires noncurrent versions");
 }
 
 #[test]

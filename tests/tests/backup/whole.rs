@@ -33,7 +33,7 @@ fn drill(target: &str) {
         let backup = scope.spawn(|| {
             until(|| so_far().len() >= 100);
             let before = so_far();
-            site.run(&format!("backup {target}"), 0, "Backup 1 of");
+            site.run(&format!("backup create {target}"), 0, "Backup 1 of");
             before
         });
         for number in (0..).take_while(|_| !backup.is_finished()) {
@@ -67,11 +67,11 @@ fn drill(target: &str) {
     assert!(next.header("x-amz-version-id") > later.header("x-amz-version-id"));
 
     // It knows its target and the way there, and copies nothing twice.
-    site.run("backup", 1, "--take-over");
-    site.run("backup --take-over", 0, "Backup 2 of");
+    site.run("backup create", 1, "--take-over");
+    site.run("backup create --take-over", 0, "Backup 2 of");
     assert!(site.json("backup list --json")["backups"][0]["written"].as_u64() < Some(200_000));
     site.server.stop();
-    site.run("check data", 0, "No problems found");
+    site.run("store check data", 0, "No problems found");
 }
 
 #[test]
@@ -91,9 +91,9 @@ fn secrets_come_back_only_with_their_key() {
     let (photos, anna, root) = (site.photos_in("photos"), reader(&site), site.server.keys.clone());
     fs::write(site.at("words"), "twelve letters or more\n").expect("ours");
     fs::write(site.at("wrong"), "ab".repeat(32)).expect("ours");
-    site.run("backup b", 0, "without the store key");
-    site.run("backup b --passphrase-file words", 0, "with the store key");
-    site.run("backup b", 0, "with the store key");
+    site.run("backup create b", 0, "without the store key");
+    site.run("backup create b --passphrase-file words", 0, "with the store key");
+    site.run("backup create b", 0, "with the store key");
     site.server.stop();
 
     site.run("restore b one", 2, "--passphrase-file");
@@ -117,8 +117,8 @@ fn the_schedule_keeps_a_few_and_tells_when_it_fails() {
     let site = Site::with(|folder| format!("{settings}\"{}/b\"", folder.display())).with_photos();
     until(|| site.at("b/packs").exists() && bytes_in(&site.at("b/packs")) > 5 << 20);
     // One small object does not keep its pack.
-    site.run("empty photos --prefix parts --yes", 0, "");
-    site.run("empty photos --prefix b/ --yes", 0, "");
+    site.run("bucket empty photos --prefix parts --yes", 0, "");
+    site.run("bucket empty photos --prefix b/ --yes", 0, "");
     until(|| bytes_in(&site.at("b/packs")) < 10_000);
     until(|| site.json("backup list --json")["backups"].as_array().map(Vec::len) == Some(2));
     assert_eq!(site.health()["failing"], false);
@@ -139,12 +139,12 @@ fn a_damaged_object_is_left_out_and_the_backup_is_not_called_good() {
     site.serve("data");
     site.server.announce("photos");
     site.server.announce("a damaged shard");
-    site.run("backup b", 3, "is missing objects");
+    site.run("backup create b", 3, "is missing objects");
     assert_eq!(site.health(), json!({ "age_seconds": null, "failing": true }));
     site.run("restore b back --store-key-file KEY", 3, "coffer store check back");
-    assert!(site.run("check back", 3, "b/large").contains("1 problem"));
-    site.run("empty photos --prefix b/ --yes", 0, "");
-    site.run("backup b", 0, "");
+    assert!(site.run("store check back", 3, "b/large").contains("1 problem"));
+    site.run("bucket empty photos --prefix b/ --yes", 0, "");
+    site.run("backup create b", 0, "");
     assert_eq!(site.health()["failing"], false);
 }
 
@@ -167,7 +167,7 @@ fn a_backup_of_the_first_format_is_restored() {
 fn a_command_with_the_environment_of_the_server_finds_it() {
     let site = Site::new();
     let mut command = coffer_tests::coffer();
-    command.env("COFFER_DRIVES", site.at("data")).arg("backup").arg(site.at("b"));
+    command.env("COFFER_DRIVES", site.at("data")).args(["backup", "create"]).arg(site.at("b"));
     let output = coffer_tests::run_for_output(&mut command, crate::backup::PATIENCE);
     assert_eq!(output.code, Some(0), "{output:?}");
 }
@@ -183,7 +183,7 @@ fn a_restored_policy_does_not_let_in_the_heir_of_a_name() {
     let policy = json!({ "Statement": { "Effect": "Allow", "Principal": { "AWS": anna },
         "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/*" } });
     site.ok("PUT", "/bucket?policy", policy.to_string().as_bytes());
-    site.run("backup b", 0, "");
+    site.run("backup create b", 0, "");
     site.ok("DELETE", "/bucket", b"");
     assert!(ask("DELETE", "/api/v1/users/anna").status < 300);
     reader(&site);

@@ -92,7 +92,7 @@ fn export_delete_and_import_keep_keys_headers_and_etags() {
     let checked = Command::new("sh").args(["-c", check]).current_dir(site.path("")).output();
     assert!(checked.expect("it runs").status.success());
 
-    shell.run("empty photos --yes");
+    shell.run("bucket empty photos --yes");
     shell.run("bucket delete photos --yes");
     let imported = shell.json("bucket import photos photos.tar");
     assert_eq!(

@@ -78,7 +78,7 @@ fn policies_reach_users_directly_and_through_groups() {
     admin.run("policy attach read-logs --user analyst");
     assert!(admin.run(simulate).starts_with("Allowed by policy read-logs"));
 
-    let update = format!("policy update read-logs --read logs/2026 --if-revision {revision}");
+    let update = format!("policy set read-logs --read logs/2026 --if-revision {revision}");
     admin.json(&update);
     admin.pipe(&update, b"", 1);
     admin.fails(simulate, 3, "denied");
@@ -87,7 +87,7 @@ fn policies_reach_users_directly_and_through_groups() {
     assert!(admin.json("policy list")["policies"].is_array());
 
     assert_eq!(admin.json("policy detach read-logs --user analyst")["policies"], json!([]));
-    let typo = admin.pipe("policy update read-logs --read lgos", b"", 0);
+    let typo = admin.pipe("policy set read-logs --read lgos", b"", 0);
     assert!(typo.stderr.contains("bucket lgos does not exist yet"), "{}", typo.stderr);
     assert_eq!(admin.json("group delete analysts --yes")["deleted"], "analysts");
     assert_eq!(admin.json("policy delete read-logs --yes")["deleted"], "read-logs");
@@ -104,7 +104,7 @@ fn keys_are_restricted_rotated_and_disabled() {
     let id = &first.keys.access;
     assert_eq!(first.json("key list")["keys"][0]["id"], **id);
 
-    let changed = admin.json(&format!("key update {id} --description a\n\u{1b}[2Jb --read logs"));
+    let changed = admin.json(&format!("key set {id} --description a\n\u{1b}[2Jb --read logs"));
     assert!(changed["ends"].is_u64(), "{changed}");
     let table = admin.run("key list --user shipper");
     assert!(table.lines().count() == 2 && !table.contains('\u{1b}'), "{table}");

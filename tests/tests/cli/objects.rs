@@ -55,7 +55,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
 
     user.assert_table("share list", "ID", "team/reports/summary.txt");
     let id = user.json("share list")["shares"][0]["id"].as_str().expect("an ID").to_owned();
-    assert_eq!(user.json(&format!("share revoke {id} --yes"))["revoked"], id);
+    assert_eq!(user.json(&format!("share delete {id} --yes"))["revoked"], id);
     assert_ne!(fetch().status, 200);
 
     site.write("password.txt", "\u{feff}for the auditors\r\n");

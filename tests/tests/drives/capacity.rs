@@ -99,7 +99,7 @@ fn large_drives_added_to_full_ones_give_space() {
     expect_rejections(&mut site);
     let status = site.until_healthy(5);
     assert_eq!((&status["parity"], &status["sharedDevices"]), (&json!(1), &json!([])));
-    site.run("empty bucket --yes", 0, "");
+    site.run("bucket empty bucket --yes", 0, "");
     site.until(|status| status["parity"] == 2 && status["healthy"] == true);
 }
 
@@ -124,13 +124,13 @@ fn a_full_store_is_restored_to_unequal_drives_and_can_be_emptied() {
     let Some(_volumes) = Volumes::mount(&folder, &sizes) else { return };
     let mut site = Site::within(folder, "a", "");
     assert!((0..80).all(|number| accepts(&site, &format!("old{number}"))));
-    site.run("backup saved", 0, "");
+    site.run("backup create saved", 0, "");
     site.server.stop();
     site.run("restore saved x y z --store-key-file a/store.key", 0, "");
     site.serve("x y z");
     expect_rejections(&mut site);
     assert!(site.ask("GET", "old0", b"").body == vec![7; 1 << 20], "other bytes");
-    site.run("empty bucket --yes", 0, "");
+    site.run("bucket empty bucket --yes", 0, "");
     site.until(|_| accepts(&site, "new"));
 }
 
@@ -141,7 +141,7 @@ fn a_backup_that_fits_only_with_one_parity_shard_is_restored_with_one() {
     let Some(_volumes) = Volumes::mount(&folder, &sizes) else { return };
     let mut site = Site::within(folder, "a", "");
     assert!((0..100).all(|number| accepts(&site, &format!("old{number}"))));
-    site.run("backup saved", 0, "");
+    site.run("backup create saved", 0, "");
     site.server.stop();
     site.run("restore saved r{1...4} --store-key-file a/store.key", 0, "the store has parity 1");
     site.serve("r1");

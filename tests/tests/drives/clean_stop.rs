@@ -114,7 +114,7 @@ fn any_other_change_leads_to_a_full_start() {
         site.serve(DRIVES);
         assert!(!stop_healthy(&mut site), "{change}");
     }
-    site.run("rebuild-index a b c", 0, "");
+    site.run("store rebuild-index a b c", 0, "");
     site.serve(DRIVES);
     assert!(!stop_healthy(&mut site), "after an offline command");
     site.settings.push_str("parity = 2\n");

@@ -220,7 +220,7 @@ fn two_of_six_go_under_load_are_replaced_and_two_others_go() {
     site.until_away(&["d1", "d6"]);
     site.compare();
     site.server.stop();
-    site.run("check d2 d3 d4 d5", 0, "missing: 2; every object is readable");
+    site.run("store check d2 d3 d4 d5", 0, "missing: 2; every object is readable");
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn one_drive_grows_to_four_and_goes() {
     assert_eq!((versions(&site), site.server.keys.secret.clone()), before);
     site.compare();
     // A backup does not depend on the drives that it was made from.
-    site.run("backup saved", 0, "");
+    site.run("backup create saved", 0, "");
     site.server.stop();
     site.run("restore saved restored --store-key-file n3/store.key", 0, "");
     site.serve("restored");
@@ -269,11 +269,11 @@ fn a_key_that_no_drive_has_is_replaced_on_all() {
     assert_eq!(site.ask("PUT", "key", b"kept").status, 200);
     site.server.stop();
     site.shell("rm a/store.key b/store.key && mv c away");
-    site.run("reset-store-key a b --yes", 1, "may still be on");
+    site.run("store reset-key a b --yes", 1, "may still be on");
     site.shell("mv away c");
-    site.run("reset-store-key a --yes", 1, "is not lost");
+    site.run("store reset-key a --yes", 1, "is not lost");
     site.shell("rm a/store.key b/store.key && echo rot > c/store.key");
-    site.run("reset-store-key a b c --yes", 0, "Created a new store key");
+    site.run("store reset-key a b c --yes", 0, "Created a new store key");
     site.shell("cmp a/store.key c/store.key && grep rot c/store.key.damaged");
     site.destroy("a");
     site.serve("b c");
@@ -313,7 +313,8 @@ fn exactly_what_has_lost_too_much_fails_and_is_named() {
     }
     site.run("scrub", 3, "");
     let status = site.until(|status| status["redundancy"]["counted"] == true);
-    let found = all(&status["needs"]).iter().flat_map(|need| all(&need["found"]));
+    let damaged = all(&status["alerts"]).iter().filter(|alert| alert["kind"] == "damaged");
+    let found = damaged.flat_map(|alert| all(&alert["details"]));
     let key = |line: &Value| line.as_str()?.split(['/', ':']).nth(1)?.parse().ok();
     let named: BTreeSet<u64> = found.map(|line| key(line).expect("a key")).collect();
     assert!((1..30).contains(&named.len()), "{status}");
@@ -344,11 +345,11 @@ fn a_drive_is_added_and_another_drained_under_load() {
         );
     });
     site.corpus("second", 50);
-    site.run("drive drain d1 --preview", 0, "2 before the drain, 2 after");
+    site.run("drive drain d1 --dry-run", 0, "2 before the drain, 2 after");
     site.during_upload(|| site.run("drive drain d1", 0, "The drive was drained"));
     site.until_healthy(5);
     site.run("drive add d1", 1, "has left the store");
-    site.run("audit", 0, "coffer:DrainDrive");
+    site.run("audit list", 0, "coffer:DrainDrive");
     site.server.kill();
     site.destroy("d1 d2 d3");
     site.serve("d4 d5");
@@ -382,7 +383,7 @@ fn an_offline_drive_says_since_when_and_when_its_rebuild_starts() {
 fn a_pause_outlasts_a_restart_and_holds_up_all_but_last_copies() {
     let mut site = Site::on("a b c d e");
     assert_eq!(site.ask("PUT", "key", &pattern(1, 3_000_000)).status, 200);
-    site.run("drive pace 0", 0, "paused");
+    site.run("drive throttle 0", 0, "paused");
     site.server.kill();
     site.shell("rm -r a && mkdir a");
     site.serve("a b c d e");
@@ -395,7 +396,7 @@ fn a_pause_outlasts_a_restart_and_holds_up_all_but_last_copies() {
     site.until(|it| it["history"][0]["bytes"].is_u64() && it["pace"] == 0);
     site.shell("mkdir f");
     site.run("drive add f", 0, "");
-    site.run("drive pace 100", 0, "100 %");
+    site.run("drive throttle 100", 0, "100 %");
     site.until_healthy(5);
 }
 

@@ -15,7 +15,7 @@ pub(super) fn refuses(site: &Site, drives: &str, words: &str) {
 fn wrong_folders() {
     let mut site = Site::on("other");
     site.run("drive drain other", 1, "add another one first");
-    site.run("drive pace 10", 1, "add another drive first");
+    site.run("drive throttle 10", 1, "add another drive first");
     site.server.stop();
     site.serve("a b c");
     site.shell("mkdir mine a/inner && touch mine/letter");
@@ -39,7 +39,7 @@ fn wrong_folders() {
     refuses(&site, "a b other", "different stores");
     refuses(&site, "a b c mine", "name an empty directory");
     refuses(&site, "copy", "too many drives are missing");
-    site.run("rebuild-index a b c", 0, "rebuilt");
+    site.run("store rebuild-index a b c", 0, "rebuilt");
     site.serve("c");
     site.until_healthy(3);
 }
@@ -116,8 +116,8 @@ fn a_drive_that_has_missed_a_new_store_key_has_to_be_emptied() {
     let mut site = Site::on("a b c");
     site.server.stop();
     site.shell("mv a away && rm b/store.key c/store.key");
-    site.run("reset-store-key b c --yes --accept-degraded", 0, "Created a new store key");
-    site.run("rebuild-index b c", 0, "/a is missing");
+    site.run("store reset-key b c --yes --accept-degraded", 0, "Created a new store key");
+    site.run("store rebuild-index b c", 0, "/a is missing");
     site.shell("mv away a");
     site.serve("b c a");
     site.run("status", 3, "empty it and add it again");

@@ -82,7 +82,7 @@ fn an_upload_that_began_without_a_drive_is_acknowledged_with_both_copies() {
     let mut site = Site::on("a b");
     site.until_healthy(2);
     // Only last copies are healed during a pause, and not before the next count.
-    site.run("drive pace 0", 0, "paused");
+    site.run("drive throttle 0", 0, "paused");
     site.shell("mv b away");
     site.until_away(&["/b"]);
     let upload = SlowUpload::begin(&site, "a");

@@ -90,7 +90,7 @@ fn mistakes_are_told_in_one_sentence_and_change_nothing() {
         (&"localhost".to_owned(), good, yes, 2, "http://127.0.0.1:9001"),
     ] {
         let mut command = coffer();
-        command.arg("empty").args(arguments).env("COFFER_ENDPOINT", endpoint);
+        command.args(["bucket", "empty"]).args(arguments).env("COFFER_ENDPOINT", endpoint);
         command.env("COFFER_ACCESS_KEY", &keys.access).env("COFFER_SECRET_KEY", &keys.secret);
         command.env_remove("AWS_ACCESS_KEY_ID").env_remove("AWS_SECRET_ACCESS_KEY");
         let output = run_for_output(&mut command, PATIENCE);
@@ -113,7 +113,7 @@ fn the_file_of_the_first_start_is_enough() {
     server.create_bucket("data");
     fill(&server, "data", &keys("", 10));
     let mut command = coffer();
-    command.args(["empty", "data", "--yes", "--endpoint"]);
+    command.args(["bucket", "empty", "data", "--yes", "--endpoint"]);
     command.arg(format!("http://{}", server.management)).arg("--credentials").arg(&launch.drive);
     let output = run_for_output(&mut command, PATIENCE);
     assert_eq!(output.code, Some(0), "{}", output.text);

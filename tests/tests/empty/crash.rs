@@ -43,7 +43,7 @@ fn a_sweep_goes_on_after_kill_nine() {
     assert_eq!(s3(&server, "DELETE", "/data", "").0, 204);
     server.stop();
     let check = offline("check", &launch.drive);
-    assert_eq!(check.code, Some(0), "coffer check:\n{}", check.text);
+    assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
 }
 
 /// Kills the server once the sweep has removed something; returns whether the sweep was still

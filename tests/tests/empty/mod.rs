@@ -1,4 +1,4 @@
-//! `coffer empty` and the management API that it uses: emptied objects are gone at once from every
+//! `coffer bucket empty` and the management API that it uses: emptied objects are gone at once from every
 //! kind of answer and stay gone after `kill -9`, and only the owner can empty a bucket.
 
 mod api;
@@ -115,10 +115,10 @@ fn assert_gone(server: &Server, bucket: &str, prefix: &str, key: &str) {
     assert_eq!(s3(server, "GET", &format!("/{bucket}/{key}"), "").0, 404);
 }
 
-/// `coffer empty` with these arguments against a server, with its root key in the environment.
+/// `coffer bucket empty` with these arguments against a server, with its root key in the environment.
 fn command(server: &Server, arguments: &[&str]) -> Output {
     let mut command = coffer();
-    command.arg("empty").args(arguments);
+    command.args(["bucket", "empty"]).args(arguments);
     command.env("COFFER_ENDPOINT", format!("http://{}", server.management));
     command.env("COFFER_ACCESS_KEY", &server.keys.access);
     command.env("COFFER_SECRET_KEY", &server.keys.secret);

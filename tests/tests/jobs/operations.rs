@@ -40,7 +40,7 @@ fn deleting_a_folder_in_a_versioned_bucket_adds_markers_and_can_be_undone() {
     assert_eq!(deleter.try_start(&on_prefix("deleteVersions", "home/dir/")).status, 403);
     assert_eq!(deleter.try_start(&transfer("move", "home/a/", "files", "home/b/")).status, 403);
     assert_eq!(deleter.try_start(&on_prefix("delete", "")).status, 403);
-    let entries = audit(&fixture.server, &["--topic", "objects"]);
+    let entries = audit(&fixture.server, &["--category", "objects"]);
     let entry = entries.iter().find(|entry| entry["action"] == "coffer:CreateJob");
     assert!(entry.is_some_and(|entry| entry.to_string().contains("home/dir/*")), "{entries:?}");
 

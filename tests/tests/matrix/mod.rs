@@ -214,7 +214,11 @@ fn about_backups(server: &Server, name: &str) -> String {
     if state()["target"].is_null() {
         server.create_bucket("saved");
         let target = server.drive.with_file_name("backups");
-        coffer_tests::remote(server, &server.keys, &["backup", &target.to_string_lossy()]);
+        coffer_tests::remote(
+            server,
+            &server.keys,
+            &["backup", "create", &target.to_string_lossy()],
+        );
     }
     while state()["jobs"][0]["state"] == "running" {
         std::thread::sleep(std::time::Duration::from_millis(10));

@@ -120,7 +120,7 @@ fn rules_and_lists_survive_a_crash_and_a_restore() {
     fixture.server = fixture.launch.start();
     assert_eq!(statuses(&fixture, "site"), [200, 200, 403]);
 
-    fixture.command("backup saved");
+    fixture.command("backup create saved");
     for target in ["/site/open", "/site/closed", "/site"] {
         fixture.ok("DELETE", target, &[], "");
     }
@@ -136,7 +136,7 @@ fn an_object_from_another_store_belongs_to_the_owner_of_its_bucket() {
     let mut first = Fixture::start(OPEN_DEFAULTS);
     first.server.create_bucket("site");
     first.ok("PUT", "/site/open", &[("x-amz-acl", "public-read")], "x");
-    first.command("backup saved");
+    first.command("backup create saved");
     first.server.stop();
 
     let mut second = Fixture::start(OPEN_DEFAULTS);

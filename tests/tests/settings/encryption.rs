@@ -215,7 +215,7 @@ fn an_encrypted_bucket_survives_drive_loss_and_a_restore_without_storing_plainte
     let (objects, control) = (site.fill(), pattern(100, 24));
     site.server.create_bucket("open");
     site.ok("PUT", "/open/control", &[], &control);
-    site.run("backup saved", 0, "");
+    site.run("backup create saved", 0, "");
     site.server.stop();
     assert_no_plaintext(site.folder.path(), &objects, &control);
     assert_no_plaintext(&site.at("saved"), &objects, &control);
@@ -230,7 +230,7 @@ fn an_encrypted_bucket_survives_drive_loss_and_a_restore_without_storing_plainte
         site.until_healthy();
         site.server.stop();
     }
-    site.run("check d1 d2 d3", 0, "No problems found");
+    site.run("store check d1 d2 d3", 0, "No problems found");
 
     site.run("restore saved restored --store-key-file d3/store.key", 0, "was restored");
     site.serve("restored");
@@ -250,7 +250,7 @@ fn unencrypted_objects_are_restored_as_their_new_bucket_encrypts() {
     site.ok("PUT", "/vault/1", &[], &objects[1].body);
     site.put_in_one_part("/vault/2", &objects[2]);
     site.ok("PUT", "/vault/3", &[], b"");
-    site.run("backup saved", 0, "");
+    site.run("backup create saved", 0, "");
 
     let default = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
         <SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>payroll</KMSMasterKeyID>\
@@ -274,7 +274,7 @@ fn unencrypted_objects_are_restored_as_their_new_bucket_encrypts() {
     other.ok("PUT", "/open/control", &[], &control);
     other.server.stop();
     assert_no_plaintext(other.folder.path(), &objects, &control);
-    other.run("check data", 0, "No problems found");
+    other.run("store check data", 0, "No problems found");
 }
 
 #[test]
@@ -284,7 +284,7 @@ fn a_bucket_restored_into_another_store_brings_its_keys() {
     let (saved, passphrase) = (site.at("saved"), site.at("passphrase"));
     fs::write(&passphrase, "a passphrase that is long enough").expect("ours");
     let with_key = format!("--passphrase-file {}", passphrase.display());
-    site.run(&format!("backup saved {with_key}"), 0, "");
+    site.run(&format!("backup create saved {with_key}"), 0, "");
 
     // The other store has a key of the same name, which must keep working.
     other.ok("PUT", "/vault/own", NAMED, b"own");
@@ -356,7 +356,7 @@ fn keys_rotate_and_a_disabled_key_is_named() {
     for key in ["old", "new"] {
         assert_eq!(site.ok("GET", &format!("/vault/{key}"), &[], b"").text(), key);
     }
-    site.run("audit --topic settings", 0, "encryption-key/payroll");
+    site.run("audit list --category settings", 0, "encryption-key/payroll");
 }
 
 #[test]
@@ -368,10 +368,10 @@ fn a_lost_store_key_is_replaced_only_if_encrypted_objects_are_given_up() {
         site.ok("PUT", &format!("/vault/{key}"), headers, key.as_bytes());
     }
     site.server.stop();
-    site.run("reset-store-key data --yes", 1, "is not lost");
+    site.run("store reset-key data --yes", 1, "is not lost");
 
     fs::rename(site.at("data/store.key"), site.at("found.key")).expect("ours");
-    site.run("reset-store-key data --yes", 1, "2 versions in vault");
+    site.run("store reset-key data --yes", 1, "2 versions in vault");
     assert!(!site.at("data/store.key").exists());
     fs::rename(site.at("found.key"), site.at("data/store.key")).expect("ours");
     site.serve("data");
@@ -379,7 +379,7 @@ fn a_lost_store_key_is_replaced_only_if_encrypted_objects_are_given_up() {
     site.server.stop();
 
     fs::remove_file(site.at("data/store.key")).expect("ours");
-    site.run("reset-store-key data --yes --discard-encrypted", 0, "Encryption keys deleted: 2");
+    site.run("store reset-key data --yes --discard-encrypted", 0, "Encryption keys deleted: 2");
     site.serve("data");
     assert_eq!(site.ok("GET", "/vault/plain", &[], b"").text(), "plain");
     assert_eq!(site.ok("GET", "/vault/customer", CUSTOMER, b"").text(), "customer");
@@ -396,13 +396,13 @@ fn a_bucket_restore_passes_over_lost_keys_and_brings_them_back() {
     site.ok("PUT", "/vault/named", NAMED, b"named");
     site.ok("PUT", "/vault/plain", &[], b"plain");
     fs::write(site.at("passphrase"), "a passphrase that is long enough").expect("ours");
-    site.run("backup before --passphrase-file passphrase", 0, "");
+    site.run("backup create before --passphrase-file passphrase", 0, "");
     site.server.stop();
     fs::remove_file(site.at("data/store.key")).expect("ours");
-    site.run("reset-store-key data --yes --discard-encrypted", 0, "");
+    site.run("store reset-key data --yes --discard-encrypted", 0, "");
     site.serve("data");
 
-    site.run("backup after", 0, "");
+    site.run("backup create after", 0, "");
     site.run("restore after --bucket vault --as copy", 0, "encryption key is missing: 1.");
     assert_eq!(site.ok("GET", "/copy/plain", &[], b"").text(), "plain");
     site.fails("GET", "/copy/named", &[], "KMS.NotFoundException", "payroll");

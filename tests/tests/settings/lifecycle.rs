@@ -71,7 +71,7 @@ fn rules_spare_a_repository_and_survive_kill_nine() {
     assert_eq!(listing(&server, "shared"), before);
     assert_eq!((&status()["due"], &status()["done"]), (&json!(1), &json!(1)));
 
-    let entries = audit(&server, &["--topic", "buckets"]);
+    let entries = audit(&server, &["--category", "buckets"]);
     let entry = entries.iter().find(|entry| entry["action"] == "s3:PutLifecycleConfiguration");
     assert!(entry.expect("audited")["properties"].to_string().contains("expire after 1 days"));
     server.stop();

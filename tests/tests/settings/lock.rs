@@ -1,4 +1,4 @@
-//! Object lock: its rules, and that restarts, `coffer empty` and restores leave it intact.
+//! Object lock: its rules, and that restarts, `coffer bucket empty` and restores leave it intact.
 
 use std::time::Duration;
 
@@ -22,12 +22,12 @@ fn locks_and_settings_survive_a_crash_and_both_kinds_of_restore() {
         client_script(SCRIPT, &site.server).arg("After").text("BUCKET", bucket).passes(1, TIMEOUT);
     };
     let mut site = Site::new();
-    site.run("backup empty", 0, "");
+    site.run("backup create empty", 0, "");
     client_script(SCRIPT, &site.server).arg("Before").passes(1, TIMEOUT);
     site.server.kill();
     site.serve("data");
-    site.run("empty vault --yes", 1, "object lock");
-    site.run("backup b", 0, "");
+    site.run("bucket empty vault --yes", 1, "object lock");
+    site.run("backup create b", 0, "");
     site.run("restore b --bucket vault", 0, "Already present: 4");
     site.server.create_bucket("unlocked");
     site.run("restore b --bucket vault --as unlocked", 1, "which the bucket unlocked lacks");
@@ -46,5 +46,5 @@ fn locks_and_settings_survive_a_crash_and_both_kinds_of_restore() {
     site.run("restore b --bucket vault", 0, "Objects restored: 4");
     is_intact(&site, "vault");
     site.server.stop();
-    site.run("check earlier", 0, "No problems found");
+    site.run("store check earlier", 0, "No problems found");
 }

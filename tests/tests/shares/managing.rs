@@ -51,7 +51,7 @@ fn secrets_are_shown_once_and_changes_are_audited() {
     assert_eq!(listed[0]["hasPassword"], true);
     fixture.api("DELETE", &format!("/shares/{}", link.id), &Value::Null);
 
-    let entries = audit(&fixture.server, &["--topic", "objects"]);
+    let entries = audit(&fixture.server, &["--category", "objects"]);
     for action in ["coffer:CreateShare", "coffer:RevokeShare"] {
         let entry = entries.iter().find(|entry| entry["action"] == action).expect(action);
         assert_eq!(entry["target"], "bucket/files/docs/report.txt");

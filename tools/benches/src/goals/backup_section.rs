@@ -97,7 +97,7 @@ fn p99(server: &Server, puts: &mut Plan, goes_on: impl Fn(usize) -> bool) -> any
 
 pub(super) fn back_up(bench: &Bench, server: &Server, target: &Path) -> anyhow::Result<()> {
     let target = target.to_str().context("the folder has a plain name")?;
-    server.command(&bench.binary, &["backup", "--take-over", target]).map(drop)
+    server.command(&bench.binary, &["backup", "create", "--take-over", target]).map(drop)
 }
 
 pub(super) fn bytes_in(path: &Path) -> std::io::Result<u64> {

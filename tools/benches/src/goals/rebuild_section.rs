@@ -1,4 +1,4 @@
-//! Memory while indexes are rebuilt for many small objects: by `coffer rebuild-index`, and by a
+//! Memory while indexes are rebuilt for many small objects: by `coffer store rebuild-index`, and by a
 //! start without the drive index.
 
 use std::fs;

@@ -130,7 +130,7 @@ impl Drive {
     ) -> anyhow::Result<(Usage, Duration)> {
         let mut command = self.command(binary)?;
         let began = Instant::now();
-        let mut child = command.arg("rebuild-index").arg(self.store()).spawn()?;
+        let mut child = command.args(["store", "rebuild-index"]).arg(self.store()).spawn()?;
         let mut usage = Usage::default();
         let status = loop {
             // The figures disappear with the process, so the last ones that could be read count.
