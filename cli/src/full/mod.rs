@@ -1,4 +1,4 @@
-//! The command line of the full `coffer`. Commands that open a store, such as `serve` and `check`,
+//! The command line of the full `coffer`. Commands that open a store, such as `serve` and `store`,
 //! only print here; their work is in [`coffer_server::cli`].
 
 mod offline;

@@ -45,36 +45,12 @@ const SYNONYMS: &[(&[&str], &[&str])] = &[
     ),
     (&["list", "ls", "find"], &["list", "show"]),
     (&["update", "edit", "set"], &["set"]),
-    (&["delete", "remove", "rm", "del", "rb"], &["delete"]),
+    (&["delete", "remove", "rm", "del", "rb", "revoke"], &["delete"]),
     (&["download", "upload"], &["create"]),
-];
-
-/// What else users would try after `coffer backup`.
-const BACKUP_VERBS: [&str; 14] = [
-    "cancel", "check", "clean", "forget", "help", "history", "now", "prune", "restore", "run",
-    "schedule", "start", "stop", "verify",
 ];
 
 /// The services of `aws`, and `mc admin`.
 const PREFIXES: [&str; 5] = ["admin", "iam", "s3", "s3api", "sts"];
-
-pub(super) fn is_verb(word: &str) -> bool {
-    let word = word.to_lowercase();
-    BACKUP_VERBS.contains(&word.as_str()) || look_up(SYNONYMS, &word).is_some()
-}
-
-/// Whether it is a verb of `coffer backup` with a letter left out, or two swapped. Other slips look
-/// too much like the names of directories, such as `last`.
-pub(super) fn is_mistyped_verb(word: &str) -> bool {
-    ["cancel", "create", "list", "restore", "status", "verify"].iter().any(|verb| {
-        (1..verb.len()).any(|at| {
-            let (mut shortened, mut swapped) = (Vec::from(*verb), Vec::from(*verb));
-            shortened.remove(at);
-            swapped.swap(at - 1, at);
-            word.as_bytes() == shortened || word.as_bytes() == swapped
-        })
-    })
-}
 
 /// The commands that these words may mean.
 pub(super) fn resolve(root: &Command, words: &[&str]) -> Option<Vec<String>> {
@@ -85,7 +61,7 @@ pub(super) fn resolve(root: &Command, words: &[&str]) -> Option<Vec<String>> {
     if *first == "config" {
         return Some(vec!["config check".to_owned()]);
     }
-    if let ["registry", "rm", ..] = words {
+    if let ["registry", "rm" | "remove", ..] = words {
         return Some(vec!["registry unpublish".to_owned(), "registry delete".to_owned()]);
     }
     if let Some(commands) = look_up(HABITS, first) {
@@ -96,7 +72,7 @@ pub(super) fn resolve(root: &Command, words: &[&str]) -> Option<Vec<String>> {
     verb_last.rotate_left(1);
     verb_last.retain(|word| !["access", "configuration", "v2"].contains(word));
     let below = |noun| [&[noun], words].concat();
-    let readings = [words.to_vec(), verb_last, below("object"), below("bucket")];
+    let readings = [words.to_vec(), verb_last, below("object"), below("bucket"), below("store")];
     // A noun that exists is not looked for elsewhere.
     let count = if root.find_subcommand(first).is_some() { 1 } else { readings.len() };
     readings[..count].iter().find_map(|words| Some(vec![walk(root, words)?]))

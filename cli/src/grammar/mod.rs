@@ -23,15 +23,6 @@ use crate::terminal;
 pub(crate) const CONNECTION_FLAGS: [&str; 5] =
     ["endpoint", "profile", "data-dir", "credentials", "ca"];
 
-/// Released single words, and the commands that they stand for.
-const OLD_SPELLINGS: [(&str, [&str; 2]); 5] = [
-    ("check", ["store", "check"]),
-    ("empty", ["bucket", "empty"]),
-    ("rebuild-index", ["store", "rebuild-index"]),
-    ("reset-store-key", ["store", "reset-key"]),
-    ("unreadable", ["object", "unreadable"]),
-];
-
 /// How Rust and clap describe an invalid number, and what users read instead.
 const NUMBER_ERRORS: [(&str, &str); 6] = [
     ("invalid digit found in string", "expected a whole number"),
@@ -48,7 +39,7 @@ pub(crate) fn complete(root: Command) -> Command {
 }
 
 fn with_short_verbs(noun: Command) -> Command {
-    // `registry remove` deletes one version, so `registry rm` must not delete the repository.
+    // A user who types `registry rm` may mean one version, so it must not delete the repository.
     let has_rm = noun.get_name() != "registry";
     noun.mut_subcommands(|verb| match verb.get_name() {
         "list" => verb.visible_alias("ls"),
@@ -65,8 +56,7 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
         return Err(Error::raw(ErrorKind::InvalidSubcommand, advice));
     }
     let exclusion_advice = line.exclusion_advice();
-    let implied = line.implied_verb();
-    let words = line.in_order(implied);
+    let words = line.in_order();
     let matches = root.try_get_matches_from(words).map_err(|mut error| {
         // `-http` begins with the flag for help.
         let is_flag = matches!(error.kind(), ErrorKind::UnknownArgument | ErrorKind::DisplayHelp);
@@ -82,9 +72,6 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
     let leaf = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1)).last();
     let leaf = leaf.unwrap_or(&matches);
     check_one_server(leaf)?;
-    if implied == Some("create") {
-        check_target_is_no_verb(leaf)?;
-    }
     if matches!(matches.subcommand_name(), Some("serve" | "signin")) {
         check_drive_is_no_verb(leaf)?;
     }
@@ -122,21 +109,17 @@ impl<'a> Line<'a> {
         while line.command.has_subcommands()
             && let Some(word) = line.rest.pop_front()
         {
-            let old = OLD_SPELLINGS.iter().find(|(old, _)| line.path.is_empty() && word == *old);
             if let Some(name) = global_flag(&word) {
                 let has_value = name != "json" && !word.as_encoded_bytes().contains(&b'=');
                 let mut words = vec![word];
                 words.extend(line.rest.pop_front_if(|_| has_value));
                 line.flags.retain(|earlier| earlier.name != name);
                 line.flags.push(GlobalFlag { name, words });
-            } else if let Some((_, [noun, verb])) = old {
-                line.rest.push_front(verb.into());
-                line.rest.push_front(noun.into());
             } else if let Some(command) = line.command.find_subcommand(&word) {
                 line.command = command;
                 line.path.push(command.get_name());
             } else if word == "help" && line.rest.iter().all(|word| word != "--") {
-                // As a flag, it also finds the old spellings.
+                // As a flag, it works with global flags in any position.
                 line.rest.push_back("--help".into());
             } else {
                 line.rest.push_front(word);
@@ -148,16 +131,6 @@ impl<'a> Line<'a> {
 
     fn asks_for_help(&self) -> bool {
         self.rest.front().is_some_and(|word| word == "-h" || word == "--help")
-    }
-
-    /// The verb of the two commands that were released without one.
-    fn implied_verb(&self) -> Option<&'static str> {
-        match self.path[..] {
-            _ if self.asks_for_help() => None,
-            ["audit"] => Some("list"),
-            ["backup"] => Some("create"),
-            _ => None,
-        }
     }
 
     /// A package search excludes words with a dash, which clap would read as short flags.
@@ -176,7 +149,7 @@ impl<'a> Line<'a> {
 
     /// What to use instead of a word that is no command here, if that is known.
     fn advice(&self, root: &Command) -> Option<String> {
-        if !self.command.has_subcommands() || self.implied_verb().is_some() {
+        if !self.command.has_subcommands() {
             return None;
         }
         let rest: Vec<_> = self.rest.iter().map_while(|word| word.to_str()).collect();
@@ -189,7 +162,7 @@ impl<'a> Line<'a> {
         ))
     }
 
-    fn in_order(mut self, implied_verb: Option<&'static str>) -> Vec<OsString> {
+    fn in_order(mut self) -> Vec<OsString> {
         // The last occurrence of a flag counts.
         let options = self.rest.iter().take_while(|word| *word != "--");
         let repeated: Vec<_> = options.filter_map(global_flag).collect();
@@ -198,7 +171,7 @@ impl<'a> Line<'a> {
         if self.path.is_empty() || self.asks_for_help() {
             self.flags.clear();
         }
-        let path = ["coffer"].into_iter().chain(self.path).chain(implied_verb).map(OsString::from);
+        let path = ["coffer"].into_iter().chain(self.path).map(OsString::from);
         path.chain(self.flags.into_iter().flat_map(|flag| flag.words)).chain(self.rest).collect()
     }
 }
@@ -219,21 +192,6 @@ fn check_one_server(matches: &ArgMatches) -> Result<(), Error> {
         return Err(Error::raw(ErrorKind::ArgumentConflict, message));
     }
     Ok(())
-}
-
-/// `coffer backup prune` must not copy the store into a new directory of that name.
-fn check_target_is_no_verb(matches: &ArgMatches) -> Result<(), Error> {
-    let target = matches.get_raw("target").and_then(|mut values| values.next()?.to_str());
-    let is_typo = |word: &str| guesses::is_mistyped_verb(word) && !Path::new(word).exists();
-    let Some(word) = target.filter(|word| guesses::is_verb(word) || is_typo(word)) else {
-        return Ok(());
-    };
-    let message = format!(
-        "\"{word}\" is not taken as a target: use `coffer backup create`, `list`, `verify`, `status` \
-         or `cancel`, with flags after the verb, or `coffer restore`. For a directory of that name, \
-         write ./{word}"
-    );
-    Err(Error::raw(ErrorKind::InvalidSubcommand, message))
 }
 
 /// `coffer serve stop` must not start a new store.

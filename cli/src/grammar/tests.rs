@@ -1,4 +1,4 @@
-//! The whole tree of commands follows the grammar, and other spellings lead to it.
+//! The whole tree of commands follows the grammar, and mistakes get advice.
 
 use super::*;
 use crate::command_tree;
@@ -64,37 +64,28 @@ fn the_help_has_every_command_and_only_valid_examples() {
 }
 
 #[test]
-fn other_spellings_mean_the_same() {
+fn short_verbs_and_the_position_of_global_flags_change_nothing() {
     for (other, canonical) in [
         ("--json --profile a drive ls", "drive list --json --profile a"),
         ("node --endpoint=a list", "node list --endpoint=a"),
         ("bucket --endpoint a list --endpoint b", "bucket list --endpoint b"),
-        ("--profile check empty check --yes", "bucket empty --profile check check --yes"),
-        ("backup last", "backup create last"),
-        ("backup", "backup create"),
-        ("backup --json ./ls", "backup create --json ./ls"),
+        ("--profile bucket bucket empty empty", "bucket empty --profile bucket empty"),
         ("backup --json ls", "backup list --json"),
-        ("audit --who a --target b", "audit list --user a --resource b"),
-        ("reset-store-key a --yes", "store reset-key a --yes"),
-        ("registry remove abc b 1", "registry unpublish abc b 1"),
-        ("drive drain a --preview", "drive drain a --dry-run"),
+        ("bucket quota rm photos", "bucket quota delete photos"),
     ] {
         assert!(parsed(other).expect(other) == parsed(canonical).expect(canonical), "{other}");
     }
 }
 
 #[test]
-fn a_line_with_two_meanings_is_rejected() {
-    for line in [
-        "backup prune",
-        "backup LS",
-        "backup verfy",
-        "backup lsit",
-        "backup --take-over list",
-        "backup show --json",
-    ] {
-        assert!(message(line).contains("is not taken as a target"), "{line}");
+fn a_noun_without_its_verb_does_nothing() {
+    for line in ["backup", "backup ./b", "backup --take-over", "audit", "bucket quota photos 1GB"] {
+        assert_eq!(parsed(line).expect_err(line).exit_code(), 2, "{line}");
     }
+}
+
+#[test]
+fn a_line_with_two_meanings_is_rejected() {
     assert!(message("--profile a bucket list --endpoint b").contains("only one of"));
     assert!(message("--profile a store reset-key --yes").contains("--profile"));
     assert!(message("serve stop").contains("not a verb"));
@@ -121,7 +112,9 @@ fn habits_from_other_tools_name_the_right_command() {
         ("--profile a mb photos", "bucket create"),
         ("cat photos/a", "object cat"),
         ("rm photos/a", "object delete"),
-        ("quota set photos", "bucket quota"),
+        ("quota set photos", "bucket quota set"),
+        ("check data", "store check"),
+        ("token revoke a", "token delete"),
         ("admin user add a", "user create"),
         ("admin config get", "config check"),
         ("user info a", "user show"),
@@ -132,6 +125,7 @@ fn habits_from_other_tools_name_the_right_command() {
         ("iam create-access-key", "key create"),
         ("sts get-caller-identity", "whoami"),
         ("registry rm a", "registry unpublish"),
+        ("registry remove a b 1", "registry unpublish"),
         ("object cp ./a photos/", "object upload"),
     ] {
         let message = message(guess);

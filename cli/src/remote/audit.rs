@@ -27,16 +27,16 @@ pub(crate) enum AuditCommand {
 pub(crate) struct ListArgs {
     /// Filter by category: identity, buckets, objects, writes, packages, settings, sessions or refusals
     /// (denied requests)
-    #[arg(long = "category", alias = "topic", value_name = "CATEGORY", value_parser = topic)]
+    #[arg(long = "category", value_name = "CATEGORY", value_parser = topic)]
     topic: Option<AuditTopic>,
     /// Filter by user, access key or session (substring match)
-    #[arg(long = "user", alias = "who", value_name = "NAME")]
+    #[arg(long = "user", value_name = "NAME")]
     who: Option<String>,
     /// Filter by action, such as DeleteUser (substring match)
     #[arg(long, value_name = "TEXT")]
     action: Option<String>,
     /// Filter by resource, such as bucket/photos (substring match)
-    #[arg(long = "resource", alias = "target", value_name = "TEXT")]
+    #[arg(long = "resource", value_name = "TEXT")]
     target: Option<String>,
     /// Filter by client IP address (substring match)
     #[arg(long)]

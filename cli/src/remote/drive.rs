@@ -36,7 +36,6 @@ pub(crate) enum DriveCommand {
     Drain(DrainArgs),
     /// Throttle or pause rebuilds, drains and rebalancing; data with no redundancy left is always
     /// rebuilt at full speed
-    #[command(alias = "pace")]
     Throttle {
         /// Percentage of time for this work while clients are active (initially 33); 0 pauses it
         #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
@@ -51,7 +50,7 @@ pub(crate) struct DrainArgs {
     /// The drive's directory on the server
     path: PathBuf,
     /// Only show how the data would be redistributed
-    #[arg(long = "dry-run", alias = "preview", group = "instead")]
+    #[arg(long = "dry-run", group = "instead")]
     preview: bool,
     /// Cancel a running drain and keep the drive; Ctrl-C only stops waiting for it
     #[arg(long, group = "instead")]

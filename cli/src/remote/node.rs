@@ -85,7 +85,7 @@ pub(crate) struct DrainArgs {
     #[arg(long, group = "instead")]
     no_wait: bool,
     /// Only show how the data would be redistributed
-    #[arg(long = "dry-run", alias = "preview", group = "instead")]
+    #[arg(long = "dry-run", group = "instead")]
     preview: bool,
     #[command(flatten)]
     args: StatusArgs,

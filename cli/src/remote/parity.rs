@@ -15,7 +15,7 @@ pub(crate) struct ParityArgs {
     /// The number of parity shards
     parity: u8,
     /// Only show the capacity and the tolerated failures afterwards
-    #[arg(long = "dry-run", alias = "preview")]
+    #[arg(long = "dry-run")]
     preview: bool,
     #[command(flatten)]
     confirmation: Confirmation,

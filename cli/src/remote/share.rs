@@ -25,7 +25,6 @@ pub(crate) enum ShareCommand {
     List,
     /// Revoke a share link
     #[command(arg = dry_run::flag())]
-    #[command(alias = "revoke")]
     Delete {
         /// Share ID
         #[arg(value_parser = ShareId::from_path)]

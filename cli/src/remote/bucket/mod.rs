@@ -39,7 +39,7 @@ use self::lock::LockCommand;
 pub(super) use self::lock::{Mode, mode_name};
 use self::notification::NotificationCommand;
 use self::policy::PolicyArgs;
-use self::quota::QuotaArgs;
+use self::quota::QuotaCommand;
 use self::replication::ReplicationCommand;
 use self::reports::{InventoryCommand, LoggingCommand};
 use self::tags::TagsCommand;
@@ -85,8 +85,8 @@ pub(crate) enum BucketCommand {
     /// Show, set or delete a bucket policy
     Policy(PolicyArgs),
     /// Show, set or delete the bucket's quota
-    #[command(arg = dry_run::flag())]
-    Quota(QuotaArgs),
+    #[command(subcommand)]
+    Quota(QuotaCommand),
     /// Show or change Block Public Access
     #[command(subcommand)]
     PublicAccess(PublicAccessCommand),
@@ -187,7 +187,7 @@ impl Run for BucketCommand {
             }
             Self::Empty(args) => empty(session, &args),
             Self::Policy(args) => args.run(session),
-            Self::Quota(args) => args.run(session),
+            Self::Quota(command) => command.run(session),
             Self::PublicAccess(command) => command.run(session),
             Self::Ownership(command) => command.run(session),
             Self::Acl(command) => command.run(session),

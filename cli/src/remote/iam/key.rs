@@ -47,7 +47,6 @@ pub(crate) enum KeyCommand {
         options: KeyOptions,
     },
     /// Change the description or expiry of an access key, or replace its restrictions
-    #[command(alias = "update")]
     Set {
         #[command(flatten)]
         key: KeyArg,

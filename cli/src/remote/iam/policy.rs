@@ -35,7 +35,6 @@ pub(crate) enum PolicyCommand {
     /// Create a policy from a JSON file, or from --read and --write
     Create(DocumentArgs),
     /// Replace the document of a policy
-    #[command(alias = "update")]
     Set {
         #[command(flatten)]
         document: DocumentArgs,

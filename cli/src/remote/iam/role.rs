@@ -38,7 +38,6 @@ pub(crate) enum RoleCommand {
         policy: Vec<PolicyName>,
     },
     /// Change a role; the --trust flags replace its trust policy
-    #[command(alias = "update")]
     Set {
         #[command(flatten)]
         settings: RoleSettings,

@@ -30,7 +30,6 @@ pub(crate) enum TokenCommand {
     Create(CreateArgs),
     /// Revoke a bearer token
     #[command(arg = dry_run::flag())]
-    #[command(alias = "revoke")]
     Delete {
         /// Token ID, as `coffer token list` shows it
         #[arg(value_parser = AccessKeyId::parse)]

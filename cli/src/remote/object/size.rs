@@ -18,7 +18,7 @@ pub(crate) struct SizeArgs {
     #[arg(value_name = "BUCKET[/PREFIX]")]
     path: ObjectPath,
     /// Include noncurrent versions and delete markers
-    #[arg(long, alias = "versions")]
+    #[arg(long)]
     all_versions: bool,
 }
 

@@ -23,7 +23,6 @@ pub(super) enum CommentCommand {
         reply_to: Option<u64>,
     },
     /// Edit one of your comments
-    #[command(alias = "edit")]
     Set {
         #[command(flatten)]
         target: PackageArgs,

@@ -219,7 +219,6 @@ enum Command {
     },
     /// Delete a version or a tag; unless the repository is declarative or a cache, it can be
     /// restored until packages.keep_deleted expires
-    #[command(alias = "remove")]
     Unpublish {
         #[command(flatten)]
         version: VersionArgs,

@@ -43,7 +43,7 @@ pub(super) enum SchemaCommand {
     /// Print a repository's schema exactly as it was loaded
     Export(RepositoryArg),
     /// Describe a repository's entities, storage, routes, scopes and state in plain words
-    #[command(name = "show", alias = "describe")]
+    #[command(name = "show")]
     Describe(RepositoryArg),
     /// Print the OpenAPI document of a repository's routes
     Openapi(RepositoryArg),
