@@ -82,8 +82,6 @@ impl Entry {
             request_id = self.request.map(display),
             client = address.map(display),
             account = account.as_ref().map(display),
-            // The older name of `account`, which only these lines ever had.
-            name = bucket.and(account.as_ref()).map(display),
             user = user.as_ref().map(display),
             access_key = key.map(display),
             session = session.as_ref().map(display),

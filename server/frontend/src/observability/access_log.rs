@@ -21,7 +21,6 @@ use tracing::field::display;
 use self::bucket_line::BucketLine;
 use crate::http::body::{Ending, Progress};
 use crate::observability::live_requests::LiveRequests;
-use crate::observability::logging;
 use crate::observability::metrics::Metrics;
 use crate::observability::starting::RejectedWhileStarting;
 use crate::observability::traces::{Outcome, RequestSpan, Traces};
@@ -265,26 +264,20 @@ impl Exchange {
         let user = self.actor.user.as_ref().map(display);
         let access_key = self.actor.key.as_ref().map(display);
         let received = self.progress.received();
-        // `peer` and `target` are the older names of `client` and `path`. In JSON, `target` is
-        // taken: it names the logger.
-        let target = (!logging::is_json()).then_some(path);
         if let Some(error) = &self.error {
             tracing::warn!(
-                target: TARGET, %request_id, api, %client, peer = %client, account, user,
-                access_key, %method, path, target, op, status, code, received, sent,
-                micros, error, "the response was cut off"
+                target: TARGET, %request_id, api, %client, account, user, access_key, %method,
+                path, op, status, code, received, sent, micros, error, "the response was cut off"
             );
         } else if is_server_error {
             tracing::info!(
-                target: TARGET, %request_id, api, %client, peer = %client, account, user,
-                access_key, %method, path, target, op, status, code, received, sent,
-                micros, "request"
+                target: TARGET, %request_id, api, %client, account, user, access_key, %method,
+                path, op, status, code, received, sent, micros, "request"
             );
         } else {
             tracing::debug!(
-                target: TARGET, %request_id, api, %client, peer = %client, account, user,
-                access_key, %method, path, target, op, status, code, received, sent,
-                micros, "request"
+                target: TARGET, %request_id, api, %client, account, user, access_key, %method,
+                path, op, status, code, received, sent, micros, "request"
             );
         }
     }

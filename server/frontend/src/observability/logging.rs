@@ -20,44 +20,9 @@ use crate::observability::traces::StoreSpans;
 /// How long a panic waits until it is written: the process may end with it.
 const PANIC_FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Log targets are module paths. Each pair is a path that a release had, and where that module is now.
-const MOVED_TARGETS: [(&str, &str); 11] = [
-    ("coffer::config", "coffer_environment::config"),
-    ("coffer::host", "coffer_environment::host"),
-    ("coffer::http", "coffer_frontend::http"),
-    ("coffer::observability", "coffer_frontend::observability"),
-    ("coffer::reports", "coffer_frontend::reports"),
-    ("coffer::routes", "coffer_frontend::routes"),
-    ("coffer_access::buckets", "coffer_control_plane::buckets"),
-    ("coffer_access::changes", "coffer_control_plane::changes"),
-    ("coffer_access::iam", "coffer_control_plane::iam"),
-    ("coffer_access::repositories", "coffer_control_plane::repositories"),
-    ("coffer_access::services", "coffer_control_plane"),
-];
-
-/// Adds a directive for the present path of each moved module that `level` selects.
-fn with_moved_targets(level: &str) -> String {
-    let mut directives = Vec::new();
-    for directive in level.split(',') {
-        let (target, rest) =
-            directive.split_at(directive.find(['=', '[']).unwrap_or(directive.len()));
-        for (old, new) in MOVED_TARGETS {
-            if let Some(below) = target.strip_prefix(old) {
-                directives.push(format!("{new}{below}{rest}"));
-            } else if target.starts_with("coffer") && target != "coffer" && old.starts_with(target)
-            {
-                directives.push(format!("{new}{rest}"));
-            }
-        }
-    }
-    // A later directive for the same target wins.
-    directives.push(level.to_owned());
-    directives.join(",")
-}
-
 /// Begins logging. The level was checked by the configuration.
 pub fn begin(settings: &Settings, log: &StreamWriter) -> Result<(), TryInitError> {
-    let level = with_moved_targets(&settings.log_level);
+    let level = &settings.log_level;
     let spans = settings.traces.as_ref().map(|_| StoreSpans);
     let span_level = if spans.is_some() { "trace" } else { "off" };
     // The protocol library logs every rejected request as an error, and the access log has them
@@ -79,21 +44,11 @@ pub fn begin(settings: &Settings, log: &StreamWriter) -> Result<(), TryInitError
         }
         LogFormat::Json => {
             let lines = lines.json().flatten_event(true).with_span_list(false);
-            registry.with(lines).with(JsonFormat).try_init()?;
+            registry.with(lines).try_init()?;
         }
     }
     log_panics(log.clone());
     Ok(())
-}
-
-/// Marks a subscriber that writes JSON.
-struct JsonFormat;
-
-impl<S: tracing::Subscriber> tracing_subscriber::Layer<S> for JsonFormat {}
-
-/// Whether log lines are written as JSON.
-pub(crate) fn is_json() -> bool {
-    tracing::dispatcher::get_default(tracing::Dispatch::is::<JsonFormat>)
 }
 
 /// A panic is a defect: it is logged like everything else, instead of being printed directly.
@@ -105,21 +60,4 @@ fn log_panics(log: StreamWriter) {
         tracing::error!(place, thread, "panicked: {text}");
         log.flush(PANIC_FLUSH_TIMEOUT);
     }));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::with_moved_targets;
-
-    #[test]
-    fn a_filter_of_an_earlier_release_selects_the_same_modules() {
-        assert_eq!(with_moved_targets("info,access=debug"), "info,access=debug");
-        assert_eq!(with_moved_targets("coffer=warn"), "coffer=warn");
-        assert_eq!(
-            with_moved_targets("coffer::http::tls=off"),
-            "coffer_frontend::http::tls=off,coffer::http::tls=off"
-        );
-        let whole_crate = with_moved_targets("warn,coffer_access=debug");
-        assert!(whole_crate.contains("coffer_control_plane=debug,"), "{whole_crate}");
-    }
 }
