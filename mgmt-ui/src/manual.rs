@@ -62,15 +62,9 @@ impl Manual {
         Self { pages }
     }
 
-    /// The page at a path of the console. Released versions link to shorter paths, so a file name
-    /// alone selects the first page of that name, and a directory its index.
+    /// The page at a path of the console.
     pub(crate) fn page(&self, path: &str) -> Option<&Page> {
-        let name = path.strip_prefix(PATH)?;
-        let ending_with = |end: String| self.pages.iter().find(|page| page.path().ends_with(&end));
-        [path.to_owned(), name.to_owned(), format!("{path}/index")]
-            .into_iter()
-            .filter(|end| end.starts_with('/'))
-            .find_map(ending_with)
+        self.pages.iter().find(|page| page.path() == path)
     }
 
     /// The console URL for a relative link in `from`; `None` if its target is not in the manual.
@@ -124,8 +118,7 @@ impl Manual {
 }
 
 impl Page {
-    /// Its path in the console. A `README.md` is the `index` of its directory: the directory's own
-    /// path may select a page of the same name, such as `packages/packages.md`.
+    /// Its path in the console. A `README.md` is the `index` of its directory.
     pub(crate) fn path(&self) -> String {
         match self.file.strip_suffix("/README.md") {
             Some(directory) => format!("{PATH}/{directory}/index"),
@@ -207,15 +200,13 @@ mod tests {
     }
 
     #[test]
-    fn short_paths_select_a_file_name_and_then_a_directory() {
+    fn a_page_is_found_only_by_its_whole_path() {
         let manual = Manual::parse(BUNDLE);
         let file = |path| manual.page(path).map(|page| page.file.as_str());
-        assert_eq!(file("/manual/settings"), Some("operations/settings.md"));
         assert_eq!(file("/manual/reference/settings"), Some("reference/settings.md"));
-        assert_eq!(file("/manual/packages"), Some("packages/packages.md"));
         assert_eq!(file("/manual/packages/index"), Some("packages/README.md"));
-        assert_eq!(file("/manual/operations"), Some("operations/README.md"));
-        for path in ["/manual", "/manual/", "/manual/tings", "/manual/s3/settings", "/settings"] {
+        for path in ["/manual", "/manual/", "/manual/settings", "/manual/s3/settings", "/settings"]
+        {
             assert_eq!(file(path), None, "{path}");
         }
     }

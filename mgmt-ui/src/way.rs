@@ -1,9 +1,8 @@
 //! Paths that come from the address bar, and so cannot be trusted to be well-formed.
 
-/// The one path under which a page is shown: without trailing slashes, and under its current name.
+/// The one path under which a page is shown: without trailing slashes.
 pub(crate) fn canonical(path: &str) -> &str {
     match path.trim_end_matches('/') {
-        "/people" => "/users",
         // The router would take `//host` for another origin, and panic.
         path if path.is_empty() || path.starts_with("//") => "/",
         path => path,
@@ -26,7 +25,7 @@ mod tests {
     #[test]
     fn each_page_has_one_path() {
         assert_eq!(canonical("/buckets/photos/"), "/buckets/photos");
-        assert_eq!(canonical("/people//"), "/users");
+        assert_eq!(canonical("/users//"), "/users");
         assert_eq!(["/", "//", "//example.com"].map(canonical), ["/"; 3]);
     }
 

@@ -8,13 +8,13 @@ import {
 
 const scrollOffset = (page) => page.evaluate(() => Math.round(scrollY));
 
-walk("old paths and trailing slashes lead to the page", async (open) => {
+walk("a path with a trailing slash leads to the page", async (open) => {
   const page = await openAs(open, ANNA, "/policies/readonly/");
   await heading(page, "readonly");
   assert.equal(page.url(), `${CONSOLE}/policies/readonly`);
   for (const [path, title, url] of [
     ["/keys/", "Access keys", "/keys"],
-    ["/people?find=anna", "Users", "/users?find=anna"],
+    ["/users/?find=anna", "Users", "/users?find=anna"],
     ["/buckets/photos/?prefix=2026/", "photos", "/buckets/photos?prefix=2026/"],
   ]) {
     await go(page, path);
@@ -117,8 +117,7 @@ walk("the manual is searched and read without leaving the server", async (open) 
   await page.goto(`${CONSOLE}/manual/operations/docker`);
   await page.locator(".crumbs").getByText("Docker and Compose").waitFor();
 
-  // Released versions link to pages without their directory.
-  await page.goto(`${CONSOLE}/manual/settings#tls`);
+  await page.goto(`${CONSOLE}/manual/operations/settings#tls`);
   await page.locator('article[data-path="/manual/operations/settings"]').waitFor();
   await becomes(isAtTop, true);
 });

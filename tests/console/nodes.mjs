@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { call, expect, go, heading, look, openAs, ROOT, signIn, until, walk } from "./browser.mjs";
 
 walk("a server without peers lists itself", async (open) => {
-  const page = await openAs(open, ROOT, "/nodes");
+  const page = await openAs(open, ROOT, "/cluster");
   await page.getByText("Not part of a cluster").waitFor();
   const node = page.getByRole("region", { name: "This node" });
   await node.getByText("Online").waitFor();

@@ -49,8 +49,7 @@ walk("whoever has a bucket gets another access key for it", async (open) => {
 
 // A page that is not in the list would have no picture, and nobody would notice.
 walk("the list of pages is whole", async () => {
-  const redirects = ["/nodes", "/drives"];
-  const known = new Set([...ROUTES.map(([, path]) => path), "/signin", ...redirects]);
+  const known = new Set([...ROUTES.map(([, path]) => path), "/signin"]);
   const table = await readFile(join(SOURCES, "app.rs"), "utf8");
   const paths = [...table.matchAll(/^ +\("(\/[^"]*)", /gm)].map(([, path]) => path);
   assert.ok(paths.length >= 4, `only ${paths.length} routes were found in mgmt-ui`);

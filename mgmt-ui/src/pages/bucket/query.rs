@@ -31,10 +31,6 @@ pub(crate) struct Filters {
 impl Filters {
     pub(super) fn read(address: Address) -> Self {
         let value = |name| address.value(name).unwrap_or_default();
-        // `find` is the prefix search of older links.
-        if let Some(prefix) = address.value("find") {
-            return Self::starting_with(&prefix);
-        }
         Self {
             text: value("q"),
             matching: match value("match").as_str() {
