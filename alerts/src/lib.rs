@@ -163,31 +163,28 @@ impl AlertService {
         this_node: Option<&str>,
         missing_nodes: Vec<String>,
     ) {
-        let (mut alerts, time) = (overview.all_alerts(), self.now());
-        lock(&self.cluster_onsets).date(&mut alerts, time);
+        let (alerts, time) = (&mut overview.alerts, self.now());
+        lock(&self.cluster_onsets).date(alerts, time);
         let (silences, sent) = (self.silences().unwrap_or_default(), self.sent_onsets());
-        for alert in &mut alerts {
+        for alert in alerts.iter_mut() {
             alert.silenced_until = silences::end_for(&silences, alert);
             // What was sent remembers its start across restarts and elections.
             alert.since = alert.since.into_iter().chain(sent.get(&alert.id).copied()).min();
         }
-        sort(&mut alerts);
+        sort(alerts);
         *lock(&self.latest) = Some(Latest {
             alerts: alerts.clone(),
             missing_nodes,
             this_node: this_node.map(str::to_owned),
             time,
         });
-        overview.set_alerts(alerts, this_node);
     }
 
     /// Adds an alert that concerns only the caller to a finished overview.
-    pub fn add_for_caller(&self, overview: &mut Overview, this_node: Option<&str>, alert: Alert) {
+    pub fn add_for_caller(&self, overview: &mut Overview, alert: Alert) {
         let silenced_until = silences::end_for(&self.silences().unwrap_or_default(), &alert);
-        let mut alerts = overview.all_alerts();
-        alerts.push(Alert { since: Some(overview.began), silenced_until, ..alert });
-        sort(&mut alerts);
-        overview.set_alerts(alerts, this_node);
+        overview.alerts.push(Alert { since: Some(overview.began), silenced_until, ..alert });
+        sort(&mut overview.alerts);
     }
 
     /// The background jobs of this node.

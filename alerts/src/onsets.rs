@@ -23,7 +23,7 @@ impl Onsets {
 
 #[cfg(test)]
 mod tests {
-    use coffer_mgmt_api::Need;
+    use coffer_mgmt_api::AlertKind;
 
     use super::*;
 
@@ -31,7 +31,7 @@ mod tests {
     fn an_alert_keeps_its_start_until_it_ends() {
         let mut onsets = Onsets::default();
         let mut since = |count, now| {
-            let mut alerts = vec![Alert::from(Need::OneCopy); count];
+            let mut alerts = vec![Alert::new(AlertKind::OneCopy, String::new()); count];
             onsets.date(&mut alerts, Timestamp::from_millis(now));
             alerts.first().and_then(|alert| alert.since).map(Timestamp::as_millis)
         };

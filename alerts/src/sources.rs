@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use coffer_control_plane::reports::Route;
-use coffer_mgmt_api::{Alert, AlertKind, AlertSettings, Need};
+use coffer_mgmt_api::{Alert, AlertKind, AlertSettings};
 use coffer_package_registries::{ProblemKind, RepositoryProblem};
 use coffer_transfer::FailingTarget;
 use coffer_transfer::targets::SAVE_TEST_TIMEOUT;
@@ -93,8 +93,11 @@ impl AlertService {
             // A standby does not see the uses of keys at the primary as they happen.
             let root = services.access.root().filter(|_| !services.access.is_standby());
             let keys = root.map(|root| services.iam.unused_keys(root.id)).unwrap_or_default();
-            let keys = Need::KeysUnused { keys };
-            last.alerts = vec![policies.with_details(findings.collect()), keys.into()];
+            let plural = if keys.len() == 1 { "" } else { "s" };
+            let message = format!("{} access key{plural} unused for 90 days", keys.len());
+            let unused = Alert::new(AlertKind::KeysUnused, message)
+                .with_details(keys.iter().map(ToString::to_string).collect());
+            last.alerts = vec![policies.with_details(findings.collect()), unused];
             last.alerts.retain(|alert| !alert.details.is_empty());
             let took = services.world.clock.monotonic().saturating_sub(began);
             last.valid_until = began + took.saturating_sub(ACCESS_TIME_FREE) * ACCESS_TIME_SHARE;

@@ -60,7 +60,6 @@ pub struct AccessKey {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// What the caller may do to it.
-    #[serde(default)]
     pub allowed: AccessKeyPermissions,
 }
 
@@ -178,7 +177,6 @@ pub struct RotatedAccessKey {
     #[serde(flatten)]
     pub key: NewAccessKey,
     /// When the new key expires; null if it does not.
-    #[serde(default)]
     pub expires_at: Option<Timestamp>,
     /// When the old key expires. A rotation never postpones that.
     pub old_key_expires_at: Timestamp,

@@ -134,7 +134,6 @@ pub struct AuditFileHead {
     /// Whether an entry has been pending for more than 30 seconds.
     pub behind: bool,
     /// Whether the node is no longer part of the store. Its file is final, so nothing is pending.
-    #[serde(default)]
     pub removed: bool,
 }
 

@@ -22,7 +22,6 @@ pub struct BackupState {
     /// The configured target, or else that of the last backup.
     pub target: Option<String>,
     /// The time of the last backup that was written there.
-    #[serde(default)]
     pub last: Option<Timestamp>,
     /// The time of the next scheduled backup.
     pub next: Option<Timestamp>,
@@ -108,13 +107,10 @@ pub struct Backup {
     pub problem: Option<String>,
     /// Whether it includes its store key, under a passphrase. Without that key it restores no users,
     /// access keys or encrypted objects. Null if it is not known.
-    #[serde(default)]
     pub has_store_key: Option<bool>,
     /// Bytes that were in tiers.
-    #[serde(default)]
     pub tiered_bytes: u64,
     /// Whether it includes those. Otherwise a restore needs the tiers.
-    #[serde(default)]
     pub includes_tiers: bool,
 }
 

@@ -163,7 +163,6 @@ pub struct SearchResults {
     /// The bucket's versioning state.
     pub versioning: Versioning,
     /// Like the bucket's `allowedActions`, but only objects under the prefix count.
-    #[serde(default)]
     pub allowed_actions: Vec<String>,
     /// With `deleted`: the listed folders that hold only deleted objects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -227,31 +226,22 @@ pub struct ObjectDetails {
     /// Identifies this state of the object, for a metadata update.
     pub revision: String,
     /// The tags; null if the caller may not read them.
-    #[serde(default)]
     pub tags: Option<Vec<Tag>>,
     /// Whether the bucket has object lock, so that a retention or a legal hold can be set.
-    #[serde(default)]
     pub lockable: bool,
     /// Whether the caller may read the retention.
-    #[serde(default)]
     pub may_read_retention: bool,
     /// Whether the caller may read the legal hold.
-    #[serde(default)]
     pub may_read_legal_hold: bool,
     /// The retention, which may have ended; null if there is none or the caller may not read it.
-    #[serde(default)]
     pub retention: Option<Retention>,
     /// The legal hold; null if there never was one or the caller may not read it.
-    #[serde(default)]
     pub legal_hold: Option<LegalHold>,
     /// The ACL; null if the caller may not read it.
-    #[serde(default)]
     pub acl: Option<Acl>,
     /// The encryption; null if it is not encrypted.
-    #[serde(default)]
     pub encryption: Option<Encryption>,
     /// When a lifecycle rule expires it, if one does.
-    #[serde(default)]
     pub expiration: Option<Expiration>,
 }
 

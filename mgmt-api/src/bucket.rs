@@ -81,13 +81,10 @@ pub struct Bucket {
     pub access: Option<BucketAccess>,
     /// The actions that the caller may be allowed on the bucket or on some of its objects, such as
     /// `s3:PutObject`. Only actions that this API uses are listed.
-    #[serde(default)]
     pub allowed_actions: Vec<String>,
     /// Whether object lock is enabled; false if the caller may not read that.
-    #[serde(default)]
     pub object_lock: bool,
     /// The default encryption; null if there is none, or if the caller may not read it.
-    #[serde(default)]
     pub encryption: Option<Encryption>,
 }
 
@@ -107,23 +104,17 @@ pub struct BucketAccess {
     /// Whether public bucket policies are rejected (`BlockPublicPolicy`).
     pub blocks_public: bool,
     /// Whether the bucket policy is public, and not restricted by the public access block.
-    #[serde(default)]
     pub public_policy: bool,
     /// Whether the bucket's ACL grants access to everyone, and is not ignored.
-    #[serde(default)]
     pub public_acl: bool,
     /// Whether ACLs are enabled, so that single objects may be public in a private bucket.
-    #[serde(default)]
     pub acls_enabled: bool,
     /// Whether an object with a public ACL is public: ACLs are enabled, and public ones are not
     /// ignored. `reach` does not look at objects.
-    #[serde(default)]
     pub objects_can_be_public: bool,
     /// Whether the bucket holds a public package repository.
-    #[serde(default)]
     pub public_repository: bool,
     /// Whether the caller may read and replace the bucket policy.
-    #[serde(default)]
     pub editable: bool,
     /// Warnings about the policy, each with its line and column.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -218,7 +218,6 @@ pub struct Deliveries {
     /// By bucket.
     pub destinations: Vec<DeliveryStatus>,
     /// The access logs and inventories whose configuration the caller may read, by bucket.
-    #[serde(default)]
     pub reports: Vec<ReportDelivery>,
 }
 
@@ -259,10 +258,8 @@ pub struct DeliveryStatus {
     /// The bucket there; absent for notifications.
     pub to_bucket: Option<BucketName>,
     /// The IDs of the rules. Like `warnings`, only for a caller who may read the rules.
-    #[serde(default)]
     pub rules: Vec<String>,
     /// The filters and events of those rules that cannot do what they seem to.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// In one word.
     pub state: DeliveryState,
@@ -278,28 +275,20 @@ pub struct DeliveryStatus {
     pub failed: u64,
     /// Keys with replicas from another store, which the rules cover but do not send, and which the
     /// destination lacks. With any, the state is never `current`.
-    #[serde(default)]
     pub left_out: u64,
     /// The first 100 of them; only in the response about one bucket.
-    #[serde(default)]
     pub left_out_keys: Vec<String>,
     /// The time of the backup from which these rules were restored, if they were.
-    #[serde(default)]
     pub restored_from: Option<Timestamp>,
     /// Whether that restore has disabled a rule, which was not enabled since.
-    #[serde(default)]
     pub paused_by_restore: bool,
     /// Whether a rule of an older release may send objects that its creator could not read.
-    #[serde(default)]
     pub has_unchecked_rule: bool,
     /// Events that the target has rejected, and that wait to be retried or dropped.
-    #[serde(default)]
     pub rejected: u64,
     /// The oldest 100 of them; only in the response about one bucket, and with `s3:ListBucket`.
-    #[serde(default)]
     pub rejected_events: Vec<RejectedNotification>,
     /// How many requests the leader sends to the target at once now, for all buckets together.
-    #[serde(default)]
     pub concurrency: Option<u32>,
     /// The progress of a scan, while one runs.
     pub scanned_keys: Option<u64>,
@@ -308,14 +297,11 @@ pub struct DeliveryStatus {
     /// When it tries again.
     pub retry_at: Option<Timestamp>,
     /// While it is failing: how often, and since when.
-    #[serde(default)]
     pub failing: Option<RepeatedFailure>,
     /// When it last accepted something, if that is among its last attempts.
-    #[serde(default)]
     pub last_success_at: Option<Timestamp>,
     /// The leader's last test of these rules; only in the response about one bucket, and with
     /// `coffer:UseTarget`.
-    #[serde(default)]
     pub last_test: Option<DestinationTest>,
     /// The time of the oldest event that is kept.
     pub replay_from: Option<Timestamp>,
@@ -324,10 +310,8 @@ pub struct DeliveryStatus {
     /// The leader's last 20 attempts, newest first; likewise.
     pub recent: Vec<DeliveryAttempt>,
     /// The last attempts with one entry for each repeated failure, newest first; likewise.
-    #[serde(default)]
     pub folded: Vec<FoldedAttempt>,
     /// The last attempt of the event that the leader skipped last; likewise.
-    #[serde(default)]
     pub last_skipped: Option<DeliveryAttempt>,
 }
 
@@ -363,15 +347,6 @@ impl DeliveryStatus {
             && self.error.is_none()
             && self.failed == 0
             && self.left_out > 0
-    }
-
-    /// The folded attempts, or the single ones of a server that does not fold them.
-    pub fn attempts(&self) -> Vec<FoldedAttempt> {
-        if !self.folded.is_empty() {
-            return self.folded.clone();
-        }
-        let single = |last: DeliveryAttempt| FoldedAttempt { since: last.time, count: 1, last };
-        self.recent.iter().cloned().map(single).collect()
     }
 }
 

@@ -100,17 +100,14 @@ pub struct Drives {
     /// Whether all drives are online and all data has that parity.
     pub safe: bool,
     /// How many more drives may fail before writes stop. It can be less than `parity`.
-    #[serde(default)]
     pub write_tolerance: u16,
     /// The default parity for this number of drives, if the store is too full for it.
-    #[serde(default)]
     pub withheld_parity: Option<u8>,
     /// Whether the data of any one drive, or in a cluster node, could be rebuilt on the others.
     /// Absent if there are too few for that, or some are offline or draining.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuild_fits: Option<bool>,
     /// Groups of drives, by slot, that are on the same disk and would fail together.
-    #[serde(default)]
     pub shared_devices: Vec<Vec<u16>>,
     /// Free space for object data, after parity and reserves.
     pub usable: u64,
@@ -124,21 +121,16 @@ pub struct Drives {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub index_verification_percent: Option<u8>,
     /// The size of the index files whose verification has not ended.
-    #[serde(default)]
     pub unchecked_bytes: u64,
     /// The bytes that verification has read so far. It reads some pages several times.
-    #[serde(default)]
     pub checked_bytes: u64,
     /// Whether writes are being slowed down, because index checkpoints are behind.
-    #[serde(default)]
     pub writes_slowed: bool,
     /// Whether too few drives are online to write.
     pub lacks_drives: bool,
     /// Whether so many drives are offline that acknowledged writes may be missing.
-    #[serde(default)]
     pub lacks_changes: bool,
     /// Whether a drive can be added without a restart.
-    #[serde(default)]
     pub accepts_drives: bool,
     /// The running rebuild, drain or rebalance.
     pub moving: Option<Moving>,

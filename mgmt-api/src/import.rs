@@ -128,15 +128,6 @@ pub struct ImportJob {
     pub id: JobId,
     /// The request that started it.
     pub request: StartImport,
-    /// The `fetch` of that request, which leaves it out because older clients would reject it there.
-    #[serde(default)]
-    pub fetch: Option<FetchNewer>,
-    /// The same for its `options`.
-    #[serde(default)]
-    pub options: ImportOptions,
-    /// The same for its `packages`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub packages: Option<PackageImport>,
     /// The name of the user, or the ID of the access key, that started it.
     pub created_by: String,
     /// When it started.
@@ -147,7 +138,6 @@ pub struct ImportJob {
     pub status: JobStatus,
     /// Tells the end more exactly: `running`, `succeeded`, `warnings`, `failed` or `canceled`. With
     /// `warnings`, all data carried over, but a setting or an attribute did not. More may be added.
-    #[serde(default)]
     pub outcome: String,
     /// Why it failed.
     pub error: Option<String>,
@@ -158,12 +148,6 @@ pub struct ImportJob {
 impl ImportJob {
     /// The outcome of an import that lacks only settings or attributes.
     pub const WARNINGS: &str = "warnings";
-
-    /// The whole request that started it.
-    pub fn whole_request(&self) -> StartImport {
-        let (fetch, options) = (self.fetch.clone(), self.options.clone());
-        StartImport { fetch, options, packages: self.packages.clone(), ..self.request.clone() }
-    }
 
     /// Whether that is its outcome.
     pub fn has_only_warnings(&self) -> bool {

@@ -68,19 +68,6 @@ pub enum JobKind {
     Restore,
 }
 
-impl JobKind {
-    /// Its name in JSON.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Delete => "delete",
-            Self::DeleteVersions => "deleteVersions",
-            Self::Copy => "copy",
-            Self::Move => "move",
-            Self::Restore => "restore",
-        }
-    }
-}
-
 /// Starts a job. Unless it only copies, it skips objects that are written after it starts. While
 /// versioning is suspended, each key that it writes or deletes permanently loses its null version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -182,10 +169,6 @@ pub struct Job {
     pub bucket: BucketName,
     /// The request that started it. Send it again to repeat the job.
     pub request: CreateJob,
-    /// Its kind, as an open string: later releases add kinds, for which `request.kind` has the
-    /// nearest one of its list. Empty from older servers.
-    #[serde(default)]
-    pub kind_name: String,
     /// The name of the user, or the ID of the access key, that started it.
     pub created_by: String,
     /// When it started.
@@ -208,7 +191,6 @@ pub struct Job {
     /// The error that stopped the whole job, if any.
     pub error: Option<String>,
     /// The first object that failed, if any.
-    #[serde(default)]
     pub first_failure: Option<JobFailure>,
 }
 

@@ -163,7 +163,6 @@ pub struct NotDeleted {
     /// The reason.
     pub detail: String,
     /// The error's code, such as `ObjectLocked`.
-    #[serde(default)]
     pub code: String,
     /// Whether only a retention in governance mode prevents it, which `bypassGovernance` overrides.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

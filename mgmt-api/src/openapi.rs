@@ -36,7 +36,8 @@ pub(crate) fn document(describe: fn(&mut Builder)) -> Value {
                  Request bodies are limited to {BODY_MAX} bytes ({RULES_BODY_MAX} for bucket rules, \
                  {DOCUMENT_BODY_MAX} for schemas, {BATCH_BODY_MAX} for batches of events), \
                  and unknown request fields are rejected. \
-                 Responses may gain fields. Times are milliseconds since the Unix epoch."
+                 Responses may gain fields, and enumerations may gain values. \
+                 Times are milliseconds since the Unix epoch."
             ),
             "license": { "name": "Apache-2.0", "identifier": "Apache-2.0" },
         },

@@ -1,6 +1,6 @@
 //! The state of the server in figures. `None` means that a figure could not be read: it is never 0.
 
-use coffer_types::{AccessKeyId, BucketName, Timestamp};
+use coffer_types::{BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::Alert;
@@ -42,11 +42,8 @@ pub struct Overview {
     /// Whether any node slows writes down, because index checkpoints are behind.
     #[serde(default)]
     pub writes_slowed: bool,
-    /// The alerts, most urgent first. Absent if the server is older than this field.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub alerts: Option<Vec<Alert>>,
-    /// The same for older clients, each as the nearest of the kinds that those know.
-    pub needs: Vec<Need>,
+    /// The alerts, most urgent first.
+    pub alerts: Vec<Alert>,
 }
 
 /// The state of the process, as `/healthz` names it.
@@ -157,82 +154,4 @@ pub struct BucketSize {
     pub objects: u64,
     /// Bytes of all versions.
     pub bytes: u64,
-}
-
-/// An alert in its older form. It gets no new kinds, because released clients reject those.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
-pub enum Need {
-    /// Writes are rejected or delayed.
-    WritesRefused {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// Stored data is corrupt or missing.
-    Damaged {
-        /// A description of each problem, at most 100.
-        found: Vec<String>,
-        /// The total number of problems.
-        count: u64,
-    },
-    /// Drives are offline, or redundancy is reduced.
-    Drives {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// The cluster is not healthy, another node has an alert, or no other kind fits.
-    Nodes {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// Storage is nearly full.
-    DriveFull {
-        /// The percentage of raw capacity in use.
-        percent: u8,
-    },
-    /// ACME has not issued a valid certificate, or cannot renew it.
-    Certificate {
-        /// The cause.
-        why: String,
-    },
-    /// The caller's connection does not use TLS.
-    NotEncrypted,
-    /// There is no backup, or the last one failed, is corrupt or is overdue.
-    Backup {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// An identity provider is failing, or policies or grants have problems.
-    Provider {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// The audit file cannot be written, or is behind.
-    AuditFile {
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// Stored policies allow more than they show, or cannot do what they say. One release sent
-    /// this kind; it is only read.
-    #[serde(skip_serializing)]
-    Policies {
-        /// Each policy and its problem, the most serious first, at most 100.
-        found: Vec<String>,
-        /// The total number of problems.
-        count: u64,
-    },
-    /// The server's clock has jumped within the last 24 hours of operation. Likewise only read.
-    #[serde(skip_serializing)]
-    Clock {
-        /// How far, and what to do.
-        why: String,
-    },
-    /// There is one drive and no backup.
-    OneCopy,
-    /// Access keys have not been used for 90 days.
-    KeysUnused {
-        /// Their IDs.
-        keys: Vec<AccessKeyId>,
-    },
 }

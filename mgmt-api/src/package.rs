@@ -24,18 +24,12 @@ pub struct Repositories {
 /// A repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(remote = "Self", rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct Repository {
     /// Its name.
     pub name: RepositoryName,
     /// The package format.
-    #[serde(serialize_with = "PackageFormat::serialize_released")]
-    #[cfg_attr(feature = "openapi", schema(schema_with = PackageFormat::released_schema))]
     pub format: PackageFormat,
-    /// The format as an open string: later releases add formats, for which `format` has the nearest
-    /// one of its list. Empty from older servers.
-    #[serde(default)]
-    pub format_name: String,
     /// The bucket that has its objects.
     pub bucket: BucketName,
     /// The key prefix of its objects.
@@ -55,25 +49,18 @@ pub struct Repository {
     /// Setup instructions for clients.
     pub setup: Vec<Setup>,
     /// The policy that narrows an access key to reading all packages of this repository.
-    #[serde(default)]
     pub read_policy: String,
     /// Its presentation, publishing rules and limits.
-    #[serde(default)]
     pub settings: RepositorySettings,
     /// The URL of its web pages, unless they are turned off.
-    #[serde(default)]
     pub website_url: Option<String>,
     /// Whether bucket replication writes it, so that it is read-only here.
-    #[serde(default)]
     pub replica: bool,
     /// Whether it is hosted, a cache or a group.
-    #[serde(default)]
     pub kind: RepositoryKind,
     /// Its upstream or its members. Only administrators see more than the members and the upstream's host.
-    #[serde(default)]
     pub sources: Sources,
     /// What it deletes by itself.
-    #[serde(default)]
     pub cleanup: CleanupRules,
     /// Its size and health. Only the list of repositories has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -81,20 +68,6 @@ pub struct Repository {
     /// After creating or changing it: the given entries of lists that may not match what they seem to.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-}
-
-impl Serialize for Repository {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Self::serialize(self, serializer)
-    }
-}
-
-/// `format` gets the true format from `formatName`, if this program knows it.
-impl<'de> Deserialize<'de> for Repository {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let sent = Self::deserialize(deserializer)?;
-        Ok(Self { format: sent.format_name.parse().unwrap_or(sent.format), ..sent })
-    }
 }
 
 /// Promotes a replica, or demotes a repository to one.

@@ -19,8 +19,7 @@ pub struct Problem {
     #[serde(rename = "type")]
     pub kind: String,
     /// The specific error, for programs, such as `BucketNotEmpty`. Several codes can share one
-    /// `type`. Empty in responses from servers that predate the field.
-    #[serde(default)]
+    /// `type`.
     pub code: String,
     /// A short summary, the same for every error with this code.
     pub title: String,

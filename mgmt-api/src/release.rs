@@ -27,6 +27,5 @@ pub struct PublishedRelease {
     /// The hash for the `build.zig.zon` of a dependent.
     pub zig_hash: String,
     /// What is likely to fail for its users, such as a dependency whose URL expires.
-    #[serde(default)]
     pub warnings: Vec<String>,
 }

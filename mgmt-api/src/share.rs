@@ -150,7 +150,6 @@ pub struct Share {
     /// Whether visitors must enter a password.
     pub has_password: bool,
     /// Whether the caller may revoke it.
-    #[serde(default)]
     pub can_revoke: bool,
     /// Whether it works.
     pub status: ShareStatus,

@@ -22,7 +22,7 @@ pub enum TargetKind {
     Nats,
     /// An AMQP 0-9-1 broker.
     Amqp,
-    /// A server of packages, to import from. Responses name it only in `kindName`.
+    /// A server of packages, to import from.
     Registry,
 }
 
@@ -49,17 +49,6 @@ impl TargetKind {
     }
 }
 
-/// The schema of [`TargetInfo::kind`], which never has the kinds that came later.
-#[cfg(feature = "openapi")]
-fn released_kinds() -> utoipa::openapi::Object {
-    let kinds = TargetKind::ALL.into_iter().filter(|it| *it != TargetKind::Registry);
-    utoipa::openapi::ObjectBuilder::new()
-        .schema_type(utoipa::openapi::Type::String)
-        .description(Some("Its protocol, or the nearest one of this list. See `kindName`."))
-        .enum_values(Some(kinds.map(TargetKind::as_str)))
-        .build()
-}
-
 /// A target, without its secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -69,13 +58,8 @@ pub struct TargetInfo {
     pub name: TargetName,
     /// Its name in policies.
     pub arn: String,
-    /// Its protocol, or the nearest one that released clients know.
-    #[cfg_attr(feature = "openapi", schema(schema_with = released_kinds))]
+    /// Its protocol.
     pub kind: TargetKind,
-    /// The protocol as an open string: later releases add kinds, for which `kind` has the nearest one
-    /// of its list. Empty from older servers.
-    #[serde(default)]
-    pub kind_name: String,
     /// Where it is. The path and query of a webhook are shown as `/***`.
     pub url: String,
     /// The region that requests are signed for; empty except for S3.
@@ -91,35 +75,22 @@ pub struct TargetInfo {
     /// Its proxy, without user and password.
     pub proxy: Option<String>,
     /// The most requests that deliveries send at once; null for the default of 32.
-    #[serde(default)]
     pub concurrency: Option<u32>,
     /// How long a request may go without progress; null for the default: 30 for S3, otherwise 10.
-    #[serde(default)]
     pub timeout_seconds: Option<u32>,
     /// The bandwidth of deliveries; null if it is unlimited.
-    #[serde(default)]
     pub bytes_per_second: Option<u64>,
     /// How it receives events; null for S3 and for a registry.
     pub events: Option<EventTargetInfo>,
     /// The credentials of a registry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registry: Option<RegistryTargetInfo>,
-    /// Whether it works; null from a server that does not know.
-    #[serde(default)]
-    pub health: Option<HealthOfTarget>,
+    /// Whether it works.
+    pub health: HealthOfTarget,
     /// What uses it. Backups and imports are listed only for a caller who may see them.
-    #[serde(default)]
     pub used_by: Vec<TargetUser>,
     /// In the response to a save: its test. Null with `noTest`, or without `coffer:UseTarget`.
-    #[serde(default)]
     pub test: Option<TargetTest>,
-}
-
-impl TargetInfo {
-    /// Its protocol, also if that is newer than the field `kind`.
-    pub fn exact_kind(&self) -> TargetKind {
-        TargetKind::ALL.into_iter().find(|it| it.as_str() == self.kind_name).unwrap_or(self.kind)
-    }
 }
 
 /// How Coffer signs in to a server of packages.

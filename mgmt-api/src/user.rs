@@ -76,14 +76,11 @@ pub struct User {
     /// How many access keys the user has.
     pub keys: u64,
     /// The day (UTC) on which the user last used the console or an access key; `None` for never.
-    #[serde(default)]
     pub last_used_at: Option<Timestamp>,
     /// The attached policy that was generated from the user's grants, if there is one.
-    #[serde(default)]
     pub grants_policy: Option<PolicyName>,
     /// The user's grants. `None` if their policy was edited so that it no longer fits them, or if
     /// the caller may not read it.
-    #[serde(default)]
     pub grants: Option<Vec<BucketGrant>>,
 }
 

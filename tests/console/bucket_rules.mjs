@@ -116,7 +116,7 @@ walk("CORS, a website and tags are saved, but never over what was not read", asy
   await button(tags, "Save").click();
   await card(tags, "Current version").getByText("theirs").waitFor();
 
-  const problem = { type: "", title: "", status: 500, detail: "the drive failed", requestId: "" };
+  const problem = { type: "", code: "", title: "", status: 500, detail: "the drive failed", requestId: "" };
   expect(page, /status of 500 .*\/settings$/);
   await page.route("**/buckets/photos/settings", (route) => route.fulfill({ status: 500, json: problem }));
   await button(tags, "Save").click();

@@ -7,7 +7,7 @@ import { ANNA, becomes, call, expect, heading, look, signIn, walk } from "./brow
 
 walk("drives are added, lost, replaced and drained", async (open) => {
   const folder = await mkdtemp(`${process.env.FOLDER}/drives-`);
-  const page = await open("/drives");
+  const page = await open("/cluster");
   await signIn(page, ANNA);
   const figure = (name) => page.getByRole("group", { name, exact: true }).locator(".value").innerText();
   await becomes(() => figure("Status"), "No redundancy");
@@ -112,6 +112,8 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
       drive(3, { leaving: true }),
     ],
     parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, unchecked: false, pace: 33, history: [],
+    writeTolerance: 0, sharedDevices: [], uncheckedBytes: 0, checkedBytes: 0, writesSlowed: false,
+    lacksChanges: false, acceptsDrives: false,
     redundancy: { counted: true, full: tally(7), reduced: tally(3), lastCopy: tally(0), unreadable: tally(0) },
     moving: { done: 2 ** 30, expected: 2 ** 32, bytesPerSecond: 2 ** 20, secondsLeft: 3_072 },
   };
@@ -128,7 +130,7 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
     all.drives.find((it) => it.path === route.request().postDataJSON().path).leaving = false;
     return route.fulfill({ status: 204 });
   });
-  await page.goto(`${process.env.CONSOLE}/drives`);
+  await page.goto(`${process.env.CONSOLE}/cluster`);
   await signIn(page, ANNA);
   const first = page.getByRole("region", { name: "Node 10." }).first();
   const card = (slot) => first.getByRole("button", { name: new RegExp(`^Drive ${slot} `) });

@@ -123,7 +123,7 @@ walk("a key is created, used, rotated and retired", async (open) => {
   await row.getByText("Enabled").waitFor();
 
   // While the keys cannot be read, nothing says that there are none, and the form does not save.
-  const problem = { type: "", title: "", status: 500, detail: "the store key is missing", requestId: "" };
+  const problem = { type: "", code: "", title: "", status: 500, detail: "the store key is missing", requestId: "" };
   expect(page, /status of 500 .*\/kms\/keys$/);
   await page.route("**/kms/keys", (route) => route.fulfill({ status: 500, json: problem }));
   await refresh(page);

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 /// Which clients a repository serves. The order is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,30 +61,6 @@ impl PackageFormat {
         Self::Conda,
         Self::Huggingface,
     ];
-
-    /// Whether released clients of the management API know it. They reject other values.
-    pub const fn is_released(self) -> bool {
-        self as u8 <= Self::Rpm as u8
-    }
-
-    /// Writes the nearest format that released clients know, for the `format` field of a response.
-    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-    pub fn serialize_released<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_released() { self } else { &Self::Files }.serialize(serializer)
-    }
-
-    /// The schema of such a field.
-    #[cfg(feature = "openapi")]
-    pub fn released_schema() -> utoipa::openapi::Object {
-        let released = Self::ALL.into_iter().filter(|it| it.is_released());
-        utoipa::openapi::ObjectBuilder::new()
-            .schema_type(utoipa::openapi::Type::String)
-            .description(Some(
-                "The package format, or the nearest one of this list. See `formatName`.",
-            ))
-            .enum_values(Some(released.map(Self::as_str)))
-            .build()
-    }
 
     /// Its name in requests and on the command line.
     pub const fn as_str(self) -> &'static str {

@@ -32,8 +32,9 @@ impl CanStopArgs {
         Session::run(self.args.server.clone(), self.args.json, |session| {
             let node = self.until_stoppable(session)?;
             let name = node.address.unwrap_or(node.id);
-            let check =
-                node.stop.ok_or_else(|| Failure::failed("the server is too old to tell"))?;
+            let check = node
+                .stop
+                .ok_or_else(|| Failure::failed("the response lacks the details of the node"))?;
             let Some(reason) = &check.reason else {
                 return session.report(&check, &format!("Node {name} can be stopped."));
             };

@@ -236,7 +236,7 @@ fn describe(status: &DeliveryStatus) -> String {
     if !status.left_out_keys.is_empty() {
         sections.push(table(["KEY LEFT OUT"], status.left_out_keys.iter().map(|it| [it.clone()])));
     }
-    if !status.recent.is_empty() {
+    if !status.folded.is_empty() {
         let row = |FoldedAttempt { last, count, since }| {
             let result = match (last.succeeded, count) {
                 (true, _) => "Delivered".to_owned(),
@@ -247,7 +247,7 @@ fn describe(status: &DeliveryStatus) -> String {
         };
         sections.push(table(
             ["TIME", "EVENT", "KEY", "RESULT", "RESPONSE"],
-            status.attempts().into_iter().map(row),
+            status.folded.iter().cloned().map(row),
         ));
     }
     sections.join("\n")

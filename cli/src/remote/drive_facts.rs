@@ -23,9 +23,8 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         let limit = if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) };
         facts.push(("Rebuild limit", limit));
     }
-    if all.unchecked || all.index_verification_percent.is_some() {
-        // Older servers report no percentage.
-        let done = optional_percent(all.index_verification_percent);
+    if let Some(percent) = all.index_verification_percent {
+        let done = about_done(percent);
         let waiting = "scrubs, backups and drains wait for it";
         facts.push(("Index", format!("still being verified after startup{done}; {waiting}")));
     }
@@ -37,16 +36,13 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
     facts
 }
 
-fn optional_percent(percent: Option<u8>) -> String {
-    percent.map(|percent| format!(" (about {percent} % done)")).unwrap_or_default()
+fn about_done(percent: u8) -> String {
+    format!(" (about {percent} % done)")
 }
 
 /// Why a scrub or a drain makes no progress.
 pub(super) fn waiting_for_indexes(percent: u8) -> String {
-    format!(
-        "waiting until the indexes are verified after startup{}",
-        optional_percent(Some(percent))
-    )
+    format!("waiting until the indexes are verified after startup{}", about_done(percent))
 }
 
 fn parity(all: &Drives) -> String {
@@ -96,7 +92,7 @@ pub(super) fn drive_table(all: &Drives) -> String {
     table(header, all.drives.iter().map(row)) + &outages
 }
 
-/// Since when a drive is offline, and when its data is rebuilt. Older servers report neither.
+/// Since when a drive is offline, and when its data is rebuilt.
 fn outage(drive: &DriveInfo) -> Option<String> {
     let since = drive.offline_since?;
     let rebuild = match drive.rebuild_at {

@@ -23,8 +23,8 @@ struct Health {
     start_phase: Option<String>,
     write_refusal: Option<String>,
     damaged: u64,
-    #[serde(default)]
     failing_checks: Vec<String>,
+    /// Absent under a host name that is not in `management.names`.
     #[serde(default)]
     checks: Vec<Check>,
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::user_config;
 
 pub(super) const PROFILES_FILE: &str = "profiles.toml";
-/// A file of its own, because earlier versions reject anything but profiles in the other one.
+/// A file of its own, because every entry of the other one is a profile.
 const DEFAULTS_FILE: &str = "defaults.toml";
 const PROFILE_KEY: &str = "profile";
 

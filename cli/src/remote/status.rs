@@ -4,8 +4,8 @@ use clap::Args;
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, date_time};
 use coffer_mgmt_api::{
-    Alert, AlertKind, AlertSettings, Deliveries, Drives, GetOverview, GetScrub, ListDeliveries,
-    ListDrives, ListNodes, ListTiers, Need, Overview, Scrub, ScrubPass, State, Stored, TierInfo,
+    Alert, Drives, GetOverview, GetScrub, ListDrives, ListNodes, ListTiers, Overview, Scrub,
+    ScrubPass, State, Stored, TierInfo,
 };
 use coffer_types::Timestamp;
 use serde::Serialize;
@@ -43,35 +43,20 @@ struct Status {
     #[serde(skip)]
     other_scrubs: Vec<String>,
     alerts: Vec<Alert>,
-    /// The same in their older forms.
-    needs: Vec<Need>,
-    #[serde(rename = "deliveryAlerts", skip_serializing_if = "Vec::is_empty")]
-    delivery_alerts: Vec<String>,
 }
 
 /// Runs the command.
 pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let overview = args.server.call(&GetOverview {})?;
-    let alerts = alerts(&overview, || args.server.call(&ListDeliveries {}).ok());
-    // An older server may send kinds that only it had.
-    let needs = match overview.alerts {
-        Some(_) => overview.needs.clone(),
-        None => overview.all_alerts().iter().flat_map(|alert| alert.needs(None)).collect(),
-    };
     // In a cluster, only the overview has these of all nodes.
     let Overview { index_verification_percent, writes_slowed, .. } = overview;
-    let Overview { state, stored, backup, certificate_expires_at, .. } = overview;
+    let Overview { state, stored, backup, certificate_expires_at, alerts, .. } = overview;
     let drives = args.server.call(&ListDrives {}).ok();
     let drives = drives.map(|own| Drives { index_verification_percent, writes_slowed, ..own });
     let other_scrubs = drives.as_ref().and_then(|it| it.node.as_deref()).filter(|_| !args.json);
     let other_scrubs = other_scrubs.map(|own| scrubs_of_others(&args.server, own));
     let healthy = state == State::Serving && drives.as_ref().is_some_and(Drives::are_healthy);
     let scrub = args.server.call(&GetScrub {}).ok();
-    let is_delivery = |alert: &&Alert| {
-        alert.is_failure()
-            && matches!(alert.known_kind(), Some(AlertKind::Replication | AlertKind::Notification))
-    };
-    let delivery_alerts = alerts.iter().filter(is_delivery).map(Alert::sentence).collect();
     let status = Status {
         healthy,
         state,
@@ -83,8 +68,6 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
         scrub,
         other_scrubs: other_scrubs.unwrap_or_default(),
         alerts,
-        needs,
-        delivery_alerts,
     };
     print(&if args.json { json(&status) } else { text(status) })?;
     if healthy { Ok(()) } else { Err(Failure::found("the store is not healthy")) }
@@ -148,20 +131,6 @@ fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
     format!("{began}, {done} of {expected} verified, corrupt extents: {damaged}")
 }
 
-/// The alerts of a server. One that is older than the list has none about its destinations.
-pub(super) fn alerts(
-    overview: &Overview,
-    destinations: impl FnOnce() -> Option<Deliveries>,
-) -> Vec<Alert> {
-    let mut alerts = overview.all_alerts();
-    if overview.alerts.is_none() {
-        let lag = AlertSettings::default().lag_seconds;
-        let destinations = destinations().into_iter().flat_map(|it| it.destinations);
-        alerts.extend(destinations.filter_map(|destination| destination.alert(lag)));
-    }
-    alerts
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -182,8 +151,6 @@ mod tests {
             scrub: Some(Scrub { last: None, running, index_verification_percent }),
             other_scrubs: vec!["node b: waiting".to_owned()],
             alerts: Vec::new(),
-            needs: Vec::new(),
-            delivery_alerts: Vec::new(),
         });
         assert!(text.contains("still being verified after startup (about 40 % done)"), "{text}");
         assert!(text.contains("waiting until the indexes") && !text.contains("0 B of"), "{text}");

@@ -291,11 +291,11 @@ fn list(session: &Session) -> Result<(), Failure> {
     let row = |it: &TargetInfo| {
         [
             it.name.to_string(),
-            it.exact_kind().as_str().to_owned(),
+            it.kind.as_str().to_owned(),
             it.url.clone(),
             it.access_key.clone(),
             joined(&it.used_by),
-            optional(it.health.as_ref().map(health)),
+            health(&it.health),
         ]
     };
     let header = ["NAME", "KIND", "URL", "ACCESS KEY", "USED BY", "HEALTH"];
@@ -381,7 +381,7 @@ fn health(health: &HealthOfTarget) -> String {
 fn described(target: TargetInfo) -> String {
     let mut rows = vec![
         ("Name", target.name.to_string()),
-        ("Kind", target.exact_kind().as_str().to_owned()),
+        ("Kind", target.kind.as_str().to_owned()),
         ("ARN", target.arn),
         ("URL", target.url),
     ];
@@ -421,10 +421,8 @@ fn described(target: TargetInfo) -> String {
     rows.extend(
         target.bytes_per_second.map(|it| ("Bandwidth", format!("{} per second", bytes(it)))),
     );
-    if let Some(known) = &target.health {
-        rows.push(("Health", health(known)));
-        rows.extend(known.last_success_at.map(|time| ("Last success", date_time(time))));
-        rows.push(("Used by", joined(&target.used_by)));
-    }
+    rows.push(("Health", health(&target.health)));
+    rows.extend(target.health.last_success_at.map(|time| ("Last success", date_time(time))));
+    rows.push(("Used by", joined(&target.used_by)));
     details(rows)
 }

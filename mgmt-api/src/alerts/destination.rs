@@ -1,5 +1,4 @@
-//! When a destination of notifications or replication raises an alert. The command line also
-//! applies this to servers that are older than the list of alerts.
+//! When a destination of notifications or replication raises an alert.
 
 use super::{Alert, AlertKind, Severity};
 use crate::{DeliveryState, DeliveryStatus};
@@ -118,7 +117,9 @@ mod tests {
         let mut status = json!({
             "bucket": "photos", "bucketDeleted": false, "target": "other", "toBucket": "copy",
             "state": "current", "backlog": 0, "backlogLimit": 100, "lagSeconds": 0, "lost": 0,
-            "failed": 0, "failures": [], "recent": [],
+            "failed": 0, "failures": [], "recent": [], "folded": [], "rules": [], "warnings": [],
+            "leftOut": 0, "leftOutKeys": [], "pausedByRestore": false, "hasUncheckedRule": false,
+            "rejected": 0, "rejectedEvents": [],
         });
         for (field, value) in changes.as_object().expect("fields") {
             status[field] = value.clone();

@@ -2,7 +2,6 @@
 
 mod destination;
 mod kind;
-mod needs;
 
 use coffer_types::{TargetName, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -32,7 +31,7 @@ pub struct Alert {
     pub details: Vec<String>,
     /// The total number of those, or the percentage of storage in use.
     pub value: Option<u64>,
-    /// When it began, or when the server first noticed it; null if an older node has raised it.
+    /// When it began, or when the server first noticed it.
     pub since: Option<Timestamp>,
     /// When its silence ends, if it is silenced.
     pub silenced_until: Option<Timestamp>,

@@ -235,7 +235,6 @@ pub struct LifecyclePreview {
     /// Versions that are due, but would stay because they are locked.
     pub locked: u64,
     /// Versions that would get another storage class.
-    #[serde(default)]
     pub transitions: u64,
     /// The first five keys that are affected.
     pub first_keys: Vec<String>,

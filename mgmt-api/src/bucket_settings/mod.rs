@@ -57,11 +57,9 @@ pub enum BucketSettingName {
     ObjectLock,
     /// Default encryption.
     Encryption,
-    /// The access log. Never in `readable` or `editable`, where earlier clients would reject it.
-    #[serde(skip)]
+    /// The access log.
     Logging,
-    /// The inventories. Never in those lists either.
-    #[serde(skip)]
+    /// The inventories.
     Inventory,
 }
 
@@ -124,20 +122,12 @@ pub struct BucketSettings {
 impl BucketSettings {
     /// Whether the caller may read a setting.
     pub fn is_readable(&self, name: BucketSettingName) -> bool {
-        match name {
-            BucketSettingName::Logging => self.logging.is_some(),
-            BucketSettingName::Inventory => self.inventory.is_some(),
-            _ => self.readable.contains(&name),
-        }
+        self.readable.contains(&name)
     }
 
     /// Whether the caller may change a setting.
     pub fn is_editable(&self, name: BucketSettingName) -> bool {
-        match name {
-            BucketSettingName::Logging => self.logging.as_ref().is_some_and(|it| it.editable),
-            BucketSettingName::Inventory => self.inventory.as_ref().is_some_and(|it| it.editable),
-            _ => self.editable.contains(&name),
-        }
+        self.editable.contains(&name)
     }
 }
 

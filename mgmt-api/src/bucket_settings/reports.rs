@@ -48,8 +48,6 @@ pub struct DeleteLogging {}
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LoggingState {
-    /// Whether the caller may change it.
-    pub editable: bool,
     /// Null if logging is disabled.
     pub configuration: Option<SetLogging>,
     /// Why the last delivery failed.
@@ -117,8 +115,6 @@ pub struct InventoryState {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct InventoryList {
-    /// Whether the caller may change them.
-    pub editable: bool,
     /// Sorted by ID.
     pub inventories: Vec<InventoryState>,
 }

@@ -38,13 +38,10 @@ pub struct IamImportReport {
     /// The new entries: `policy/NAME`, `group/NAME`, `user/NAME` and `key/ID`.
     pub created: Vec<String>,
     /// The entries of an earlier import that `follow` has changed.
-    #[serde(default)]
     pub updated: Vec<String>,
     /// Those that it has deleted.
-    #[serde(default)]
     pub removed: Vec<String>,
     /// Those that still exist here, although the export no longer has them.
-    #[serde(default)]
     pub outdated: Vec<String>,
     /// How many entries already exist with the same contents.
     pub unchanged: usize,

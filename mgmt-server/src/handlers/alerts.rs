@@ -37,7 +37,7 @@ impl Handled for ListAlerts {
         let allowed = asked.may(action::GetOverview, Server)?;
         let overview = overview::for_caller(api, &allowed, &asked.visit.sent.client).await;
         let (silences, settings) = (api.alerts.silences()?, api.alerts.settings()?);
-        Ok(Reply::new(Alerts { alerts: overview.all_alerts(), silences, settings }))
+        Ok(Reply::new(Alerts { alerts: overview.alerts, silences, settings }))
     }
 }
 
@@ -65,7 +65,7 @@ impl Handled for SilenceAlert {
         let allowed = asked.may(action::SilenceAlerts, Server)?;
         // IDs have the names of buckets and targets, which a guess must not confirm.
         let current = match asked.allowed(action::GetOverview, Server) {
-            Ok(_) => api.overview().await.all_alerts(),
+            Ok(_) => api.overview().await.alerts,
             Err(_) => Vec::new(),
         };
         api.alerts.silence(&allowed, asked.what, &current).await?;

@@ -77,12 +77,9 @@ pub(super) fn shown(job: &Job) -> Result<ImportJob, Failure> {
         JobStatus::Failed => "failed",
         JobStatus::Canceled => "canceled",
     };
-    let mut request: StartImport = serde_json::from_str(job.request()).map_err(|_| not_found())?;
+    let request: StartImport = serde_json::from_str(job.request()).map_err(|_| not_found())?;
     Ok(ImportJob {
         id: job.id().into(),
-        fetch: request.fetch.take(),
-        options: std::mem::take(&mut request.options),
-        packages: request.packages.take(),
         request,
         created_by: job.created_by().to_owned(),
         created_at: job.created_at(),

@@ -102,7 +102,6 @@ fn shown(job: &job::Job) -> Option<Job> {
     Some(Job {
         id: job.id().into(),
         bucket: job.bucket()?.clone(),
-        kind_name: request.kind.as_str().to_owned(),
         request,
         created_by: job.created_by().to_owned(),
         created_at: job.created_at(),

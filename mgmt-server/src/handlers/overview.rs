@@ -1,7 +1,7 @@
 //! `GET /api/v1/overview`: the state of the server in figures, and its alerts.
 
 use coffer_access::{Authorized, Client, Server, action};
-use coffer_mgmt_api::{GetOverview, Need, Overview};
+use coffer_mgmt_api::{Alert, AlertKind, GetOverview, Overview};
 
 use crate::api::Api;
 use crate::failure::Failure;
@@ -22,8 +22,9 @@ pub(super) async fn for_caller(
 ) -> Overview {
     let mut overview = api.overview().await;
     if can_be_overheard(client) {
-        let alert = Need::NotEncrypted.into();
-        api.alerts.add_for_caller(&mut overview, api.node_address().as_deref(), alert);
+        let alert =
+            Alert::new(AlertKind::NotEncrypted, "this connection is not encrypted".to_owned());
+        api.alerts.add_for_caller(&mut overview, alert);
     }
     overview
 }

@@ -147,7 +147,6 @@ fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Reposito
     Repository {
         name,
         format,
-        format_name: format.to_string(),
         bucket,
         prefix,
         public: terms.is_public,

@@ -119,7 +119,7 @@ fn add_status(
         let own = known.remove(&target.name).unwrap_or_default();
         // The error can quote the target's response.
         let may_use = asked.allowed(action::UseTarget, target.name.clone()).is_ok();
-        target.health = Some(HealthOfTarget { error: own.error.filter(|_| may_use), ..own });
+        target.health = HealthOfTarget { error: own.error.filter(|_| may_use), ..own };
         let rules = destinations.iter().filter(|it| it.target == target.name);
         target.used_by = rules.map(user_of).collect();
         target.used_by.dedup();

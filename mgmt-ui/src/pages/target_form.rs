@@ -19,8 +19,7 @@ const MECHANISMS: [&str; 3] = ["plain", "scram-sha-256", "scram-sha-512"];
 pub(super) fn form(page: Dialogs, old: Option<&TargetInfo>) -> AnyView {
     let mut prompt =
         page.prompt(old.map_or_else(text::targets_new, |it| text::targets_edit(&it.name)));
-    let (fields, chosen, old_kind) =
-        (Fields::new(old), RwSignal::new(0), old.map(TargetInfo::exact_kind));
+    let (fields, chosen, old_kind) = (Fields::new(old), RwSignal::new(0), old.map(|it| it.kind));
     let name = Field::with(old.map_or("", |it| it.name.as_str()));
     if old.is_none() {
         let kinds = TargetKind::ALL.map(|kind| kind.as_str().to_owned()).into();

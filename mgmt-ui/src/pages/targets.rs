@@ -54,7 +54,7 @@ pub(super) fn field(field: Field, fits: fn(TargetKind) -> bool) -> AnyView {
         return typed(text::delivery_target_help());
     }
     let choose = move |Targets { targets }| {
-        let fitting = targets.iter().filter(|it| fits(it.exact_kind()));
+        let fitting = targets.iter().filter(|it| fits(it.kind));
         let mut names: Vec<_> = fitting.map(|it| it.name.to_string()).collect();
         // The current target comes first, even if it has been deleted.
         let current = field.trimmed();
@@ -85,7 +85,7 @@ fn row(target: TargetInfo, page: Dialogs) -> AnyView {
         let draw = move || {
             page.info(text::targets_test_one(&tested), test(tested.clone(), Box::new(works)))
         };
-        let (label, spoken) = match target.exact_kind() {
+        let (label, spoken) = match target.kind {
             TargetKind::S3 | TargetKind::Registry => {
                 (text::targets_test(), text::targets_test_one(name))
             }
@@ -110,11 +110,11 @@ fn row(target: TargetInfo, page: Dialogs) -> AnyView {
             request,
         ));
     }
-    let kind = target.exact_kind().as_str().to_owned();
+    let kind = target.kind.as_str().to_owned();
     let users: Vec<_> = target.used_by.iter().map(ToString::to_string).collect();
     parts::row(vec![
         parts::datum("wrap", name.to_string()),
-        parts::cell("wrap health", health(&target.health.unwrap_or_default())),
+        parts::cell("wrap health", health(&target.health)),
         parts::datum("wide", kind),
         parts::datum("wrap wide", target.url),
         parts::datum("wrap wide", target.events.map_or(target.access_key, |it| it.arn)),

@@ -150,7 +150,7 @@ pub struct LoadedAdvisories {
 /// The state of a cache's advisories, and the releases that they affect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct AdvisoryReport {
     /// Null if there are none.
     pub loaded: Option<LoadedAdvisories>,
@@ -167,7 +167,7 @@ pub struct AdvisoryReport {
 /// A release with advisories.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct AffectedRelease {
     /// The package.
     pub package: String,

@@ -42,7 +42,6 @@ pub struct Package {
     /// Who alone may change it; if nobody is named, policies decide.
     pub owners: Vec<String>,
     /// Who else may publish and deprecate its versions.
-    #[serde(default)]
     pub collaborators: Vec<String>,
     /// Its versions, or the tags of an image; the newest first.
     pub versions: Vec<PackageVersion>,
@@ -51,10 +50,8 @@ pub struct Package {
     /// The policy that narrows an access key to reading and publishing this package.
     pub policy: String,
     /// Hashes, the signer and the like of its latest version.
-    #[serde(default)]
     pub details: Vec<PackageDetail>,
     /// What to paste into a manifest to depend on it. The label is the manifest's file name.
-    #[serde(default)]
     pub snippet: Option<PackageDetail>,
 }
 
@@ -87,10 +84,8 @@ pub struct PackageVersion {
     pub files: Vec<PackageFile>,
     /// Its release notes, as HTML in which nothing runs or is loaded. Only the 20 newest versions
     /// have them.
-    #[serde(default)]
     pub notes: String,
     /// Whether it is a draft, which only the package's publishers see.
-    #[serde(default)]
     pub draft: bool,
 }
 

@@ -64,13 +64,7 @@ pub struct SearchHit {
     /// The repository that holds it.
     pub repository: RepositoryName,
     /// That repository's format.
-    #[serde(serialize_with = "PackageFormat::serialize_released")]
-    #[cfg_attr(feature = "openapi", schema(schema_with = PackageFormat::released_schema))]
     pub format: PackageFormat,
-    /// The format as an open string: later releases add formats, for which `format` has the nearest
-    /// one of its list. Empty from older servers.
-    #[serde(default)]
-    pub format_name: String,
     /// Its canonical name, as in policies.
     pub package: String,
     /// Its name as published.

@@ -272,7 +272,7 @@ impl SourcesChange {
 /// The state of a repository's sources. Counts and events are those of one node since its start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct SourcesStatus {
     /// Whether a secret for the upstream is stored.
     pub has_secret: bool,
@@ -312,7 +312,7 @@ pub struct SourcesStatus {
 /// A request to an upstream, or a blocked release.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct CacheEvent {
     /// When it happened.
     pub time: Timestamp,

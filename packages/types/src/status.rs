@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The size and health of a repository.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct RepositoryStatus {
     /// `healthy`, `failing`, `offline`, or `unchecked` for an upstream that was not contacted since
     /// the server started. Later versions may add values.
@@ -32,7 +32,7 @@ impl RepositoryStatus {
 /// What a repository held when it was last counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct RepositorySize {
     /// The number of packages.
     pub packages: u64,
@@ -45,7 +45,7 @@ pub struct RepositorySize {
 /// The results of testing the servers that a repository connects to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct UpstreamTests {
     /// One for each server. It is empty if the repository connects to none.
     pub tests: Vec<UpstreamTest>,
@@ -54,7 +54,7 @@ pub struct UpstreamTests {
 /// The result of testing one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct UpstreamTest {
     /// Whether it responded properly.
     pub passed: bool,

@@ -10,7 +10,9 @@ mod settings;
 use coffer_access::policy::AccountNumber;
 use coffer_connectors::guarded::InvalidRoute;
 use coffer_control_plane::targets::{Protocol, S3Settings, Target};
-use coffer_mgmt_api::{EventTargetInfo, RegistryTargetInfo, TargetInfo, TargetKind};
+use coffer_mgmt_api::{
+    EventTargetInfo, HealthOfTarget, RegistryTargetInfo, TargetInfo, TargetKind,
+};
 use coffer_types::{AccountId, TargetName};
 
 pub use self::events::publisher;
@@ -59,17 +61,16 @@ pub fn shown(account: AccountId, name: &TargetName, target: &Target) -> TargetIn
         target.s3().cloned().unwrap_or_default();
     let kind = match target.protocol {
         Protocol::S3(_) => TargetKind::S3,
-        // Released clients cannot read other kinds in this field.
-        Protocol::Webhook(_) | Protocol::Registry(_) => TargetKind::Webhook,
+        Protocol::Webhook(_) => TargetKind::Webhook,
         Protocol::Kafka(_) => TargetKind::Kafka,
         Protocol::Nats(_) => TargetKind::Nats,
         Protocol::Amqp(_) => TargetKind::Amqp,
+        Protocol::Registry(_) => TargetKind::Registry,
     };
     TargetInfo {
         name: name.clone(),
         arn: format!("arn:aws:iam::{}:target/{name}", AccountNumber::of(account.as_bytes())),
         kind,
-        kind_name: target.kind().to_owned(),
         url: shown_url(target),
         region,
         access_key,
@@ -85,7 +86,7 @@ pub fn shown(account: AccountId, name: &TargetName, target: &Target) -> TargetIn
             username: it.login.as_ref().map(|login| login.user.clone()),
             has_token: it.token.is_some(),
         }),
-        health: None,
+        health: HealthOfTarget::default(),
         used_by: Vec::new(),
         test: None,
     }

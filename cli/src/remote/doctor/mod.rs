@@ -10,8 +10,8 @@ use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, latency};
 use coffer_mgmt_api::CheckStatus::{Failed, Passed, Warning};
 use coffer_mgmt_api::{
-    Alert, Check, CheckConnection, GetOverview, ListDeliveries, ListNodes, Nodes, PROBE_SIZES,
-    RunSpeedTest, Speed, State, bundle_parts, bundle_value,
+    Alert, Check, CheckConnection, GetOverview, ListNodes, Nodes, PROBE_SIZES, RunSpeedTest, Speed,
+    State, bundle_parts, bundle_value,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use super::call_error::CallError;
 use super::new_file::NewFile;
 use super::session::{S3Args, Session};
-use super::{RemoteArgs, alert, status};
+use super::{RemoteArgs, alert};
 use crate::output::note;
 use crate::progress::ProgressLine;
 use crate::table::{optional, table};
@@ -128,7 +128,7 @@ impl DoctorArgs {
 
 fn health(session: &Session, checks: &mut Vec<Check>) -> Result<Nodes, CallError> {
     let overview = session.call(&(), &GetOverview {})?;
-    let alerts = status::alerts(&overview, || session.call(&(), &ListDeliveries {}).ok());
+    let alerts = &overview.alerts;
     checks.push(match overview.state {
         State::Serving if alerts.iter().any(Alert::is_failure) => {
             Warning.of("Health", "the store is serving, but it has alerts")
@@ -137,7 +137,7 @@ fn health(session: &Session, checks: &mut Vec<Check>) -> Result<Nodes, CallError
         _ => Failed.of("Health", "the store is not healthy: see `coffer status`"),
     });
     let (shown, rest) =
-        if session.json { (alerts.iter().collect(), Vec::new()) } else { alert::fold(&alerts) };
+        if session.json { (alerts.iter().collect(), Vec::new()) } else { alert::fold(alerts) };
     for alert in shown {
         let name = if alert.silenced_until.is_some() { "Silenced" } else { "Alert" };
         checks.extend(alert::lines(alert).into_iter().map(|line| Warning.of(name, line)));

@@ -20,7 +20,7 @@ use crate::remote::{RemoteArgs, connect, credentials, management_url, runtime, t
 
 pub(super) fn url(directory: &str) -> Result<String, Failure> {
     let endpoints = Endpoints::find(&settings_of(directory)?, Path::new(directory));
-    Ok(endpoints.nearest_management().to_owned())
+    Ok(endpoints.local)
 }
 
 pub(super) fn client(server: &RemoteArgs, directory: &str) -> Result<Client, Failure> {
@@ -57,7 +57,7 @@ fn local_client(
 ) -> Result<Client, Failure> {
     let endpoints = Endpoints::find(settings, drive);
     let endpoint = management_url(&endpoints.management)?;
-    let address = management_url(endpoints.nearest_management())?;
+    let address = management_url(&endpoints.local)?;
     let own = settings.tls.as_ref().filter(|own| ca.is_none_or(|ca| ca == own.cert));
     let own = own.and_then(|own| Trust::pinned(&own.cert).ok());
     let tls = address.tls.then(|| own.map_or_else(|| trust(ca), Ok)).transpose()?;
@@ -67,7 +67,7 @@ fn local_client(
 /// `coffer health`; the drive `is_named` on its line, or only by the settings.
 /// `/healthz` has the status of `/readyz`, and says why.
 pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
-    let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
+    let of = |drive: &Path| Endpoints::find(settings, drive).local;
     let url = &match drive_files::best(&settings.drives) {
         // The usual port may be that of another store.
         Some(drive) if is_named && !Endpoints::are_published(drive) => {

@@ -189,7 +189,7 @@ pub(super) fn described(job: &ImportJob) -> String {
     text += &section("Settings that this source needs", &report.needed_settings);
     let rows = report.buckets.iter().map(|it| row(it.name.as_str(), &it.counts));
     let header = ["BUCKET", copied, "SIZE", "UNCHANGED", updated, deleted, "SKIPPED", "FAILED"];
-    let (unit, overview) = match job.packages {
+    let (unit, overview) = match request.packages {
         Some(_) => ("file", repositories(report, copied, updated)),
         None => ("version", table(header, rows.chain([row("Total", &report.totals)]))),
     };
@@ -203,7 +203,7 @@ pub(super) fn described(job: &ImportJob) -> String {
         let verdict = if needed <= free { "It fits" } else { "It does not fit" };
         let _ = writeln!(text, "\n{verdict}: {} to copy, {} free.", bytes(needed), bytes(free));
     }
-    if has_run && (request.verify || (job.options.finish && !request.dry_run)) {
+    if has_run && (request.verify || (request.options.finish && !request.dry_run)) {
         let _ = writeln!(text, "\nCompared and equal: {}.", count(report.totals.verified, unit));
     }
     text += &findings(report);

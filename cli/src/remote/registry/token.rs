@@ -53,10 +53,11 @@ impl RegistryArgs {
             }
             None => (name.to_string(), self.find(name)?.read_policy),
         };
-        let policy = serde_json::from_str::<Value>(&policy).ok();
-        let mut policy = policy.filter(|it| it["Statement"][0].is_object()).ok_or_else(|| {
-            Failure::failed("the server is too old to create this kind of token: upgrade it")
-        })?;
+        // Indexing into anything else would panic.
+        let mut policy = serde_json::from_str::<Value>(&policy)
+            .ok()
+            .filter(|it| it["Statement"][0].is_object())
+            .ok_or_else(|| Failure::failed("the server sent a policy without a statement"))?;
         let (verb, action) = if *read_only { ("Reads", READ) } else { ("Publishes", PUBLISH) };
         if *read_only {
             policy["Statement"][0]["Action"] = json!([READ]);

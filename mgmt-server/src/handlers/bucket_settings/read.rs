@@ -20,7 +20,7 @@ struct Setting {
     put: BucketSetting,
 }
 
-const SETTINGS: [Setting; 9] = {
+const SETTINGS: [Setting; 11] = {
     use {BucketSetting as S, BucketSettingName as N};
     const fn setting(name: N, get: S, put: S) -> Setting {
         Setting { name, get, put }
@@ -39,6 +39,8 @@ const SETTINGS: [Setting; 9] = {
             S::PutBucketObjectLockConfiguration,
         ),
         setting(N::Encryption, S::GetEncryptionConfiguration, S::PutEncryptionConfiguration),
+        setting(N::Logging, S::GetBucketLogging, S::PutBucketLogging),
+        setting(N::Inventory, S::GetInventoryConfiguration, S::PutInventoryConfiguration),
     ]
 };
 
@@ -56,20 +58,7 @@ impl Handled for GetBucketSettings {
                 settings.editable.push(name);
             }
         }
-        let allowed = |action: BucketSetting| asked.allowed(action, BucketRef::from(&bucket));
-        if let Ok(get) = allowed(BucketSetting::GetBucketLogging) {
-            let editable = allowed(BucketSetting::PutBucketLogging).is_ok();
-            settings.logging = Some(reports::logging(api, &get, editable)?);
-        }
-        if let Ok(get) = allowed(BucketSetting::GetInventoryConfiguration) {
-            let editable = allowed(BucketSetting::PutInventoryConfiguration).is_ok();
-            settings.inventory = Some(reports::inventories(api, &get, editable)?);
-        }
-        let reads_reports = settings.logging.is_some() || settings.inventory.is_some();
-        if settings.readable.is_empty()
-            && !reads_reports
-            && allowed_actions(&asked, &bucket, "").is_empty()
-        {
+        if settings.readable.is_empty() && allowed_actions(&asked, &bucket, "").is_empty() {
             // Somebody without any access to the bucket gets the usual denial.
             drop(asked.may_also(BucketSetting::GetBucketTagging, BucketRef::from(&bucket))?);
         }
@@ -117,8 +106,8 @@ fn fill_in(
             let stored = api.store.lifecycle(get)?;
             settings.lifecycle = stored.as_ref().map(lifecycle::shown).unwrap_or_default();
         }
-        // These are not in `SETTINGS`.
-        BucketSettingName::Logging | BucketSettingName::Inventory => {}
+        BucketSettingName::Logging => settings.logging = Some(reports::logging(api, get)?),
+        BucketSettingName::Inventory => settings.inventory = Some(reports::inventories(api, get)?),
         BucketSettingName::ObjectLock => settings.object_lock = bucket.lock.map(lock::shown),
         BucketSettingName::Encryption => {
             let stored = bucket.encryption.as_ref();

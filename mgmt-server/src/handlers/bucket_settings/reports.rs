@@ -72,13 +72,9 @@ impl Handled for DeleteInventory {
     }
 }
 
-pub(super) fn logging(
-    api: &Api,
-    get: &SettingProof,
-    editable: bool,
-) -> Result<LoggingState, Failure> {
+pub(super) fn logging(api: &Api, get: &SettingProof) -> Result<LoggingState, Failure> {
     let Some(logging) = api.bucket_settings.get::<Logging>(get) else {
-        return Ok(LoggingState { editable, ..LoggingState::default() });
+        return Ok(LoggingState::default());
     };
     let key_format = match logging.key_format {
         KeyFormat::Unspecified | KeyFormat::Simple => LogKeyFormat::Simple,
@@ -87,14 +83,10 @@ pub(super) fn logging(
     };
     let to = logging.route.destination.clone();
     let configuration = Some(SetLogging { to_bucket: to.bucket, to_prefix: to.prefix, key_format });
-    Ok(LoggingState { editable, configuration, error: reports(api).status(&logging.route)?.error })
+    Ok(LoggingState { configuration, error: reports(api).status(&logging.route)?.error })
 }
 
-pub(super) fn inventories(
-    api: &Api,
-    get: &SettingProof,
-    editable: bool,
-) -> Result<InventoryList, Failure> {
+pub(super) fn inventories(api: &Api, get: &SettingProof) -> Result<InventoryList, Failure> {
     let stored = api.bucket_settings.get::<Inventories>(get).unwrap_or_default();
     let mut inventories = Vec::new();
     for Inventory { route, options } in stored.0.clone() {
@@ -112,7 +104,7 @@ pub(super) fn inventories(
         };
         inventories.push(InventoryState { configuration, delivered_at, manifest, error });
     }
-    Ok(InventoryList { editable, inventories })
+    Ok(InventoryList { inventories })
 }
 
 /// The S3 API accepts every prefix, as AWS does, so it remains the way to set an unusual one.

@@ -1,8 +1,8 @@
 //! Answers as the server gives them, for the gallery.
 
 use coffer_mgmt_api::{
-    AccessKeys, Buckets, Groups, Me, Metrics, Mistake, Overview, Period, Policies, Problem,
-    Sessions, Users,
+    AccessKeys, Alert, AlertKind, Buckets, Groups, Me, Metrics, Mistake, Overview, Period,
+    Policies, Problem, Sessions, Users,
 };
 use coffer_types::Timestamp;
 
@@ -34,14 +34,7 @@ const OVERVIEW: &str = r#"{
             {"name": "site-assets", "objects": 9310, "bytes": 44238713651}
         ]
     },
-    "needs": [
-        {"kind": "writesRefused", "why": "the drive has no space for new objects"},
-        {"kind": "damaged", "found": ["photos/DSC_0412.jpg: a block does not match"], "count": 1},
-        {"kind": "driveFull", "percent": 91},
-        {"kind": "notEncrypted"},
-        {"kind": "oneCopy"},
-        {"kind": "keysUnused", "keys": ["CF0OLDKEY"]}
-    ]
+    "alerts": []
 }"#;
 
 const SESSIONS: &str = r#"{"sessions": [
@@ -60,16 +53,28 @@ const SESSIONS: &str = r#"{"sessions": [
 const BUCKETS: &str = r#"{"next": "photos", "buckets": [
     {
         "name": "backups", "created": 1793664000000, "versioning": "enabled",
-        "objectLock": true, "encryption": {"mode": "sseS3"},
+        "allowedActions": [], "objectLock": true, "encryption": {"mode": "sseS3"},
         "content": {"objects": 18402, "versions": 18402, "deleteMarkers": 0, "bytes": 309237645312},
-        "access": {"reach": "private", "sharedWith": [], "hasPolicy": true, "blocksPublic": true}
+        "access": {
+            "reach": "private", "sharedWith": [], "hasPolicy": true, "blocksPublic": true,
+            "publicPolicy": false, "publicAcl": false, "aclsEnabled": false,
+            "objectsCanBePublic": false, "publicRepository": false, "editable": false
+        }
     },
     {
         "name": "photos", "created": 1793664000000, "versioning": "enabled",
+        "allowedActions": [], "objectLock": false,
         "content": {"objects": 1204118, "versions": 1300000, "deleteMarkers": 7, "bytes": 443132999885},
-        "access": {"reach": "public", "sharedWith": [], "hasPolicy": true, "blocksPublic": false}
+        "access": {
+            "reach": "public", "sharedWith": [], "hasPolicy": true, "blocksPublic": false,
+            "publicPolicy": true, "publicAcl": false, "aclsEnabled": false,
+            "objectsCanBePublic": false, "publicRepository": false, "editable": false
+        }
     },
-    {"name": "secret", "created": 1793664000000, "versioning": "suspended", "content": null}
+    {
+        "name": "secret", "created": 1793664000000, "versioning": "suspended",
+        "allowedActions": [], "objectLock": false, "content": null
+    }
 ]}"#;
 
 const USERS: &str = r#"{"next": "grace", "users": [
@@ -99,22 +104,26 @@ const KEYS: &str = r#"{"next": null, "keys": [
     {
         "id": "CF0123456789ABCDEF01", "user": "ada", "source": "made", "about": "office backups",
         "created": 1793664000000, "changed": 1793664000000, "used": 1793664000000, "active": true,
-        "ends": 4102444800000, "policy": "{}"
+        "ends": 4102444800000, "policy": "{}",
+        "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "CF0123456789ABCDEF02", "user": "grace", "source": "made", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": 1577836800000, "active": false,
-        "ends": null, "policy": null
+        "ends": null, "policy": null,
+        "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "CF0123456789ABCDEF03", "user": null, "source": "start", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": null, "active": true,
-        "ends": 1577836800000, "policy": null
+        "ends": 1577836800000, "policy": null,
+        "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "TEAMAACCESSKEY123456", "user": null, "source": "settings", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": null, "active": true,
-        "ends": null, "policy": null
+        "ends": null, "policy": null,
+        "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     }
 ]}"#;
 
@@ -137,7 +146,8 @@ pub(super) const MARKDOWN: &str = "## Markdown\n\nWith **emphasis**, `code` and 
     | Name | Size |\n|---|--:|\n| photos | 1.4 MiB |";
 
 const PROBLEM: &str = r#"{
-    "type": "urn:coffer:problem:wrong-password", "title": "Not signed in", "status": 400,
+    "type": "urn:coffer:problem:wrong-password", "code": "WrongPassword",
+    "title": "Not signed in", "status": 400,
     "detail": "incorrect username or password", "requestId": "0123456789ABCDEF",
     "hint": "check Caps Lock; if the password is lost, run `coffer signin` on the server"
 }"#;
@@ -147,9 +157,20 @@ pub(super) fn me() -> Me {
     serde_json::from_str(ME).expect("a sample")
 }
 
-/// A server with every need there is.
+/// A server with alerts of every severity.
 pub(super) fn overview() -> Overview {
-    serde_json::from_str(OVERVIEW).expect("a sample")
+    let alert = |kind, message: &str| Alert::new(kind, message.to_owned());
+    let alerts = vec![
+        alert(AlertKind::WritesRefused, "the drive has no space for new objects"),
+        alert(AlertKind::Damaged, "data is missing or corrupt")
+            .with_details(vec!["photos/DSC_0412.jpg: a block does not match".to_owned()]),
+        Alert { value: Some(91), ..alert(AlertKind::StorageFull, "storage is 91 % full") },
+        alert(AlertKind::NotEncrypted, "this connection is not encrypted"),
+        alert(AlertKind::OneCopy, "one drive and no backup"),
+        alert(AlertKind::KeysUnused, "1 access key unused for 90 days")
+            .with_details(vec!["CF0OLDKEY".to_owned()]),
+    ];
+    Overview { alerts, ..serde_json::from_str(OVERVIEW).expect("a sample") }
 }
 
 /// Buckets of every kind.

@@ -70,13 +70,13 @@ fn action(job: &ImportJob, page: Dialogs) -> AnyView {
         return ().into_any();
     }
     // Every run that removes local changes needs a preview of its own.
-    if job.options.removes_local_changes() && !job.request.dry_run {
-        let preview = StartImport { dry_run: true, ..job.whole_request() };
+    if job.request.options.removes_local_changes() && !job.request.dry_run {
+        let preview = StartImport { dry_run: true, ..job.request.clone() };
         return page.send_action(text::imports_start_dry_run(), Question::of(&(), &preview));
     }
     let label = if job.request.dry_run { text::imports_start() } else { text::imports_again() };
-    let start = Question::of(&(), &StartImport { dry_run: false, ..job.whole_request() });
-    if job.options.removes_local_changes() {
+    let start = Question::of(&(), &StartImport { dry_run: false, ..job.request.clone() });
+    if job.request.options.removes_local_changes() {
         return page.confirm_button(label.clone(), label, text::imports_source_wins(), start);
     }
     if job.request.delete {
@@ -110,20 +110,20 @@ fn figures(job: &ImportJob) -> AnyView {
         };
         all.push(parts::figure(text::imports_free(), format::bytes(report.usable_bytes), verdict));
     }
-    if request.delete || job.options.removes_local_changes() {
+    if request.delete || request.options.removes_local_changes() {
         all.push(count(
             if request.dry_run { text::imports_to_delete() } else { text::deleted() },
             totals.deleted,
         ));
     }
-    let is_verified = request.verify || (job.options.finish && !request.dry_run);
+    let is_verified = request.verify || (request.options.finish && !request.dry_run);
     all.extend(is_verified.then(|| count(text::imports_verified(), totals.verified)));
     parts::figures(all)
 }
 
 /// What the lines of its report are about.
 fn subject(job: &ImportJob) -> String {
-    if job.packages.is_some() { text::repository() } else { text::bucket() }
+    if job.request.packages.is_some() { text::repository() } else { text::bucket() }
 }
 
 fn findings(mut all: Vec<ImportFinding>, subject: String) -> Option<AnyView> {

@@ -24,7 +24,7 @@ pub(super) fn source(
     let (all, chosen) = (live::follow_on_demand(|| ((), ListTargets {})), RwSignal::new(0));
     let mut prompt = page.prompt(text::imports_step_source());
     prompt.add(parts::loaded(all, move |Targets { mut targets }| {
-        targets.retain(|it| it.exact_kind() == kind);
+        targets.retain(|it| it.kind == kind);
         if targets.is_empty() {
             return vec![
                 parts::nothing(text::imports_needs_target()),
@@ -37,7 +37,7 @@ pub(super) fn source(
     }));
     let next = move || {
         let all = all.value.get_untracked()?.targets.into_iter();
-        let target = all.filter(|it| it.exact_kind() == kind).nth(chosen.get_untracked())?.name;
+        let target = all.filter(|it| it.kind == kind).nth(chosen.get_untracked())?.name;
         page.form.set(Some(Arc::new(move || next_step(page, target.clone()))));
         None
     };

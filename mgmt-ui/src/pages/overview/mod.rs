@@ -55,7 +55,7 @@ pub(crate) fn page() -> AnyView {
 /// The page with its figures. They have an `age` if there are no newer ones.
 pub(crate) fn view(overview: Overview, age: Option<AnyView>, sources: Sources) -> AnyView {
     let recent = sources.traffic.get().map(cards::Recent::of);
-    let alerts = overview.all_alerts();
+    let alerts = overview.alerts.clone();
     let (sentence, mood, label) = match age {
         Some(_) => (text::state_unknown(), Mood::Warning, text::no_news()),
         None => state(overview.state, &alerts),

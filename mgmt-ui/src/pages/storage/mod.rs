@@ -37,7 +37,7 @@ pub(crate) fn page() -> AnyView {
         parts::head(title, text::drives_why(), vec![parts::age(list), actions].into_any()),
         parts::alert(page.sending.failed),
         parts::loaded(store, move |store| {
-            let overview = overview.get().map(|it| (Load::of(&it), it.all_alerts()));
+            let overview = overview.get().map(|it| (Load::of(&it), it.alerts));
             let (load, alerts) = overview.unwrap_or_default();
             list.value.get().map(|list| summary::view(&list, &store, load, &alerts)).into_any()
         }),
@@ -48,13 +48,6 @@ pub(crate) fn page() -> AnyView {
         page.outlet(),
     ]
     .into_any()
-}
-
-/// The addresses at which nodes and drives had separate pages.
-pub(crate) fn redirect() -> AnyView {
-    let go = crate::address::navigator();
-    Effect::new(move |_| go(PATH, true));
-    parts::coming()
 }
 
 fn accepts_changes(list: &Nodes) -> bool {

@@ -112,7 +112,6 @@ impl Catalog {
         SearchHit {
             repository: caller.repository.name.clone(),
             format: caller.repository.format,
-            format_name: caller.repository.format.to_string(),
             featured: self.curation.featured.contains(&listing.package),
             package: listing.package,
             name: listing.name,

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! The first two may be names that only others can reach, such as that of a proxy. `local` is the
-//! management port as this machine reaches it; files of older servers do not have it.
+//! management port as this machine reaches it.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Write};
@@ -42,9 +42,8 @@ pub struct Endpoints {
     pub management: String,
     /// The region that signatures name.
     pub region: String,
-    /// The URL that reaches the management port from this machine, if it is known.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub local: Option<String>,
+    /// The URL that reaches the management port from this machine.
+    pub local: String,
 }
 
 /// The file of a server that runs.
@@ -72,13 +71,8 @@ impl Endpoints {
             s3: public_url(settings.s3_url.as_ref(), s3),
             management: public_url(settings.management_url.as_ref(), management),
             region: settings.region.clone().unwrap_or_else(|| DEFAULT_REGION.to_owned()),
-            local: Some(url(management, tls)),
+            local: url(management, tls),
         }
-    }
-
-    /// The URL through which a command on this machine connects to the management port.
-    pub fn nearest_management(&self) -> &str {
-        self.local.as_deref().unwrap_or(&self.management)
     }
 
     /// Those of the server that runs on this drive; if there is none, those of one that would be
@@ -169,17 +163,8 @@ mod tests {
             s3: "http://127.0.0.1:7".to_owned(),
             management: "https://[::1]:8".to_owned(),
             region: "eu-1".to_owned(),
-            local: Some("https://127.0.0.1:8".to_owned()),
+            local: "https://127.0.0.1:8".to_owned(),
         }
-    }
-
-    #[test]
-    fn a_file_of_an_older_server_names_no_local_address() {
-        let text = "s3 = \"http://a\"\nmanagement = \"http://b\"\nregion = \"eu-1\"\n";
-        let older: Endpoints = toml::from_str(text).expect("read");
-        assert_eq!(older.nearest_management(), "http://b");
-        assert_eq!(toml::to_string(&older).expect("written"), text);
-        assert_eq!(endpoints().nearest_management(), "https://127.0.0.1:8");
     }
 
     #[test]

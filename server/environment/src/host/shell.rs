@@ -73,7 +73,7 @@ mod tests {
             s3: "http://127.0.0.1:9000".to_owned(),
             management: "http://127.0.0.1:9001".to_owned(),
             region: "eu-1".to_owned(),
-            local: None,
+            local: "http://127.0.0.1:9001".to_owned(),
         };
         let lines = export_lines(&root, &endpoints);
         let script = format!(

@@ -1,6 +1,6 @@
 //! The alerts that follow from the health report: drives, space, backups and the process.
 
-use coffer_mgmt_api::{Alert, AlertKind, Drives, Need, Severity};
+use coffer_mgmt_api::{Alert, AlertKind, Drives, Severity};
 use coffer_storage_engine::keys::KeyServiceStatus;
 
 use crate::observability::health::{BackupHealth, Health};
@@ -24,7 +24,10 @@ pub(super) fn of_health(health: &Health, is_ephemeral: bool, storage_percent: u8
         alerts.extend(drives.writes_slowed.then(slowed));
     }
     let percent = health.store.as_ref().and_then(|store| store.full_above(storage_percent));
-    alerts.extend(percent.map(|percent| Need::DriveFull { percent }.into()));
+    alerts.extend(percent.map(|percent| Alert {
+        value: Some(percent.into()),
+        ..Alert::new(AlertKind::StorageFull, format!("storage is {percent} % full"))
+    }));
     if let Some(certificate) = &health.certificate {
         let severity = if certificate.valid { Severity::Warning } else { Severity::Critical };
         let alert = |why| Alert { severity, ..Alert::new(AlertKind::Certificate, why) };
@@ -95,7 +98,7 @@ fn of_backups(backup: &BackupHealth, drives: Option<&Drives>) -> Vec<Alert> {
         Some(Drives { parity: 1.., .. }) => none(
             "no backup yet, and parity does not protect against deletion or loss of the server",
         ),
-        Some(_) => Need::OneCopy.into(),
+        Some(_) => Alert::new(AlertKind::OneCopy, "one drive and no backup".to_owned()),
         // The status cannot be read, so the number of drives is unknown.
         None => none("no backup yet"),
     });
@@ -182,25 +185,26 @@ mod tests {
         lifecycle.health()
     }
 
-    fn needs(health: &Health) -> Vec<Need> {
-        of_health(health, false, 85).iter().flat_map(|alert| alert.needs(None)).collect()
+    fn kinds(health: &Health) -> Vec<String> {
+        of_health(health, false, 85).into_iter().map(|alert| alert.kind).collect()
     }
 
     #[test]
     fn an_unreadable_status_is_not_taken_for_one_drive() {
-        let needs = needs(&Health { protection: None, ..health(EngineStatus::default(), &[]) });
-        assert!(matches!(needs[..], [Need::Backup { .. }]), "{needs:?}");
+        let unreadable = Health { protection: None, ..health(EngineStatus::default(), &[]) };
+        assert_eq!(kinds(&unreadable), ["noBackup"]);
     }
 
     #[test]
     fn each_problem_raises_an_alert() {
-        assert_eq!(needs(&health(EngineStatus::default(), &[])), [Need::OneCopy]);
+        assert_eq!(kinds(&health(EngineStatus::default(), &[])), ["oneCopy"]);
         let refusal = Some("the drive is full".to_owned());
         let status = EngineStatus { write_refusal: refusal, ..EngineStatus::default() };
-        let needs = needs(&health(status, &["photos/a: rot"; 101]));
-        assert_eq!(needs[0], Need::WritesRefused { why: "the drive is full".to_owned() });
-        let Need::Damaged { found, count } = &needs[1] else { panic!("{needs:?}") };
-        assert_eq!((found.len(), *count, found[0].as_str()), (100, 101, "photos/a: rot"));
+        let alerts = of_health(&health(status, &["photos/a: rot"; 101]), false, 85);
+        assert_eq!([&alerts[0].kind, &alerts[0].message], ["writesRefused", "the drive is full"]);
+        let Alert { kind, details, value, .. } = &alerts[1];
+        assert_eq!([kind, &details[0]], ["damaged", "photos/a: rot"]);
+        assert_eq!((details.len(), *value), (100, Some(101)));
     }
 
     #[test]
@@ -208,8 +212,8 @@ mod tests {
         let drives = vec![DriveReport { is_leaving: true, ..DriveReport::default() }];
         let mut status = EngineStatus { drives, ..EngineStatus::default() };
         (status.safety.redundancy, status.safety.pace) = (Some(Redundancy::default()), 33);
-        let needs = needs(&health(status, &[]));
-        assert!(matches!(&needs[0], Need::Drives { why } if why.contains("drained")), "{needs:?}");
+        let alerts = of_health(&health(status, &[]), false, 85);
+        assert!(alerts[0].kind == "drives" && alerts[0].message.contains("drained"), "{alerts:?}");
     }
 
     #[test]
@@ -228,9 +232,9 @@ mod tests {
         let full = |drive_available| {
             let status =
                 EngineStatus { drive_total: 1_000, drive_available, ..EngineStatus::default() };
-            needs(&health(status, &[])).len() == 2
+            kinds(&health(status, &[])).len() == 2
         };
         assert_eq!((full(151), full(150), full(149), full(0)), (false, false, true, true));
-        assert_eq!(needs(&health(EngineStatus::default(), &[])).len(), 1, "an unknown size");
+        assert_eq!(kinds(&health(EngineStatus::default(), &[])).len(), 1, "an unknown size");
     }
 }

@@ -76,7 +76,10 @@ impl Overviews {
                 forecast(first, last, store.drive_available)
             }),
         });
-        let mut overview = Overview {
+        // An index that cannot be read raises its own alert.
+        let settings = self.alerts.settings().unwrap_or_default();
+        let own = alerts::of_health(&health, self.lifecycle.is_ephemeral, settings.storage_percent);
+        Overview {
             state: state(health.state),
             began: self.began,
             start: health.start.as_ref().map(|start| Start {
@@ -91,14 +94,8 @@ impl Overviews {
             certificate_expires_at: health.certificate.as_ref().and_then(|own| own.expires_at),
             index_verification_percent: drives.and_then(|it| it.index_verification_percent),
             writes_slowed: drives.is_some_and(|it| it.writes_slowed),
-            alerts: None,
-            needs: Vec::new(),
-        };
-        // An index that cannot be read raises its own alert.
-        let settings = self.alerts.settings().unwrap_or_default();
-        let own = alerts::of_health(&health, self.lifecycle.is_ephemeral, settings.storage_percent);
-        overview.set_alerts(self.alerts.local(own, &settings), None);
-        overview
+            alerts: self.alerts.local(own, &settings),
+        }
     }
 
     fn stored(&self, store: &StoreHealth) -> Option<Stored> {

@@ -229,7 +229,7 @@ mod tests {
                 s3: "http://127.0.0.1:9000".to_owned(),
                 management: "http://127.0.0.1:9001".to_owned(),
                 region: "us-east-1".to_owned(),
-                local: None,
+                local: "http://127.0.0.1:9001".to_owned(),
             },
             console,
             key: if key_in_file { RootKeySource::Drive } else { RootKeySource::Environment },

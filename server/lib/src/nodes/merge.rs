@@ -19,12 +19,13 @@ pub(super) fn add_overviews(
     is_leader: bool,
     reports: Vec<Report<Overview>>,
 ) {
-    let mut nodes = vec![NodeAlerts { address, is_leader, alerts: total.all_alerts() }];
+    let mut nodes =
+        vec![NodeAlerts { address, is_leader, alerts: std::mem::take(&mut total.alerts) }];
     for Report { address, is_leader, body, .. } in reports {
         add_figures(total, &body, is_leader);
-        nodes.push(NodeAlerts { address, is_leader, alerts: body.all_alerts() });
+        nodes.push(NodeAlerts { address, is_leader, alerts: body.alerts });
     }
-    total.alerts = Some(coffer_alerts::merge(nodes));
+    total.alerts = coffer_alerts::merge(nodes);
 }
 
 /// Adds the traffic and raw capacity of another node.
@@ -58,7 +59,7 @@ pub(super) fn add_cluster_alerts(overview: &mut Overview, is_healthy: bool, more
     if !is_healthy {
         degrade(overview);
     }
-    let alerts = overview.alerts.get_or_insert_default();
+    let alerts = &mut overview.alerts;
     alerts.extend(more);
     // Another node may see a problem that this one does not.
     let is_unexplained = !alerts.iter().any(|it| it.is_failure() && !is_about_backups(it));

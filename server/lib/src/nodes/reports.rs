@@ -9,7 +9,7 @@ use std::time::Duration;
 use coffer_access::{Access, RateUsage};
 use coffer_cluster::{ClusterStatus, Node};
 use coffer_frontend::observability::process::ServerProcess;
-use coffer_mgmt_api::{DriveInfo, ListMetrics, Scrub, TraceRequests};
+use coffer_mgmt_api::{DriveInfo, ListMetrics, Overview, Scrub, TraceRequests};
 use coffer_mgmt_server::{Process, shown_drives, shown_scrub};
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::jobs::JobSpec;
@@ -45,6 +45,16 @@ pub(super) enum Query {
     /// For speed tests. The response is not JSON, but so many bytes, up to [`FILLER_MAX`].
     Filler(usize),
     Jobs,
+}
+
+/// The response to [`Query::Overview`].
+#[derive(Serialize)]
+struct OverviewReport {
+    #[serde(flatten)]
+    overview: Overview,
+    /// A node of release 9a1d7471 drops a report that lacks this list, although it reads `alerts`.
+    /// Without it, that node would miss the alerts of upgraded ones during a rolling upgrade.
+    needs: [(); 0],
 }
 
 /// The response of another node.
@@ -155,7 +165,10 @@ async fn respond(
     access: &Access,
 ) -> Result<(), NetworkError> {
     match receive(&mut channel).await? {
-        Query::Overview => send(&mut channel, &process.local_overview()).await,
+        Query::Overview => {
+            let report = OverviewReport { overview: process.local_overview(), needs: [] };
+            send(&mut channel, &report).await
+        }
         Query::RateUsage(usage) => {
             access.add_rate_usage(&usage, SystemClock::new().wall());
             send(&mut channel, &()).await

@@ -37,7 +37,7 @@ pub(super) fn card_with(
         (!status.failures.is_empty()).then(|| failures(&status.failures)).into_any(),
         (!status.left_out_keys.is_empty()).then(|| left_out(&status.left_out_keys)).into_any(),
         section,
-        (!status.recent.is_empty()).then(|| attempts(&status.attempts())).into_any(),
+        (!status.folded.is_empty()).then(|| attempts(&status.folded)).into_any(),
     ];
     let beside = vec![status_badge(status), parts::within("row", buttons.into_any())];
     parts::card("", text::delivery_to(destination(status)), beside.into_any(), inside.into_any())

@@ -110,7 +110,6 @@ async fn detail(call: &Call<'_>, urls: &Urls<'_>, record: &Record) -> Result<Ans
     let summary = SearchHit {
         repository: caller.repository.name.clone(),
         format: caller.repository.format,
-        format_name: caller.repository.format.to_string(),
         package: record.name.clone(),
         name: record.name.clone(),
         latest: latest.version.clone(),
