@@ -1,5 +1,5 @@
 //! Clients for other servers: HTTP, a guarded client for URLs that users supply, SMTP, webhooks,
-//! message brokers, Vault, and S3 as a backup target.
+//! message brokers, Vault, and S3.
 //!
 //! Errors are typed and say what happened. What to do about it depends on the caller's flags and
 //! settings, so the caller adds that.

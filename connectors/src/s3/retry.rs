@@ -3,6 +3,7 @@
 //! An endpoint that is overloaded is waited for. One that has never responded, or a key that was
 //! never accepted, is more likely mistyped, and the user should hear of that at once.
 
+use std::array;
 use std::io::ErrorKind;
 use std::time::Duration;
 
@@ -16,8 +17,18 @@ const PAUSES: backoff::Backoff =
 const FIRST_CONTACT: Duration = Duration::from_secs(3);
 /// How long it may take for the endpoint to restart, or for a key file to be replaced.
 const INTERRUPTION: Duration = Duration::from_mins(1);
+const BRIEF_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(500)];
 
-/// The best that a target has seen of its endpoint.
+/// How a request is retried after a temporary error.
+#[derive(Clone, Copy, Debug)]
+pub enum Retries {
+    /// With growing pauses, for at most this long.
+    For(Duration),
+    /// Twice within a second, and not after a timeout, because a client may be waiting.
+    Brief,
+}
+
+/// The best that a client has seen of its endpoint.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Contact {
     None,
@@ -27,14 +38,15 @@ pub(super) enum Contact {
 
 /// The pauses of one request.
 pub(super) struct Backoff {
-    limit: Duration,
+    retries: Retries,
     key_rotates: bool,
     pauses: backoff::Backoff,
+    brief_pauses: array::IntoIter<Duration, 2>,
 }
 
 impl Backoff {
-    pub(super) fn new(limit: Duration, key_rotates: bool) -> Self {
-        Self { limit, key_rotates, pauses: PAUSES }
+    pub(super) fn new(retries: Retries, key_rotates: bool) -> Self {
+        Self { retries, key_rotates, pauses: PAUSES, brief_pauses: BRIEF_PAUSES.into_iter() }
     }
 
     /// The pause before the next attempt of a request that has been `failing` for so long, if any.
@@ -45,15 +57,18 @@ impl Backoff {
         failing: Duration,
     ) -> Option<Duration> {
         let is_temporary = error.kind() == ErrorKind::Other;
+        let Retries::For(max) = self.retries else {
+            return self.brief_pauses.next().filter(|_| is_temporary && !error.is_timeout());
+        };
         let may_rotate = self.key_rotates && contact == Contact::Accepted;
         let limit = match error {
-            S3Error::Rejected(_) if is_temporary => self.limit,
+            S3Error::Rejected(_) if is_temporary => max,
             S3Error::Timeout { .. } if contact == Contact::None => return None,
             _ if is_temporary && contact == Contact::None => FIRST_CONTACT,
             _ if is_temporary || (may_rotate && is_about_key(error)) => INTERRUPTION,
             _ => return None,
         };
-        let left = limit.min(self.limit).checked_sub(failing).filter(|left| !left.is_zero())?;
+        let left = limit.min(max).checked_sub(failing).filter(|left| !left.is_zero())?;
         Some(self.pauses.next_pause().min(left))
     }
 }
@@ -81,7 +96,7 @@ mod tests {
 
     /// For how many seconds the error is retried, with a limit of ten minutes.
     fn retried_for(error: &S3Error, contact: Contact, key_rotates: bool) -> u64 {
-        let mut backoff = Backoff::new(Duration::from_mins(10), key_rotates);
+        let mut backoff = Backoff::new(Retries::For(Duration::from_mins(10)), key_rotates);
         let (mut failing, mut attempts) = (Duration::ZERO, 0);
         while let Some(pause) = backoff.pause(error, contact, failing) {
             (failing, attempts) = (failing + pause, attempts + 1);
@@ -92,6 +107,21 @@ mod tests {
 
     fn rejected(status: u16, code: &str) -> S3Error {
         S3Error::Rejected(Box::new(Rejection { status, code: code.into(), ..Rejection::default() }))
+    }
+
+    #[test]
+    fn brief_retries_end_after_two_pauses_and_skip_timeouts() {
+        let timeout = S3Error::Timeout { url: String::new(), after: Duration::from_secs(30) };
+        for (error, expected) in [
+            (rejected(503, "SlowDown"), &BRIEF_PAUSES[..]),
+            (rejected(403, "AccessDenied"), &[]),
+            (timeout, &[]),
+        ] {
+            let mut backoff = Backoff::new(Retries::Brief, false);
+            let pauses =
+                std::iter::from_fn(|| backoff.pause(&error, Contact::None, Duration::ZERO));
+            assert_eq!(pauses.collect::<Vec<_>>(), expected, "{error}");
+        }
     }
 
     #[test]

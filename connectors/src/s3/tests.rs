@@ -1,12 +1,17 @@
 //! The target against a scripted server on the loopback interface.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::TcpListener;
-use std::sync::atomic::AtomicUsize;
-use std::sync::mpsc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, mpsc};
 use std::thread;
 
-use super::*;
+use bytes::Bytes;
+use coffer_storage_engine::ports::Target;
+use coffer_types::BucketName;
+
+use super::{Connections, KeySource, S3Client, S3Key, S3Target, Signable};
+use crate::endpoint::Endpoint;
 
 /// Returns its responses in order, one for each connection.
 struct Mock {
@@ -40,22 +45,29 @@ impl Mock {
     }
 
     fn target_with(&self, key: KeySource) -> S3Target {
-        let config = S3Config {
-            endpoint: Endpoint::read(&self.url).expect("a URL"),
-            region: "us-east-1".to_owned(),
-            virtual_host: false,
-            bucket: BucketName::parse("far").expect("a name"),
-            prefix: "of/us/".to_owned(),
-            key,
-            retry: Duration::from_mins(1),
-        };
-        S3Target::new(config).expect("a target")
+        let endpoint = Endpoint::read(&self.url).expect("a URL");
+        let (connections, region) = (Connections::system(&endpoint).expect("clients"), "us-east-1");
+        let store = S3Client::new(connections, key, Arc::new(sign), endpoint, region.into(), false);
+        let bucket = BucketName::parse("far").expect("a name");
+        S3Target::new(&store, bucket, "of/us/".to_owned()).expect("a target")
     }
 
     /// The heads of the requests so far.
     fn requests(&self) -> Vec<String> {
         self.heads.try_iter().collect()
     }
+}
+
+/// Shows what a signature would cover. The black-box tests have real signatures verified.
+#[expect(clippy::unnecessary_wraps, clippy::needless_pass_by_value, reason = "it is a `Sign`")]
+fn sign(request: Signable<'_>) -> Option<[(&'static str, String); 3]> {
+    let names: Vec<_> = request.headers.iter().map(|(name, _)| *name).collect();
+    let scope = format!("Credential={}/{}/s3/", request.key.id, request.region);
+    Some([
+        ("x-amz-content-sha256", request.body.to_owned()),
+        ("x-amz-date", "20260101T000000Z".to_owned()),
+        ("authorization", format!("{scope}, SignedHeaders={};", names.join(";"))),
+    ])
 }
 
 fn key(id: &str, token: Option<&str>) -> S3Key {
@@ -101,6 +113,7 @@ async fn a_put_has_a_signed_checksum_and_notices_versioning() {
     assert!(head.starts_with("PUT /far/of/us/packs/a "), "{head}");
     assert!(head.contains("content-md5: kAFQmDzST7DWlj99KOF/cg==\r\n"), "{head}");
     assert!(head.contains("content-md5;"), "{head}");
+    assert!(head.contains("x-amz-content-sha256: ba7816bf8f01cfea"), "{head}");
 }
 
 #[tokio::test]
@@ -210,10 +223,43 @@ async fn a_read_returns_exactly_its_range() {
         (error(404, "NoSuchKey"), Err(ErrorKind::NotFound)),
         (error(404, "NoSuchBucket"), Err(ErrorKind::InvalidInput)),
         (response(200, "", "abcd"), Err(ErrorKind::InvalidData)),
+        (response(200, "", ""), Err(ErrorKind::UnexpectedEof)),
+        (partial("0-2/*", "abc"), Ok("abc".into())),
+        (partial("1-3/9", "bcd"), Err(ErrorKind::InvalidData)),
+        (partial("0-1/9", "ab"), Err(ErrorKind::InvalidData)),
+        (partial("0-3/9", "abcd"), Err(ErrorKind::InvalidData)),
     ] {
         let mock = Mock::new(vec![response.clone()]);
         let read: Result<Bytes, _> =
             mock.target().get("a", 0..3).await.map_err(|error| error.kind());
         assert_eq!(read, expected, "{response}");
     }
+}
+
+#[tokio::test]
+async fn a_read_whose_body_breaks_off_is_repeated() {
+    let whole = response(206, "content-range: bytes 2-4/9\r\n", "cde");
+    let mock = Mock::new(vec![whole.trim_end_matches('e').to_owned(), whole]);
+    assert_eq!(mock.target().get("a", 2..5).await.expect("the second attempt"), "cde");
+    assert!(mock.requests()[1].contains("range: bytes=2-4\r\n"));
+}
+
+#[tokio::test]
+async fn a_listing_may_mix_files_directories_and_unknown_elements() {
+    let body = "<?xml version=\"1.0\"?>\n<ListBucketResult xmlns=\"urn:s3\">\n\
+        <Name>far</Name> <Prefix>of/us/</Prefix> <NextContinuationToken/>\n\
+        <Contents><Key>of/us/a&amp;b</Key><Owner><ID>1</ID></Owner><Size>1</Size></Contents>\n\
+        <CommonPrefixes><Prefix>of/us/c/</Prefix></CommonPrefixes> <New><Key>x</Key></New>\n\
+        <Contents><Size>2</Size><Key>of/us/..</Key></Contents>\n\
+        <IsTruncated>false</IsTruncated>\n</ListBucketResult>";
+    let mock = Mock::new(vec![response(200, "", body)]);
+    let names = mock.target().list("").await.expect("listed");
+    assert_eq!(names, [("a&b".to_owned(), 1), ("c".to_owned(), 0), ("..".to_owned(), 2)]);
+
+    let truncated = body.trim_end_matches("</ListBucketResult>");
+    let mock = Mock::new(vec![response(200, "", truncated)]);
+    assert_eq!(
+        mock.target().list("").await.expect_err("no listing").kind(),
+        ErrorKind::InvalidData
+    );
 }

@@ -9,9 +9,11 @@ use std::sync::Arc;
 use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::guarded::{GuardedError, GuardedResponse, InvalidRoute, Outbound};
 use coffer_connectors::http::{Distrust, HttpError};
-use coffer_connectors::s3::{Read, S3Client, S3Document, S3Error, Signable};
+use coffer_connectors::s3::{
+    Connections, KeySource, Read, S3Client, S3Document, S3Error, S3Key, Sign, Signable,
+};
 use coffer_control_plane::targets::Target;
-use coffer_mgmt_api::signature::{self, Signer, Unsigned};
+use coffer_mgmt_api::signature::{Signer, Unsigned};
 use coffer_storage_engine::attributes::Tag;
 use coffer_storage_engine::ports::World;
 use coffer_types::{BucketName, Timestamp};
@@ -26,9 +28,29 @@ const BUCKET_PAGES_MAX: usize = 100;
 const BUCKETS_MAX: usize = 10_000;
 
 /// The connections to a target.
-pub fn outbound(target: &Target) -> Result<Outbound, InvalidRoute> {
+pub(crate) fn outbound(target: &Target) -> Result<Outbound, InvalidRoute> {
     let proxy = target.proxy.as_ref().map(|it| it.0.expose());
     Outbound::with_timeout(&target.url, target.ca.as_deref(), proxy, timeout(target))
+}
+
+/// Signs requests to S3 at the time of this world's clock.
+pub fn s3_signer(world: &World) -> Sign {
+    let clock = Arc::clone(&world.clock);
+    Arc::new(move |Signable { method, target, host, headers, region, key, body }| {
+        let unsigned = Unsigned { method, target, host, headers, body };
+        let signed = Signer::new(&key.id, &key.secret, region, "s3").sign(unsigned, clock.wall());
+        Some(signed?.into_pairs())
+    })
+}
+
+/// The client of an S3 target, without the target's limits.
+pub fn s3_client(target: &Target, world: &World) -> Result<S3Client, InvalidRoute> {
+    let s3 = target.s3().ok_or(InvalidRoute::NotS3)?;
+    let secret = s3.secret.0.expose().to_owned().into();
+    let key = KeySource::Fixed(S3Key { id: s3.access_key.clone(), secret, token: None });
+    let endpoint = Endpoint::read(&target.url).ok_or(InvalidRoute::Url)?;
+    let (connections, sign) = (Connections::Guarded(outbound(target)?), s3_signer(world));
+    Ok(S3Client::new(connections, key, sign, endpoint, s3.region.clone(), s3.virtual_host))
 }
 
 /// The store as a whole.
@@ -36,20 +58,7 @@ pub(crate) struct Source(pub(crate) S3Client);
 
 impl Source {
     pub(crate) fn new(target: &Target, world: &World) -> Result<Self, InvalidRoute> {
-        let s3 = target.s3().ok_or(InvalidRoute::NotS3)?;
-        let (key, clock, body) = (s3.clone(), Arc::clone(&world.clock), signature::hash(&[]));
-        let sign =
-            move |Signable { method, target, host, headers, region, has_body }: Signable<'_>| {
-                let signer = Signer::new(&key.access_key, key.secret.0.expose(), region, "s3");
-                let body = if has_body { coffer_access::UNSIGNED_PAYLOAD } else { &body };
-                let unsigned = Unsigned { method, target, host, headers, body };
-                Some(signer.sign(unsigned, clock.wall())?.into_pairs())
-            };
-        let endpoint = Endpoint::read(&target.url).ok_or(InvalidRoute::Url)?;
-        let (region, virtual_host) = (s3.region.clone(), s3.virtual_host);
-        let client =
-            S3Client::new(outbound(target)?, Arc::new(sign), endpoint, region, virtual_host);
-        Ok(Self(client.with_timeout(timeout(target))))
+        Ok(Self(s3_client(target, world)?.with_timeout(timeout(target))))
     }
 
     /// The names of its buckets, which may not all be valid here.

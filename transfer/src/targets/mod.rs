@@ -23,7 +23,8 @@ pub use self::log::TargetLog;
 pub(crate) use self::registry::remote_registry;
 pub use self::settings::{blank, changed};
 pub(crate) use self::settings::{bucket_of, split_place};
-pub use crate::source::outbound;
+pub(crate) use crate::source::outbound;
+pub use crate::source::{s3_client, s3_signer};
 
 /// Shown in place of the path and query of a webhook.
 const HIDDEN_PATH: &str = "/***";

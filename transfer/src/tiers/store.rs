@@ -7,18 +7,17 @@ use std::io::ErrorKind;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_connectors::guarded::GuardedResponse;
-use coffer_connectors::s3::{Read, S3Client, S3Error, Write};
+use coffer_connectors::s3::{Read, Retries, S3Client, S3Error};
 use coffer_control_plane::targets::Target;
 use coffer_control_plane::tiers::Tiers;
 use coffer_storage_engine::ports::{TierBody, TierCall, TierFile, TierStore, World};
 use coffer_storage_engine::tier::{TierLocation, TierProblem};
 use coffer_types::BucketName;
-use futures::{FutureExt, StreamExt, stream};
-use hyper::{HeaderMap, Method, StatusCode};
+use futures::{StreamExt, stream};
+use hyper::{HeaderMap, StatusCode};
 use tokio::sync::Semaphore;
 
 use crate::source::Source;
@@ -26,11 +25,10 @@ use crate::source::xml::Element;
 use crate::sync::lock;
 use crate::targets::limiter;
 
-const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_millis(500)];
 /// A server may return empty pages of a listing, for example while it skips deleted keys.
 const EMPTY_PAGES_MAX: usize = 10_000;
 /// Smaller files are the engine's markers, which must not wait behind uploads.
-const PACED_MIN: u64 = 4 << 10;
+const PACED_MIN: usize = 4 << 10;
 const TRIALS_MAX: usize = 4;
 
 /// Reaches every tier through its target.
@@ -54,12 +52,13 @@ struct Connection {
 
 impl Connection {
     /// Each waiting read holds the connection of a client, so most fail at once while the server hangs.
-    async fn open(&self, read: Read<'_>) -> Option<Result<GuardedResponse, S3Error>> {
+    async fn open(&self, read: Read<'_>) -> Result<GuardedResponse, TierProblem> {
         let is_hung = self.is_hung.load(Ordering::Relaxed);
-        let _trial = is_hung.then(|| self.trials.try_acquire()).transpose().ok()?;
+        let trial = is_hung.then(|| self.trials.try_acquire()).transpose();
+        let _trial = trial.map_err(|_| unavailable("its last requests have timed out"))?;
         let result = self.client.open(read).await;
         self.is_hung.store(result.as_ref().is_err_and(S3Error::is_timeout), Ordering::Relaxed);
-        Some(result)
+        result.map_err(problem)
     }
 }
 
@@ -90,28 +89,14 @@ impl S3Targets {
             return Ok(Arc::clone(known));
         }
         let bucket = BucketName::parse(&at.bucket).map_err(unavailable)?;
-        let server = Source::new(&target, &self.world).map_err(unavailable)?.0.without_retries();
+        let server = Source::new(&target, &self.world).map_err(unavailable)?.0;
+        let server = server.with_retries(Retries::Brief);
         let paced = server.bucket(bucket.clone()).with_limiter(Arc::new(limiter(&target)));
         let (client, trials) = (server.bucket(bucket), Semaphore::new(TRIALS_MAX));
         let connection =
             Arc::new(Connection { target, client, paced, is_hung: false.into(), trials });
         lock(&self.connections).insert(key, Arc::clone(&connection));
         Ok(connection)
-    }
-
-    async fn with_retries<T, F: Future<Output = Result<T, S3Error>>>(
-        &self,
-        request: impl Fn() -> F,
-    ) -> Result<T, TierProblem> {
-        for pause in RETRY_PAUSES {
-            match request().await {
-                Err(error) if error.kind() == ErrorKind::Other && !error.is_timeout() => {
-                    self.world.runtime.sleep(pause).await;
-                }
-                result => return result.map_err(problem),
-            }
-        }
-        request().await.map_err(problem)
     }
 }
 
@@ -122,13 +107,9 @@ impl TierStore for S3Targets {
             if let Some(class) = &at.remote_class {
                 headers.insert("x-amz-storage-class", class.parse().map_err(unavailable)?);
             }
-            let length = body.iter().map(|bytes| bytes.len() as u64).sum();
+            let length: usize = body.iter().map(Bytes::len).sum();
             let client = if length < PACED_MIN { &connection.client } else { &connection.paced };
-            let put = || {
-                let (headers, body) = (headers.clone(), stream::iter(body.clone()).map(Ok).boxed());
-                client.write(Write { method: Method::PUT, key, query: &[], headers, length, body })
-            };
-            self.with_retries(put).await.map(drop)
+            client.put(key, &headers, &body).await.map(drop).map_err(problem)
         })
     }
 
@@ -142,10 +123,7 @@ impl TierStore for S3Targets {
             let connection = self.connect(at)?;
             let wanted = format!("bytes={}-{}", range.start, range.end - 1);
             let read = Read { key, headers: &[("range", &wanted)], ..Read::default() };
-            let response =
-                self.with_retries(|| connection.open(read).map(Option::transpose)).await?;
-            let response =
-                response.ok_or_else(|| unavailable("its last requests have timed out"))?;
+            let response = connection.open(read).await?;
             if response.status() != StatusCode::PARTIAL_CONTENT && range.start > 0 {
                 return Err(unavailable("the server ignores ranges"));
             }
@@ -169,7 +147,7 @@ impl TierStore for S3Targets {
                 let mut query = vec![("list-type", "2"), ("prefix", prefix)];
                 query.extend(from.into_iter().filter(|(_, value)| !value.is_empty()));
                 let read = Read { query: &query, ..Read::default() };
-                let document = self.with_retries(|| connection.client.document(read)).await?;
+                let document = connection.client.document(read).await.map_err(problem)?;
                 let page = Element::parse(&document.body).map_err(unavailable)?;
                 if page.name != "ListBucketResult" {
                     break;
@@ -189,17 +167,6 @@ impl TierStore for S3Targets {
     }
 
     fn remove<'a>(&'a self, at: &'a TierLocation, key: &'a str) -> TierCall<'a, ()> {
-        Box::pin(async move {
-            let connection = self.connect(at)?;
-            let delete = || {
-                let (method, headers, body) = (Method::DELETE, HeaderMap::new(), stream::empty());
-                let body = body.boxed();
-                connection.client.write(Write { method, key, query: &[], headers, length: 0, body })
-            };
-            match self.with_retries(delete).await {
-                Err(TierProblem::Missing) => Ok(()),
-                result => result.map(drop),
-            }
-        })
+        Box::pin(async move { self.connect(at)?.client.delete(key).await.map_err(problem) })
     }
 }

@@ -9,10 +9,12 @@ use std::time::Duration;
 use coffer_access::Remote;
 use coffer_connectors::guarded::InvalidRoute;
 use coffer_connectors::http::{Distrust, HttpError};
-use coffer_connectors::s3::{KeySource, S3Config, S3Error, S3Key, S3Target};
-use coffer_control_plane::targets::{self, S3Settings};
+use coffer_connectors::s3::{Connections, KeySource, Retries, S3Client, S3Error, S3Key, S3Target};
+use coffer_control_plane::targets;
 use coffer_environment::config::{self, Location, ValueError};
+use coffer_runtime::system_world;
 use coffer_storage_engine::ports::Target;
+use coffer_transfer::targets::{s3_client, s3_signer};
 use coffer_types::BucketName;
 use futures::TryFutureExt;
 use futures::future::BoxFuture;
@@ -65,16 +67,13 @@ pub(super) fn target(
         })),
         None => KeySource::Fixed(s3_key(TargetKey { key, session_token })),
     };
-    let config = S3Config {
-        endpoint: config::url(&url)?,
-        region,
-        virtual_host,
-        bucket: bucket.clone(),
-        prefix: prefix.to_owned(),
-        key,
-        retry: access.retry,
-    };
-    S3Target::new(config).map(Advised).map_err(TargetError::Client)
+    let (endpoint, sign) = (config::url(&url)?, s3_signer(&system_world()));
+    let connections = Connections::system(&endpoint).map_err(TargetError::Client)?;
+    let store = S3Client::new(connections, key, sign, endpoint, region, virtual_host)
+        .with_retries(Retries::For(access.retry));
+    S3Target::new(&store, bucket.clone(), prefix.to_owned())
+        .map(Advised)
+        .map_err(TargetError::Client)
 }
 
 fn s3_key(TargetKey { key, session_token }: TargetKey) -> S3Key {
@@ -102,23 +101,8 @@ pub(super) fn stored_target(
     retry: Duration,
 ) -> Result<S3Target, TargetError> {
     let (bucket, prefix) = place_of(target)?;
-    let S3Settings { region, access_key, secret, virtual_host, .. } =
-        target.s3().ok_or(InvalidRoute::NotS3)?.clone();
-    let key = KeySource::Fixed(S3Key {
-        id: access_key,
-        secret: secret.0.expose().to_owned().into(),
-        token: None,
-    });
-    let config = S3Config {
-        endpoint: config::url(&target.url)?,
-        region,
-        virtual_host,
-        bucket,
-        prefix,
-        key,
-        retry,
-    };
-    S3Target::over(config, coffer_transfer::targets::outbound(target)?).map_err(TargetError::Client)
+    let store = s3_client(target, &system_world())?.with_retries(Retries::For(retry));
+    S3Target::new(&store, bucket, prefix).map_err(TargetError::Client)
 }
 
 /// Whether the endpoint has responded, and only cannot serve at the moment.
