@@ -1,9 +1,6 @@
 //! Decodes an object's bytes for a text preview, and encodes an edit the way the object was stored.
 
-use coffer_types::text_file::{self, DecodeError};
-
-/// The characters 0x80 to 0x9f of Windows-1252. The others equal their Unicode code points.
-const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+use coffer_types::text_file;
 
 /// A decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,11 +32,22 @@ impl Layout {
 
 /// Decodes an object, or its start if `truncated`. Returns `None` for binary data.
 pub(crate) fn decode(bytes: &[u8], truncated: bool) -> Option<Decoded> {
-    // The cut may have split a character, which has at most four bytes.
-    let shortest = bytes.len().saturating_sub(if truncated { 3 } else { 0 });
-    let unicode = (shortest..=bytes.len()).rev().find_map(|end| decode_unicode(&bytes[..end]));
-    let guessed = unicode.is_none();
-    let mut text = unicode.or_else(|| decode_windows_1252(bytes))?;
+    let label = match bytes {
+        [0xff, 0xfe, ..] => "utf-16le",
+        [0xfe, 0xff, ..] => "utf-16be",
+        _ => "utf-8",
+    };
+    let (text, guessed) = match decode_as(label, bytes, truncated) {
+        Some(text) => (text, false),
+        None if label == "utf-8" => (decode_as("windows-1252", bytes, truncated)?, true),
+        None => return None,
+    };
+    // Fixed-width exports and logs can contain a few NULs, which are shown as `␀`.
+    let nuls_max = if guessed { 0 } else { text.len() / 20 };
+    if text.matches('\0').count() > nuls_max || text.bytes().any(|byte| matches!(byte, 1..=7)) {
+        return None;
+    }
+    let mut text = text_file::normalize(&text).replace('\0', "␀");
     if truncated && let Some(last) = text.rfind('\n') {
         text.truncate(last + 1);
     }
@@ -48,25 +56,26 @@ pub(crate) fn decode(bytes: &[u8], truncated: bool) -> Option<Decoded> {
     Some(Decoded { text, truncated, guessed, layout: round_trips.then_some(layout) })
 }
 
-/// Fixed-width exports and logs can contain a few NULs, which are shown as `␀`.
-fn decode_unicode(bytes: &[u8]) -> Option<String> {
-    text_file::decode(bytes).ok().or_else(|| {
-        let text = str::from_utf8(bytes).ok()?;
-        let is_mostly_text = text.matches('\0').count() * 20 <= text.len();
-        is_mostly_text.then(|| text_file::decode(text.replace('\0', "␀").as_bytes()).ok())?
-    })
+/// `None` if the bytes are malformed. If they are `truncated`, they may end within a character.
+#[cfg(target_arch = "wasm32")]
+fn decode_as(label: &str, bytes: &[u8], truncated: bool) -> Option<String> {
+    use web_sys::{TextDecodeOptions, TextDecoder, TextDecoderOptions};
+
+    let (strict, options) = (TextDecoderOptions::new(), TextDecodeOptions::new());
+    strict.set_fatal(true);
+    options.set_stream(truncated);
+    let decoder = TextDecoder::new_with_label_and_options(label, &strict).ok()?;
+    decoder.decode_with_u8_array_and_options(bytes, &options).ok()
 }
 
-fn decode_windows_1252(bytes: &[u8]) -> Option<String> {
-    if !matches!(text_file::decode(bytes), Err(DecodeError::InvalidUtf8 { .. })) {
-        return None;
-    }
-    let character = |byte: &u8| {
-        let special =
-            byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
-        special.unwrap_or(char::from(*byte))
-    };
-    text_file::decode(bytes.iter().map(character).collect::<String>().as_bytes()).ok()
+/// Unit tests have no browser. `encoding_rs` implements the same standard.
+#[cfg(not(target_arch = "wasm32"))]
+fn decode_as(label: &str, bytes: &[u8], truncated: bool) -> Option<String> {
+    let mut decoder =
+        encoding_rs::Encoding::for_label(label.as_bytes())?.new_decoder_with_bom_removal();
+    let mut text = String::with_capacity(decoder.max_utf8_buffer_length(bytes.len())?);
+    let (_, _, is_malformed) = decoder.decode_to_string(bytes, &mut text, !truncated);
+    (!is_malformed).then_some(text)
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! Files as editors and shells save them: a byte order mark, CRLF or UTF-16 gives the same result as
-//! plain UTF-8, and any other encoding an error that names the cause.
+//! Files as editors and shells save them: CRLF, and UTF-8 or UTF-16 with a byte order mark, give the
+//! same result as plain UTF-8, and any other encoding an error that names the cause.
 
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -15,12 +15,13 @@ enum Encoding {
     Utf8WithBom,
     /// What `>` writes in Windows PowerShell.
     Utf16LittleWithBom,
+    Utf16BigWithBom,
     Utf16BigWithoutBom,
     Latin1,
 }
 
 const SUPPORTED: [Encoding; 3] =
-    [Encoding::Utf8WithBom, Encoding::Utf16LittleWithBom, Encoding::Utf16BigWithoutBom];
+    [Encoding::Utf8WithBom, Encoding::Utf16LittleWithBom, Encoding::Utf16BigWithBom];
 
 /// Writes a private file with CRLF line endings.
 fn save(path: &Path, text: &str, encoding: Encoding) {
@@ -29,6 +30,7 @@ fn save(path: &Path, text: &str, encoding: Encoding) {
     let bytes: Vec<u8> = match encoding {
         Encoding::Utf8WithBom => marked.into_bytes(),
         Encoding::Utf16LittleWithBom => marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        Encoding::Utf16BigWithBom => marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         Encoding::Utf16BigWithoutBom => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         Encoding::Latin1 => text.chars().map(|c| u8::try_from(c).expect("Latin-1")).collect(),
     };
@@ -100,10 +102,16 @@ fn a_file_that_is_not_unicode_text_is_rejected_with_the_cause() {
     let folder = tempfile::tempdir().expect("a directory");
     let latin1 = folder.path().join("latin1");
     save(&latin1, "#\n# Schlüssel\n", Encoding::Latin1);
+    let unmarked = folder.path().join("unmarked");
+    save(&unmarked, "KEY:secret\n", Encoding::Utf16BigWithoutBom);
     let huge = folder.path().join("huge");
     File::create(&huge).and_then(|file| file.set_len(17 << 20)).expect("a sparse file");
     for flag in ["--config", "--root-key-file", "--store-key-file"] {
-        for (file, cause) in [(&*latin1, "line 2 is not valid UTF-8"), (&*huge, "16 MiB")] {
+        for (file, cause) in [
+            (&*latin1, "line 2 is not valid UTF-8"),
+            (&*unmarked, "UTF-16 without a byte order mark"),
+            (&*huge, "16 MiB"),
+        ] {
             let mut command = coffer();
             command.args(["config", "check", flag]).arg(file).current_dir(folder.path());
             let output = run_for_output(&mut command, TIMEOUT);

@@ -36,7 +36,7 @@ impl ReadError {
     }
 }
 
-/// The text of a file in UTF-8 or UTF-16, without byte order marks and with `\n` line endings.
+/// The text of a file, as [`text_file::decode`] returns it.
 pub fn read_text(path: &Path) -> Result<Zeroizing<String>, ReadError> {
     Ok(Zeroizing::new(text_file::decode(&read_bytes(path)?)?))
 }

@@ -233,23 +233,21 @@ impl ServerCertVerifier for Deferred {
     }
 }
 
-/// The certificates of a PEM file in any common encoding; at least one.
+/// The certificates of a PEM file; at least one.
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TrustError> {
     let mut bytes = Vec::new();
     let read: io::Result<_> =
         File::open(file).and_then(|open| open.take(FILE_MAX).read_to_end(&mut bytes));
     read.map_err(|error| unreadable(file, &error))?;
-    let text = match text_file::decode(&bytes) {
-        Ok(text) => text,
-        // Bundles have comments between their certificates, and those may be in any code page.
-        Err(text_file::DecodeError::InvalidUtf8 { .. }) => String::from_utf8_lossy(&bytes).into(),
-        Err(error) => return Err(unreadable(file, &error)),
-    };
-    let pem = text_file::normalize_pem(&text);
+    // Bundles have comments between their certificates, and those may be in any code page.
+    let pem = text_file::normalize_pem(&text_file::decode_lossy(&bytes));
     let parsed = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
     let certificates = parsed.map_err(|error| unreadable(file, &error))?;
     if certificates.is_empty() {
-        return Err(unreadable(file, &"it contains none"));
+        return Err(unreadable(
+            file,
+            &"it contains none in PEM format, as UTF-8 or UTF-16 with a byte order mark",
+        ));
     }
     Ok(certificates)
 }
@@ -408,7 +406,8 @@ mod tests {
             assert_eq!(certificates(file.path()).expect("read"), [certificate.der().clone()]);
         }
         std::fs::write(&file, b"\xff\xfe\0\0").expect("ours");
-        assert!(certificates(file.path()).expect_err("not read").to_string().contains("UTF-32"));
+        let error = certificates(file.path()).expect_err("not read").to_string();
+        assert!(error.contains("UTF-8 or UTF-16"), "{error}");
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 
-use super::{DecodeError, decode, normalize_pem};
+use super::{DecodeError, decode, decode_lossy, normalize_pem};
 
 fn utf16(text: &str, bytes_of: fn(u16) -> [u8; 2]) -> Vec<u8> {
     text.encode_utf16().flat_map(bytes_of).collect()
@@ -10,14 +10,17 @@ fn utf16(text: &str, bytes_of: fn(u16) -> [u8; 2]) -> Vec<u8> {
 
 #[test]
 fn encodings_and_line_endings_give_the_same_text() {
-    for text in ["k", "KEY:secret\n", "# Schlüssel 一 🔑\nuser = \"a:b\"\n\n\tlast"] {
+    for text in ["k", "KEY:secret\n", "# A Schlüssel 一 🔑\nuser = \"a:b\"\n\n\tlast"] {
         for ending in ["\n", "\r\n", "\r"] {
             for mark in ["", "\u{feff}", "\u{feff}\u{feff}"] {
                 let saved = format!("{mark}{}", text.replace('\n', ending));
                 let (little, big) =
                     (utf16(&saved, u16::to_le_bytes), utf16(&saved, u16::to_be_bytes));
-                for bytes in [saved.as_bytes(), &little, &big] {
-                    assert_eq!(decode(bytes).as_deref(), Ok(text), "{bytes:?}");
+                assert_eq!(decode(saved.as_bytes()).as_deref(), Ok(text), "{saved:?}");
+                let unmarked = DecodeError::Binary { line: 1 };
+                let expected = if mark.is_empty() { Err(&unmarked) } else { Ok(text) };
+                for bytes in [little, big] {
+                    assert_eq!(decode(&bytes).as_deref(), expected, "{bytes:?}");
                 }
             }
         }
@@ -35,14 +38,15 @@ fn a_mark_is_dropped_between_joined_files_but_not_within_a_line() {
 
 #[test]
 fn other_bytes_are_rejected_with_the_cause() {
+    let malformed = |line, encoding| DecodeError::Malformed { line, encoding };
     let cyrillic = utf16("пароль", u16::to_le_bytes);
     for (bytes, error) in [
-        (&b"a\r\nSchl\xfcssel"[..], DecodeError::InvalidUtf8 { line: 2 }),
-        (b"\xff\xfea\0\n\0\x00\xd8", DecodeError::InvalidUtf16 { line: 2 }),
-        (b"\xff\xfea\0\n", DecodeError::OddLength),
-        (b"a\0b\0\n", DecodeError::OddLength),
-        (b"\xff\xfe\0\0a\0\0\0", DecodeError::Utf32),
-        (b"\0\0\xfe\xff\0\0\0a", DecodeError::Utf32),
+        (&b"a\r\nSchl\xfcssel"[..], malformed(2, "UTF-8")),
+        (b"\xff\xfea\0\n\0\x00\xd8", malformed(2, "UTF-16LE")),
+        (b"\xff\xfea\0\n", malformed(1, "UTF-16LE")),
+        (b"a\0b\0\n", DecodeError::Binary { line: 1 }),
+        (b"\xff\xfe\0\0a\0\0\0", DecodeError::Binary { line: 1 }),
+        (b"\0\0\xfe\xff\0\0\0a", DecodeError::Binary { line: 1 }),
         (b"a\0\0\0b\0\0\0", DecodeError::Binary { line: 1 }),
         (b"abc\0", DecodeError::Binary { line: 1 }),
         (b"first line\nb\0", DecodeError::Binary { line: 2 }),
@@ -50,6 +54,12 @@ fn other_bytes_are_rejected_with_the_cause() {
     ] {
         assert_eq!(decode(bytes), Err(error), "{bytes:?}");
     }
+}
+
+#[test]
+fn lossy_decoding_reads_a_mark_and_replaces_malformed_bytes() {
+    assert_eq!(decode_lossy(b"Z\xfcrich\r\n"), "Z\u{fffd}rich\n");
+    assert_eq!(decode_lossy(b"\xff\xfe\xfc\0"), "ü");
 }
 
 #[test]
@@ -70,6 +80,6 @@ proptest! {
     fn the_text_is_allocated_once(text in "[\\PC\r\n]*") {
         let bytes = utf16(&format!("\u{feff}{text}"), u16::to_be_bytes);
         let decoded = decode(&bytes).expect("valid");
-        prop_assert_eq!(decoded.capacity(), decoded.len());
+        prop_assert_eq!(decoded.capacity(), text.len());
     }
 }

@@ -40,8 +40,7 @@ pub(crate) struct Readme {
 
 impl Readme {
     pub(crate) fn decode(path: String, bytes: &[u8]) -> Self {
-        let text = coffer_types::text_file::decode(bytes)
-            .unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned());
+        let text = coffer_types::text_file::decode_lossy(bytes);
         Self { text: cut(&text, README_MAX).to_owned(), path }
     }
 }

@@ -1,7 +1,7 @@
 //! What a passphrase file may have meant when a backup was made.
 //!
 //! Earlier versions took the bytes as they were, so a byte order mark (BOM) or CRLF became part of the
-//! passphrase. Those readings are still tried on a backup.
+//! passphrase. Later ones also read UTF-16 without a BOM. These readings are still tried on a backup.
 
 use std::path::Path;
 
@@ -19,6 +19,11 @@ impl Readings {
         let bytes = bytes_of(file)?;
         let decoded = decode(file, &bytes);
         let mut all = decoded.as_deref().map(|text| spellings(text)).unwrap_or_default();
+        if bytes.contains(&0) && decoded.is_err() {
+            for mark in [b"\xff\xfe", b"\xfe\xff"] {
+                all.extend(decode(file, &Zeroizing::new([&mark[..], &bytes].concat())).ok());
+            }
+        }
         let as_it_is = str::from_utf8(&bytes).ok().map(trimmed);
         all.extend(as_it_is.filter(|text| !all.contains(text)));
         match decoded {

@@ -158,7 +158,7 @@ fn a_chain_is_complete_however_its_files_were_saved_and_joined() {
     let (first, second) = (leaf.cert.pem(), issuer.cert.pem());
     let utf8: fn(&str) -> Vec<u8> = |text| text.replace('\n', "\r\n").into_bytes();
     let utf16: fn(&str) -> Vec<u8> =
-        |text| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     for chain in [
         format!("\u{feff}{first}\u{feff}{second}"),
         format!("{}{second}", first.trim_end()),
