@@ -1,10 +1,8 @@
 //! Decodes Snappy's framing format and its extension S2, with which the MinIO SDKs for Java and Go
-//! compress archives. No crate reads S2.
+//! compress archives. `minlz` decodes the blocks. Its stream reader cannot resume after `WouldBlock`.
 //!
-//! A stream is a series of chunks: a type, a length of three bytes, and data. Data chunks hold a
-//! masked CRC-32C and a block. A compressed block is its decoded length, then literals and copies of
-//! earlier output. S2 allows larger blocks, and a copy with offset 0 repeats the previous offset.
-//! Integers are little-endian.
+//! A stream is a series of chunks: a type, a little-endian length of three bytes, and data. Data
+//! chunks hold a masked CRC-32C and a block.
 
 use std::io::{self, BufRead, ErrorKind, Read};
 
@@ -56,8 +54,11 @@ impl<R: BufRead> Read for SnappyDecoder<R> {
                 return Ok(0);
             }
             self.fill(CHUNK_HEADER)?;
-            let len = integer(&mut &self.chunk[1..], 3).filter(|len| *len <= CHUNK_MAX);
-            self.fill(CHUNK_HEADER + len.ok_or(ErrorKind::InvalidData)?)?;
+            let len = u32::from_le_bytes([self.chunk[1], self.chunk[2], self.chunk[3], 0]) as usize;
+            if len > CHUNK_MAX {
+                return Err(ErrorKind::InvalidData.into());
+            }
+            self.fill(CHUNK_HEADER + len)?;
             let decoded = decode_chunk(self.chunk[0], &self.chunk[CHUNK_HEADER..]);
             self.decoded = decoded.ok_or(ErrorKind::InvalidData)?.into();
             self.chunk.clear();
@@ -87,59 +88,11 @@ fn masked_crc(bytes: &[u8]) -> u32 {
     u32::try_from(crc).expect("a CRC-32 has 32 bits").rotate_right(15).wrapping_add(0xa282_ead8)
 }
 
-fn decode_block(mut block: &[u8]) -> Option<Vec<u8>> {
-    let size = varint(&mut block).filter(|size| *size <= BLOCK_MAX)?;
-    let (mut out, mut offset) = (Vec::with_capacity(size), 0);
-    while let Some(tag) = integer(&mut block, 1) {
-        let (kind, upper) = (tag & 3, tag >> 2);
-        if kind == 0 {
-            let last = if upper < 60 { upper } else { integer(&mut block, upper - 59)? };
-            out.extend_from_slice(block.split_off(..=last)?);
-            continue;
-        }
-        let len = if kind == 1 {
-            let (near, len) = (((upper >> 3) << 8) | integer(&mut block, 1)?, upper & 7);
-            offset = if near == 0 { offset } else { near };
-            4 + match (near, len) {
-                (0, 5) => 4 + integer(&mut block, 1)?,
-                (0, 6) => (1 << 8) + integer(&mut block, 2)?,
-                (0, 7) => (1 << 16) + integer(&mut block, 3)?,
-                _ => len,
-            }
-        } else {
-            offset = integer(&mut block, if kind == 2 { 2 } else { 4 })?;
-            upper + 1
-        };
-        let (start, end) = (out.len().checked_sub(offset)?, out.len() + len);
-        if offset == 0 || end > size {
-            return None;
-        }
-        // A copy may overlap its own output, which then repeats.
-        while out.len() < end {
-            let available = out.len() - start;
-            out.extend_from_within(start..start + available.min(end - out.len()));
-        }
-    }
-    (out.len() == size).then_some(out)
-}
-
-/// Takes an integer of `len` bytes, at most four.
-fn integer(bytes: &mut &[u8], len: usize) -> Option<usize> {
-    let taken = bytes.split_off(..len)?;
-    Some(taken.iter().rev().fold(0, |sum, byte| (sum << 8) | usize::from(*byte)))
-}
-
-/// Takes an integer of up to 28 bits, in groups of seven.
-fn varint(bytes: &mut &[u8]) -> Option<usize> {
-    let mut value = 0;
-    for shift in [0, 7, 14, 21] {
-        let byte = integer(bytes, 1)?;
-        value |= (byte & 0x7f) << shift;
-        if byte < 0x80 {
-            return Some(value);
-        }
-    }
-    None
+fn decode_block(block: &[u8]) -> Option<Vec<u8>> {
+    // `minlz::decode` would allocate up to 256 MiB, and decode into uninitialized memory.
+    let (len, _) = minlz::decode_len(block).ok().filter(|(len, _)| *len <= BLOCK_MAX)?;
+    let mut decoded = vec![0; len];
+    minlz::decode_into(&mut decoded, block).ok().map(|_| decoded)
 }
 
 #[cfg(test)]

@@ -1,12 +1,10 @@
 //! Decoders for xz and zstd. Their input chooses how much earlier output they keep in memory, so
 //! that window is bounded. Each reads one stream, and nothing beyond it.
 
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, BufRead, ErrorKind, Read};
 
 use lzma_rust2::XzReader;
-use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
-use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
-use xxhash_rust::xxh64::Xxh64;
+use zstd::zstd_safe::zstd_sys::ZSTD_ErrorCode::ZSTD_error_frameParameter_windowTooLarge;
 
 use super::wrong;
 
@@ -41,66 +39,31 @@ impl<R: Read> Read for XzStream<R> {
 }
 
 /// One frame of zstd. A skippable frame, with which `pzstd` begins, has no bytes.
-pub(super) struct ZstdFrame<R> {
-    input: R,
-    decoder: FrameDecoder,
-    has_header: bool,
-    /// The library does not verify a frame's checksum.
-    hash: Xxh64,
-}
+pub(super) struct ZstdFrame<R>(zstd::Decoder<'static, R>);
 
-impl<R: Read> ZstdFrame<R> {
+impl<R: BufRead> ZstdFrame<R> {
     pub(super) fn new(input: R) -> Self {
-        let mut decoder = FrameDecoder::new();
-        decoder.set_max_window_size(u64::from(WINDOW_MAX_MIB) << 20);
-        Self { input, decoder, has_header: false, hash: Xxh64::new(0) }
+        let mut decoder = zstd::Decoder::with_buffer(input).expect("memory for a decoder");
+        decoder.window_log_max((WINDOW_MAX_MIB << 20).ilog2()).expect("a window that zstd allows");
+        Self(decoder.single_frame())
     }
 
     pub(super) fn into_inner(self) -> R {
-        self.input
-    }
-
-    fn read_header(&mut self) -> io::Result<()> {
-        match self.decoder.init(&mut self.input) {
-            Err(FrameDecoderError::ReadFrameHeaderError(ReadFrameHeaderError::SkipFrame {
-                length,
-                ..
-            })) => {
-                let mut skipped = self.input.by_ref().take(length.into());
-                io::copy(&mut skipped, &mut io::sink())?;
-                if skipped.limit() == 0 { Ok(()) } else { Err(damaged()) }
-            }
-            Err(FrameDecoderError::WindowSizeTooBig { .. }) => Err(window_too_large()),
-            other => other.map_err(|_| damaged()),
-        }
+        self.0.finish()
     }
 }
 
-impl<R: Read> Read for ZstdFrame<R> {
+impl<R: BufRead> Read for ZstdFrame<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if !self.has_header {
-            self.read_header()?;
-            self.has_header = true;
-        }
-        while self.decoder.can_collect() == 0 && !self.decoder.is_finished() {
-            let one_block = BlockDecodingStrategy::UptoBlocks(1);
-            self.decoder.decode_blocks(&mut self.input, one_block).map_err(|_| damaged())?;
-        }
-        let len = self.decoder.read(buffer)?;
-        self.hash.update(&buffer[..len]);
-        if self.decoder.can_collect() == 0
-            && let Some(claimed) = self.decoder.get_checksum_from_data()
-            && u64::from(claimed) != self.hash.digest() & 0xffff_ffff
-        {
-            return Err(damaged());
-        }
-        Ok(len)
+        self.0.read(buffer).map_err(|error| {
+            match error.get_ref().and_then(|cause| cause.downcast_ref::<zstd::Error>()) {
+                Some(cause) if cause.is(ZSTD_error_frameParameter_windowTooLarge) => {
+                    window_too_large()
+                }
+                _ => wrong("its zstd data is damaged or truncated, or needs a dictionary".into()),
+            }
+        })
     }
-}
-
-/// The library's own messages show its internal types.
-fn damaged() -> io::Error {
-    wrong("its zstd data is damaged or truncated, or needs a dictionary".into())
 }
 
 #[cfg(test)]
