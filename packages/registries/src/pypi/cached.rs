@@ -29,7 +29,7 @@ pub(super) const ACCEPT: &str = "application/vnd.pypi.simple.v1+json, applicatio
 
 /// Bounds the memory of a parsed page. A file takes about three.
 const ELEMENTS_MAX: usize = 400_000;
-/// The most character references of a page in HTML. Resolving one is slow.
+/// The most character references of a page in HTML, which bounds the time to parse it.
 const REFERENCES_MAX: usize = 1_000_000;
 /// The most bytes that describe one file. They are escaped again for clients.
 const FILE_MAX: usize = 64 << 10;
@@ -233,8 +233,8 @@ fn parse(bytes: &[u8]) -> Option<Vec<Distribution>> {
     let (text, mut files) = (String::from_utf8_lossy(bytes), Vec::new());
     for token in raw_html::tokens(&text) {
         match token {
-            Token::Tag(tag) if tag.size() > FILE_MAX => return None,
-            Token::Tag(tag) if tag.name() == "a" => files.extend(link(tag)),
+            Token::Tag(tag) if tag.size > FILE_MAX => return None,
+            Token::Tag(tag) if tag.name == "a" => files.extend(link(&tag)),
             _ => {}
         }
     }
@@ -242,23 +242,27 @@ fn parse(bytes: &[u8]) -> Option<Vec<Distribution>> {
     (!files.is_empty() || text.contains("pypi:repository-version")).then_some(files)
 }
 
-fn link(tag: RawTag<'_>) -> Option<Distribution> {
-    let attribute = |name| tag.attribute(name).map(raw_html::unescape);
+fn link(tag: &RawTag) -> Option<Distribution> {
+    let attribute = |name| tag.attribute(name).map(str::to_owned);
     let hashes =
         |text: &str| text.split_once('=').map(|(name, digits)| serde_json::json!({name: digits}));
     let href = attribute("href")?;
     let (url, fragment) = href.split_once('#').unwrap_or((&href, ""));
     let name = percent_decode_str(url.split('?').next()?.rsplit('/').next()?).decode_utf8().ok()?;
     let metadata = attribute("data-core-metadata").or_else(|| attribute("data-dist-info-metadata"));
-    let yanked = attribute("data-yanked")
-        .filter(|it| !it.is_empty())
-        .map_or_else(|| tag.to_html().contains(" data-yanked").into(), Value::from);
+    let yanked = match tag.attribute("data-yanked") {
+        None => Value::from(false),
+        Some("") => Value::from(true),
+        Some(reason) => Value::from(reason),
+    };
     Some(Distribution {
         filename: FileName::parse(&name).ok()?.text,
         url: url.to_owned(),
         hashes: Some(json::raw(&hashes(fragment).unwrap_or_else(|| serde_json::json!({})))),
         requires_python: attribute("data-requires-python"),
-        core_metadata: metadata.map(|it| json::raw(&hashes(&it).unwrap_or((it != "false").into()))),
+        core_metadata: metadata
+            .filter(|it| !it.is_empty())
+            .map(|it| json::raw(&hashes(&it).unwrap_or((it != "false").into()))),
         size: None,
         upload_time: attribute("data-upload-time"),
         yanked: Some(json::raw(&yanked)),

@@ -154,7 +154,7 @@ fn link_names(page: &Document) -> Vec<String> {
     let text = String::from_utf8_lossy(&page.bytes);
     let name = |token| {
         let Token::Tag(tag) = token else { return None };
-        let href = raw_html::unescape(tag.attribute("href").filter(|_| tag.name() == "a")?);
+        let href = tag.attribute("href").filter(|_| tag.name == "a")?;
         let last = href.split(['#', '?']).next()?.trim_end_matches('/').rsplit('/').next()?;
         let name = percent_decode_str(last).decode_utf8_lossy().into_owned();
         (!["", ".", ".."].contains(&&*name)).then_some(name)

@@ -3,7 +3,7 @@
 
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, LinkType, Tag, TagEnd};
 
-use super::raw_html::{RawTag, Token, tokens, unescape};
+use super::raw_html::{RawTag, Token, tokens};
 
 /// Elements that separate their text from what is around it, besides headings and `pre`.
 const BLOCKS: [&str; 16] = [
@@ -27,62 +27,69 @@ const BLOCKS: [&str; 16] = [
 /// Elements whose text is not for readers.
 const HIDDEN: [&str; 4] = ["script", "style", "template", "title"];
 
-/// Each tag is also passed on as inline HTML, for its image, anchor or line break.
-pub(super) fn events(html: &str) -> Vec<Event<'static>> {
-    let start = Event::Start(Tag::Paragraph);
-    let mut block = Block { events: vec![start], end: TagEnd::Paragraph, has_open_link: false };
+pub(super) enum Item {
+    Event(Event<'static>),
+    /// Each tag is also passed on, for its image, anchor or line break.
+    Tag(RawTag),
+}
+
+pub(super) fn items(html: &str) -> Vec<Item> {
+    let mut block = Block { items: Vec::new(), end: TagEnd::Paragraph, has_open_link: false };
+    block.push(Event::Start(Tag::Paragraph));
     let mut tokens = tokens(html);
     while let Some(token) = tokens.next() {
         match token {
-            Token::Text(text) => block.events.push(Event::Text(unescape(text).into())),
-            Token::Tag(tag) if !tag.is_end() && HIDDEN.contains(&tag.name().as_str()) => {
-                let name = tag.name();
-                tokens.find(|next| matches!(next, Token::Tag(end) if end.name() == name));
+            Token::Text(text) => block.push(Event::Text(text.into())),
+            Token::Tag(tag) if !tag.is_end && HIDDEN.contains(&tag.name.as_str()) => {
+                tokens.find(|next| matches!(next, Token::Tag(end) if end.name == tag.name));
             }
             Token::Tag(tag) => block.add(tag),
         }
     }
     block.close();
-    block.events
+    block.items
 }
 
 /// Blocks do not nest, so the events are balanced whatever the author's tags are.
 struct Block {
-    events: Vec<Event<'static>>,
+    items: Vec<Item>,
     /// What ends the open block.
     end: TagEnd,
     has_open_link: bool,
 }
 
 impl Block {
-    fn add(&mut self, tag: RawTag<'_>) {
-        let name = tag.name();
-        if let Some(block) = block_of(&name) {
+    fn push(&mut self, event: Event<'static>) {
+        self.items.push(Item::Event(event));
+    }
+
+    fn add(&mut self, tag: RawTag) {
+        if let Some(block) = block_of(&tag.name) {
             self.close();
-            let next = if tag.is_end() { Tag::Paragraph } else { block };
+            let next = if tag.is_end { Tag::Paragraph } else { block };
             self.end = next.to_end();
-            self.events.push(Event::Start(next));
-        } else if name == "a" {
+            self.push(Event::Start(next));
+        } else if tag.name == "a" {
             self.close_link();
         }
-        self.events.push(Event::InlineHtml(tag.to_html().into()));
-        if let Some(url) = tag.attribute("href").filter(|_| name == "a") {
-            let (dest_url, title, id) = (unescape(url).into(), "".into(), "".into());
-            let link = Tag::Link { link_type: LinkType::Inline, dest_url, title, id };
-            self.events.push(Event::Start(link));
+        let url = tag.attribute("href").filter(|_| tag.name == "a").map(str::to_owned);
+        self.items.push(Item::Tag(tag));
+        if let Some(url) = url {
+            let (dest_url, title, id) = (url.into(), "".into(), "".into());
+            self.push(Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url, title, id }));
             self.has_open_link = true;
         }
     }
 
     fn close_link(&mut self) {
         if std::mem::take(&mut self.has_open_link) {
-            self.events.push(Event::End(TagEnd::Link));
+            self.push(Event::End(TagEnd::Link));
         }
     }
 
     fn close(&mut self) {
         self.close_link();
-        self.events.push(Event::End(self.end));
+        self.push(Event::End(self.end));
     }
 }
 

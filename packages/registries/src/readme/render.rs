@@ -9,7 +9,7 @@ use percent_encoding::percent_decode_str;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use super::highlight::Language;
-use super::html_block;
+use super::html_block::{self, Item};
 use super::raw_html::{self, RawTag, Token};
 
 /// The most bytes of the links of one README: a definition may be used thousands of times.
@@ -84,12 +84,16 @@ impl<'t> Filter<'t, '_> {
             Event::Html(text) => self.block.push_str(&text),
             Event::InlineHtml(html) => {
                 if let Some(Token::Tag(tag)) = raw_html::tokens(&html).next() {
-                    let event = self.rewrite(tag);
-                    self.events.extend(event);
+                    self.push_tag(&tag);
                 }
             }
             other => self.events.push(other),
         }
+    }
+
+    fn push_tag(&mut self, tag: &RawTag) {
+        let event = self.rewrite(tag);
+        self.events.extend(event);
     }
 
     /// Of an image that is not available and of a link that leads nowhere useful, only the text
@@ -133,8 +137,11 @@ impl<'t> Filter<'t, '_> {
                 }
             }
             TagEnd::HtmlBlock => {
-                for event in html_block::events(&std::mem::take(&mut self.block)) {
-                    self.push(event);
+                for item in html_block::items(&std::mem::take(&mut self.block)) {
+                    match item {
+                        Item::Event(event) => self.push(event),
+                        Item::Tag(tag) => self.push_tag(&tag),
+                    }
                 }
             }
             TagEnd::Heading(_) => {
@@ -177,12 +184,12 @@ impl<'t> Filter<'t, '_> {
     }
 
     /// The image, line break or anchor that a tag of the author's stands for.
-    fn rewrite(&mut self, tag: RawTag<'_>) -> Option<Event<'t>> {
-        let html = match tag.name().as_str() {
+    fn rewrite(&mut self, tag: &RawTag) -> Option<Event<'t>> {
+        let html = match tag.name.as_str() {
             // A table cell has no other way to break a line.
             "br" => return Some(Event::HardBreak),
             "img" => {
-                let alt = raw_html::unescape(tag.attribute("alt").unwrap_or_default());
+                let alt = tag.attribute("alt").unwrap_or_default().to_owned();
                 let Some(url) = tag.attribute("src").and_then(|it| self.image_url(it)) else {
                     return Some(Event::Text(alt.into()));
                 };
@@ -287,6 +294,9 @@ mod tests {
                 "<p>1 &lt; 2 &lt;script&gt; &amp;no; *a* &amp; b</p>",
             ),
             ("<div><style>a{}</style><!-- b -->c<script>d", "<p>c</p>"),
+            ("<p>&amp;lt;b&amp;gt; &#60;i&#62;", "<p>&amp;lt;b&amp;gt; &lt;i&gt;</p>"),
+            ("<p><img alt='&lt;b&gt;&quot;' alt=c src=b.png>", "<p>&lt;b&gt;\"</p>"),
+            ("<p><a href='&#106;avascript:x()'>a</a href=https://e.org>b", "<p>ab</p>"),
             ("<table><tr><td>a<td>b</table>", "<p>a</p><p>b</p>"),
             ("<pre>a  <i>b</i></pre>", "<pre><code>a  b</code></pre>"),
         ] {
