@@ -4,7 +4,7 @@
 use aws_lc_rs::digest::{Digest, SHA256};
 use aws_lc_rs::rsa::{KeyPair, KeyPairComponents, PublicKeyComponents};
 use aws_lc_rs::signature::RSA_PKCS1_SHA256;
-use num_bigint::BigUint;
+use crypto_bigint::{BoxedUint, NonZero};
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::crypto::public_key::PublicKeyAlgorithm;
 use pgp::packet::{PublicKey, SecretKey};
@@ -32,8 +32,11 @@ impl RsaKey {
         // OpenPGP stores the inverse of its first prime, and PKCS #1 that of its second.
         let (exponent, second, first, inverse) = secret.to_bytes().ok()?;
         let reduced = |prime: &[u8]| {
-            let order = Some(BigUint::from_bytes_be(prime)).filter(|it| it.bits() > 1)? - 1_u8;
-            Some((BigUint::from_bytes_be(&exponent) % order).to_bytes_be())
+            let prime =
+                Some(BoxedUint::from_be_slice_vartime(prime)).filter(|it| it.bit_width() > 1)?;
+            let order = NonZero::new(prime.wrapping_sub(BoxedUint::one())).into_option()?;
+            let rest = BoxedUint::from_be_slice_vartime(&exponent).rem(&order);
+            Some(rest.to_be_bytes_trimmed_vartime().into_vec())
         };
         let components = KeyPairComponents {
             public_key: PublicKeyComponents { n, e },

@@ -11,8 +11,8 @@ use pgp::crypto::hash::HashAlgorithm;
 use pgp::crypto::public_key::PublicKeyAlgorithm;
 use pgp::packet::{Signature, SignatureConfig, SignatureType, Subpacket, SubpacketData};
 use pgp::types::{KeyDetails, KeyVersion, Password, Tag, Timestamp};
-use rand_chacha::ChaCha20Rng;
-use rand_chacha::rand_core::SeedableRng;
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 
 use super::rsa::RsaKey;
 use super::trim_lines;
@@ -56,8 +56,7 @@ pub(crate) fn generate(shared: &Shared, repository: &Repository) -> Result<Secre
         .can_certify(true)
         .can_sign(true)
         .primary_user_id(format!("Coffer repository {}", repository.name));
-    let key =
-        builder.build().expect("valid parameters").generate(&mut ChaCha20Rng::from_seed(seed));
+    let key = builder.build().expect("valid parameters").generate(&mut StdRng::from_seed(seed));
     let mut key = key.map_err(internal)?;
     // The library dates the key's own signature now, and it must not be later than those of indexes.
     let user = &mut key.details.users[0];
