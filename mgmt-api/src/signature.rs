@@ -169,9 +169,7 @@ impl<'a> Claim<'a> {
 
 /// The value of [`BODY_HEADER`] for a body.
 pub fn hash(body: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let digit = |value: u8| char::from(DIGITS[usize::from(value)]);
-    Sha256::digest(body).iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+    hex_simd::encode_to_string(Sha256::digest(body), hex_simd::AsciiCase::Lower)
 }
 
 fn is_hash(text: &str) -> bool {

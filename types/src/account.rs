@@ -35,21 +35,16 @@ impl std::str::FromStr for AccountId {
     type Err = InvalidAccount;
 
     fn from_str(text: &str) -> Result<Self, InvalidAccount> {
-        let digit = |c: u8| matches!(c, b'0'..=b'9' | b'a'..=b'f');
-        if text.len() != 64 || !text.bytes().all(digit) {
-            return Err(InvalidAccount::Id(text.to_owned()));
-        }
-        let mut bytes = [0; 32];
-        for (byte, at) in bytes.iter_mut().zip((0..64).step_by(2)) {
-            *byte = u8::from_str_radix(&text[at..at + 2], 16).expect("checked: hexadecimal");
-        }
-        Ok(Self(bytes))
+        let is_lower_case = !text.bytes().any(|digit| digit.is_ascii_uppercase());
+        let bytes = hex_simd::decode_to_vec(text).ok().filter(|_| is_lower_case);
+        let bytes = bytes.and_then(|bytes| bytes.try_into().ok());
+        bytes.map(Self).ok_or_else(|| InvalidAccount::Id(text.to_owned()))
     }
 }
 
 impl fmt::Display for AccountId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex_simd::encode_to_string(self.0, hex_simd::AsciiCase::Lower))
     }
 }
 

@@ -38,7 +38,7 @@ macro_rules! uuid_kind {
 
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+                f.write_str(&hex_simd::encode_to_string(self.0, hex_simd::AsciiCase::Lower))
             }
         }
 
@@ -52,15 +52,8 @@ macro_rules! uuid_kind {
             type Err = InvalidId;
 
             fn from_str(text: &str) -> Result<Self, InvalidId> {
-                let invalid = || InvalidId(text.to_owned(), concat!($what, " id"));
-                if text.len() != 32 || !text.is_ascii() {
-                    return Err(invalid());
-                }
-                let mut bytes = [0; 16];
-                for (byte, at) in bytes.iter_mut().zip((0..32).step_by(2)) {
-                    *byte = u8::from_str_radix(&text[at..at + 2], 16).map_err(|_| invalid())?;
-                }
-                Ok(Self(bytes))
+                let bytes = hex_simd::decode_to_vec(text).ok().and_then(|it| it.try_into().ok());
+                bytes.map(Self).ok_or_else(|| InvalidId(text.to_owned(), concat!($what, " id")))
             }
         }
     };

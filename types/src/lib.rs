@@ -23,7 +23,6 @@ mod rand;
 pub mod telemetry;
 pub mod text_file;
 mod user;
-pub mod wildcard;
 
 pub use access_key::{AccessKeyId, InvalidAccessKeyId};
 pub use account::{AccountId, AccountName, InvalidAccount};

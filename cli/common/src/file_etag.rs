@@ -33,5 +33,5 @@ fn md5(source: &mut dyn Read) -> io::Result<[u8; 16]> {
 }
 
 fn hex(digest: [u8; 16]) -> String {
-    format!("{:032x}", u128::from_be_bytes(digest))
+    hex_simd::encode_to_string(digest, hex_simd::AsciiCase::Lower)
 }

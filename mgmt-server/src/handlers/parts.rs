@@ -1,12 +1,10 @@
 //! `GET /api/v1/buckets/{bucket}/parts`: the parts that an open upload has, by number.
 
-use std::fmt::Write as _;
-
 use coffer_access::action;
 use coffer_mgmt_api::{ListParts, Part, Parts};
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::multipart::{self, PartSummary, UploadRef};
-use coffer_types::{ChecksumAlgorithm, ChecksumValue};
+use coffer_types::ChecksumAlgorithm;
 
 use super::uploads;
 use crate::api::Api;
@@ -36,13 +34,7 @@ fn shown(part: &PartSummary) -> Part {
         number: part.number.get(),
         size: part.size,
         etag: part.etag.to_string(),
-        crc64nvme: crc.map(hexadecimal),
+        crc64nvme: crc
+            .map(|crc| hex_simd::encode_to_string(crc.as_bytes(), hex_simd::AsciiCase::Lower)),
     }
-}
-
-fn hexadecimal(checksum: &ChecksumValue) -> String {
-    checksum.as_bytes().iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to a String");
-        text
-    })
 }

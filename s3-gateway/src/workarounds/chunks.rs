@@ -321,8 +321,7 @@ fn read_trailers(
 }
 
 fn hex(sum: [u8; 32]) -> String {
-    let digit = |value: u8| char::from(b"0123456789abcdef"[usize::from(value)]);
-    sum.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+    hex_simd::encode_to_string(sum, hex_simd::AsciiCase::Lower)
 }
 
 /// The bytes of an object that is sent in chunks.

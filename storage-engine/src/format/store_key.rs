@@ -48,13 +48,9 @@ impl StoreKey {
 
     /// From 64 hexadecimal digits.
     pub fn from_hex(text: &str) -> Option<Self> {
-        if text.len() != 64 || !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            return None;
-        }
+        let digits: &[u8; 64] = text.as_bytes().try_into().ok()?;
         let mut bytes = Zeroizing::new([0; 32]);
-        for (byte, at) in bytes.iter_mut().zip((0..64).step_by(2)) {
-            *byte = u8::from_str_radix(&text[at..at + 2], 16).ok()?;
-        }
+        hex_simd::decode(digits, hex_simd::Out::from_slice(&mut *bytes)).ok()?;
         Some(Self(bytes))
     }
 

@@ -61,7 +61,7 @@ pub struct InvalidCursor;
 impl fmt::Display for PreviewCursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = crate::encoding::append(self, Vec::new()).map_err(|_| fmt::Error)?;
-        bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex_simd::encode_to_string(bytes, hex_simd::AsciiCase::Lower))
     }
 }
 
@@ -69,9 +69,8 @@ impl FromStr for PreviewCursor {
     type Err = InvalidCursor;
 
     fn from_str(text: &str) -> Result<Self, InvalidCursor> {
-        let byte = |at: usize| u8::from_str_radix(text.get(at..at + 2)?, 16).ok();
-        let bytes: Option<Vec<u8>> = (0..text.len()).step_by(2).map(byte).collect();
-        postcard::from_bytes(&bytes.ok_or(InvalidCursor)?).map_err(|_| InvalidCursor)
+        let bytes = hex_simd::decode_to_vec(text).map_err(|_| InvalidCursor)?;
+        postcard::from_bytes(&bytes).map_err(|_| InvalidCursor)
     }
 }
 

@@ -301,16 +301,12 @@ impl TagRow {
     /// As clients see it.
     pub fn to_etag(&self) -> ETag {
         match self {
-            Self::Md5(digest) => ETag::new(hex(digest)),
+            Self::Md5(digest) => {
+                ETag::new(hex_simd::encode_to_string(digest, hex_simd::AsciiCase::Lower))
+            }
             Self::Text(text) => ETag::new(text.as_str()),
         }
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let digit = |nibble: u8| char::from(DIGITS[usize::from(nibble)]);
-    bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
 }
 
 #[cfg(test)]

@@ -372,10 +372,7 @@ pub(crate) fn hash(bytes: &[u8]) -> String {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("fits");
-        text
-    })
+    hex_simd::encode_to_string(bytes, hex_simd::AsciiCase::Lower)
 }
 
 fn mac(key: &[u8], text: &str) -> Vec<u8> {

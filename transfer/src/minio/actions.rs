@@ -3,11 +3,16 @@
 use std::collections::BTreeSet;
 
 use coffer_access::policy::ActionName;
-pub(super) use coffer_types::wildcard::matches;
+use wildmatch::WildMatch;
 
 use super::export::Statement;
 use super::notes::{Kind, Notes, Untranslatable};
 use super::resources::S3_ARN;
+
+/// Case-sensitive matching with `*` for any text and `?` for one character, as in MinIO.
+pub(super) fn matches(pattern: &str, name: &str) -> bool {
+    WildMatch::new(pattern).matches(name)
+}
 
 /// One of our actions that MinIO checks under another name.
 struct Rule {

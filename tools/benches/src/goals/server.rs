@@ -2,7 +2,6 @@
 //! versitygw and a Verdaccio, to compare it with.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::net::{SocketAddr, TcpListener};
 use std::os::unix::process::ExitStatusExt as _;
@@ -361,10 +360,7 @@ impl Drop for Server {
 pub(super) fn random_hex(bytes: usize) -> anyhow::Result<String> {
     let mut random = vec![0; bytes];
     aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow::anyhow!("no random bytes"))?;
-    Ok(random.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    }))
+    Ok(hex_simd::encode_to_string(random, hex_simd::AsciiCase::Lower))
 }
 
 /// Two ports that were free a moment ago.

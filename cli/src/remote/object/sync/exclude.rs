@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use coffer_types::wildcard;
+use wildmatch::WildMatch;
 
 use crate::output::warn;
 
@@ -20,13 +20,13 @@ impl<'a> Excludes<'a> {
 
     /// Whether a pattern matches the whole name.
     pub(super) fn matches(&self, name: &str) -> bool {
-        self.mark(|pattern| wildcard::matches(pattern, name))
+        self.mark(|pattern| WildMatch::new(pattern).matches(name))
     }
 
     /// Whether a pattern matches everything that a directory can hold, so that it need not be read.
     pub(super) fn covers(&self, directory: &str) -> bool {
         let start = format!("{directory}/");
-        self.mark(|pattern| pattern.ends_with('*') && wildcard::matches(pattern, &start))
+        self.mark(|pattern| pattern.ends_with('*') && WildMatch::new(pattern).matches(&start))
     }
 
     fn mark(&self, applies: impl Fn(&str) -> bool) -> bool {

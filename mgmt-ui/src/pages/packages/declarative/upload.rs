@@ -1,8 +1,6 @@
 //! Sends one file to a repository's publish route: hashes it, uploads it with retries, and compares
 //! the digests.
 
-use std::fmt::Write as _;
-
 use coffer_mgmt_api::{GetArtifacts, PublishArtifact, PublishedArtifact};
 use coffer_types::RepositoryName;
 use js_sys::Uint8Array;
@@ -106,11 +104,8 @@ impl Upload {
             self.bytes.try_set(browser::whole(end));
             start = end;
         }
-        let mut digest = "sha256:".to_owned();
-        for byte in hasher.finalize() {
-            let _ = write!(digest, "{byte:02x}");
-        }
-        Some(digest)
+        let digits = hex_simd::encode_to_string(hasher.finalize(), hex_simd::AsciiCase::Lower);
+        Some(format!("sha256:{digits}"))
     }
 
     async fn send(self, job: &Job) -> Result<PublishedArtifact, Failed> {
