@@ -3,8 +3,8 @@
 //! Each user (the executor, the disk, the engine's randomness, the workload) has its own stream,
 //! so that one more draw in one place does not change every choice in the others.
 
-use rand::rngs::Xoshiro256PlusPlus;
-use rand::{Rng as _, SeedableRng};
+use rand_xoshiro::Xoshiro256PlusPlus;
+use rand_xoshiro::rand_core::{Rng as _, SeedableRng};
 
 /// One stream of choices.
 #[derive(Clone, Debug)]

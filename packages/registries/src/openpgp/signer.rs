@@ -1,5 +1,7 @@
 //! The keys of a repository, and their signatures. During a change of the key, two keys sign.
 
+use chacha20::ChaCha20Rng;
+use chacha20::rand_core::SeedableRng;
 use coffer_access::{Repository, Secret};
 use hyper::StatusCode;
 use pgp::armor::{self, BlockType};
@@ -11,8 +13,6 @@ use pgp::crypto::hash::HashAlgorithm;
 use pgp::crypto::public_key::PublicKeyAlgorithm;
 use pgp::packet::{Signature, SignatureConfig, SignatureType, Subpacket, SubpacketData};
 use pgp::types::{KeyDetails, KeyVersion, Password, Tag, Timestamp};
-use rand::SeedableRng;
-use rand::rngs::StdRng;
 
 use super::rsa::RsaKey;
 use super::trim_lines;
@@ -56,7 +56,8 @@ pub(crate) fn generate(shared: &Shared, repository: &Repository) -> Result<Secre
         .can_certify(true)
         .can_sign(true)
         .primary_user_id(format!("Coffer repository {}", repository.name));
-    let key = builder.build().expect("valid parameters").generate(&mut StdRng::from_seed(seed));
+    let key =
+        builder.build().expect("valid parameters").generate(&mut ChaCha20Rng::from_seed(seed));
     let mut key = key.map_err(internal)?;
     // The library dates the key's own signature now, and it must not be later than those of indexes.
     let user = &mut key.details.users[0];
