@@ -1,5 +1,5 @@
-//! `cargo xtask summary`: copies the output of `make test`, and ends it with what failed, what was
-//! skipped, and one line of totals.
+//! `cargo xtask summary`: copies the output of `make test`, and ends it with the slowest tests,
+//! what failed, what was skipped, and one line of totals.
 //!
 //! It reads the result lines of nextest and of Rust's test harness, whose output nextest shows for
 //! a test that failed, and these markers:
@@ -25,7 +25,11 @@ struct Totals {
     /// The reason for each skipped test.
     skipped: BTreeMap<String, String>,
     not_run: Vec<String>,
+    /// The seconds that each test of nextest took.
+    durations: BTreeMap<String, f64>,
 }
+
+const SLOWEST_SHOWN: usize = 30;
 
 /// Panic messages can hold a whole server log.
 const MAX_LINE_CHARS: usize = 400;
@@ -106,6 +110,7 @@ impl Totals {
 
     fn count(&mut self, line: &str) {
         self.record_panic(line);
+        self.durations.extend(timed_test(line));
         // A test writes this itself, so it may land in the middle of a line of the harness.
         if let Some((_, skip)) = line.split_once("SKIPPED: ") {
             let (test, reason) = skip.split_once(": ").unwrap_or((skip, ""));
@@ -131,7 +136,20 @@ impl Totals {
         }
     }
 
+    fn write_slowest(&self, output: &mut impl Write) -> io::Result<()> {
+        let mut slowest: Vec<_> = self.durations.iter().collect();
+        slowest.sort_by(|a, b| b.1.total_cmp(a.1));
+        if !slowest.is_empty() {
+            writeln!(output, "\nThe slowest tests:")?;
+        }
+        for (test, seconds) in slowest.iter().take(SLOWEST_SHOWN) {
+            writeln!(output, "{seconds:8.1} s  {test}")?;
+        }
+        Ok(())
+    }
+
     fn write(&self, output: &mut impl Write) -> io::Result<()> {
+        self.write_slowest(output)?;
         writeln!(output)?;
         for line in &self.not_run {
             writeln!(output, "{line}")?;
@@ -149,6 +167,12 @@ impl Totals {
         let skipped = self.skipped.len() + self.ignored;
         writeln!(output, "total: {passed} passed, {} failed, {skipped} skipped", self.failed)
     }
+}
+
+/// The test and its seconds in a line of nextest such as `PASS [ 1.204s] (2/3) crate a::b`.
+fn timed_test(line: &str) -> Option<(String, f64)> {
+    let (seconds, rest) = line.split_once(" [")?.1.split_once("s] (")?;
+    Some((rest.split_once(") ")?.1.to_owned(), seconds.trim().parse().ok()?))
 }
 
 fn number_before(text: &str, word: &str) -> usize {
@@ -257,6 +281,21 @@ mod tests {
             summary,
             "FAILED: a::b\nFAILED: nextest\ntotal: 2 passed, 1 failed, 0 skipped\n"
         );
+    }
+
+    #[test]
+    fn the_slowest_tests_are_listed_once_each() {
+        let lines = (1..=40).map(|n| format!("  PASS [{n:4}.000s] ({n:2}/41) engine t{n}\n"));
+        let failure = "  FAIL [  99.010s] (41/41) engine a::b\n".repeat(2);
+        let running = "  SLOW [>300.000s] (─────) engine t1\n";
+        let input = lines.collect::<String>() + running + &failure;
+        let mut output = Vec::new();
+        run(input.as_bytes(), &mut output).expect("in memory");
+        let output = String::from_utf8(output).expect("text");
+        let list = output.split_once("The slowest tests:\n").expect("a list").1;
+        let list: Vec<_> = list.lines().take_while(|line| !line.is_empty()).collect();
+        assert_eq!(list.len(), SLOWEST_SHOWN);
+        assert_eq!(list[..2], ["    99.0 s  engine a::b", "    40.0 s  engine t40"]);
     }
 
     #[test]
