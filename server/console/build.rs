@@ -44,11 +44,25 @@ fn console(workspace: &Path, out_dir: &Path) -> Result<String, Box<dyn Error>> {
     let is_release = matches!(env::var("OPT_LEVEL")?.as_str(), "3" | "s" | "z");
     let mode = if is_release { Mode::Release } else { Mode::Fast };
 
-    let console = Build { workspace, target_dir: &target_dir, mode }.run()?;
+    let bindgen_source = include_str!("build.rs");
+    let console =
+        Build { workspace, target_dir: &target_dir, mode, bindgen, bindgen_source }.run()?;
     for input in &console.inputs {
         watch(input);
     }
     Ok(console.expression)
+}
+
+fn bindgen(module: &Path, directory: &Path) -> anyhow::Result<()> {
+    wasm_bindgen_cli_support::Bindgen::new()
+        .input_path(module)
+        .web(true)?
+        .typescript(false)
+        .remove_name_section(true)
+        .remove_producers_section(true)
+        .omit_default_module_path(true)
+        .out_name("app")
+        .generate(directory)
 }
 
 fn watch(file: &Path) {

@@ -46,6 +46,11 @@ pub struct Build<'a> {
     pub target_dir: &'a Path,
     /// What to optimise for.
     pub mode: Mode,
+    /// Runs wasm-bindgen on a module, and writes `app.js` and `app_bg.wasm` into a directory. As a
+    /// dependency of this crate, wasm-bindgen would be compiled a second time for its tests.
+    pub bindgen: fn(module: &Path, directory: &Path) -> Result<()>,
+    /// The code of `bindgen`. If it changes, the console is packed again.
+    pub bindgen_source: &'a str,
 }
 
 /// The result of a build.
@@ -68,9 +73,12 @@ impl Build<'_> {
         // The table holds absolute paths, so the location is an input, too.
         let mut parts = vec![module.as_slice(), self.target_dir.as_os_str().as_encoded_bytes()];
         parts.extend(PACKER_SOURCES.map(str::as_bytes));
+        parts.push(self.bindgen_source.as_bytes());
         parts.extend(sources.all().map(str::as_bytes));
         let app = cache::entry(&compiled.module.with_file_name("packed"), &parts, |directory| {
-            let bindings = bind(&compiled.module, &directory.join("bindings"))?;
+            let scratch = directory.join("bindings");
+            (self.bindgen)(&compiled.module, &scratch)?;
+            let bindings = take_bindings(&scratch)?;
             let site = Site::new(&sources, &bindings.script, &bindings.module, self.mode)?;
             if self.mode == Mode::Release {
                 warn_if_large(&site);
@@ -115,16 +123,7 @@ struct Bindings {
     module: Vec<u8>,
 }
 
-fn bind(module: &Path, scratch: &Path) -> Result<Bindings> {
-    wasm_bindgen_cli_support::Bindgen::new()
-        .input_path(module)
-        .web(true)?
-        .typescript(false)
-        .remove_name_section(true)
-        .remove_producers_section(true)
-        .omit_default_module_path(true)
-        .out_name("app")
-        .generate(scratch)?;
+fn take_bindings(scratch: &Path) -> Result<Bindings> {
     // Such files would need their own entries in the server's table of assets.
     if scratch.join("snippets").exists() {
         bail!("a dependency of the console brings scripts of its own; use one that does not");
