@@ -1,18 +1,14 @@
-# Coffer's commands. Everything here works from a fresh clone with git, make, a C compiler,
-# rustup, curl and Python 3.15; clients in Go, JavaScript and Java are tested if Go, npm and a JDK are
-# installed, and the console if npm, Chromium and nginx are. Nothing needs root, and only the
-# toolchain is installed outside this directory. CARGO_TARGET_DIR is respected.
+# Coffer's commands. They work in a fresh clone with the README's prerequisites, and install the
+# rest into .tools. Only the Rust toolchain and Chromium go elsewhere. CARGO_TARGET_DIR is respected.
 
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run toolchain build-tests test test-rust test-slow test-clients test-console \
-        pictures record-packages test-more-clients test-small-drive test-all soak fuzz \
-        bench check lint fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools \
-        test-deploy soak-single-node soak-cluster vet mypy actionlint qualify test-qualify \
-        scan-dependencies scan-image bench-peers bench-summary docs quick-lint test-upgrade lint-build
-
-export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
+.PHONY: help run docs toolchain check lint quick-lint fmt clippy tidy doc deny ruff mypy biome shellcheck \
+        actionlint vet features build-server build-tests lint-build test test-slow test-crate \
+        test-clients test-console pictures record-packages test-more-clients test-small-drive \
+        test-deploy test-upgrade test-all soak soak-single-node soak-cluster fuzz bench bench-summary \
+        qualify test-qualify scan-dependencies scan-image
 
 TOOLCHAIN := $(shell sed -n 's/^channel = "\(.*\)"$$/\1/p' rust-toolchain.toml)
 TARGET    := $(abspath $(or $(CARGO_TARGET_DIR),target))
@@ -20,27 +16,10 @@ TOOLS     := $(CURDIR)/.tools
 DATA      ?= ./data
 IMAGE     ?= coffer
 PYTHON    ?= python3
-VENV      := $(TOOLS)/venv
 
-CARGO_DENY_VERSION := 0.19.0
-MDBOOK_VERSION     := 0.5.2
-NEXTEST_VERSION    := 0.9.132
-RUFF_VERSION       := 0.17.9
-VERSITYGW_VERSION  := v1.12.0
-MINIO_VERSION      := 2025.01.20.14.49.07
-GARAGE_VERSION     := 2.2.0
-VAULT_VERSION      := 2.0.1
-VERDACCIO_VERSION  := 6.10.4
-DEVPI_PACKAGES     := devpi-server==6.22.1 devpi-client==7.3.0
-HF_PACKAGES        := huggingface_hub==2.10.0 transformers==5.27.1 datasets==5.3.0 jinja2
-DOTNET_VERSION     := 10.0.401
-HELM_VERSION       := v4.2.0
-MAVEN_VERSION      := 3.10.3
-MAVEN_SHA256       := b1700e1b386c37af31b844749c33b478b7074646af6bd7f399eede47538176a1
-ACTIONLINT_VERSION := 1.7.12
-LLVM_COV_VERSION   := 0.8.5
-MYPY_VERSION       := 2.5.0
-TRIVY_VERSION      := 0.70.0
+export PATH := $(TOOLS)/bin:$(HOME)/.cargo/bin:$(PATH):/usr/sbin
+
+include tests/tools.mk
 
 JOBS := $(shell nproc)
 # The black-box tests spend much of their time waiting, so more run at once than there are cores.
@@ -48,14 +27,8 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 2)))
 # In .config/nextest.toml, a test takes three slots. Two more are for the tests that only wait.
 TEST_SLOTS   := $(shell echo $$((3 * $(TEST_THREADS) + 2)))
 
-# How much the simulator runs: seeds in `make test`, and power cuts in `make soak`, a twentieth of
-# them at least in each of the places where it cuts. Then for how many seconds each fuzz target
-# runs.
-TEST_SEEDS           ?= 200
-TEST_DRIVE_SEEDS     ?= 80
-TEST_SCENARIO_SEEDS  ?= 48
-TEST_FEED_SEEDS      ?= 12
-TEST_CLUSTER_SEEDS   ?= 3
+# How much `make soak` runs: seeds, and power cuts, a twentieth of them at least in each of the places
+# where it cuts. Then for how many seconds each fuzz target runs.
 SOAK_CLUSTER_SEEDS   ?= 2000
 SOAK_SCENARIO_SEEDS  ?= 1600
 SOAK_FEED_SEEDS      ?= 1000
@@ -76,6 +49,8 @@ help:
 	@echo 'make docs      the manual as a site with search, in target/book'
 	@echo 'make check     formatting, linters, repository rules, doc links, licences'
 	@echo 'make test      unit tests, simulated power cuts, real clients, the console in a browser'
+	@echo 'make test-clients ONLY=NAME          some black-box tests, building only the server'
+	@echo 'make test-crate CRATE=DIR ONLY=NAME  some tests of one crate, building only those'
 	@echo 'make test-all  check, test, slow tests, more clients, a small drive, deployment, installation, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
 	@echo 'make qualify   load, soak, faults, coverage and an SBOM, in one report; takes hours'
@@ -87,7 +62,7 @@ run: toolchain
 	cargo build --locked --profile quick --package coffer
 	exec $(TARGET)/quick/coffer serve $(DATA)
 
-docs: $(TOOLS)/bin/mdbook-$(MDBOOK_VERSION)
+docs: $(MDBOOK)
 	$< build
 
 # An installed toolchain is not updated, so that this works without a network.
@@ -110,35 +85,34 @@ check: lint doc
 lint: quick-lint clippy tidy
 
 # The checks that compile nothing of Coffer.
-quick-lint: fmt ruff mypy biome shellcheck actionlint vet deny check-client-dependencies check-controller-lock
+quick-lint: fmt ruff mypy biome shellcheck actionlint vet deny features check-client-dependencies \
+            check-controller-lock
 
-vet:
-	@$(call without,go); cd tests/linearizability; gofmt -d . | (! grep .); \
-	CGO_ENABLED=0 go vet -mod=readonly .
+vet: $(PROGRAMS)
+	cd tests/linearizability; gofmt -d . | (! grep .); CGO_ENABLED=0 go vet -mod=readonly .
 
 biome: $(TOOLS)/lint/.installed
-	@$(call without,npm); \
-	$(TOOLS)/lint/node_modules/.bin/biome lint --error-on-warnings --no-errors-on-unmatched
+	$(<D)/node_modules/.bin/biome lint --error-on-warnings --no-errors-on-unmatched
 
-shellcheck:
-	@$(call without,shellcheck); tests/lint/shellcheck.sh
+shellcheck: $(PROGRAMS)
+	tests/lint/shellcheck.sh
 
-ruff: $(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff
-	$< check --no-cache
+ruff: $(RUFF)
+	$(<D)/bin/ruff check --no-cache
 
-$(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff:
-	$(PYTHON) -m venv $(TOOLS)/ruff-$(RUFF_VERSION)
-	$(@D)/python -m pip install --quiet --disable-pip-version-check ruff==$(RUFF_VERSION)
+mypy: $(MYPY)
+	$(<D)/bin/mypy --config-file tests/lint/mypy.ini --cache-dir $(TARGET)/mypy
 
-mypy: $(TOOLS)/mypy-$(MYPY_VERSION)/bin/mypy
-	$< --config-file tests/lint/mypy.ini --cache-dir $(TARGET)/mypy
+actionlint: $(ACTIONLINT) $(PROGRAMS)
+	$< .github/workflows/*.yaml
 
-$(TOOLS)/mypy-$(MYPY_VERSION)/bin/mypy:
-	$(PYTHON) -m venv $(TOOLS)/mypy-$(MYPY_VERSION)
-	$(@D)/python -m pip install --quiet --disable-pip-version-check --no-compile mypy==$(MYPY_VERSION)
-
-actionlint: $(TOOLS)/bin/actionlint-$(ACTIONLINT_VERSION)
-	@$(call without,$<); $< .github/workflows/*.yaml
+# `make test-crate` shares the workspace's build only while the server's features are the same.
+features: toolchain
+	@list() { cargo tree --locked --edges no-build --prefix none --format '{p} {f}' "$$@" | sed 's/ (\*)//' | sort -u; }; \
+	if comm -23 <(list --package coffer) <(list --workspace) | grep .; then \
+	  echo 'tests give these crates more features; add them to [dev-dependencies] in server/Cargo.toml' >&2; \
+	  exit 1; \
+	fi
 
 fmt: toolchain
 	cargo fmt --all --check
@@ -153,7 +127,8 @@ clippy: toolchain
 	  --profile console-fast --target-dir $(TARGET)/wasm -- -D warnings
 
 tidy: toolchain
-	cargo xtask tidy
+	$(BUILD) --bin xtask
+	$(TARGET)/debug/xtask tidy .
 
 # Links in comments must lead somewhere, private items included.
 doc: toolchain
@@ -162,48 +137,22 @@ doc: toolchain
 
 # Advisories are left out on purpose: their database is a git repository that CI cannot reach.
 # Run `make scan-dependencies` where there is a network.
-deny: $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION)
+deny: $(CARGO_DENY)
 	$< --manifest-path Cargo.toml check bans licenses sources
-
-# With micromamba, large tools are taken prebuilt from conda-forge. Otherwise they are compiled.
-MICROMAMBA := $(shell command -v micromamba)
-
-# $(call prebuilt,PACKAGE=VERSION,PROGRAM) installs the program as the target of the rule.
-prebuilt = $(MICROMAMBA) create --yes --quiet --prefix $(TOOLS)/conda/$(2) --override-channels \
-	  --channel conda-forge $(1); \
-	mkdir -p $(@D); ln -sf ../conda/$(2)/bin/$(2) $@
-
-# $(call compiled,CRATE,VERSION), without optimisation: that would take longer than it saves.
-compiled = CARGO_TARGET_DIR=$(TOOLS)/build cargo install --locked --debug --force --root $(TOOLS) \
-	  $(1)@$(2); \
-	rm -rf $(TOOLS)/build; mv $(TOOLS)/bin/$(1) $@
-
-# $(call install,CRATE,VERSION), prebuilt if possible.
-install = $(if $(MICROMAMBA),$(call prebuilt,$(1)=$(2),$(1)),$(call compiled,$(1),$(2)))
-
-$(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION): | toolchain
-	$(call install,cargo-deny,$(CARGO_DENY_VERSION))
-
-$(TOOLS)/bin/mdbook-$(MDBOOK_VERSION): | toolchain
-	$(call install,mdbook,$(MDBOOK_VERSION))
-
-$(TOOLS)/bin/actionlint-$(ACTIONLINT_VERSION):
-ifdef MICROMAMBA
-	$(call prebuilt,actionlint=$(ACTIONLINT_VERSION),actionlint)
-else
-	@$(call without,go); \
-	GOBIN=$(@D) go install github.com/rhysd/actionlint/cmd/actionlint@v$(ACTIONLINT_VERSION); \
-	mv $(@D)/actionlint $@
-endif
 
 # --- Testing ---------------------------------------------------------------------------------
 
-# The targets that share this build name the whole workspace: for a part of it, cargo would choose
-# other features of shared crates, and compile those crates again.
+# A build names the whole workspace and a test. Otherwise cargo would choose other features of shared
+# crates, and compile those crates again.
+BUILD := cargo build --locked --workspace --test blackbox
+
+build-server: toolchain
+	$(BUILD) --bin coffer --bin xtask
+
 build-tests: toolchain
 	cargo build --locked --workspace --bins --tests
 
-# `clippy`, `tidy` and `build-tests` in one pass, for an empty target directory. Cargo ignores
+# `clippy`, `tidy` and `build-tests` in one pass, for a fresh clone. Cargo ignores
 # `--test` beside `--tests`.
 lint-build: toolchain
 	export RUSTC_WRAPPER=$(CURDIR)/tests/lint/clippy_wrapper.sh; \
@@ -211,55 +160,75 @@ lint-build: toolchain
 	cargo build --locked --workspace --test more_clients
 	$(TARGET)/debug/xtask tidy .
 
-NEXTEST := $(TOOLS)/bin/cargo-nextest-$(NEXTEST_VERSION)
 SUMMARY := 2>&1 | $(TARGET)/debug/xtask summary
 
 # $(call nextest,ARGUMENTS) runs tests, for the summary. Those that skip themselves say so in a file.
 nextest = { export SKIPPED_TESTS=$$(mktemp); \
-	  $(NEXTEST) nextest run --locked --workspace --no-output-indent --test-threads $(TEST_SLOTS) $(1) \
+	  $(NEXTEST) nextest run --locked --no-output-indent --test-threads $(TEST_SLOTS) $(1) \
 	    || echo "BROKEN: nextest"; \
 	  cat $$SKIPPED_TESTS; rm $$SKIPPED_TESTS; }
-BLACKBOX := --ignore-default-filter --test blackbox
+EVERY_TEST := --workspace --ignore-default-filter
+BLACKBOX   := $(EVERY_TEST) --test blackbox
 
-# $(call simulate,NAME,ARGUMENTS) counts as one test in the summary.
-simulate = if nice -n 19 $(TARGET)/debug/simulator --jobs $(JOBS) $(2); then \
-	  echo 'PASSED: simulator, $(1)'; else echo 'FAILED: simulator, $(1)'; fi
+# `make test` runs one part of the simulator's seeds, and one of the slow tests. The commit chooses
+# which, and `make test ROTATION=N` repeats the choice of another run.
+ROTATION   ?= $(shell echo $$((16#$$({ git rev-parse 'HEAD^{tree}' 2>/dev/null || echo 0; } | cut -c 1-6))))
+SEED_PARTS := 3
+SLOW_PARTS := 12
 
-# Porcupine, an outside checker, judges the histories of simulated and real clusters.
-CHECKER   := $(TOOLS)/bin/linearizability
-HISTORIES := $(TARGET)/histories
+# $(call simulate,NAME,FIRST,END,ARGUMENTS) runs this rotation's part of the seeds FIRST..END, and
+# counts as one test in the summary.
+simulate = part=$$(($(ROTATION) % $(SEED_PARTS))); \
+	seeds=$$(($(2) + ($(3) - $(2)) * part / $(SEED_PARTS)))..$$(($(2) + ($(3) - $(2)) * (part + 1) / $(SEED_PARTS))); \
+	if nice -n 19 $(TARGET)/debug/simulator --jobs $(JOBS) --seeds $$seeds $(4); then \
+	  echo "PASSED: simulator, $(1) $$seeds"; else echo "FAILED: simulator, $(1) $$seeds"; fi
+
+# The first 40 seeds of power cuts are run by a test in tools/simulator/tests/histories.rs.
+SIMULATIONS = $(call simulate,power cuts,40,200); \
+	$(call simulate,several drives,0,80,--drives 1..8); \
+	$(call simulate,scenarios,0,48,--scenario all); \
+	$(call simulate,feed,0,12,--scenario feed); \
+	$(call simulate,replicas,0,12,--scenario replicas); \
+	$(call simulate,cluster,0,3,--cluster --nodes 3)
+
+# Prints this rotation's slow tests, to be appended to a filterset.
+SLOW_PART = $(NEXTEST) nextest list --locked --cargo-quiet $(EVERY_TEST) --filterset 'not default()' \
+	  --partition slice:$$(($(ROTATION) % $(SLOW_PARTS) + 1))/$(SLOW_PARTS) --message-format oneline \
+	| sed 's/.* \(.*\)/| test(=\1)/' | paste -s -d ' '
 
 # Unit and property tests, the conformance suites, and real clients against the real binary.
 # Simulations and doc tests do not depend on real time, so they run while the other tests wait.
-# The seeds below 120 are run by a test in tools/simulator/tests/histories.rs.
 test: tools build-tests
-	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
-	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
-	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
-	     $(call simulate,feed,--seeds 0..$(TEST_FEED_SEEDS) --scenario feed); \
-	     $(call simulate,replicas,--seeds 0..$(TEST_FEED_SEEDS) --scenario replicas); \
-	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
-	     cargo test --locked --workspace --doc || echo 'BROKEN: doc tests'; \
-	   } > $(TARGET)/seeds.log 2>&1 & \
-	  $(call nextest); \
+	@slow=$$($(SLOW_PART)); \
+	{ { $(SIMULATIONS); cargo test --locked --workspace --doc || echo 'BROKEN: doc tests'; \
+	  } > $(TARGET)/seeds.log 2>&1 & \
+	  $(call nextest,$(EVERY_TEST) --filterset "default() $$slow"); \
 	  echo 'waiting for the simulations'; wait; cat $(TARGET)/seeds.log; \
+	  echo 'NOT RUN: the seeds and slow tests of rotations other than ROTATION=$(ROTATION) (in make test-slow)'; \
 	  echo 'NOT RUN: make $(SLOW_TESTS) (in make test-all), and make test-image'; \
 	} $(SUMMARY)
 
-# The tests that .config/nextest.toml leaves out of `make test`.
+# All of the simulator's fixed seeds, and all slow tests of .config/nextest.toml.
+test-slow: SEED_PARTS := 1
 test-slow: tools build-tests
-	@$(call nextest,--ignore-default-filter --filterset 'not default()') $(SUMMARY)
+	@{ { $(SIMULATIONS); } > $(TARGET)/seeds.log 2>&1 & \
+	  $(call nextest,$(EVERY_TEST) --filterset 'not default()'); \
+	  echo 'waiting for the simulations'; wait; cat $(TARGET)/seeds.log; \
+	} $(SUMMARY)
 
-# Without the black-box tests; needs nothing but the toolchain.
-test-rust: toolchain
-	cargo test --locked --workspace --no-fail-fast --exclude coffer-tests
+# The tests of the crate in the directory CRATE, or those whose names contain ONLY. Naming `coffer`
+# gives it the features of the other builds; that package has no tests, so it is not compiled.
+test-crate: toolchain $(NEXTEST)
+	@$(if $(CRATE),,echo 'Name the directory of a crate: make test-crate CRATE=s3-gateway' >&2; exit 1)
+	$(BUILD) --bin xtask
+	@$(call nextest,--ignore-default-filter --package coffer --package path+file://$(abspath $(CRATE)) $(ONLY)) $(SUMMARY)
 
 # Only the black-box tests, or those whose names contain ONLY.
-test-clients: tools build-tests
+test-clients: tools build-server
 	@$(call nextest,$(BLACKBOX) $(ONLY)) $(SUMMARY)
 
 # Only the console in a real browser. Each page is photographed.
-test-console: tools build-tests
+test-console: tools build-server
 	@$(call nextest,$(BLACKBOX) console::) $(SUMMARY)
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
@@ -270,16 +239,17 @@ pictures: test-console
 	cp $(PICTURES:%=$(TARGET)/screenshots/%.png) docs/pictures/
 
 # Clients that take too long to install to be tested in every run.
-test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
+test-more-clients: tools build-server $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
                    $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed $(TOOLS)/oidc/.installed \
                    $(TOOLS)/octokit/.installed $(TOOLS)/kafka/.installed $(TOOLS)/consumers/.installed \
-                   $(TOOLS)/bin/helm $(if $(MICROMAMBA),$(TOOLS)/bin/rabbitmq-server $(TOOLS)/bin/gradle) \
+                   $(addprefix $(TOOLS)/bin/,helm rabbitmq-server gradle verdaccio) $(GARAGE) \
+                   $(TOOLS)/devpi/.installed $(TOOLS)/hf/.installed $(TOOLS)/conda/dotnet/.installed \
                    $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
-	@$(call nextest,--test more_clients $(ONLY)) $(SUMMARY)
+	@$(call nextest,--workspace --test more_clients $(ONLY)) $(SUMMARY)
 
 # Records anew what package tools send, and what they are answered.
-record-packages: tools build-tests
+record-packages: tools build-server
 	cd tests/clients/packages && COFFER=$(TARGET)/debug/coffer TOOLS=$(TOOLS) \
 	  $(VENV)/bin/python -B record.py
 
@@ -295,15 +265,15 @@ DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH
 
 # The chart, the unit with docs/operations, the proxies and the alerts. What needs a program that is
 # missing, or root, is skipped with a message.
-test-deploy: test-controller build-tests $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm \
-             $(if $(MICROMAMBA),$(addprefix $(TOOLS)/bin/,etcd kube-apiserver traefik))
+test-deploy: test-controller build-server $(TOOLS)/deploy/.installed \
+             $(addprefix $(TOOLS)/bin/,helm etcd kube-apiserver traefik)
 	$(DEPLOY_TESTS) chart chart_cluster chart_ingress chart_authorities chart_api \
 	  service upgrade versions proxies caprover monitoring
 
 # A rolling upgrade of real nodes under load, from the last release.
-RELEASED        := be12eb54
+RELEASED        := 9a1d7471
 PREVIOUS_COFFER ?= $(TOOLS)/bin/coffer-$(RELEASED)
-test-upgrade: build-tests $(VENV)/.installed $(PREVIOUS_COFFER)
+test-upgrade: build-server $(VENV)/.installed $(PREVIOUS_COFFER)
 	cd tests/clients/cluster && COFFER=$(TARGET)/debug/coffer PREVIOUS_COFFER=$(PREVIOUS_COFFER) \
 	  $(VENV)/bin/python -B rollouts.py Upgrade
 
@@ -315,151 +285,10 @@ $(TOOLS)/bin/coffer-$(RELEASED): | toolchain
 	mv $(TOOLS)/released/target/debug/coffer $@
 	rm -rf $(TOOLS)/released
 
-$(TOOLS)/bin/helm:
-ifdef MICROMAMBA
-	$(call prebuilt,kubernetes-helm=$(HELM_VERSION:v%=%),helm)
-else
-	@if command -v helm >/dev/null; then exit; fi; $(call without,go); \
-	echo 'building helm (a few minutes)'; \
-	CGO_ENABLED=0 GOBIN=$(@D) go install helm.sh/helm/v4/cmd/helm@$(HELM_VERSION)
-endif
-
-$(TOOLS)/bin/etcd:
-	$(call prebuilt,etcd=3.4.16,etcd)
-
-$(TOOLS)/bin/kube-apiserver:
-	$(call prebuilt,kubernetes-server=1.34.3,kube-apiserver)
-	ln -sf ../conda/kube-apiserver/bin/kube-controller-manager $(@D)
-
-$(TOOLS)/bin/traefik:
-	$(call prebuilt,traefik=3.7.1,traefik)
-
 # `make bench` is not included: its results depend on the machine, and a person has to judge them.
 SLOW_TESTS := test-slow test-more-clients test-small-drive test-deploy test-install test-upgrade \
               test-guides-applications test-guides-packages check-client test-qualify soak
 test-all: check test $(SLOW_TESTS)
-
-# The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
-tools: $(VENV)/.installed $(TOOLS)/js/.installed $(TOOLS)/console/.installed \
-       $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed \
-       $(TOOLS)/zig-0.15.2/.installed $(CHECKER) $(NEXTEST)
-
-$(NEXTEST): | toolchain
-	$(call install,cargo-nextest,$(NEXTEST_VERSION))
-
-ifdef MICROMAMBA
-$(TOOLS)/bin/rclone:
-	$(call prebuilt,rclone=1.73.3,rclone)
-$(TOOLS)/bin/mc:
-	$(call prebuilt,minio-client=2025.08.13.08.35.41,mc)
-else
-$(TOOLS)/bin/rclone $(TOOLS)/bin/mc: $(TOOLS)/bin/%: $(TOOLS)/go/%
-	mkdir -p $(@D); ln -sf ../go/$* $@
-endif
-
-# Recreated when the pinned requirements change, so that no leftover can make a test pass.
-$(VENV)/.installed: tests/requirements.txt
-	@command -v curl >/dev/null || { echo 'curl is missing; the tests paste its line' >&2; exit 1; }
-	rm -rf $(VENV)
-	$(PYTHON) -m venv $(VENV)
-	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --requirement $<
-	touch $@
-
-$(TOOLS)/more/.installed: tests/clients/more/requirements.txt
-$(TOOLS)/deploy/.installed: tests/deploy/requirements.txt tests/requirements.txt
-$(TOOLS)/pypi/.installed: tests/clients/packages/requirements.txt
-$(TOOLS)/more/.installed $(TOOLS)/deploy/.installed $(TOOLS)/pypi/.installed:
-	rm -rf $(@D)
-	$(PYTHON) -m venv $(@D)
-	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(^:%=--requirement %)
-	touch $@
-
-$(TOOLS)/consumers/.installed: tests/clients/events/requirements.txt | $(VENV)/.installed
-	rm -rf $(@D)
-	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --target $(@D) --requirement $<
-	touch $@
-
-# It uses the machine's JDK.
-$(TOOLS)/bin/gradle:
-	$(call prebuilt,--no-deps gradle=9.3.1,gradle)
-
-VAULT := $(TOOLS)/bin/vault
-tools: $(if $(MICROMAMBA),$(VAULT))
-$(VAULT):
-	$(call prebuilt,vault=$(VAULT_VERSION),vault)
-
-$(TOOLS)/bin/rabbitmq-server:
-	$(call prebuilt,rabbitmq-server=4.2.5,rabbitmq-server)
-
-$(TOOLS)/zig-%/.installed: | $(VENV)/.installed
-	rm -rf $(@D)
-	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
-	  --target $(@D) ziglang==$*
-	touch $@
-
-$(TOOLS)/rust/.installed: $(wildcard tests/clients/rust/Cargo.* tests/clients/rust/src/*) | toolchain
-	CARGO_INCREMENTAL=0 cargo build --locked --manifest-path tests/clients/rust/Cargo.toml \
-	  --target-dir $(TOOLS)/rust
-	touch $@
-
-# If the tool that builds a client is missing, its test is skipped with a message. In CI this fails.
-without = if ! command -v $(1) >/dev/null; then \
-	  echo '$(1) is missing; the checks that need it are skipped' >&2; \
-	  [[ "$${CI:-}" != true ]]; exit; \
-	fi
-
-$(TOOLS)/js/.installed: tests/clients/js/package.json tests/clients/js/package-lock.json
-$(TOOLS)/console/.installed: tests/console/package.json tests/console/package-lock.json
-$(TOOLS)/lint/.installed: tests/lint/package.json tests/lint/package-lock.json
-$(TOOLS)/npm/.installed: $(wildcard tests/clients/packages/npm/package*.json)
-$(TOOLS)/yarn/.installed: $(wildcard tests/clients/packages/yarn/package*.json)
-$(TOOLS)/npm12/.installed: $(wildcard tests/clients/packages/npm12/package*.json)
-$(TOOLS)/oidc/.installed: $(wildcard tests/clients/oidc/package*.json)
-$(TOOLS)/octokit/.installed: $(wildcard tests/clients/packages/github/package*.json)
-$(patsubst %,$(TOOLS)/%/.installed,js console lint npm npm12 octokit oidc yarn):
-	@$(call without,npm); \
-	rm -rf $(@D); mkdir -p $(@D); cp $^ $(@D); \
-	npm --prefix $(@D) ci --no-audit --no-fund --ignore-scripts --loglevel=error; \
-	touch $@
-
-# It uses the machine's JDK. Its version decides those of its plugins.
-$(TOOLS)/bin/mvn:
-	@$(call without,java); \
-	rm -rf $(TOOLS)/maven; mkdir -p $(TOOLS)/maven $(@D); cd $(TOOLS)/maven; \
-	curl --fail --silent --show-error --location --output maven.tar.gz \
-	  https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$(MAVEN_VERSION)/apache-maven-$(MAVEN_VERSION)-bin.tar.gz; \
-	sha256sum --check --quiet <<<'$(MAVEN_SHA256)  maven.tar.gz'; \
-	tar --extract --strip-components 1 --file maven.tar.gz; rm maven.tar.gz; \
-	ln -sf ../maven/bin/mvn $@
-
-# Maven's cache stays inside this folder, too. `java` runs the test from its source.
-$(TOOLS)/java/.installed: tests/clients/java/pom.xml
-$(TOOLS)/kafka/.installed: tests/clients/events/pom.xml
-$(TOOLS)/java/.installed $(TOOLS)/kafka/.installed: | $(TOOLS)/bin/mvn
-	@$(call without,java); \
-	rm -rf $(@D)/lib; \
-	$(TOOLS)/bin/mvn --batch-mode --quiet --file $< -Dmaven.repo.local=$(@D)/repository validate \
-	  dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(@D)/lib; \
-	touch $@
-
-$(TOOLS)/go/rclone: tests/clients/go/rclone/main.go
-$(TOOLS)/go/%: tests/clients/go/%/go.mod tests/clients/go/%/go.sum
-	@$(call without,go); \
-	echo 'building $* (a minute or two)'; \
-	cd tests/clients/go/$* && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' \
-	  go build -ldflags='-s -w' -o $@ tool
-
-$(CHECKER): $(wildcard tests/linearizability/*.go tests/linearizability/go.*)
-	@$(call without,go); \
-	cd tests/linearizability && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' go build -o $@ .
-
-# The conformance suite of the OCI distribution specification, and further clients for images.
-$(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
-	@$(call without,go); \
-	echo 'building the OCI conformance suite, crane, oras and regctl (a few minutes)'; \
-	rm -rf $(@D); \
-	CGO_ENABLED=0 GOBIN=$(@D) xargs -n 1 go install -ldflags='-s -w' < $<; \
-	touch $@
 
 # One build for all runs: no bug is planted without `--planted`.
 SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)
@@ -478,48 +307,21 @@ soak-single-node: toolchain
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 
+HISTORIES := $(TARGET)/histories
+
 # Porcupine must accept every history of the real code, and reject one without read barriers.
 soak-cluster: toolchain $(CHECKER)
 	rm -rf $(HISTORIES)
 	$(SOAK) --seeds 0..$(SOAK_CLUSTER_SEEDS) --cluster --histories $(HISTORIES)/correct
-	@$(call without,go); $(CHECKER) $(HISTORIES)/correct/*
+	$(CHECKER) $(HISTORIES)/correct/*
 	@echo 'Now with the planted bug NoBarrier, which both checkers must report:'
 	$(SOAK) --seeds 0..200 --cluster random --plant NoBarrier --histories $(HISTORIES)/stale \
 	  > /dev/null 2>&1 && exit 1 || [[ $$? == 3 ]]
-	@$(call without,go); $(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
+	$(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
 
 # All fuzz targets, or those that ONLY names. An input that fails is kept in tools/fuzz/artifacts/.
 fuzz: toolchain
 	FUZZ_SECONDS=$(FUZZ_SECONDS) tools/fuzz/run.sh $(ONLY)
-
-VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
-MINIO     := $(TOOLS)/bin/minio-$(MINIO_VERSION)
-GARAGE    := $(TOOLS)/bin/garage-$(GARAGE_VERSION)
-RCLONE    := $(TOOLS)/bin/rclone
-MC        := $(TOOLS)/bin/mc
-VERDACCIO := $(TOOLS)/bin/verdaccio-$(VERDACCIO_VERSION)
-
-# They are also the sources of imports.
-tools: $(if $(MICROMAMBA),$(MINIO))
-test-more-clients: $(MINIO) $(GARAGE) $(TOOLS)/bin/verdaccio $(TOOLS)/devpi/.installed
-
-test-more-clients: $(TOOLS)/hf/.installed $(if $(MICROMAMBA),$(TOOLS)/conda/dotnet/.installed)
-
-$(TOOLS)/conda/dotnet/.installed:
-	$(MICROMAMBA) create --yes --quiet --prefix $(@D) --override-channels --channel conda-forge \
-	  dotnet-sdk=$(DOTNET_VERSION)
-	touch $@
-
-$(TOOLS)/bin/verdaccio: $(VERDACCIO)
-	ln -sf $(<F) $@
-
-$(TOOLS)/devpi/.installed: PIP_PACKAGES := $(DEVPI_PACKAGES)
-$(TOOLS)/hf/.installed: PIP_PACKAGES := $(HF_PACKAGES)
-$(TOOLS)/devpi/.installed $(TOOLS)/hf/.installed:
-	rm -rf $(@D)
-	$(PYTHON) -m venv $(@D)
-	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(PIP_PACKAGES)
-	touch $@
 
 # $(call name_peer,VARIABLE) passes on an installed peer, unless the environment names another.
 name_peer = if [[ -x $($(1)) ]]; then export COFFER_BENCH_$(1)="$${COFFER_BENCH_$(1):-$($(1))}"; fi
@@ -538,42 +340,12 @@ SUMMARY_GOALS := vs-presigned vs-checksum vs-get-10m vs-get-1m-32 vs-verified vs
 bench-summary:
 	$(MAKE) bench BENCH_FLAGS='--quick $(SUMMARY_GOALS:%=--only %)'
 
-# If a peer cannot be installed, the goals that need it are skipped.
-bench-peers: $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC) $(VERDACCIO) $(if $(MICROMAMBA),$(VAULT))
-
-$(VERDACCIO):
-	-npm install --prefix $(TOOLS)/$(@F) --no-audit --no-fund --ignore-scripts --loglevel=error \
-	  verdaccio@$(VERDACCIO_VERSION); \
-	mkdir -p $(@D); ln -sf ../$(@F)/node_modules/.bin/verdaccio $@
-
-$(MINIO) $(GARAGE):
-ifdef MICROMAMBA
-	-$(call prebuilt,$(PEER_PACKAGE),$(firstword $(subst -, ,$(@F))))
-else
-	@echo 'micromamba is missing; nothing is compared with $(@F)' >&2
-endif
-$(MINIO): PEER_PACKAGE := minio-server=$(MINIO_VERSION)
-$(GARAGE): PEER_PACKAGE := garage=$(GARAGE_VERSION)
-
-$(VERSITYGW):
-	@if ! command -v go >/dev/null; then \
-	  echo 'go is missing; nothing is compared with versitygw' >&2; exit; \
-	fi; \
-	echo 'building versitygw (a few minutes)'; \
-	if CGO_ENABLED=0 GOBIN=$(TOOLS)/bin \
-	  go install github.com/versity/versitygw/cmd/versitygw@$(VERSITYGW_VERSION); then \
-	  mv $(TOOLS)/bin/versitygw $@; \
-	else \
-	  echo 'versitygw could not be installed; nothing is compared with it' >&2; \
-	fi
-
 # --- Releasing -------------------------------------------------------------------------------
 
 include deploy/release.mk cli/client.mk kubernetes/controller.mk
 include tests/guides/applications.mk tests/guides/packages.mk
 
-LLVM_COV := $(TOOLS)/bin/cargo-llvm-cov-$(LLVM_COV_VERSION)
-QUALIFY  := COFFER=$(TARGET)/release/coffer $(VENV)/bin/python -B tests/qualify/qualify.py \
+QUALIFY := COFFER=$(TARGET)/release/coffer $(VENV)/bin/python -B tests/qualify/qualify.py \
   --output $(TARGET)/qualify --generator $(TARGET)/release/coffer-load --llvm-cov $(LLVM_COV)
 
 # $(call faults,FILTERS) runs black-box tests against the release binary.
@@ -585,7 +357,7 @@ qualify: release tools build-tests test-qualify $(LLVM_COV)
 	cargo build --locked --release --package coffer --package coffer-benches --bin coffer-load
 	rustup component add llvm-tools --toolchain $(TOOLCHAIN)
 	$(QUALIFY) $(QUALIFY_FLAGS) \
-	  --tests '$(call nextest,--ignore-default-filter) $(SUMMARY)' \
+	  --tests '$(call nextest,$(EVERY_TEST)) $(SUMMARY)' \
 	  --suite doc-tests 'cargo test --locked --workspace --no-fail-fast --doc' \
 	  --suite faults-1 '$(call faults,kill_nine:: drives:: rebuild::)' \
 	  --suite faults-3 '$(call faults,cluster:: cluster_failures is_cut_off)'
@@ -593,23 +365,13 @@ qualify: release tools build-tests test-qualify $(LLVM_COV)
 test-qualify:
 	cd tests/qualify && $(PYTHON) -B -m unittest --buffer
 
-$(LLVM_COV): | toolchain
-	$(call install,cargo-llvm-cov,$(LLVM_COV_VERSION))
-
 # Both scans download their databases.
-scan-dependencies: $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION)
+scan-dependencies: $(CARGO_DENY)
 	$< --manifest-path Cargo.toml check advisories
 
 # The image has no package list, so its crates are scanned in the lock file.
 TRIVY_FLAGS := --exit-code 1 --severity HIGH,CRITICAL --disable-telemetry
-scan-image: $(TOOLS)/bin/trivy-$(TRIVY_VERSION)
+scan-image: $(TRIVY)
 	$< image $(TRIVY_FLAGS) --image-src docker --scanners vuln,secret \
 	  --image-config-scanners misconfig,secret $(IMAGE)
 	$< filesystem $(TRIVY_FLAGS) --scanners vuln Cargo.lock
-
-$(TOOLS)/bin/trivy-$(TRIVY_VERSION):
-	@command -v micromamba >/dev/null || { echo 'installing trivy needs micromamba' >&2; exit 1; }
-	$(call prebuilt,trivy=$(TRIVY_VERSION),trivy)
-
-clean-tools:
-	rm -rf $(TOOLS)

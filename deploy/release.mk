@@ -70,8 +70,7 @@ $(call each,sbom): sbom-%: image-root-% $(SYFT)
 	  --source-name coffer --source-version $(VERSION) \
 	  --output cyclonedx-json=$(PACKAGES)/coffer-$(VERSION)-$*-image.cdx.json
 
-$(SYFT):
-	@command -v micromamba >/dev/null || { echo 'installing syft needs micromamba' >&2; exit 1; }
+$(SYFT): | prerequisites
 	$(call prebuilt,syft=$(SYFT_VERSION),syft)
 
 # --- A release -------------------------------------------------------------------------------
@@ -91,13 +90,13 @@ chart: $(TOOLS)/bin/helm
 	@$(if $(IMAGE_REPOSITORY),,echo 'set IMAGE_REPOSITORY to where the image will be pushed' >&2; exit 1)
 	rm -rf $(TARGET)/chart; mkdir -p $(TARGET); cp -r helm $(TARGET)/chart
 	sed -i '0,/^  repository: ""$$/s||  repository: "$(IMAGE_REPOSITORY)"|' $(TARGET)/chart/values.yaml
-	PATH=$(TOOLS)/bin:$$PATH helm package $(TARGET)/chart --destination $(PACKAGES) \
+	helm package $(TARGET)/chart --destination $(PACKAGES) \
 	  --version $(VERSION) --app-version $(VERSION)
 
 # --- Tests -----------------------------------------------------------------------------------
 
 # Installs the tarball, the Debian package, and the last commit with `cargo install --git`.
-test-install: package build-tests $(TOOLS)/deploy/.installed
+test-install: package build-server $(TOOLS)/deploy/.installed
 	$(DEPLOY_TESTS) install
 
 test-image:

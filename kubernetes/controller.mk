@@ -14,11 +14,10 @@ check-controller-lock: toolchain
 	cargo update --quiet --locked --workspace --manifest-path kubernetes/Cargo.toml
 
 # Its linters and unit tests, then the binary against a real API server and real stores.
-test-controller: build-tests $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm \
-                 $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION) \
-                 $(if $(MICROMAMBA),$(addprefix $(TOOLS)/bin/,etcd kube-apiserver kubectl))
+test-controller: build-server $(TOOLS)/deploy/.installed $(CARGO_DENY) \
+                 $(addprefix $(TOOLS)/bin/,helm etcd kube-apiserver kubectl)
 	cargo fmt --manifest-path kubernetes/Cargo.toml --check
-	$(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION) --manifest-path kubernetes/Cargo.toml --locked \
+	$(CARGO_DENY) --manifest-path kubernetes/Cargo.toml --locked \
 	  check --config deny.toml --allow license-exception-not-encountered --allow unused-wrapper \
 	  bans licenses sources
 	cargo clippy --all-targets $(CONTROLLER_CARGO) -- -D warnings
@@ -26,5 +25,5 @@ test-controller: build-tests $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm \
 	cargo build $(CONTROLLER_CARGO)
 	export CONTROLLER_BIN=$(CONTROLLER_TARGET)/debug/coffer-controller; $(DEPLOY_TESTS) controller
 
-$(TOOLS)/bin/kubectl:
+$(TOOLS)/bin/kubectl: | prerequisites
 	$(call prebuilt,kubernetes-client=1.34.3,kubectl)

@@ -35,9 +35,7 @@ jobs:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}
       - uses: ./.github/actions/setup
-      # The runner has Chromium and nginx.
-      - name: Install clients
-        run: sudo apt-get update && sudo apt-get install --yes restic skopeo fonts-dejavu-core
+      # The runner has Chromium.
       - run: make test
       - uses: actions/upload-artifact@v7
         if: failure()

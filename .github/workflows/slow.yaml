@@ -26,10 +26,10 @@ jobs:
       matrix:
         # The runner has Chromium, nginx and Docker.
         include:
-          - {target: test-slow, minutes: 180, packages: restic skopeo fonts-dejavu-core strace}
+          - {target: test-slow, minutes: 180, packages: fonts-dejavu-core strace}
           - target: test-more-clients
             minutes: 350
-            packages: restic skopeo podman buildah slapd ldap-utils strace pebble libfaketime iproute2 nats-server dnf rpm createrepo-c gnupg zip docker-registry
+            packages: podman buildah slapd ldap-utils strace pebble libfaketime iproute2 nats-server dnf rpm createrepo-c gnupg zip docker-registry
           - {target: test-small-drive, minutes: 90}
           - {target: test-deploy, minutes: 120, packages: caddy prometheus systemd-container}
           - {target: test-install, minutes: 240, packages: systemd-container}
@@ -37,7 +37,7 @@ jobs:
           - {target: test-guides-applications, minutes: 120}
           - target: test-guides-packages
             minutes: 120
-            packages: skopeo podman containerd dnf rpm createrepo-c dpkg-dev gnupg
+            packages: podman containerd dnf rpm createrepo-c dpkg-dev gnupg
           - {target: check-client, minutes: 60, packages: gcc-mingw-w64-x86-64-win32}
           - {target: test-qualify, minutes: 15}
           - {target: soak-single-node, minutes: 350}

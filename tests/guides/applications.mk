@@ -12,19 +12,16 @@ CONDA_tofu     := opentofu=1.11.5 terraform-provider-aws=6.46.0
 APPLICATIONS_FROM_CONDA := \
   $(patsubst %,$(APPLICATIONS)/%/.installed,aws compose postgres restic tofu)
 
-# All pages, or those whose tests' names contain ONLY. Without micromamba, most are skipped.
-test-guides-applications: build-tests $(TOOLS)/bin/rclone \
-    $(TOOLS)/bin/actionlint-$(ACTIONLINT_VERSION) \
+# All pages, or those whose tests' names contain ONLY.
+test-guides-applications: build-server browser $(RCLONE) $(ACTIONLINT) \
     $(patsubst %,$(TOOLS)/%/.installed,js java console) \
     $(patsubst %,$(APPLICATIONS)/%/.installed,python go rust) \
-    $(if $(MICROMAMBA),$(APPLICATIONS_FROM_CONDA))
+    $(APPLICATIONS_FROM_CONDA)
 	cd tests/guides && COFFER=$(TARGET)/debug/coffer TOOLS=$(TOOLS) \
 	  $(PYTHON) -B -m unittest --verbose applications $(ONLY:%=-k %)
 
-$(APPLICATIONS_FROM_CONDA): $(APPLICATIONS)/%/.installed: tests/guides/applications.mk
-	rm -rf $(@D)
-	$(MICROMAMBA) create --yes --quiet --prefix $(@D) --override-channels --channel conda-forge \
-	  $(CONDA_$*)
+$(APPLICATIONS_FROM_CONDA): $(APPLICATIONS)/%/.installed: tests/guides/applications.mk | prerequisites
+	$(call conda,$(@D),$(CONDA_$*))
 	touch $@
 
 $(APPLICATIONS)/python/.installed: tests/guides/applications-requirements.txt
@@ -35,10 +32,10 @@ $(APPLICATIONS)/python/.installed: tests/guides/applications-requirements.txt
 	touch $@
 
 # The two SDKs are compiled here, so that a test compiles only the program on its page.
-$(APPLICATIONS)/go/.installed: $(wildcard tests/guides/applications-go/go.*)
-	@$(call without,go); mkdir -p $(@D); \
+$(APPLICATIONS)/go/.installed: $(wildcard tests/guides/applications-go/go.*) | $(PROGRAMS)
+	mkdir -p $(@D)
 	cd $(<D) && CGO_ENABLED=0 GOCACHE=$(@D)/cache go build -mod=readonly \
-	  github.com/aws/aws-sdk-go-v2/config github.com/aws/aws-sdk-go-v2/service/s3; \
+	  github.com/aws/aws-sdk-go-v2/config github.com/aws/aws-sdk-go-v2/service/s3
 	touch $@
 
 $(APPLICATIONS)/rust/.installed: tests/guides/applications-rust.lock | toolchain

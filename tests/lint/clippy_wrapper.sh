@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A RUSTC_WRAPPER that runs clippy during a build, on the dependencies that the build has compiled.
 # `cargo clippy` would check all of them again. The build's output is the same as without it.
-# Only what cargo compiles is linted, so this needs an empty target directory.
+# Only what cargo compiles is linted, so this needs a fresh clone.
 set -euo pipefail
 rustc=$1
 shift

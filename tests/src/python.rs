@@ -79,8 +79,11 @@ pub fn client_program(program: &Path, server: &Server) -> Script {
 }
 
 fn isolated(program: &Path) -> Script {
+    let inherited = env::var_os("PATH").unwrap_or_default();
+    let path = iter::once(tools().join("bin")).chain(env::split_paths(&inherited));
     let mut command = Command::new(program);
     command
+        .env("PATH", env::join_paths(path).expect("no separators"))
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("clients"))
         // The machine's own configuration must not influence a test.
         .env("AWS_CONFIG_FILE", "/dev/null")
@@ -209,9 +212,9 @@ pub fn with_server(client: impl FnOnce(&Server)) {
     server.stop();
 }
 
-/// Runs a script that drives a client which a machine may lack, against a server of its own.
-pub fn with_client(name: &str, made: &str, script: &str, tests: usize, limit: Duration) {
-    let Some(client) = client_if_any(name, made) else { return };
+/// Runs a script that drives a client in `.tools`, against a server of its own.
+pub fn with_client(client: &str, script: &str, tests: usize, limit: Duration) {
+    let client = installed(client);
     with_server(|server| {
         client_script(script, server).env("CLIENT", &client).passes(tests, limit);
     });

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use coffer_tests::{
-    Keys, Launch, client_if_any, client_program, client_script, with_client, with_server,
+    Keys, Launch, client_program, client_script, installed, with_client, with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
@@ -42,24 +42,23 @@ fn s3cmd() {
 
 #[test]
 fn rclone() {
-    with_client("rclone", "bin/rclone", "rclone.py", RCLONE_TESTS, LIMIT);
+    with_client("bin/rclone", "rclone.py", RCLONE_TESTS, LIMIT);
 }
 
 #[test]
 fn restic() {
-    with_client("restic", "go/restic", "restic.py", RESTIC_TESTS, LIMIT);
+    with_client("bin/restic", "restic.py", RESTIC_TESTS, LIMIT);
 }
 
 #[test]
 fn mc() {
-    // Midnight Commander is also called `mc`, so that name is not searched on `PATH`.
-    with_client("mc-of-minio", "bin/mc", "mc.py", MC_TESTS, LIMIT);
+    with_client("bin/mc", "mc.py", MC_TESTS, LIMIT);
 }
 
 #[test]
 fn aws_sdk_for_javascript() {
-    let Some(node) = client_if_any("node", "node") else { return };
-    let Some(modules) = client_if_any("npm-packages", "js/node_modules") else { return };
+    let node = installed("bin/node");
+    let modules = installed("js/node_modules");
     let folder = modules.parent().expect("a folder in .tools");
     with_server(|server| {
         let script = client_program(&node, server).env("CLIENT", folder);

@@ -14,9 +14,8 @@ fn founding() {
 
 #[test]
 fn porcupine_accepts_the_history_of_real_processes_and_rejects_a_stale_read() {
-    if let Some(checker) = coffer_tests::client_if_any("linearizability", "bin/linearizability") {
-        cluster_script("histories.py").env("CHECKER", &checker).passes(5, LIMIT);
-    }
+    let checker = coffer_tests::installed("bin/linearizability");
+    cluster_script("histories.py").env("CHECKER", &checker).passes(5, LIMIT);
 }
 
 #[test]

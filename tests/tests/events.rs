@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_tests::{client_if_any, event_script};
+use coffer_tests::{event_script, installed};
 
 const LIMIT: Duration = Duration::from_mins(5);
 
@@ -13,7 +13,7 @@ fn targets() {
 
 #[test]
 fn notifications() {
-    let Some(mc) = client_if_any("mc-of-minio", "bin/mc") else { return };
+    let mc = installed("bin/mc");
     event_script("notifications.py").env("MC", &mc).passes(8, LIMIT);
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_tests::{import_script, installed, skip};
+use coffer_tests::{import_script, installed};
 
 const LIMIT: Duration = Duration::from_mins(5);
 
@@ -18,10 +18,6 @@ fn cut_over() {
 
 #[test]
 fn leaving_minio() {
-    let programs = installed("venv").with_file_name("conda");
-    let [minio, mc] = ["minio", "mc"].map(|name| programs.join(name).join("bin").join(name));
-    if !minio.exists() {
-        return skip("MinIO is installed only with micromamba");
-    }
+    let [minio, mc] = ["conda/minio/bin/minio", "bin/mc"].map(installed);
     import_script("leaving_minio.py").env("MINIO", &minio).env("MC", &mc).passes(6, LIMIT);
 }

@@ -2,15 +2,11 @@
 
 use std::time::Duration;
 
-use coffer_tests::{iam_script, installed, skip};
+use coffer_tests::{iam_script, installed};
 
 fn with_vault(class: &str, tests: usize) {
-    let vault = installed("venv").with_file_name("conda/vault/bin/vault");
-    if !vault.exists() {
-        return skip("Vault is installed only with micromamba");
-    }
     iam_script("key_service.py")
-        .env("VAULT", &vault)
+        .env("VAULT", &installed("bin/vault"))
         .arg(class)
         .passes(tests, Duration::from_mins(5));
 }

@@ -74,7 +74,7 @@ fn object_store_for_rust() {
 
 #[test]
 fn litestream() {
-    with_client("litestream", "go/litestream", "litestream.py", LITESTREAM_TESTS, LIMIT);
+    with_client("go/litestream", "litestream.py", LITESTREAM_TESTS, LIMIT);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn aws_sdk_for_java() {
 
 #[test]
 fn oci_conformance() {
-    let Some(programs) = client_if_any("oci-programs", "oci") else { return };
+    let programs = installed("oci");
     package_script("conformance.py").env("CLIENT", &programs).passes(CONFORMANCE_TESTS, LIMIT);
 }
 
@@ -101,7 +101,7 @@ fn a_layer_above_5_gib() {
 
 #[test]
 fn crane_oras_and_regctl() {
-    let Some(programs) = client_if_any("oci-programs", "oci") else { return };
+    let programs = installed("oci");
     let script = package_script("with_images.py").env("CLIENT", &programs);
     script.arg("InGo").passes(IMAGE_TESTS, LIMIT);
 }
@@ -131,7 +131,7 @@ fn a_kill_at_each_step_of_a_publish() {
 
 #[test]
 fn npm_12() {
-    let Some(modules) = client_if_any("npm-packages", "npm12/node_modules") else { return };
+    let modules = installed("npm12/node_modules");
     let script = package_script("with_npm.py").env("CLIENT", &modules);
     script.arg("WithNpm").passes(NPM_TESTS, LIMIT);
 }
@@ -146,7 +146,7 @@ fn older_and_newer_zig() {
 
 #[test]
 fn pygithub_and_octokit() {
-    let Some(octokit) = client_if_any("npm-packages", "octokit/node_modules") else { return };
+    let octokit = installed("octokit/node_modules");
     let python = installed("more/bin/python");
     let script = package_script("with_github_clients.py").env("PYGITHUB", &python);
     script.env("OCTOKIT", &octokit).passes(2, LIMIT);
@@ -154,14 +154,14 @@ fn pygithub_and_octokit() {
 
 #[test]
 fn yarn() {
-    let Some(modules) = client_if_any("npm-packages", "yarn/node_modules") else { return };
+    let modules = installed("yarn/node_modules");
     let script = package_script("with_yarn.py").env("CLIENT", &modules);
     script.env("NPM", &installed("npm/node_modules/.bin")).passes(YARN_TESTS, LIMIT);
 }
 
 #[test]
 fn yarn_and_bun_audit() {
-    let Some(modules) = client_if_any("npm-packages", "yarn/node_modules") else { return };
+    let modules = installed("yarn/node_modules");
     let script = package_script("audits.py").env("CLIENT", &installed("npm/node_modules"));
     script.env("MORE_CLIENTS", &modules).arg("OtherClients").passes(3, LIMIT);
 }
@@ -191,7 +191,7 @@ fn with_public_origin(class: &str, program: &str, variables: &[&str], tests: usi
 
 #[test]
 fn dotnet() {
-    let Some(dotnet) = client_if_any("dotnet", "conda/dotnet/lib/dotnet/dotnet") else { return };
+    let dotnet = installed("conda/dotnet/lib/dotnet/dotnet");
     package_script("with_dotnet.py").env("DOTNET", &dotnet).passes(2, LIMIT);
 }
 
@@ -545,14 +545,14 @@ fn import_from_minio_and_garage() {
     let Some(script) = with_other_stores(coffer_tests::import_script("other_stores.py")) else {
         return;
     };
-    let Some(restic) = client_if_any("restic", "restic") else { return };
+    let restic = installed("bin/restic");
     script.env("RESTIC", &restic).passes(3, Duration::from_mins(30));
 }
 
 #[test]
 fn import_from_verdaccio() {
-    let Some(server) = client_if_any("verdaccio", "bin/verdaccio") else { return };
-    let Some(npm) = client_if_any("npm-packages", "npm/node_modules/.bin") else { return };
+    let server = installed("bin/verdaccio");
+    let npm = installed("npm/node_modules/.bin");
     let script = package_script("imports_real.py").env("SERVER", &server).env("CLIENT", &npm);
     script.arg("Verdaccio").passes(3, LIMIT);
 }
@@ -567,10 +567,8 @@ fn import_from_devpi() {
 #[test]
 fn import_from_docker_registry() {
     let Some(server) = client_if_any("docker-registry", "docker-registry") else { return };
-    if client_if_any("skopeo", "skopeo").is_some() {
-        let script = package_script("imports_real.py").env("SERVER", &server);
-        script.arg("DockerRegistry").passes(3, LIMIT);
-    }
+    let script = package_script("imports_real.py").env("SERVER", &server);
+    script.arg("DockerRegistry").passes(3, LIMIT);
 }
 
 fn broker_script(class: &str) -> coffer_tests::Script {

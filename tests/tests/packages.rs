@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use coffer_tests::{client_if_any, installed, package_script};
+use coffer_tests::{installed, package_script};
 
 const LIMIT: Duration = Duration::from_mins(10);
 
@@ -24,7 +24,7 @@ fn cargo() {
 
 #[test]
 fn npm_and_pnpm() {
-    let Some(modules) = client_if_any("npm-packages", "npm/node_modules") else { return };
+    let modules = installed("npm/node_modules");
     package_script("with_npm.py").env("CLIENT", &modules).passes(4, LIMIT);
 }
 
@@ -50,7 +50,7 @@ fn zig_rejected_uploads() {
 
 #[test]
 fn skopeo() {
-    let Some(skopeo) = client_if_any("skopeo", "skopeo") else { return };
+    let skopeo = installed("bin/skopeo");
     package_script("with_skopeo.py").env("CLIENT", &skopeo).passes(2, LIMIT);
 }
 
@@ -86,7 +86,7 @@ fn imports_of_one_index() {
 
 #[test]
 fn lock_files_install_after_an_import() {
-    let Some(modules) = client_if_any("npm-packages", "npm/node_modules") else { return };
+    let modules = installed("npm/node_modules");
     let script = package_script("imports_locked.py").env("NPM_MODULES", &modules);
     script.env("PYPI_BIN", &installed("pypi/bin")).passes(2, LIMIT);
 }
@@ -108,7 +108,7 @@ fn advisories() {
 
 #[test]
 fn audits() {
-    let Some(modules) = client_if_any("npm-packages", "npm/node_modules") else { return };
+    let modules = installed("npm/node_modules");
     package_script("audits.py").env("CLIENT", &modules).arg("Audits").passes(7, LIMIT);
 }
 
@@ -129,7 +129,7 @@ fn hugging_face() {
 
 #[test]
 fn promotion() {
-    let Some(npm) = client_if_any("npm-packages", "npm/node_modules/.bin") else { return };
+    let npm = installed("npm/node_modules/.bin");
     let clients = std::env::join_paths([npm, installed("pypi/bin")]).expect("no separators");
     package_script("promotion.py").env("CLIENT", clients.as_ref()).passes(14, LIMIT);
 }

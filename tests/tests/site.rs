@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use coffer_tests::{client_if_any, site_script};
+use coffer_tests::{installed, site_script};
 
 const LIMIT: Duration = Duration::from_mins(10);
 
 fn drill(test: &str) {
-    let Some(restic) = client_if_any("restic", "go/restic") else { return };
-    let Some(modules) = client_if_any("npm-packages", "npm/node_modules") else { return };
+    let restic = installed("bin/restic");
+    let modules = installed("npm/node_modules");
     let script =
         site_script("drill.py").env("RESTIC", &restic).env("NPM", &modules.join(".bin/npm"));
     script.arg(test).passes(1, LIMIT);

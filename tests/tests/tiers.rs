@@ -3,16 +3,12 @@
 use std::thread;
 use std::time::Duration;
 
-use coffer_tests::{installed, skip, tier_script};
+use coffer_tests::{installed, tier_script};
 
 /// Runs each script and class, with its number of tests. They mostly wait for heartbeats, so they
 /// run at once.
 fn run(programs: &[&str], classes: &[(&str, &str, usize)]) {
-    let conda = installed("venv").with_file_name("conda");
-    let path = |name: &str| conda.join(name).join("bin").join(name);
-    if let Some(name) = programs.iter().find(|name| !path(name).exists()) {
-        return skip(&format!("{name} is installed only with micromamba"));
-    }
+    let path = |name: &str| installed(&format!("conda/{name}/bin/{name}"));
     thread::scope(|scope| {
         for &(file, class, tests) in classes {
             let mut script = tier_script(file).arg(class);

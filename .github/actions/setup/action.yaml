@@ -5,10 +5,6 @@ runs:
   steps:
     - uses: actions/setup-python@v7
       with: {python-version-file: .python-version}
-    - uses: actions/setup-node@v7
-      with: {node-version: "26"}
-    - uses: actions/setup-go@v7
-      with: {go-version: "1.27", cache: false}
     - uses: actions/setup-java@v6
       with: {distribution: temurin, java-version: "25"}
     - uses: mamba-org/setup-micromamba@v3

@@ -1,6 +1,6 @@
 """`coffer registry copy`: real clients install what was promoted, and the target's rules hold.
 
-`CLIENT` has the directories of npm, pip and skopeo, as in a PATH.
+`CLIENT` has the directories of npm and pip, as in a PATH.
 """
 
 import gzip

@@ -1,8 +1,7 @@
 //! The console in a real browser: each script of `tests/console/` against a server of its own. The
 //! pages that they photograph are in `target/screenshots/index.html`.
 //!
-//! The scripts need Node.js, Chromium and the packages of `make tools`; without them they are
-//! skipped with a line, except in CI.
+//! Without Chromium, the tests are skipped with a message, except in CI.
 
 mod access;
 mod browser;
@@ -15,7 +14,7 @@ mod stage;
 use std::path::Path;
 use std::time::Duration;
 
-use coffer_tests::{Launch, client_if_any, coffer, installed};
+use coffer_tests::{Launch, coffer, installed};
 
 use crate::console::proxy::Proxy;
 use crate::console::stage::{Stage, browser};
@@ -135,9 +134,9 @@ fn sorting() {
 #[test]
 fn snippets_of_the_connect_page() {
     let Some(browser) = browser() else { return };
-    let Some(rclone) = client_if_any("rclone", "bin/rclone") else { return };
-    let Some(mc) = client_if_any("mc-of-minio", "bin/mc") else { return };
-    let Some(modules) = client_if_any("npm-packages", "js/node_modules") else { return };
+    let rclone = installed("bin/rclone");
+    let mc = installed("bin/mc");
+    let modules = installed("js/node_modules");
     let mut stage = Stage::seeded();
     let script = browser
         .script("connect", "connect", stage.server())
@@ -272,7 +271,7 @@ fn every_text() {
 #[test]
 fn other_names_and_a_proxy_with_its_defaults() {
     let Some(browser) = browser() else { return };
-    let Some(nginx) = client_if_any("nginx", "nginx") else { return };
+    let nginx = installed("bin/nginx");
     let mut stage = Stage::seeded();
     let management = stage.server().management;
     let proxy = Proxy::start(&nginx, management, Duration::from_secs(20));

@@ -30,9 +30,9 @@ pub(crate) struct Browser {
 
 /// Finds them; `None` if the test is to be skipped.
 pub(crate) fn browser() -> Option<Browser> {
-    let node = client_if_any("node", "node")?;
+    let node = installed("bin/node");
     let chromium = client_if_any("chromium", "chromium")?;
-    let modules = client_if_any("npm-packages", "console/node_modules")?;
+    let modules = installed("console/node_modules");
     let packages = modules.parent().expect("a folder in .tools").to_owned();
     Some(Browser { node, chromium, packages })
 }

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use coffer_tests::{client_if_any, client_program, client_script, with_server};
+use coffer_tests::{client_if_any, client_program, client_script, installed, with_server};
 
 const LIMIT: Duration = Duration::from_mins(3);
 
 #[test]
 fn a_page_of_another_origin_uploads_by_presigned_put_and_by_form() {
-    let Some(node) = client_if_any("node", "node") else { return };
+    let node = installed("bin/node");
     let Some(chromium) = client_if_any("chromium", "chromium") else { return };
-    let Some(modules) = client_if_any("npm-packages", "console/node_modules") else { return };
+    let modules = installed("console/node_modules");
     with_server(|server| {
         let uploads = client_script("settings/uploads.py", server).prints(LIMIT);
         client_program(&node, server)

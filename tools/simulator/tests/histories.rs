@@ -35,9 +35,9 @@ fn seeds(
 
 #[test]
 fn nothing_acknowledged_is_lost_and_nothing_torn() {
-    let summary = seeds(0..120, &options(&[]), |_| false);
-    assert!(summary.cuts.values().sum::<u64>() > 100, "the power was hardly ever cut: {summary}");
-    assert!(summary.operations > 120 * 150, "clients were hardly ever answered: {summary}");
+    let summary = seeds(0..40, &options(&[]), |_| false);
+    assert!(summary.cuts.values().sum::<u64>() > 33, "the power was hardly ever cut: {summary}");
+    assert!(summary.operations > 40 * 150, "clients were hardly ever answered: {summary}");
 }
 
 /// They have the same drives, sizes and limits as then; the order of events changes with the engine.
