@@ -14,6 +14,14 @@ from pathlib import Path
 from nodes import COFFER, ROOT
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
+# A machine that has only the key from before a rotation must not get in.
+TRY_LEAKED_KEY = """
+sleep 3
+COFFER_CLUSTER_KEY_FILE=leaked.key start 9
+timeout 30 sh -c 'until grep -q "the same cluster.key_file" n9.log; do sleep 1; done'
+kill "$(cat n9.pid)"
+test ! -e n9/drive.id
+"""
 
 
 def free_hundred():
@@ -59,6 +67,9 @@ class Manual(unittest.TestCase):
     def test_every_command_works_and_every_alert_has_its_metric(self):
         blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "operations/cluster.md").read_text(), re.DOTALL)
         blocks.insert(1, "coffer bucket create survivor")
+        page = (DOCS / "operations/cluster.md").read_text()
+        rotation = blocks.index(re.search(r"## Rotating the key\n.*?```sh\n(.*?)```", page, re.DOTALL)[1])
+        blocks[rotation] = "\n".join(["cp cluster.key leaked.key", blocks[rotation], TRY_LEAKED_KEY])
         blocks.append('coffer bucket list > buckets; curl -sf "$COFFER_ENDPOINT/metrics" > metrics')
         folder = self.run_script("\n".join(blocks))
 
