@@ -7,14 +7,11 @@ use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::{ClockHistory, CommandActor};
-use coffer_storage_engine::feed::SITES_LEVEL;
-use coffer_storage_engine::format::identity::SITES;
 use futures::future::BoxFuture;
 use zeroize::Zeroizing;
 
 use crate::lookup::Lookup;
 use crate::model::entry::Entry;
-use crate::record::features;
 use crate::record::{self, SEALED};
 
 /// A shared handle to a [`DocumentStore`].
@@ -131,14 +128,7 @@ impl DocumentStore for Engine {
     }
 
     fn put_documents(&self, puts: Vec<PutDocument>) -> BoxFuture<'_, Result<(), DocumentError>> {
-        Box::pin(async move {
-            let bits = features::needed_by(&puts);
-            if bits & SITES != 0 && self.topology().is_some_and(|it| it.level < SITES_LEVEL) {
-                return Err(DocumentError::NeedsUpgrade);
-            }
-            self.require_feature(bits).await?;
-            Self::put_documents(self, &puts).await.map(drop)
-        })
+        Box::pin(async move { Self::put_documents(self, &puts).await.map(drop) })
     }
 }
 

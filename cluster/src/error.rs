@@ -45,7 +45,7 @@ pub enum StartError {
          changed"
     )]
     OtherCluster(String),
-    /// The cluster uses features that this program lacks.
+    /// The cluster uses a newer format than this program.
     #[error(
         "the cluster is at level {level}, but this version supports only level {supported}: \
          upgrade this node"
@@ -56,6 +56,12 @@ pub enum StartError {
         /// The highest that this program supports.
         supported: u32,
     },
+    /// The member at this address runs a release from before the previous one.
+    #[error(
+        "the node {0} runs a version that is too old to serve beside this one: stop all nodes, \
+         upgrade all of them, and then start them"
+    )]
+    PeerTooOld(String),
     /// The leader does not accept the node, or a named node is unknown.
     #[error(transparent)]
     Rejected(#[from] ChangeError),

@@ -1,8 +1,7 @@
 //! Stores the settings and silences of alerts, and which alerts were sent.
 //!
-//! Each is a list of names and values in a document of the kind `settings`. Every release can keep
-//! those, and older ones ignore these names, so they need no feature bit and no cluster level. Each
-//! change names the revision that it saw, so no lock is needed in a cluster.
+//! Each is a list of names and values in a document of the kind `settings`. Each change names
+//! the revision that it saw, so no lock is needed in a cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use coffer_access::action::{self, Action, BucketSetting};
 use coffer_access::model::entry::properties;
 use coffer_access::record::encode_entry;
-use coffer_access::record::target::{TARGET, decode_target, encode_target, target_version};
+use coffer_access::record::target::{TARGET, decode_target, encode_target};
 use coffer_access::{
     Access, ActionDenied, Authorized, DocumentStore, Entry, Properties, RecordError, Server,
     documents,
 };
+use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::feed::{BucketFeedError, Reader};
 use coffer_storage_engine::metadata::MetadataError;
-use coffer_storage_engine::{Engine, feed, import};
 use coffer_types::{AuditTopic, BucketName, TargetName};
 use futures::future::BoxFuture;
 
@@ -49,11 +49,6 @@ pub enum TargetError {
     /// There are too many.
     #[error("a store has at most {TARGETS_MAX} targets")]
     TooMany,
-    /// Some node could not read the record.
-    #[error(
-        "this target needs a newer version than some nodes have: upgrade all nodes of the cluster"
-    )]
-    NeedsUpgrade,
     /// The change needs a further permission.
     #[error(transparent)]
     Denied(#[from] ActionDenied),
@@ -225,16 +220,6 @@ impl Targets {
         seen: Option<StoredTarget>,
         new: Option<Target>,
     ) -> Result<(), TargetError> {
-        let level = match new.as_ref().map(|target| target_version(proof.input(), target)) {
-            None => 0,
-            Some(1) => import::LEVEL,
-            Some(2) => feed::LEVEL,
-            Some(3) => feed::SITES_LEVEL,
-            Some(_) => crate::repositories::PACKAGE_IMPORTS_LEVEL,
-        };
-        if self.engine.topology().is_some_and(|topology| topology.level < level) {
-            return Err(TargetError::NeedsUpgrade);
-        }
         let old = seen.as_ref().map(|it| &it.target);
         let from = (proof.sent(), proof.headers());
         // A user who chooses where backups or tiers are receives the data of all accounts.
@@ -251,7 +236,7 @@ impl Targets {
         };
         let put = PutDocument {
             expected_revision: Some(seen.map_or(0, |it| it.revision)),
-            bytes: new.as_ref().map(|target| encode_target(proof.input(), target)),
+            bytes: new.as_ref().map(encode_target),
             ..documents::remove(TARGET, proof.input())
         };
         Ok(self.engine.asked_by(proof.asker()).commit(vec![put], &entry).await?)

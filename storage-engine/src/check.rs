@@ -28,8 +28,8 @@ use crate::tasks::blocking;
 
 pub use crate::start::CheckReport;
 
-/// Checks a stopped store. If the store is read-only, everything that the check has to write is
-/// kept in memory: up to a whole index, if one is damaged.
+/// Checks a stopped store. If the store is read-only or has an older format, everything that the
+/// check has to write is kept in memory: up to a whole index, if one is damaged.
 pub fn check(
     config: EngineConfig,
     world: World,
@@ -95,7 +95,7 @@ fn told(report: StartReport) -> Vec<String> {
 fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     let mut report = CheckReport::default();
     let config = EngineConfig { accept_loss: true, ..config };
-    let shadow = (!is_writable(&config, &world))
+    let shadow = (!is_writable(&config, &world) || start::has_older_format(&config, &world))
         .then(|| Arc::new(ShadowFileSystem::over(Arc::clone(&world.file_system))));
     let world = match &shadow {
         Some(shadow) => World { file_system: Arc::clone(shadow) as _, ..world },

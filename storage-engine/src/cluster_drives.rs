@@ -79,9 +79,8 @@ fn parity_change(view: &DriveView) -> Option<TopologyChange> {
     let topology = &view.topology;
     let rule = ParityRule::of(view);
     // The choice is recorded first, so that a drain that is cancelled loses no parity.
-    let choice = TopologyChange::ChooseParity { parity: rule.chosen(), epoch: topology.epoch };
-    if choice.level() <= topology.level && topology.policy.parity != Some(rule.chosen()) {
-        return Some(choice);
+    if topology.policy.parity != Some(rule.chosen()) {
+        return Some(TopologyChange::ChooseParity { parity: rule.chosen(), epoch: topology.epoch });
     }
     (rule.wanted() != topology.parity).then(|| TopologyChange::SetParity(rule.wanted()))
 }

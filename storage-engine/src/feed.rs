@@ -21,8 +21,3 @@ pub use crate::model::{
     ReplicationStatus, RuleOptions, Scan, SharedAttributes, VersionChange, VersionIdentity,
 };
 pub use crate::model::{RejectedEvent, Requester};
-
-/// The cluster level from which all nodes know subscriptions, access logs and inventories.
-pub const LEVEL: u32 = 5;
-/// The cluster level from which the features of the bit `SITES` can be used.
-pub const SITES_LEVEL: u32 = crate::model::topology::SITES_LEVEL;

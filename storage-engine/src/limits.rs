@@ -67,9 +67,8 @@ pub struct Limits {
     pub checkpoint_log_bytes: u64,
     /// Cache of one index.
     pub index_cache: usize,
-    /// From so many rows in the tables that can be sorted runs, an index is converted to them.
-    /// Smaller indexes gain nothing, and older versions can still open them.
-    pub runs_min_rows: u64,
+    /// Whether new indexes have sorted runs. Only tests turn it off, to get indexes of older formats.
+    pub creates_runs: bool,
     /// Cache of one drive index, if this is less.
     pub drive_index_cache: usize,
     /// Length of an index file up to which a start verifies every page of it. Pages of a longer one
@@ -162,7 +161,7 @@ impl Limits {
             overlay_max: 128 << 20,
             checkpoint_log_bytes: 256 << 20,
             index_cache: 32 << 20,
-            runs_min_rows: 100_000,
+            creates_runs: true,
             drive_index_cache: DRIVE_INDEX_CACHES,
             index_check_max: 16 << 20,
             marked_extents_min: 20_000,

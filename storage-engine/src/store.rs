@@ -27,14 +27,13 @@ use crate::drive::drives::Drives;
 use crate::drive::port_set::DrivePorts;
 use crate::encryption::Keyring;
 use crate::extents::{Extents, large_extents};
-use crate::format::identity::{
-    Identity, LEVEL_2, LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_8, LEVEL_9, LEVEL_10, LEVELS,
-};
+use crate::format::identity::{FORMAT_5, FORMAT_6, Identity};
 use crate::index::{Index, IndexError, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::tables::EXTENTS;
 use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
+use crate::model::topology::LEVEL;
 use crate::model::{AuditEntry, CommandActor, Requester, all_groups};
 use crate::ports::{SmallShard, World};
 use crate::read_gate::ReadGate;
@@ -84,6 +83,8 @@ pub(crate) struct Shared {
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
     pub(crate) next_bucket: AtomicU64,
+    /// The last position at which group 0 was found to have no write fence.
+    pub(crate) no_fence_at: AtomicU64,
     pub(crate) dumps: AtomicU64,
     pub(crate) tasks: Tasks,
     /// The result of closing the store, once that has finished.
@@ -180,39 +181,16 @@ impl Store {
         &self.shared.identity
     }
 
-    /// The incompatible feature bits of the drives, and those of the cluster's level, whose
-    /// features another node may have used.
-    pub(crate) fn features(&self) -> u64 {
-        let of_level = match self.cluster().map_or(0, |_| self.level()) {
-            0 | 1 => 0,
-            2 | 3 => LEVEL_2,
-            4 => LEVEL_2 | LEVEL_4,
-            5 => LEVEL_2 | LEVEL_4 | LEVEL_5,
-            6 => LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6,
-            7 => LEVELS & !(LEVEL_8 | LEVEL_9 | LEVEL_10),
-            8 => LEVELS & !(LEVEL_9 | LEVEL_10),
-            9 => LEVELS & !LEVEL_10,
-            _ => LEVELS,
-        };
-        self.identity().incompatible | self.drives().set().features() | of_level
+    /// The marks of the format that the store writes. In a cluster that is the previous format, until
+    /// all nodes are upgraded.
+    pub(crate) fn format_marks(&self) -> u64 {
+        let is_mixed = self.cluster().is_some_and(|cluster| cluster.topology().level < LEVEL);
+        if is_mixed { FORMAT_5 } else { FORMAT_6 }
     }
 
-    /// Marks the drives with the bit `SITES`, unless the cluster's level is too low for it.
-    pub(crate) async fn use_sites(&self) -> Result<bool, MetadataError> {
-        if self.level() < crate::model::topology::SITES_LEVEL {
-            return Ok(false);
-        }
-        self.require_feature(crate::format::identity::SITES).await.map(|()| true)
-    }
-
-    /// Marks the drives, before the first write that older versions could not read.
-    pub(crate) async fn require_feature(&self, bits: u64) -> Result<(), MetadataError> {
-        if self.features() & bits != bits {
-            // Boxed, because it is rare and the futures of writes should stay small.
-            Box::pin(self.drives().set().require_feature(bits)).await?;
-            tracing::debug!(bits, "marked the drives with a feature");
-        }
-        Ok(())
+    /// All marks that a drive or a backup of this store needs.
+    pub(crate) fn marks(&self) -> u64 {
+        self.identity().incompatible | self.drives().set().marks() | self.format_marks()
     }
 
     pub(crate) fn baselines(&self) -> MutexGuard<'_, Baselines> {
@@ -375,7 +353,6 @@ impl Store {
         self.save_clock_if_due().await;
         if let Some(requester) = &self.requester
             && self.is_announced(group, &command)
-            && self.can_store_requester().await
         {
             command = Command::Requested(Box::new(Requester::clone(requester)), Box::new(command));
         }

@@ -1,4 +1,4 @@
-//! Rotating the store key and the root key, and the feature bits that are set at first use. The
+//! Rotating the store key and the root key, and the mark that a rotation leaves on the drives. The
 //! scripts are in `tests/clients/iam/`.
 
 use std::time::Duration;
@@ -28,6 +28,6 @@ fn in_a_cluster() {
 }
 
 #[test]
-fn feature_bits_are_set_at_first_use() {
-    iam_script("feature_bits.py").passes(2, LIMIT);
+fn a_rotation_marks_the_drives() {
+    iam_script("drive_marks.py").passes(2, LIMIT);
 }

@@ -57,13 +57,6 @@ impl TrustPolicy {
         })
     }
 
-    /// Whether it has anything that is specific to web identities.
-    pub(crate) fn names_web_identity(&self) -> bool {
-        let mut principals = self.statements().iter().flat_map(Statement::principals);
-        principals.any(|principal| matches!(principal, Principal::Federated(_)))
-            || self.text().to_ascii_lowercase().contains("sts:assumerolewith")
-    }
-
     fn about_web_identity(&self) -> impl Iterator<Item = &Statement> {
         self.statements().iter().filter(|statement| is_about(statement, WEB_IDENTITY_ACTION))
     }

@@ -1,9 +1,9 @@
 //! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool,
 //! which the first records lack.
-//! The store key of that backup is in a `settings` document, which every release can store, with the
+//! The store key of that backup is in a `settings` document, with the
 //! properties `made`, `key` and `included`.
-//! `backup_remote`, version 1: url · region · access key · secret: text. Version 2 is written only
-//! if it is needed, and appends session token: text, optional · virtual host: bool.
+//! `backup_remote`, version 1: url · region · access key · secret: text. Version 2 appends
+//! session token: text, optional · virtual host: bool.
 
 use coffer_storage_engine::format::store_key::StoreKeyId;
 use zeroize::Zeroizing;
@@ -46,10 +46,7 @@ impl LastBackup {
 pub fn encode_remote(remote: &Remote) -> Zeroizing<Vec<u8>> {
     let Remote { url, region, key, session_token, virtual_host } = remote;
     let first = (url, region, &key.access_key, key.secret.expose());
-    match (session_token.as_ref().map(Secret::expose), *virtual_host) {
-        (None, false) => super::encode(1, &first),
-        appended => super::encode(2, &(first, appended)),
-    }
+    super::encode(2, &(first, session_token.as_ref().map(Secret::expose), virtual_host))
 }
 
 pub fn decode_remote(bytes: &[u8]) -> Result<Remote, RecordError> {
@@ -89,7 +86,6 @@ mod tests {
         let bytes = b"\x01\x01u\x01r\x01a\x01s";
         let remote = decode_remote(bytes).expect("version 1");
         assert_eq!((&*remote.url, &*remote.region, remote.key.secret.expose()), ("u", "r", "s"));
-        assert_eq!(*encode_remote(&remote), bytes);
         let bytes = b"\x02\x01u\x01r\x01a\x01s\x01\x01t\x01";
         let remote = decode_remote(bytes).expect("version 2");
         assert_eq!(remote.session_token.as_ref().map(Secret::expose), Some("t"));

@@ -2,8 +2,8 @@
 //! booleans. The document is named by the id of the bucket, which no other bucket ever gets.
 //!
 //! Version 2 appends: ownership: 0, or 1 and its number · whether it was deleted before ACLs
-//! existed: boolean · ACL: an option · the simple settings, as `setting::table` lists them. Rules
-//! are written in the oldest version that can hold them, which earlier releases read.
+//! existed: boolean · ACL: an option · the simple settings, as `setting::table` lists them.
+//! Version 3 has more of those.
 
 use std::sync::Arc;
 
@@ -53,13 +53,10 @@ pub fn bucket_of(name: &str) -> Option<BucketId> {
 pub fn encode_rules(bucket: &BucketName, rules: &BucketRules) -> Zeroizing<Vec<u8>> {
     let policy = rules.policy.as_ref().map(|policy| policy.text.clone());
     let first = RulesV1 { bucket: bucket.clone(), policy, block: rules.block };
-    let BucketRules { policy, block, ownership, predates_acls, acl, simple } = rules.clone();
-    if *rules == (BucketRules { policy, block, ..BucketRules::NEW }) {
-        return super::encode(1, &first);
-    }
-    let version = simple.version().unwrap_or(2);
+    let BucketRules { ownership, predates_acls, acl, simple, .. } = rules.clone();
+    let version = SimpleSettings::NEWEST_VERSION;
     let mut bytes = super::encode(version, &RulesV2 { first, ownership, predates_acls, acl });
-    bytes.extend(simple.encode(version).expect("settings hold only plain fields"));
+    bytes.extend(simple.encode().expect("settings hold only plain fields"));
     bytes
 }
 
@@ -115,7 +112,7 @@ mod tests {
             b"\x01\0\0\x01\0",
         ]
         .concat();
-        assert_eq!(*encode_rules(&name, &rules), golden);
+        assert_eq!(decode_rules(&encode_rules(&name, &rules)).expect("decodes"), rules);
         assert_eq!(decode_rules(&golden).expect("decodes"), rules);
         assert_eq!(decode_rules(b"\x01\x06photos\0\0").expect("decodes").block, None);
     }
@@ -154,7 +151,8 @@ mod tests {
             b"\x01\x01\x01i\0\0\0",
         ]
         .concat();
-        assert_eq!(*encode_rules(&BucketName::parse("photos").expect("valid"), &rules), golden);
+        let newest = [b"\x03", &golden[1..], b"\0\0"].concat();
+        assert_eq!(*encode_rules(&BucketName::parse("photos").expect("valid"), &rules), newest);
         assert_eq!(decode_rules(&golden).expect("decodes"), rules);
     }
 

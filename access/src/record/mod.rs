@@ -2,7 +2,7 @@
 //!
 //! One version byte, then postcard of the record of that version (integers as varints, text as
 //! varint length and UTF-8, arrays bare, enums as varint index, options as 0, or 1 and the value).
-//! Old versions stay readable.
+//! Only the newest version is written, and old ones stay readable.
 //!
 //! | kind, name | newest version | sealed |
 //! |---|---|---|
@@ -15,13 +15,13 @@
 //! | `policy_history`, named like its policy | 2 | no |
 //! | `entity_details`, the canonical id of its account, `/`, its kind, `/` and its name | 1 | no |
 //! | `rate_limits`, `all` | 1 | no |
-//! | `role`, the canonical id of its account, `/` and its name | 1 | no |
+//! | `role`, the canonical id of its account, `/` and its name | 2 | no |
 //! | `bearer_token`, its id | 1 | yes |
 //! | `signing_key`, its id | 1 | yes |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 3 | no |
 //! | `report_status`, the report's serial number in hexadecimal | 1 | no |
-//! | `repository`, its name | 2 | no |
+//! | `repository`, its name | 5 | no |
 //! | `repository_connections`, the repository's name | 1 | yes |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
@@ -29,9 +29,10 @@
 //! | `audit_head`, the node's ID | 1 | no |
 //! | `audited_buckets`, `all` | 1 | no |
 //! | `backup`, its target | 1 | no |
-//! | `backup_remote`, `s3` | 1 | yes |
+//! | `backup_remote`, `s3` | 2 | yes |
 //! | `site`, `pair` | 1 | yes |
-//! | `job`, its ID in hexadecimal | 2 | no |
+//! | `job`, its ID in hexadecimal | 2, or 3 for a job that resumes | no |
+//! | `target`, its name | 4 | yes |
 
 mod access_key;
 mod account;
@@ -41,7 +42,6 @@ mod bucket_rules;
 mod connections;
 mod entity_details;
 mod entry;
-pub(crate) mod features;
 mod group;
 pub mod job;
 mod link;

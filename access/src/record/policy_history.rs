@@ -13,15 +13,6 @@ type HistoryV2 = (u64, u64, Vec<(u64, Timestamp, String)>);
 
 /// Encodes the other versions of a policy.
 pub fn encode_history(history: PolicyHistory) -> Zeroizing<Vec<u8>> {
-    // Version 1 needs no feature bit, and can express a history without gaps.
-    let numbers = history.others.iter().map(|version| version.number);
-    if history.current > 0
-        && history.current == history.highest
-        && numbers.eq((1..history.current).rev())
-    {
-        let others = history.others.into_iter().map(|version| (version.created, version.text));
-        return super::encode(1, &others.collect::<HistoryV1>());
-    }
     let others = history.others.into_iter().map(|it| (it.number, it.created, it.text));
     let record: HistoryV2 = (history.current, history.highest, others.collect());
     super::encode(2, &record)

@@ -6,12 +6,8 @@
 //! anonymous publish, registration: bool · package limit · four rate limits · bandwidth · notify:
 //! list of texts.
 //!
-//! Version 3 adds a text: a JSON array of the sources and the clean-up rules. It is written only for
-//! a repository that has either, or one of the formats from `maven` on.
-//!
-//! Version 4 has the same layout. It is written for sources that a reader of version 3 would not obey.
-//! So has version 5, which is written for a repository with old paths, advisory rules or version ranges,
-//! or of one of the formats from `nuget` on.
+//! Version 3 adds a text: a JSON array of the sources and the clean-up rules. Versions 4 and 5 have
+//! the same layout, with more formats and more keys in that text.
 
 use coffer_package_types::{CleanupRules, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
@@ -36,30 +32,10 @@ struct RepositoryV1 {
     hosts: Vec<String>,
 }
 
-impl Repository {
-    pub fn needs_version_3(&self) -> bool {
-        self.format as u8 >= PackageFormat::Maven as u8
-            || self.terms.sources != Sources::default()
-            || self.terms.cleanup != CleanupRules::default()
-    }
-
-    pub fn needs_version_5(&self) -> bool {
-        self.format as u8 >= PackageFormat::Nuget as u8 || self.terms.sources.needs_version_5()
-    }
-}
-
 /// Encodes a repository.
 pub fn encode_repository(repository: &Repository) -> Zeroizing<Vec<u8>> {
-    if !repository.needs_version_3() {
-        return super::encode(2, repository);
-    }
     let added = serde_json::json!([repository.terms.sources, repository.terms.cleanup]);
-    let version = match &repository.terms.sources {
-        _ if repository.needs_version_5() => 5,
-        sources if sources.needs_version_4() => 4,
-        _ => 3,
-    };
-    super::encode(version, &(repository, added.to_string()))
+    super::encode(5, &(repository, added.to_string()))
 }
 
 /// Decodes a repository.
@@ -136,20 +112,19 @@ mod tests {
         };
         let settings = b"\x01t\x01d\x01\x00\x03\x00\x01\x04\x05\x06\x07\x08\x09\x01\x01n";
         let golden = [b"\x02", &golden[1..], settings].concat();
-        assert_eq!(*encode_repository(&repository), golden);
         assert_eq!(decode_repository(&golden).expect("decodes"), repository);
 
         repository.terms.sources.upstream = "u".to_owned();
         repository.terms.cleanup.keep_last = 2;
         let golden = [b"\x03", &golden[1..], br#"![{"upstream":"u"},{"keepLast":2}]"#].concat();
         assert_eq!(decode_repository(&golden).expect("version 3"), repository);
-        assert_eq!(
-            decode_repository(&encode_repository(&repository)).expect("decodes"),
-            repository
-        );
+        for version in [4, 5] {
+            let golden = [&[version], &golden[1..]].concat();
+            assert_eq!(decode_repository(&golden).expect("decodes"), repository);
+        }
 
         repository.terms.sources.http_caching = true;
         let encoded = encode_repository(&repository);
-        assert_eq!((encoded[0], decode_repository(&encoded).expect("version 4")), (4, repository));
+        assert_eq!((encoded[0], decode_repository(&encoded).expect("version 5")), (5, repository));
     }
 }

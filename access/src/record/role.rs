@@ -2,8 +2,7 @@
 //! since 1970 · description: text · longest session: seconds · trust policy: text · policies: list
 //! of texts · trusted IDs: list of texts · generation: integer.
 //!
-//! Version 2 has the same fields. It marks a trust policy about web identities, which older
-//! programs cannot parse.
+//! Version 2 has the same fields. Its trust policy may be about web identities.
 
 use std::sync::Arc;
 
@@ -44,7 +43,7 @@ pub fn encode_role(role: &Role) -> Zeroizing<Vec<u8>> {
         trusted_ids: role.trusted_ids.clone(),
         generation: role.generation,
     };
-    super::encode(if role.trust.names_web_identity() { 2 } else { 1 }, &record)
+    super::encode(2, &record)
 }
 
 pub fn decode_role(bytes: &[u8]) -> Result<Role, RecordError> {
@@ -92,6 +91,6 @@ mod tests {
         assert_eq!((role.name.as_str(), role.description.as_str()), ("ci", "jobs"));
         assert_eq!((role.created.as_millis(), role.changed.as_millis()), (5, 6));
         assert_eq!((role.max_session_seconds, role.generation), (3600, 3));
-        assert_eq!(*encode_role(&role), golden);
+        assert_eq!(*encode_role(&role), [&[2], &golden[1..]].concat());
     }
 }

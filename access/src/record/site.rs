@@ -1,7 +1,7 @@
 //! `site`, named `pair`, encrypted, version 1: the fields of [`Site`], with the other site as the
 //! bytes of a `target` record, which has versions of its own.
 
-use coffer_types::{AccessKeyId, BucketName, TargetName, Timestamp};
+use coffer_types::{AccessKeyId, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
@@ -35,8 +35,7 @@ struct SiteV1<'a> {
 }
 
 pub fn encode_site(site: &Site) -> Zeroizing<Vec<u8>> {
-    let name = TargetName::parse(PAIR).expect("only letters");
-    let peer = encode_target(&name, &site.peer);
+    let peer = encode_target(&site.peer);
     let record = SiteV1 {
         role: site.role,
         since: site.since,

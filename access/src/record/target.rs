@@ -2,23 +2,21 @@
 //!
 //! - S3: region · access key · secret · virtual host · bucket: optional.
 //!
-//! Version 2 adds these protocols, and is written only for them. A login is user · password.
+//! Version 2 adds these protocols. A login is user · password.
 //!
 //! - webhook: path · token: optional · signing secret: optional.
 //! - Kafka: topic · login: optional · SASL mechanism.
 //! - NATS: subject · login: optional · token: optional · jetstream.
 //! - AMQP: routing key · login: optional · exchange.
 //!
-//! Version 3 appends concurrency: optional · timeout: optional · bandwidth: optional. It is written
-//! only for targets that older builds would misread or could not name.
+//! Version 3 appends concurrency: optional · timeout: optional · bandwidth: optional.
 //!
-//! Version 4 has the same layout, and is written only for a registry: login: optional · token: optional.
+//! Version 4 has the same layout, and adds the protocol of a registry: login: optional · token: optional.
 
-use coffer_types::TargetName;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::model::target::{Protocol, Target, TargetLimits};
+use crate::model::target::Target;
 
 /// Document kind of targets.
 pub const TARGET: &str = "target";
@@ -26,26 +24,8 @@ pub const TARGET: &str = "target";
 /// a colon. They define the contents.
 pub const IMPORT_STATE: &str = "import-state";
 
-/// The oldest version of the record that can hold a target.
-pub fn target_version(name: &TargetName, target: &Target) -> u8 {
-    let has_scheme = matches!(&target.protocol, Protocol::Webhook(it)
-        if it.token.as_ref().is_some_and(|token| token.0.expose().contains(' ')));
-    if target.registry().is_some() {
-        4
-    } else if target.limits != TargetLimits::default() || has_scheme || name.as_str() == "_" {
-        3
-    } else if target.s3().is_some() {
-        1
-    } else {
-        2
-    }
-}
-
-pub fn encode_target(name: &TargetName, target: &Target) -> Zeroizing<Vec<u8>> {
-    match target_version(name, target) {
-        version @ 3.. => super::encode(version, &(target, target.limits)),
-        older => super::encode(older, target),
-    }
+pub fn encode_target(target: &Target) -> Zeroizing<Vec<u8>> {
+    super::encode(4, &(target, target.limits))
 }
 
 pub fn decode_target(bytes: &[u8]) -> Result<Target, RecordError> {
@@ -58,23 +38,18 @@ pub fn decode_target(bytes: &[u8]) -> Result<Target, RecordError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn name(text: &str) -> TargetName {
-        TargetName::parse(text).unwrap()
-    }
+    use crate::model::target::TargetLimits;
 
     #[test]
     fn version_3_keeps_its_bytes() {
         let bytes = b"\x03\x01a\x00\x00\x01\x01/\x00\x00\x01\x04\x01\x3c\x01\x80\x80\x01";
-        let mut target = decode_target(bytes).unwrap();
+        let target = decode_target(bytes).unwrap();
         let TargetLimits { concurrency, timeout_seconds, bytes_per_second } = target.limits;
         assert_eq!(
             (concurrency, timeout_seconds, bytes_per_second),
             (Some(4), Some(60), Some(16_384))
         );
-        assert_eq!(*encode_target(&name("t"), &target), bytes);
-        target.limits = TargetLimits::default();
-        assert_eq!(["t", "_"].map(|it| target_version(&name(it), &target)), [2, 3]);
+        assert_eq!(encode_target(&target)[1..], bytes[1..]);
     }
 
     #[test]
@@ -82,7 +57,7 @@ mod tests {
         let bytes = b"\x04\x01a\x00\x00\x05\x01\x01u\x01p\x00\x01\x04\x00\x00";
         let target = decode_target(bytes).unwrap();
         assert_eq!((target.kind(), &*target.login().unwrap().user), ("registry", "u"));
-        assert_eq!(*encode_target(&name("t"), &target), bytes);
+        assert_eq!(*encode_target(&target), bytes);
     }
 
     #[test]
@@ -91,7 +66,7 @@ mod tests {
         let target = decode_target(bytes).unwrap();
         assert_eq!(target.proxy_address().unwrap(), "http://b");
         assert_eq!(target.s3().unwrap().secret.0.expose(), "s");
-        assert_eq!(*encode_target(&name("t"), &target), bytes);
+        assert_eq!(*encode_target(&target), [&[4], &bytes[1..], &[0; 3]].concat());
     }
 
     #[test]
@@ -107,7 +82,7 @@ mod tests {
             assert_eq!(target.kind(), kind);
             assert!(target.topic().is_none_or(|topic| topic == "t"));
             assert!(target.login().is_none_or(|login| login.user == "u"));
-            assert_eq!(*encode_target(&name("t"), &target), bytes);
+            assert_eq!(*encode_target(&target), [&[4], &bytes[1..], &[0; 3]].concat());
         }
     }
 }

@@ -2,11 +2,11 @@
 //! parameters (`$argon2id$v=19$m=19456,t=2,p=1$SALT$HASH`), empty for none · created: milliseconds
 //! since 1970. Version 2 adds: changed: milliseconds since 1970 · active: bool · policies: list of
 //! texts · groups: list of texts. Version 3 adds: used: day since 1970, 0 for never.
-//! Version 4 is written only for self-registered users, and adds: repository: text · its creation:
+//! Version 4, of self-registered users, adds: repository: text · its creation:
 //! milliseconds since 1970 · email: text · status: enum · code: optional (purpose: enum · digest:
 //! text · issued: milliseconds since 1970).
 //!
-//! Version 5 is written only for users with a provider or TOTP, and adds three options to version 3:
+//! Version 5 adds three options to version 3:
 //! what version 4 adds · (provider: text · subject: text · policies: list of texts · valid until:
 //! optional milliseconds · credential: optional text) · (TOTP secret: 20 bytes · confirmed: bool ·
 //! last used time step · failures · last failure: milliseconds).
@@ -61,7 +61,7 @@ pub struct UserV3 {
     totp: Option<Totp>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 struct UserV4 {
     third: UserV3,
     registration: Registration,
@@ -99,24 +99,15 @@ pub fn encode_user(user: &User) -> Zeroizing<Vec<u8>> {
     let second = UserV2 { first, changed, active, policies, groups };
     let third =
         UserV3 { second, used: user.used.day(), registration: None, external: None, totp: None };
-    if user.external.is_some() || user.totp.is_some() {
-        let external = user.external.as_ref().map(|external| ExternalV5 {
-            provider: &external.provider,
-            subject: &external.subject,
-            policies: external.policies.clone(),
-            valid_until: external.valid_until,
-            credential: external.credential.as_ref().map(Secret::expose),
-        });
-        let registration = user.registration.clone();
-        return super::encode(
-            5,
-            &UserV5 { third, registration, external, totp: user.totp.clone() },
-        );
-    }
-    match user.registration.clone() {
-        Some(registration) => super::encode(4, &UserV4 { third, registration }),
-        None => super::encode(3, &third),
-    }
+    let external = user.external.as_ref().map(|external| ExternalV5 {
+        provider: &external.provider,
+        subject: &external.subject,
+        policies: external.policies.clone(),
+        valid_until: external.valid_until,
+        credential: external.credential.as_ref().map(Secret::expose),
+    });
+    let (registration, totp) = (user.registration.clone(), user.totp.clone());
+    super::encode(5, &UserV5 { third, registration, external, totp })
 }
 
 /// Decodes a user.
@@ -202,6 +193,12 @@ mod tests {
         }
     }
 
+    /// The fields of [`user`] that version 3 has.
+    fn version_3() -> Vec<u8> {
+        let newest = encode_user(&user());
+        newest[1..newest.len() - 3].to_vec()
+    }
+
     #[test]
     fn golden_bytes() {
         let tail = b"\x0a$argon2id$\xac\x02\xad\x02\x00\x01\x08readonly\x01\x04devs";
@@ -210,7 +207,7 @@ mod tests {
         assert_eq!((older.used.day(), older), (0, user()));
         let golden = [b"\x03", &second[1..], b"\x05"].concat();
         assert_eq!(decode_user(&golden).expect("decodes").used, 5);
-        assert_eq!(*encode_user(&user()), golden);
+        assert_eq!(*encode_user(&user()), [b"\x05", &golden[1..], &[0; 3]].concat());
         let decoded = decode_user(&golden).expect("decodes");
         assert_eq!(decoded.account(), user().account.id);
         assert_eq!(decoded.of(user().id, user().account), user());
@@ -235,8 +232,10 @@ mod tests {
         };
         let registered = User { registration: Some(registration), ..user() };
         let added = b"\x03zig\x08\x03a@b\x02\x01\x01\x20";
-        let golden = [b"\x04", &encode_user(&user())[1..], added, &[b'a'; 32], b"\x09"].concat();
-        assert_eq!(*encode_user(&registered), golden);
+        let golden = [&b"\x04"[..], &version_3()[..], added, &[b'a'; 32], b"\x09"].concat();
+        let newest =
+            [&b"\x05"[..], &version_3()[..], b"\x01", &golden[1 + version_3().len()..], b"\0\0"];
+        assert_eq!(*encode_user(&registered), newest.concat());
         assert_eq!(
             decode_user(&golden).expect("decodes").of(user().id, user().account),
             registered
@@ -258,7 +257,7 @@ mod tests {
         let full = User { external: Some(external), totp: Some(totp), ..user() };
         let added = b"\x00\x01\x04ldap\x02id\x01\x08readonly\x01\x09\x01\x05token\x01";
         let golden =
-            [b"\x05", &encode_user(&user())[1..], added, &[6; 20], b"\x01\x00\x01\x07"].concat();
+            [&b"\x05"[..], &version_3()[..], added, &[6; 20], b"\x01\x00\x01\x07"].concat();
         assert_eq!(*encode_user(&full), golden);
         assert_eq!(decode_user(&golden).expect("decodes").of(user().id, user().account), full);
     }

@@ -45,16 +45,10 @@ macro_rules! simple_settings {
                 $((self.$name.is_some() && self.$name != before.$name))||+
             }
 
-            /// The oldest record version that can hold those that are set.
-            pub(crate) fn version(&self) -> Option<u8> {
-                [$(self.$name.is_some().then_some($version),)+].into_iter().flatten().max()
-            }
 
-            pub(crate) fn encode(&self, version: u8) -> Result<Vec<u8>, coffer_storage_engine::encoding::EncodeError> {
+            pub(crate) fn encode(&self) -> Result<Vec<u8>, coffer_storage_engine::encoding::EncodeError> {
                 let mut bytes = Vec::new();
-                $(if version >= $version {
-                    bytes = coffer_storage_engine::encoding::append(&self.$name.as_deref(), bytes)?;
-                })+
+                $(bytes = coffer_storage_engine::encoding::append(&self.$name.as_deref(), bytes)?;)+
                 Ok(bytes)
             }
 
@@ -71,8 +65,7 @@ macro_rules! simple_settings {
     };
 }
 
-// The order is on disk. Append a new setting with the next version, and give that version a feature
-// bit in `record::features`.
+// The order is on disk. Append a new setting with the next version.
 simple_settings! {
     tags: Tags, 2;
     cors: super::cors::Cors, 2;

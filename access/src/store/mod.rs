@@ -31,11 +31,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::engine::ClockHistory;
-use coffer_storage_engine::feed::SITES_LEVEL;
-use coffer_storage_engine::format::identity::SITES;
-use coffer_storage_engine::metadata::MetadataError;
 use coffer_types::AuditTopic;
-use futures::future::BoxFuture;
 
 use crate::action::Action;
 use crate::authorize::Authorized;
@@ -67,22 +63,6 @@ impl Store {
         self.engine.clock_history()
     }
 
-    /// Whether no node below this level can lead the cluster. Always true without peers.
-    pub fn has_level(&self, level: u32) -> bool {
-        self.engine.topology().is_none_or(|topology| topology.level >= level)
-    }
-
-    /// Marks the drives before a package's record gets pages, which older releases cannot read. Returns
-    /// false if the cluster still has such a node.
-    pub fn allow_record_pages(&self) -> BoxFuture<'_, Result<bool, MetadataError>> {
-        Box::pin(async {
-            if !self.has_level(SITES_LEVEL) {
-                return Ok(false);
-            }
-            self.engine.require_feature(SITES).await.map(|()| true)
-        })
-    }
-
     /// Writes to the audit who begins or stops a job. A drive that is full or failing needs its
     /// backup and its scrub most, so then the entry goes to the log alone.
     pub async fn audit_job<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
@@ -97,16 +77,15 @@ impl Store {
 
     /// The engine, for a change that this proof allows. The log records who requested the change.
     fn changed_by<A: Action, T>(&self, proof: &Authorized<A, T>) -> Engine {
-        let engine = self.engine.asked_by(proof.asker()).requested_by(&|| {
-            let (principal, sent) = (proof.principal(), proof.sent());
-            let user = self.access.glance().actor_name(principal).map(String::from);
-            let name = user.or_else(|| Some(principal.account()?.name.to_string()));
-            coffer_storage_engine::feed::Requester {
-                name: name.unwrap_or_default(),
-                address: sent.client.address.to_canonical(),
-                request: sent.id.0,
-            }
-        });
+        let (principal, sent) = (proof.principal(), proof.sent());
+        let user = self.access.glance().actor_name(principal).map(String::from);
+        let name = user.or_else(|| Some(principal.account()?.name.to_string()));
+        let requester = coffer_storage_engine::feed::Requester {
+            name: name.unwrap_or_default(),
+            address: sent.client.address.to_canonical(),
+            request: sent.id.0,
+        };
+        let engine = self.engine.asked_by(proof.asker()).requested_by(requester);
         if proof.principal().is_site() { engine.for_primary() } else { engine }
     }
 

@@ -1,8 +1,8 @@
 //! What the driver keeps in the consensus log, version 1.
 //!
 //! The state is a version byte and a [`DurableState`] in postcard; an entry is a [`LogEntry`] in
-//! postcard. The order of fields is part of the format. The log itself adds checksums. From cluster
-//! level 7 on, a [`DriveGuard`] follows the state.
+//! postcard. The order of fields is part of the format. The log itself adds checksums. A
+//! [`DriveGuard`] follows the state, except in the logs of early releases.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -55,8 +55,7 @@ impl DurableState {
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        let bytes = append(self, vec![VERSION]);
-        if self.guard == DriveGuard::default() { bytes } else { append(&self.guard, bytes) }
+        append(&(self, &self.guard), vec![VERSION])
     }
 
     fn parse(bytes: &[u8]) -> Result<Self, coffer_storage_engine::encoding::DecodeError> {

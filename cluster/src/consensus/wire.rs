@@ -96,7 +96,7 @@ pub(super) enum PeerMessage {
     },
     LeaderStatus(LeaderStatus),
     FollowerStatus(FollowerStatus),
-    /// From level 7 on: the sender continues on fewer drives once this start of it is flushed.
+    /// The sender continues on fewer drives once this start of it is flushed.
     RecordStart(Start),
     StartRecorded(Start),
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::starts::{Start, Starts};
 
 /// What a node's durable state says about its drives, and who would know of a change. Its fields are
-/// part of the stored format. It is empty below cluster level 7.
+/// part of the stored format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct DriveGuard {
     /// None of these is left behind without a witness. Empty if no half of them could start alone.

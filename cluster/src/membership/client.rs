@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use coffer_storage_engine::ports::World;
 use coffer_storage_engine::ports::network::{Network, NetworkError, Peer, Service};
+use coffer_storage_engine::replica::PREVIOUS_LEVEL;
 use coffer_types::NodeId;
 use futures::future::join_all;
 use serde::de::DeserializeOwned;
 
 use super::protocol::{Greeting, Introduction, Request};
+use crate::error::StartError;
 use crate::tasks::timeout;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
@@ -59,6 +61,12 @@ pub(crate) fn members(survey: &Survey) -> impl Iterator<Item = (&String, &Introd
         Ok(Greeting::Member(introduction)) => Some((address, introduction)),
         _ => None,
     })
+}
+
+/// Fails if a member of a survey is too old to serve beside this release.
+pub(crate) fn check_versions(survey: &Survey) -> Result<(), StartError> {
+    let older = members(survey).find(|(_, member)| member.level < PREVIOUS_LEVEL);
+    older.map_or(Ok(()), |(address, _)| Err(StartError::PeerTooOld(address.clone())))
 }
 
 pub(super) fn no_response() -> NetworkError {

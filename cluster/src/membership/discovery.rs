@@ -9,7 +9,7 @@ use coffer_storage_engine::engine::membership::Invitation;
 use coffer_storage_engine::ports::network::{NetworkError, Peer};
 
 use super::announcements::{Announcements, LISTEN_FOR};
-use super::client::{Client, Survey, advice, members};
+use super::client::{Client, Survey, advice, check_versions, members};
 use super::protocol::{Candidate, Greeting, Introduction, Request};
 use super::waiting::Waiting;
 use crate::config::{NODES_MIN, NodeConfig};
@@ -82,6 +82,7 @@ fn decide(config: &NodeConfig, has_store: bool, survey: &Survey) -> Result<Decis
                  nodes of one in cluster.peers"
             )));
         }
+        check_versions(survey)?;
         StartError::check_level(first.level, config.max_level)?;
         let led = members(survey).map(|(_, member)| member).filter(|one| one.leader.is_some());
         let leader = led.max_by_key(|member| member.term).and_then(Introduction::leader_peer);
@@ -130,6 +131,7 @@ fn obstacle(config: &NodeConfig, address: &str, other: &Candidate) -> Option<Str
 #[cfg(test)]
 mod tests {
     use coffer_storage_engine::ports::network::MemberId;
+    use coffer_storage_engine::replica::PREVIOUS_LEVEL;
     use coffer_types::{ClusterId, NodeId, StoreId};
 
     use super::*;
@@ -195,10 +197,15 @@ mod tests {
         let first = config("a", "abc");
         let found = |level| survey(member(1, level), Err(NetworkError::Closed));
         assert!(
-            matches!(decide(&first, false, &found(1)), Ok(Decision::Join(to)) if to.address == "d")
+            matches!(decide(&first, false, &found(PREVIOUS_LEVEL)), Ok(Decision::Join(to)) if to.address == "d")
         );
-        assert!(matches!(decide(&first, true, &found(1)), Err(StartError::OtherCluster(_))));
+        assert!(matches!(
+            decide(&first, true, &found(PREVIOUS_LEVEL)),
+            Err(StartError::OtherCluster(_))
+        ));
         assert!(matches!(decide(&first, false, &found(u32::MAX)), Err(StartError::TooOld { .. })));
+        let too_old = decide(&first, false, &found(PREVIOUS_LEVEL - 1));
+        assert!(matches!(too_old, Err(StartError::PeerTooOld(address)) if address == "b"));
         let two_clusters = survey(member(1, 1), Ok(member(2, 1)));
         assert!(matches!(decide(&first, false, &two_clusters), Ok(Decision::Wait(_))));
     }

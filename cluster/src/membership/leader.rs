@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_storage_engine::jobs;
-use coffer_storage_engine::replica::{NodeInfo, Phase, Role, Topology, TopologyChange};
+use coffer_storage_engine::replica::{
+    NodeInfo, PREVIOUS_LEVEL, Phase, Role, Topology, TopologyChange,
+};
 use coffer_types::NodeId;
 
 use super::changes::commit;
@@ -55,9 +57,8 @@ async fn take_step(view: &View<'_>) -> bool {
     let member = view.member;
     let of_nodes = view.topology.nodes.iter().find_map(|(node, info)| view.update(*node, info));
     let of_zones = || zones::next_change(member, &view.topology, &view.records).ok().flatten();
-    let Some(change) =
-        of_nodes.or_else(of_zones).or_else(|| view.change_role()).or_else(|| view.raise_level())
-    else {
+    let change = view.raise_level().or(of_nodes).or_else(of_zones).or_else(|| view.change_role());
+    let Some(change) = change else {
         return false;
     };
     if let TopologyChange::SetRole { node, .. } | TopologyChange::RemoveDrained { node } = change
@@ -90,7 +91,7 @@ fn log_change(change: &TopologyChange) {
         TopologyChange::SetZone { node, zone } => {
             tracing::info!(%node, zone, "a node has a new zone");
         }
-        TopologyChange::RaiseLevel(level) => {
+        TopologyChange::RaiseLevel(level) if *level > PREVIOUS_LEVEL => {
             tracing::info!(cluster_level = level, "all nodes are upgraded");
         }
         _ => {}
@@ -175,8 +176,12 @@ impl View<'_> {
         Some(TopologyChange::SetRole { node, raft_id: self.topology.nodes[&node].raft_id, role })
     }
 
-    /// A node that is away may return with any version, so all must be up.
+    /// A node that is away may return with the previous release, so all must be up. Older releases
+    /// are shut out at once.
     fn raise_level(&self) -> Option<TopologyChange> {
+        if self.topology.level < PREVIOUS_LEVEL {
+            return Some(TopologyChange::RaiseLevel(PREVIOUS_LEVEL));
+        }
         let levels = self.records.values().map(|record| Some(record.current()?.max_level));
         let lowest = levels.min().flatten()?;
         (lowest > self.topology.level).then_some(TopologyChange::RaiseLevel(lowest))

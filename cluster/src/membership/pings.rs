@@ -155,7 +155,7 @@ impl Pinger<'_> {
 async fn exchange(member: &Member, channel: &mut Channel) -> Result<Pong, NetworkError> {
     let address = member.config.advertise.clone();
     channel.send(&Request::Ping(Ping { node: member.id.node, address, run: member.run })).await?;
-    Pong::decode(&channel.receive_frame().await?)
+    channel.receive().await
 }
 
 pub(super) fn respond(member: &Member, ping: &Ping) -> Pong {

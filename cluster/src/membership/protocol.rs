@@ -4,8 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
-use coffer_storage_engine::ports::network::{MemberId, NetworkError, Peer, decode, encode};
+use coffer_storage_engine::ports::network::{MemberId, Peer};
 use coffer_types::{NodeId, StoreId, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +24,7 @@ pub(crate) enum Request {
     Change(Operation, String),
     /// A member is at this address. The response says whether the node was looking for one.
     Announce(String),
-    /// By a member that lacks drives, from level 7 on. The response is an `Option<Testimony>`.
+    /// By a member that lacks drives. The response is an `Option<Testimony>`.
     Testify,
 }
 
@@ -51,6 +50,7 @@ pub(crate) struct Introduction {
     pub(crate) id: MemberId,
     pub(crate) advertise: String,
     pub(crate) store: StoreId,
+    /// The cluster's level, but at least `PREVIOUS_LEVEL`. Only older releases name a lower one.
     pub(crate) level: u32,
     pub(crate) term: u64,
     pub(crate) applied: u64,
@@ -111,18 +111,6 @@ pub(crate) struct Pong {
     pub(crate) report: Report,
 }
 
-impl Pong {
-    pub(crate) fn encode(&self) -> Bytes {
-        encode(&(self, &self.report.location))
-    }
-
-    pub(crate) fn decode(frame: &[u8]) -> Result<Self, NetworkError> {
-        let Ok((mut pong, location)) = decode::<(Self, _)>(frame) else { return decode(frame) };
-        pong.report.location = location;
-        Ok(pong)
-    }
-}
-
 /// Where a node is, and how it reaches the others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Location {
@@ -147,16 +135,7 @@ pub(crate) struct Report {
     pub(crate) is_ready: bool,
     pub(crate) is_log_full: bool,
     pub(crate) encrypts_by_default: bool,
-    /// It follows the [`Pong`], because versions below level 3 send none.
-    #[serde(skip)]
     pub(crate) location: Location,
-}
-
-impl Report {
-    /// Whether its pings to `node` fail, or its version does not report that.
-    pub(crate) fn may_miss(&self, node: NodeId) -> bool {
-        self.max_level < 3 || self.location.unreachable.contains(&node)
-    }
 }
 
 /// Whether a node takes part in consensus.
@@ -176,21 +155,4 @@ pub(crate) enum Operation {
     CancelDrain,
     Remove,
     RemoveAcceptingLoss,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_pong_is_read_with_and_without_a_location() {
-        let location = Location { zone: Some("a".to_owned()), ..Location::default() };
-        let report = Report { location: location.clone(), ..Report::default() };
-        let pong =
-            Pong { standing: Standing::Unknown, reaches_caller: true, drives: vec![], report };
-        let older = encode(&pong);
-        assert!(pong.encode().starts_with(&older));
-        assert_eq!(Pong::decode(&pong.encode()).unwrap().report.location, location);
-        assert_eq!(Pong::decode(&older).unwrap().report.location, Location::default());
-    }
 }

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use coffer_storage_engine::replica::{Phase, Topology};
+use coffer_storage_engine::replica::{PREVIOUS_LEVEL, Phase, Topology};
 use coffer_types::NodeId;
 
 use super::clocks::is_own_clock_wrong;
@@ -70,7 +70,9 @@ impl Member {
         if !topology.is_formed && !self.was_in_use {
             return Err(NotReady::Forming);
         }
-        if topology.nodes.get(&self.id.node).is_none_or(|own| own.phase == Phase::Joining) {
+        if topology.level < PREVIOUS_LEVEL
+            || topology.nodes.get(&self.id.node).is_none_or(|own| own.phase == Phase::Joining)
+        {
             return Err(NotReady::CatchingUp);
         }
         if !self.has_been_ready.load(Ordering::Relaxed) {

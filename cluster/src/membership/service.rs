@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_storage_engine::ports::network::{Channel, NetworkError, encode};
+use coffer_storage_engine::replica::PREVIOUS_LEVEL;
 use coffer_types::NodeId;
 use futures::StreamExt;
 use futures::stream::BoxStream;
@@ -40,7 +41,7 @@ async fn respond(member: &Member, request: Request) -> Bytes {
         Request::Testify => encode(&member.raft.testimony().await),
         Request::Invite => encode(&member.engine.invitation()),
         Request::Admit(applicant) => encode(&changes::admit(member, applicant).await),
-        Request::Ping(ping) => pings::respond(member, &ping).encode(),
+        Request::Ping(ping) => encode(&pings::respond(member, &ping)),
         Request::Change(operation, name) => {
             encode(&changes::perform(member, operation, &name).await)
         }
@@ -55,7 +56,7 @@ fn introduce(member: &Member, caller: Option<NodeId>) -> Introduction {
         id: member.id,
         advertise: member.config.advertise.clone(),
         store: member.engine.store_id(),
-        level: member.topology().level,
+        level: member.topology().level.max(PREVIOUS_LEVEL),
         term: state.term,
         applied: member.replica.applied().index,
         condition,

@@ -10,15 +10,11 @@ use super::peers::PeerRecord;
 
 /// Why the configured zones do not take effect.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ZonesDeferred {
-    #[error("zones are ignored in a cluster that is not fully upgraded: upgrade all nodes")]
-    NotUpgraded,
-    #[error(
-        "the new zones are ignored, because the data would not fit with them: make the zones \
-         equally large, add drives, or delete objects"
-    )]
-    NoSpace,
-}
+#[error(
+    "the new zones are ignored, because the data would not fit with them: make the zones equally \
+     large, add drives, or delete objects"
+)]
+pub(crate) struct ZonesDeferred;
 
 /// The next change that brings the topology up to date, if it needs one.
 pub(crate) fn next_change(
@@ -36,9 +32,9 @@ pub(crate) fn next_change(
         return Ok(None);
     }
     let mut zoned = topology.clone();
-    changes
-        .iter()
-        .try_for_each(|change| zoned.apply(change))
-        .or(Err(ZonesDeferred::NotUpgraded))?;
-    if member.engine.fits_zones(&zoned) { Ok(changes.pop()) } else { Err(ZonesDeferred::NoSpace) }
+    if changes.iter().any(|change| zoned.apply(change).is_err()) {
+        // The leader of an old cluster has not raised its level yet.
+        return Ok(None);
+    }
+    if member.engine.fits_zones(&zoned) { Ok(changes.pop()) } else { Err(ZonesDeferred) }
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use coffer_storage_engine::EngineConfig;
 use coffer_storage_engine::engine::membership::{StoredNode, inspect};
 use coffer_storage_engine::ports::network::Peer;
-use coffer_storage_engine::replica::{DegradedStart, Topology, WITNESS_LEVEL};
+use coffer_storage_engine::replica::{DegradedStart, Topology};
 use futures::future::{join_all, select};
 
 use crate::config::NodeConfig;
@@ -93,13 +93,7 @@ impl Confirmation<'_> {
     /// The error says what is in the way.
     async fn ask_voters(&self) -> Result<(), String> {
         let Some(own) = &self.doubt.testimony else {
-            return Err(if self.topology.level < WITNESS_LEVEL {
-                "they cannot tell in a cluster that is not fully upgraded; upgrade all nodes once \
-                 it runs again"
-            } else {
-                "they have no record by which they could tell"
-            }
-            .to_owned());
+            return Err("they have no record by which they could tell".to_owned());
         };
         let ask = |address| async move {
             let peer = Peer { address, member: None };

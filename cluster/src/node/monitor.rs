@@ -1,5 +1,5 @@
-//! Watches for what ends a run of a node: its removal, a level that it lacks, its need for a snapshot,
-//! or space on drives that were full at its start.
+//! Watches for what ends a run of a node: its removal, a level that it lacks, peers that are too old,
+//! its need for a snapshot, or space on drives that were full at its start.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,13 +9,14 @@ use std::time::Duration;
 use coffer_storage_engine::engine::membership::SnapshotSink;
 use coffer_storage_engine::jobs::Step;
 use coffer_storage_engine::ports::network::NetworkError;
+use coffer_storage_engine::replica::PREVIOUS_LEVEL;
 use coffer_types::{ClusterId, WriterEpoch};
 
 use super::rival::{is_rival, is_successor};
 use crate::consensus::Need;
 use crate::error::{Exit, StartError};
 use crate::membership::catch_up::CatchUp;
-use crate::membership::client::members;
+use crate::membership::client::{check_versions, members};
 use crate::membership::member::Member;
 use crate::membership::protocol::{Condition, Introduction, Standing};
 use crate::tasks::lock;
@@ -72,6 +73,10 @@ fn check_membership(member: &Member) -> Result<(), StartError> {
 async fn until_snapshot(member: &Member) -> Result<SnapshotSink, StartError> {
     loop {
         check_membership(member)?;
+        if member.topology().level < PREVIOUS_LEVEL {
+            // Under an older leader, the level would never rise.
+            check_versions(&member.client.survey(member.known_addresses(), None).await)?;
+        }
         if member.condition() == Condition::AwaitingSnapshot
             && let Some(sink) = fetch_snapshot(member).await?
         {

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | nothing | found, or format for joining | the first topology; `drive.id` |
 //! | a store without peers | found | the first topology |
-//! | the feature bit, but no topology | be admitted, and fetch a snapshot | the snapshot's marker |
+//! | the mark `CLUSTER`, but no topology | be admitted, and fetch a snapshot | the snapshot's marker |
 //! | a topology, on half of the drives | wait for the peers to confirm them | the drive membership |
 //! | a topology | open | |
 //!
@@ -32,7 +32,7 @@ use crate::consensus::{Doubt, Raft, StartOptions, doubt};
 use crate::error::StartError;
 use crate::membership::announcements::{Announcements, announce};
 use crate::membership::catch_up::CatchUp;
-use crate::membership::client::{Client, members};
+use crate::membership::client::{Client, check_versions, members};
 use crate::membership::discovery::{Discovered, discover};
 use crate::membership::member::Member;
 use crate::membership::protocol::Standing;
@@ -52,6 +52,10 @@ pub(super) async fn start(
         if let Some(stored) = stored {
             if stored.is_removed && !is_readmitted(&config, &client, stored).await {
                 return Err(StartError::Removed);
+            }
+            if stored.is_clustered && !stored.is_upgraded {
+                // Before the drives are marked, so that the old binary can start again.
+                check_versions(&client.survey(config.other_peers().collect(), None).await)?;
             }
             let open = open_confirmed(&config, &storage, &client, stored, &announcements);
             match Box::pin(open).await {

@@ -114,7 +114,7 @@ impl Tolerance<'_> {
         if !record.is_up() {
             // Only this node may be cut off from it.
             let mut others = self.records.values().filter_map(PeerRecord::current);
-            return others.all(|report| report.may_miss(node));
+            return others.all(|report| report.location.unreachable.contains(&node));
         }
         let offline_drives = || {
             let offline = self.member.engine.rebalancing().offline_drives;

@@ -6,8 +6,7 @@ use coffer_access::setting::reports::{Author, INVENTORIES_MAX};
 use coffer_access::{
     ActionDenied, Authorized, Denied, Principal, RulesError, SettingField, SimpleSetting,
 };
-use coffer_storage_engine::bucket::{BucketError, BucketRef};
-use coffer_storage_engine::feed;
+use coffer_storage_engine::bucket::BucketRef;
 use futures::future::BoxFuture;
 
 use super::writer::put_request;
@@ -86,9 +85,6 @@ impl Reports {
     }
 
     fn route(&self, put: &Proof, destination: Destination) -> Result<Route, ReportError> {
-        if !self.store.has_level(feed::LEVEL) {
-            return Err(BucketError::NeedsUpgrade("access logs and inventories").into());
-        }
         check_prefix(&destination.prefix)?;
         let bucket = self.destination(&destination)?;
         let owner = AccountNumber::of(bucket.owner.as_bytes()).to_string();

@@ -13,7 +13,6 @@ use coffer_access::{
 };
 use coffer_package_types::RepositoryKind;
 use coffer_storage_engine::documents::DocumentError;
-use coffer_storage_engine::feed::SITES_LEVEL;
 use coffer_types::{AuditTopic, BucketName, RepositoryName};
 use futures::future::BoxFuture;
 
@@ -21,10 +20,6 @@ use crate::changes::ChangeQueue;
 
 /// How many repositories an account may have.
 const REPOSITORIES_MAX: usize = 1_000;
-/// The cluster level from which all nodes read version 3 of the record.
-const SOURCES_LEVEL: u32 = 6;
-/// The same for version 5, and for targets that are registries.
-pub(crate) const PACKAGE_IMPORTS_LEVEL: u32 = 9;
 
 type Proof = Authorized<AdministerRepository, PackageOf>;
 
@@ -67,11 +62,6 @@ pub enum RepositoryError {
     /// A group still needs it.
     #[error("the repository is a member of the group {0}: remove it there first")]
     InGroup(RepositoryName),
-    /// An older node could not read it.
-    #[error(
-        "caches, groups, clean-up rules, old paths and newer formats need all nodes of the cluster to be upgraded"
-    )]
-    NeedsUpgrade,
     /// It is not as the caller has found it.
     #[error("the repository was just modified or deleted: try again")]
     Changed,
@@ -95,7 +85,6 @@ impl Repositories {
 
     /// Whether the repository of this proof could be created now.
     pub fn check_new_repository(&self, create: &Proof) -> Result<(), RepositoryError> {
-        self.check_level(&create.input().repository)?;
         check_no_lock(&self.changes.access, &create.input().repository)?;
         check(&self.changes.access.snapshot().repositories, None, Some(&create.input().repository))
     }
@@ -142,24 +131,6 @@ impl Repositories {
         })
     }
 
-    /// Whether all nodes read version 4 of the record, and sign with RSA keys and with two keys.
-    pub fn has_version_4(&self) -> bool {
-        let topology = self.changes.store.cluster_member().and_then(|engine| engine.topology());
-        topology.is_none_or(|it| it.level >= SITES_LEVEL)
-    }
-
-    fn check_level(&self, new: &Repository) -> Result<(), RepositoryError> {
-        let topology = self.changes.store.cluster_member().and_then(|engine| engine.topology());
-        let is_below = |level| topology.as_ref().is_some_and(|it| it.level < level);
-        if (new.needs_version_3() && is_below(SOURCES_LEVEL))
-            || (new.needs_version_5() && is_below(PACKAGE_IMPORTS_LEVEL))
-            || (new.terms.sources.needs_version_4() && !self.has_version_4())
-        {
-            return Err(RepositoryError::NeedsUpgrade);
-        }
-        Ok(())
-    }
-
     async fn store_repository(
         self,
         proof: Proof,
@@ -173,7 +144,6 @@ impl Repositories {
         }
         let all = Arc::clone(&self.changes.access.snapshot().repositories);
         check(&all, old.as_deref(), new.as_deref())?;
-        new.iter().try_for_each(|new| self.check_level(new))?;
         let name = &proof.input().repository.name;
         let mut entry = self.changes.access.entry(AuditTopic::Buckets, &proof);
         let shown =

@@ -263,11 +263,7 @@ impl Sites {
             engine.set_default_encryption(&bucket, copy.encryption).await?;
         }
         if copy.compression != engine.compression(&bucket)?.setting {
-            match engine.set_compression(&bucket, copy.compression).await {
-                // The other settings must not wait for the upgrade of this cluster.
-                Err(BucketError::NeedsUpgrade(_)) => {}
-                other => other?,
-            }
+            engine.set_compression(&bucket, copy.compression).await?;
         }
         if copy.lifecycle != engine.lifecycle(&bucket)? {
             engine.set_lifecycle(&bucket, copy.lifecycle).await?;

@@ -11,7 +11,6 @@ use coffer_access::{
     AccessKey, Authorized, Credentials, DocumentStore, Entry, KeyOrigin, Server, documents,
 };
 use coffer_storage_engine::engine::WriteFence;
-use coffer_storage_engine::feed::SITES_LEVEL;
 use coffer_types::{AccessKeyId, Timestamp};
 use futures::future::BoxFuture;
 
@@ -26,7 +25,6 @@ impl Sites {
     /// `own` is how it reaches this one. Nothing is stored.
     pub fn propose(&self, allowed: &Allowed, own: Target, standby: Target) -> Result<(Site, Call)> {
         require_root(allowed)?;
-        self.check_level()?;
         let Credentials { access_key, secret } = Credentials::generate(&*self.changes.world.rand);
         let key = AccessKeyId::parse(&access_key).expect("it was generated");
         let site = Site {
@@ -101,7 +99,6 @@ impl Sites {
                 return Err(SiteError::Malformed);
             }
             let _changes = self.changes.lock().await;
-            self.check_level()?;
             if site.peer_store == self.store_id() {
                 return Err(SiteError::Rejected("it is this store itself".to_owned()));
             }
@@ -154,15 +151,6 @@ impl Sites {
             self.begin_term();
             Ok(())
         })
-    }
-
-    fn check_level(&self) -> Result<()> {
-        if self.store.has_level(SITES_LEVEL) {
-            return Ok(());
-        }
-        let error =
-            "sites can be paired once all nodes of the cluster are upgraded: upgrade all nodes";
-        Err(SiteError::Rejected(error.to_owned()))
     }
 
     /// Following the primary would delete whatever this store has.

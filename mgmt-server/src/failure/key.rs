@@ -57,7 +57,7 @@ impl From<KeyError> for Failure {
                 let status = StatusCode::SERVICE_UNAVAILABLE;
                 Self::new(status, "key-service-unavailable", "Key service unavailable", detail)
             }
-            KeyError::Conflict | KeyError::NeedsUpgrade => Self::conflict(detail),
+            KeyError::Conflict => Self::conflict(detail),
             KeyError::Metadata(error) => error.into(),
         }
     }

@@ -123,10 +123,6 @@ impl From<BucketError> for Failure {
                  versions that are not locked with `coffer object delete --all-versions`, or let \
                  a lifecycle rule remove them"
             )),
-            BucketError::NeedsUpgrade(_) => {
-                let title = "The cluster is not fully upgraded";
-                Self::new(StatusCode::CONFLICT, "conflict", title, error.to_string())
-            }
             BucketError::InvalidRetentionPeriod => {
                 Self::invalid_field("defaultRetention", error.to_string())
             }
@@ -146,7 +142,6 @@ impl From<DocumentError> for Failure {
                               names it under this request id";
                 Self { cause: Some(Box::new(error)), ..Self::internal(detail) }
             }
-            DocumentError::NeedsUpgrade => Self::conflict(error.to_string()),
             DocumentError::TooLarge(_) => Self::conflict(format!(
                 "{error}: to delete a large group, first remove some of its members"
             )),

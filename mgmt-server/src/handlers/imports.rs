@@ -5,8 +5,6 @@ use coffer_control_plane::job::{Job, Status};
 use coffer_mgmt_api::{
     CancelImport, GetImport, ImportJob, ImportReport, Imports, JobStatus, ListImports, StartImport,
 };
-use coffer_storage_engine::documents::DocumentError;
-use coffer_storage_engine::feed::SITES_LEVEL;
 use coffer_transfer::ImportError;
 
 use super::caller::delegate;
@@ -20,10 +18,6 @@ const LISTED_MAX: usize = 50;
 impl Handled for StartImport {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<ImportJob>, Failure> {
         asked.may(action::ImportBuckets, Server)?;
-        let is_new = asked.what.fetch.is_some() || !asked.what.options.is_default();
-        if is_new && !api.store.has_level(SITES_LEVEL) {
-            return Err(DocumentError::NeedsUpgrade.into());
-        }
         let job = api.imports.start(delegate(api, &asked)?, asked.what.clone()).await?;
         shown(&job).map(Reply::new)
     }

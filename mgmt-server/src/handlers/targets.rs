@@ -180,7 +180,7 @@ impl From<TargetError> for Failure {
                 Self::new(StatusCode::CONFLICT, "target-exists", "Target exists", detail)
                     .in_field("name")
             }
-            TargetError::TooMany | TargetError::NeedsUpgrade | TargetError::Record(_) => Self::new(
+            TargetError::TooMany | TargetError::Record(_) => Self::new(
                 StatusCode::CONFLICT,
                 "target-unavailable",
                 "Target not available",

@@ -124,25 +124,6 @@ impl Sources {
     /// The most segments of one of the [`Self::old_paths`].
     pub const OLD_PATH_SEGMENTS_MAX: usize = 6;
 
-    /// Whether any setting is in use that a reader of version 3 of the record would ignore.
-    pub fn needs_version_4(&self) -> bool {
-        let lists = [&self.merge_upstream, &self.assignments, &self.immutable, &self.protect];
-        self.merge_hosted
-            || self.search_upstream
-            || self.trust_unsigned
-            || self.http_caching
-            || self.protect_read_days > 0
-            || lists.iter().any(|it| !it.is_empty())
-    }
-
-    /// The same for version 4.
-    pub fn needs_version_5(&self) -> bool {
-        let mut patterns = self.block.iter().chain(&self.allow).chain(&self.min_age_exempt);
-        !self.old_paths.is_empty()
-            || self.has_advisory_settings()
-            || patterns.any(|it| it.contains(['<', '>']))
-    }
-
     /// What they make of a repository.
     pub fn kind(&self) -> RepositoryKind {
         match (self.upstream.is_empty(), self.members.is_empty()) {

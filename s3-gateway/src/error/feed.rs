@@ -28,9 +28,6 @@ impl From<BucketFeedError> for Failure {
     fn from(error: BucketFeedError) -> Self {
         match error {
             BucketFeedError::Stale => Self::new(Code::OperationAborted, as_sentence(&error)),
-            BucketFeedError::NeedsUpgrade => {
-                Self::new(Code::InvalidBucketState, as_sentence(&error))
-            }
             BucketFeedError::Metadata(error) => error.into(),
         }
     }

@@ -221,9 +221,6 @@ impl From<DocumentError> for Failure {
     fn from(error: DocumentError) -> Self {
         match error {
             DocumentError::Metadata(error) => error.into(),
-            error @ DocumentError::NeedsUpgrade => {
-                Self::new(Code::InvalidRequest, as_sentence(&error))
-            }
             error @ (DocumentError::Conflict { .. }
             | DocumentError::Sealed(_)
             | DocumentError::TooLarge(_)) => Self::of(Code::InternalError).caused_by(error),
@@ -262,9 +259,7 @@ impl From<BucketError> for Failure {
                 "An Object Lock configuration is present on this bucket, so the versioning state \
                  cannot be changed.",
             ),
-            BucketError::Locked(_) | BucketError::NeedsUpgrade(_) => {
-                Self::new(Code::InvalidBucketState, as_sentence(&error))
-            }
+            BucketError::Locked(_) => Self::new(Code::InvalidBucketState, as_sentence(&error)),
             BucketError::InvalidRetentionPeriod => {
                 Self::new(Code::InvalidRetentionPeriod, as_sentence(&error))
             }

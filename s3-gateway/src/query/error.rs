@@ -74,7 +74,6 @@ impl From<IamError> for QueryError {
             IamError::Store(DocumentError::Metadata(MetadataError::Fenced(reason))) => {
                 Self::denied(reason)
             }
-            IamError::Store(DocumentError::NeedsUpgrade) => Self::validation(&error),
             IamError::Busy => unavailable(),
             IamError::Store(cause)
                 if matches!(cause.kind(), ErrorKind::Full | ErrorKind::Unavailable) =>

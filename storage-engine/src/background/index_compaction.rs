@@ -1,5 +1,6 @@
 //! Decides when an index file is compacted, so that the space of deleted rows returns to the file
-//! system, and when it is converted to sorted runs.
+//! system. Also finishes the migration of an older store: it marks the drives that a start could not
+//! mark, and converts indexes to sorted runs, both as soon as there is space.
 //!
 //! Counting rows costs nothing, while measuring their bytes reads them. So an index is measured only
 //! after it has lost a quarter of its rows, and once after a start. One index is compacted at a time.
@@ -10,12 +11,10 @@ use std::sync::Arc;
 use super::JobError;
 use crate::drive::pool::SegmentPool;
 use crate::error::chain;
-use crate::format::identity::RUNS;
 use crate::format::roster::Slot;
-use crate::index::{CompactError, Index, RowCount};
+use crate::index::{CompactError, Index};
 use crate::jobs::{self, Step};
 use crate::model::all_groups;
-use crate::model::topology::SPACE_LEVEL;
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -57,18 +56,21 @@ enum Owner {
 /// Compacts indexes until the store closes.
 pub(super) async fn run(store: Store) {
     let mut histories = BTreeMap::<Owner, History>::new();
+    let is_older = all_groups().any(|group| store.index(group).lacks_runs());
+    let mut looks = if is_older { 1 } else { LOOKS };
     loop {
-        jobs::pause(store.sleep(store.limits().look_every * LOOKS)).await;
+        jobs::pause(store.sleep(store.limits().look_every * looks)).await;
+        looks = LOOKS;
         let step = Step::begin();
+        mark_drives(&store).await;
         let groups = all_groups().map(|group| (Owner::Group(group), store.index(group).clone()));
         let drives = store.drives().serving().into_iter();
         let drives = drives.map(|it| (Owner::Drive(it.slot()), it.shards().index().clone()));
         let mut failure = None;
         for (owner, index) in groups.chain(drives).collect::<Vec<_>>() {
             let (own, mut history) = (store.clone(), histories.remove(&owner).unwrap_or_default());
-            let needs_runs = needs_runs(&store, &index).await;
             let work = move || {
-                history.turn(&Candidate { store: own, owner, index, needs_runs });
+                history.turn(&Candidate { store: own, owner, index });
                 history
             };
             let history = blocking(store.world(), work).await.unwrap_or_default();
@@ -82,15 +84,16 @@ pub(super) async fn run(store: Store) {
     }
 }
 
-/// Whether an index is to be converted to sorted runs. If so, the drives have the feature bit.
-async fn needs_runs(store: &Store, index: &Index) -> bool {
-    let is_large = |rows: RowCount| rows.convertible >= store.limits().runs_min_rows.max(1);
-    let drives = store.drives().set();
-    // A cluster's member needs the bit too: a start that rebuilds an index does not know the level.
-    let has_bit = || (store.identity().incompatible | drives.features()) & RUNS != 0;
-    index.row_count().is_ok_and(is_large)
-        && store.level() >= SPACE_LEVEL
-        && (has_bit() || drives.require_feature(RUNS).await.is_ok())
+/// Marks the drives that were too full at the start, and those of a cluster whose last node was
+/// upgraded since. The level of that cluster already keeps older versions out.
+async fn mark_drives(store: &Store) {
+    let marks = store.format_marks();
+    for drive in store.drives().serving().iter().filter(|it| it.pool().lacks_marks(marks)) {
+        let mark = move |pool: &SegmentPool| pool.timed(|| pool.mark_format(marks));
+        if let Some(Err(error)) = drive.pool().run("format", mark).await {
+            drive.pool().judge("drive.id", &error);
+        }
+    }
 }
 
 impl History {
@@ -116,14 +119,18 @@ impl History {
     }
 
     fn compact_if_due(&mut self, candidate: &Candidate) -> Result<(), JobError> {
-        let Candidate { store, owner, index, needs_runs } = candidate;
+        let Candidate { store, owner, index } = candidate;
         let (rows, len) = (index.row_count()?, index.file_len()?);
         self.peak_rows = self.peak_rows.max(rows.stored);
         let gain_min = GAIN_MIN.min(2 * store.limits().checkpoint_bytes as u64);
         if store.checkpoints().is_unchecked(index) || !candidate.goes_on() {
             return Ok(());
         }
-        if *needs_runs {
+        let has_shrunk = rows.stored < self.peak_rows - self.peak_rows / 4;
+        if index.lacks_runs() {
+            if has_shrunk {
+                (self.peak_rows, self.bytes_to_convert) = (rows.stored, None);
+            }
             return self.convert(candidate);
         }
         if len <= gain_min {
@@ -136,9 +143,7 @@ impl History {
             store.local().log.checkpoint(*group);
         }
         let ratio = match self {
-            Self { peak_rows, .. } if rows.stored < *peak_rows - *peak_rows / 4 => {
-                RATIO_AFTER_DELETES
-            }
+            _ if has_shrunk => RATIO_AFTER_DELETES,
             Self { is_measured: false, .. } => RATIO_AFTER_START,
             _ => return Ok(()),
         };
@@ -160,7 +165,7 @@ impl History {
         }
         candidate.make_room(self.bytes_to_convert.ok_or(CompactError::Interrupted)?)?;
         let before = index.file_len()?;
-        index.convert_to_runs(&goes_on)?;
+        index.compact(&goes_on)?;
         let (name, after) = (&index.options().name, index.file_len()?);
         tracing::info!(index = name, before, after, "an index was converted to sorted runs");
         *self = Self { is_measured: true, ..Self::default() };
@@ -172,7 +177,6 @@ struct Candidate {
     store: Store,
     owner: Owner,
     index: Index,
-    needs_runs: bool,
 }
 
 impl Candidate {

@@ -3,7 +3,8 @@
 //! Compaction leaves up to a quarter of a drive dead while that has space. But a rebuild stops at the
 //! clients' reserve, and the uploads of a cluster at the log's, so neither would ever get it back.
 
-use crate::format::identity::PACKS;
+use crate::metadata::query;
+use crate::metadata::rows::PackRow;
 use crate::remote::headroom;
 use crate::store::Store;
 
@@ -12,7 +13,9 @@ use crate::store::Store;
 const SEGMENTS_FOR_PACKING: u64 = 3;
 
 pub(super) fn update(store: &Store) {
-    let has_packs = store.cluster().is_none() && store.features() & PACKS != 0;
+    let has_pack =
+        |group| !matches!(query::next_pack(&store.view(group), PackRow::PREFIX, None), Ok(None));
+    let has_packs = store.cluster().is_none() && store.data_groups().any(has_pack);
     let for_packing = has_packs.then_some(SEGMENTS_FOR_PACKING * store.limits().segment_len);
     store.extents().set_headroom(for_packing.unwrap_or(0));
     let is_repair_waiting = store.extents().census().lacks_room;

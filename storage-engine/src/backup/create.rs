@@ -205,7 +205,7 @@ impl Snapshot {
         let identity = self.store.identity();
         // The backup of a cluster is that of a store without peers.
         let (features, store, key) =
-            (self.store.features() & !CLUSTER, identity.store, self.key.id().0);
+            (self.store.marks() & !CLUSTER, identity.store, self.key.id().0);
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };

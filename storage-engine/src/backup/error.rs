@@ -74,7 +74,10 @@ pub enum BackupError {
     )]
     Changed(String),
     /// A newer version has written it.
-    #[error("a newer version of Coffer has written this backup: use that version")]
+    #[error(
+        "a newer version of Coffer has written this backup: use that version or, after a rollback, \
+         back up to a new target"
+    )]
     Newer,
     /// This store makes a backup already.
     #[error("a backup of this store is running: wait for its end")]

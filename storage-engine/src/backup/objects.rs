@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 use super::saved::{Contents, History, SavedBucket, SavedVersion};
 use super::{Backup, BackupError, Progress, Stage};
-use crate::bucket::{BucketError, BucketInfo, Versioning};
+use crate::bucket::{BucketInfo, Versioning};
 use crate::encryption::DataKey;
 use crate::keys::{self, ForeignKeys};
 use crate::metadata::command::{
@@ -460,9 +460,6 @@ impl Restorer<'_> {
         let _memory = self.memory.acquire_many(share.try_into().expect("a pack is bounded")).await;
         let taken = if let Some(envelope) = envelope {
             let compressed = transform.compressed().cloned();
-            if compressed.is_some() && !store.use_compression().await? {
-                return Err(BackupError::store(BucketError::NeedsUpgrade("compression")));
-            }
             let encoded = Encoded::new(stored_size, Some(envelope.to_vec()), compressed);
             let body = pin!(self.contents.body(extents));
             intake::take(store, group, Some(stored_size), body).await.map(|it| (it, encoded))

@@ -57,17 +57,12 @@ impl<'a> Plan<'a> {
     pub(super) fn new(limits: &'a Limits, parity: u8, free: &[u64], bytes: u64) -> Self {
         let is_scarce = bytes.saturating_mul(PLENTY) > placement::usable(free.to_vec(), parity);
         let drives = vec![DriveSpace::default(); free.len()];
-        let mut plan = Self { limits, parity, drives, is_scarce, coded_min: u64::MAX };
+        // The store may have had its small extents in packs, so copies of them may not fit. Below this
+        // length, the additional shards cost more than coding saves.
+        let coded_min = if is_scarce { 2 * SHARD_OVERHEAD } else { u64::MAX };
+        let mut plan = Self { limits, parity, drives, is_scarce, coded_min };
         plan.measured(free);
         plan
-    }
-
-    /// The store had its small extents in packs, so copies of them may not fit.
-    pub(super) fn expect_packs(&mut self) {
-        if self.is_scarce {
-            // Below this, the additional shards cost more than coding saves.
-            self.coded_min = 2 * SHARD_OVERHEAD;
-        }
     }
 
     /// The geometry of an extent that is stored as full copies.

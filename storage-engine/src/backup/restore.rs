@@ -30,7 +30,6 @@ use crate::extents::Layout;
 use crate::format::backup::{Blob, Chunk};
 use crate::format::geometry::COPY;
 use crate::format::identity::Identity;
-use crate::format::identity::PACKS;
 use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::limits::Limits;
 use crate::metadata::rows::{ExtentRow, Row};
@@ -207,9 +206,6 @@ impl Backup {
             .saturating_sub(self.manifest.summary.tiered.left_out())
             .max(bytes);
         let mut plan = Plan::new(limits, parity, &free_space(members, limits)?, most);
-        if self.manifest.features & PACKS != 0 {
-            plan.expect_packs();
-        }
         let dump_bytes = self.row_bytes() + self.delta_bytes();
         for slot in 0..=usize::from(parity) {
             // Chunks have the format of dumps. The first start copies the indexes of slot 0.

@@ -24,9 +24,6 @@ pub(crate) async fn set(
     bucket: &BucketRef,
     setting: Option<Compression>,
 ) -> Result<(), BucketError> {
-    if !store.use_compression().await? {
-        return Err(BucketError::NeedsUpgrade("compression"));
-    }
     settings::set(store, bucket, BucketSetting::Compression(setting)).await
 }
 

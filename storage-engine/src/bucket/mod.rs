@@ -85,9 +85,6 @@ pub enum BucketError {
         RetentionPeriod::YEARS_MAX
     )]
     InvalidRetentionPeriod,
-    /// The cluster has not reached the level of this feature.
-    #[error("{0} can be used once every node of the cluster is upgraded and running")]
-    NeedsUpgrade(&'static str),
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -104,7 +101,6 @@ impl BucketError {
             | Self::LockNeedsVersioning(_)
             | Self::LockKeepsVersioning(_)
             | Self::Locked(_)
-            | Self::NeedsUpgrade(_)
             | Self::NoSuchMoment(_) => ErrorKind::Conflict,
             Self::InvalidRetentionPeriod => ErrorKind::Invalid,
             Self::Metadata(error) => error.kind(),

@@ -3,7 +3,6 @@
 use coffer_types::{BucketName, GroupId};
 
 use super::{BucketError, BucketRef, read, settings};
-use crate::format::identity::TENANCY;
 use crate::metadata::command::BucketSetting;
 use crate::metadata::rows::{NameRow, Row};
 use crate::metadata::{MetadataError, query, quota};
@@ -25,7 +24,6 @@ pub(crate) async fn set(
     bucket: &BucketRef,
     bytes: Option<u64>,
 ) -> Result<(), BucketError> {
-    store.require_feature(TENANCY).await?;
     settings::set(store, bucket, BucketSetting::Quota(bytes)).await
 }
 

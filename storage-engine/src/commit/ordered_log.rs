@@ -9,6 +9,7 @@ use super::{LocalLog, MemberState};
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::consensus::{Rejection, SubmitError};
 use crate::metadata::{Applied, Command, MetadataError, MetadataLog};
+use crate::model::topology::{PREVIOUS_LEVEL, TopologyChange};
 use crate::model::{CommandActor, all_groups};
 use crate::peers::{LeaderTerm, WriterEpochs};
 use crate::planted::{Planted, PlantedBug};
@@ -72,6 +73,12 @@ impl OrderedLog {
         let mut epoch = None;
         command.each_new_extent(&mut |new| epoch = epoch.max(Some(new.id.epoch)));
         let mut rotation = RotateOnDrop { epochs: &self.member.view.epochs, epoch };
+        // Until the level has risen, an older node may lead, or apply what it cannot read.
+        if self.member.view.topology().level < PREVIOUS_LEVEL
+            && !matches!(command, Command::ChangeTopology(TopologyChange::RaiseLevel(_)))
+        {
+            return Err(MetadataError::Unavailable);
+        }
         self.local.wait_for_turn(group).await;
         let header = self.local.header(asker);
         let entry =

@@ -54,9 +54,6 @@ pub enum DocumentError {
          interrupted, run it again; if this node has missed a rotation, restart it with the new key"
     )]
     Sealed(String),
-    /// An older node of the cluster could not read it. Nothing was written.
-    #[error("this needs a release that not all nodes of the cluster have: upgrade all nodes")]
-    NeedsUpgrade,
     /// The documents do not fit into one command. Nothing was written.
     #[error("this change rewrites {0} records, which is too much for one step")]
     TooLarge(usize),
@@ -69,7 +66,7 @@ impl DocumentError {
     /// What the caller can do.
     pub fn kind(&self) -> ErrorKind {
         match self {
-            Self::Conflict { .. } | Self::NeedsUpgrade => ErrorKind::Conflict,
+            Self::Conflict { .. } => ErrorKind::Conflict,
             Self::Sealed(_) => ErrorKind::Internal,
             Self::TooLarge(_) => ErrorKind::Invalid,
             Self::Metadata(error) => error.kind(),

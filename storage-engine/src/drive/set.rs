@@ -32,8 +32,8 @@ pub(crate) struct DriveSet {
     generation: AtomicU64,
     /// The last sequence of the log that is durable.
     durable: AtomicU64,
-    /// The incompatible feature bits that were written since the start.
-    features: AtomicU64,
+    /// The marks that [`Self::mark`] has written since the start.
+    marks: AtomicU64,
     many: Switch,
 }
 
@@ -59,7 +59,7 @@ impl DriveSet {
             turn: Mutex::default(),
             generation: AtomicU64::new(0),
             durable: AtomicU64::new(0),
-            features: AtomicU64::new(0),
+            marks: AtomicU64::new(0),
             many,
         })
     }
@@ -118,7 +118,7 @@ impl DriveSet {
         // The drive was not a member during that commit, or during any since it was opened. It needs
         // the current roster before it gets log, because it may be the only drive that the next start finds.
         let roster = self.members().roster.clone();
-        pool.require_feature(self.features());
+        pool.add_marks(self.marks());
         let written =
             pool.run("roster", move |pool| pool.timed(|| pool.write_roster(&roster))).await;
         let written =
@@ -130,19 +130,19 @@ impl DriveSet {
         Ok(())
     }
 
-    pub(crate) fn features(&self) -> u64 {
-        self.features.load(Ordering::SeqCst)
+    pub(crate) fn marks(&self) -> u64 {
+        self.marks.load(Ordering::SeqCst)
     }
 
-    /// Writes incompatible feature bits to so many drives that every start finds them.
-    pub(crate) async fn require_feature(&self, bits: u64) -> Result<(), DriveError> {
+    /// Writes marks to so many drives that every start finds them.
+    pub(crate) async fn mark(&self, bits: u64) -> Result<(), DriveError> {
         let mut turn = self.turn.lock().await;
         loop {
             let members = self.settle(&mut turn).await?;
             let serving = members.in_service().count();
             for pool in members.pools.values() {
                 if !pool.has_failed() {
-                    pool.require_feature(bits);
+                    pool.add_marks(bits);
                 }
             }
             match write(&members, &members.roster, &[&members.roster]).await {
@@ -152,7 +152,7 @@ impl DriveSet {
                 Err(error) => return Err(error),
             }
         }
-        self.features.fetch_or(bits, Ordering::SeqCst);
+        self.marks.fetch_or(bits, Ordering::SeqCst);
         Ok(())
     }
 

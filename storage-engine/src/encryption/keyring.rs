@@ -1,8 +1,8 @@
 //! Stored keys in memory, and their form in documents.
 //!
-//! Bytes of a document, before the store key seals them: a version byte (1), then [`KeyRecord`]
-//! (postcard). A key that depends on a key service has version 2, and its list of
-//! [`ExternalSecret`]s follows. The order of fields is part of the format.
+//! Bytes of a document, before the store key seals them: a version byte (2), then [`KeyRecord`]
+//! and its list of [`ExternalSecret`]s (postcard). Version 1 lacks that list.
+//! The order of fields is part of the format.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,8 +16,7 @@ use zeroize::{Zeroize, Zeroizing};
 use super::external::ExternalSecret;
 use crate::model::{KeyName, KeyState, Master, MasterId};
 
-const VERSION: u8 = 1;
-const VERSION_EXTERNAL: u8 = 2;
+const VERSION: u8 = 2;
 
 /// One version of a stored key.
 #[derive(Clone, Serialize, Deserialize)]
@@ -122,11 +121,9 @@ impl KeyRecord {
         let external = external.expect("postcard encodes text and numbers");
         let mut bytes =
             Vec::with_capacity(256 + size_of_val(self.retired.as_slice()) + external.len());
-        bytes.push(if self.external.is_empty() { VERSION } else { VERSION_EXTERNAL });
+        bytes.push(VERSION);
         let mut bytes = crate::encoding::append(self, bytes).expect("postcard encodes a key");
-        if !self.external.is_empty() {
-            bytes.extend_from_slice(&external);
-        }
+        bytes.extend_from_slice(&external);
         Zeroizing::new(bytes)
     }
 
@@ -135,8 +132,8 @@ impl KeyRecord {
         let (version, bytes) = bytes.split_first()?;
         let (mut record, mut rest) = postcard::take_from_bytes::<Self>(bytes).ok()?;
         match *version {
-            VERSION => {}
-            VERSION_EXTERNAL => (record.external, rest) = postcard::take_from_bytes(rest).ok()?,
+            1 => {}
+            VERSION => (record.external, rest) = postcard::take_from_bytes(rest).ok()?,
             _ => return None,
         }
         rest.is_empty().then_some(record)

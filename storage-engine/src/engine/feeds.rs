@@ -6,21 +6,16 @@ use futures::future::BoxFuture;
 use super::Engine;
 use crate::bucket::{BucketError, BucketRef};
 use crate::feed::{BucketFeed, Placement, RemoteChange, Requester, VersionIdentity};
-use crate::format::identity::DELIVERIES;
 use crate::import::{Origin, VersionImport, replica};
 use crate::metadata::MetadataError;
 use crate::object::put::PutObject;
 use crate::object::{ObjectError, VersionId, VersionInfo};
 
 impl Engine {
-    /// The same engine, for changes whose events name a requester. A store that has never had a feed
-    /// does not call the function.
+    /// The same engine, for changes whose events name a requester.
     #[must_use]
-    pub fn requested_by(self, requester: &dyn Fn() -> Requester) -> Self {
-        if self.store.features() & DELIVERIES == 0 {
-            return self;
-        }
-        Self { store: self.store.requested_by(requester()) }
+    pub fn requested_by(self, requester: Requester) -> Self {
+        Self { store: self.store.requested_by(requester) }
     }
 
     /// The feed of a bucket.

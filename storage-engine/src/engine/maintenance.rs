@@ -1,14 +1,12 @@
 //! The calls about the shards of a cluster.
 
 use coffer_types::NodeId;
-use futures::future::BoxFuture;
 
 use super::{
     Drain, DriveChangeError, Engine, Moved, Moving, ParityError, ParityPreview, Redundancy,
     ShardSafety,
 };
 use crate::background::cluster::{parity, safety, space, throttle};
-use crate::metadata::MetadataError;
 use crate::model::topology::Topology;
 use crate::start::life;
 
@@ -37,12 +35,6 @@ pub struct Rebalancing {
 }
 
 impl Engine {
-    /// Sets bits of [`crate::format::identity`] on the drives, so that older versions reject them.
-    /// Call it before every write that needs them; only the first call costs anything.
-    pub fn require_feature(&self, bits: u64) -> BoxFuture<'_, Result<(), MetadataError>> {
-        Box::pin(self.store.require_feature(bits))
-    }
-
     /// The state of a cluster's rebalancer. This needs no leader.
     pub fn rebalancing(&self) -> Rebalancing {
         let census = self.store.extents().census().clone();

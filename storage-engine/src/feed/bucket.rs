@@ -7,7 +7,6 @@ use coffer_types::{BucketId, GroupId, Timestamp};
 use futures::future::BoxFuture;
 
 use crate::bucket::{BucketError, BucketRef, read};
-use crate::format::identity::{DELIVERIES, IMPORTS};
 use crate::index::IndexView;
 use crate::metadata::bucket_feed::{self, DAMAGED, HeadRow, event_key, head_key, state_key};
 use crate::metadata::command::{Command, FeedCommand, NewFeed, ReaderChange};
@@ -30,11 +29,6 @@ pub enum BucketFeedError {
     /// The bucket, its rules or the reader are no longer as they were read.
     #[error("the bucket or its rules were changed meanwhile: try again")]
     Stale,
-    /// Some node could not apply the command.
-    #[error(
-        "notifications and replication can be used once every node of the cluster is upgraded and running"
-    )]
-    NeedsUpgrade,
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -112,12 +106,7 @@ impl BucketFeed {
     /// Replaces its rules, if they still have this revision.
     pub fn configure(&self, revision: u64, rules: FeedRules) -> Committed<'_> {
         Box::pin(async move {
-            let (feed, rules) = (self.prepare().await?, self.with_hidden_rule(rules)?);
-            if rules.replication.iter().any(|rule| rule.options.needs_sites())
-                && !self.store.use_sites().await?
-            {
-                return Err(BucketFeedError::NeedsUpgrade);
-            }
+            let (feed, rules) = (self.new_feed(), self.with_hidden_rule(rules)?);
             self.commit(FeedCommand::Configure { feed, revision, rules }).await
         })
     }
@@ -125,7 +114,7 @@ impl BucketFeed {
     /// Makes it record events for [`LISTEN_LEASE`], also without rules.
     pub fn listen(&self) -> Committed<'_> {
         Box::pin(async move {
-            let feed = self.prepare().await?;
+            let feed = self.new_feed();
             self.commit(FeedCommand::Listen { feed, seconds: LISTEN_SECONDS }).await
         })
     }
@@ -212,12 +201,8 @@ impl BucketFeed {
         })
     }
 
-    async fn prepare(&self) -> Result<NewFeed, BucketFeedError> {
-        if self.store.level() < super::LEVEL {
-            return Err(BucketFeedError::NeedsUpgrade);
-        }
-        self.store.require_feature(IMPORTS | DELIVERIES).await?;
+    fn new_feed(&self) -> NewFeed {
         let owner = self.bucket.owner().expect("it was looked up");
-        Ok(NewFeed { name: self.bucket.name().clone(), owner, keep: self.store.limits().feed_keep })
+        NewFeed { name: self.bucket.name().clone(), owner, keep: self.store.limits().feed_keep }
     }
 }

@@ -34,13 +34,8 @@ impl BucketFeed {
 }
 
 impl FeedReader {
-    /// Marks a key as left out, or removes the mark. A cluster with older nodes keeps no marks.
+    /// Marks a key as left out, or removes the mark.
     pub fn set_left_out<'a>(&'a self, key: &'a ObjectKey, is_left_out: bool) -> Committed<'a> {
-        Box::pin(async move {
-            if !self.feed.store.use_sites().await? {
-                return Ok(());
-            }
-            self.commit(ReaderChange::LeftOut { key: key.clone(), is_left_out }).await
-        })
+        self.commit(ReaderChange::LeftOut { key: key.clone(), is_left_out })
     }
 }

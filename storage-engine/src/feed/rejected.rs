@@ -1,9 +1,8 @@
 //! The events that a reader has set aside because its target rejects them. [`Reader::failed`] counts
 //! them. They stay until they are delivered or dropped, or their reader ends.
 
-use super::bucket::{BucketFeed, BucketFeedError, Committed};
+use super::bucket::{BucketFeed, Committed};
 use super::reader::FeedReader;
-use crate::format::identity::SITES;
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{DAMAGED, DueRow, due_key, rejected_key};
 use crate::metadata::command::{FeedCommand, ReaderChange, RejectedChange};
@@ -46,13 +45,7 @@ impl BucketFeed {
     }
 
     fn change_rejected(&self, id: u64, change: RejectedChange) -> Committed<'_> {
-        Box::pin(async move {
-            if self.store.level() < super::SITES_LEVEL {
-                return Err(BucketFeedError::NeedsUpgrade);
-            }
-            self.store.require_feature(SITES).await?;
-            self.commit(FeedCommand::Reader { id, change: ReaderChange::Rejected(change) }).await
-        })
+        self.commit(FeedCommand::Reader { id, change: ReaderChange::Rejected(change) })
     }
 }
 

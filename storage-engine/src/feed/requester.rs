@@ -2,7 +2,6 @@
 
 use coffer_types::GroupId;
 
-use crate::format::identity::SITES;
 use crate::metadata::bucket_feed::{HeadRow, head_key};
 use crate::metadata::command::Command;
 use crate::metadata::query;
@@ -15,11 +14,5 @@ impl Store {
             query::get::<HeadRow>(&self.view(group), &head_key(bucket)).ok().flatten()
         });
         head.is_some_and(|head| head.is_watched(self.world().clock.wall()))
-            && self.level() >= super::SITES_LEVEL
-    }
-
-    /// Whether the drives are marked for such commands. A deletion must work even if that fails.
-    pub(crate) async fn can_store_requester(&self) -> bool {
-        self.require_feature(SITES).await.is_ok()
     }
 }

@@ -15,11 +15,8 @@
 //! HASH is the BLAKE3 of the file's content in hexadecimal. Manifests and places are four bytes of
 //! magic, a version byte, and postcard of the structures below: **the order of fields is on disk**.
 //!
-//! A manifest has version 2 if a chunk has a [`Delta`], and otherwise version 1. Version 2 appends a
-//! list with the [`Chunk::delta`] of every chunk. A program that knows only version 1 rejects it, and
-//! so neither restores a chunk without its delta nor prunes the delta.
-//!
-//! It has version 3 if the store has bytes in tiers. That appends [`Tiered`] to version 2.
+//! Places have version 1, and manifests version 3. Version 2 of a manifest appends a list with the
+//! [`Chunk::delta`] of every chunk to version 1, and version 3 appends [`Tiered`] to that.
 
 mod delta;
 
@@ -68,7 +65,7 @@ impl Blob {
 /// One backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The incompatible feature bits of the drive: a program has to know them to read the rows.
+    /// The marks of the drives: a program has to know them to read the rows.
     pub features: u64,
     /// The store.
     pub store: StoreId,
@@ -226,13 +223,7 @@ impl Manifest {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
         let deltas: Vec<_> = self.chunks().map(|chunk| chunk.delta).collect();
-        if self.summary.tiered.bytes > 0 {
-            encode(MANIFEST, VERSION_WITH_TIERS, &(self, deltas, self.summary.tiered))
-        } else if deltas.iter().any(Option::is_some) {
-            encode(MANIFEST, VERSION_WITH_DELTAS, &(self, deltas))
-        } else {
-            encode(MANIFEST, VERSION, self)
-        }
+        encode(MANIFEST, VERSION_WITH_TIERS, &(self, deltas, self.summary.tiered))
     }
 
     /// From its bytes.
@@ -331,18 +322,17 @@ mod tests {
     }
 
     #[test]
-    fn only_a_manifest_with_deltas_has_version_2() {
+    fn versions_1_and_2_are_read() {
         let bytes = golden_manifest(2, &[&[1, 1][..], &[9; 33]].concat());
         let mut manifest = Manifest::parse(&bytes).expect("it parses");
-        assert_eq!(manifest.encode(), bytes);
+        assert_eq!(Manifest::parse(&manifest.encode()).as_ref(), Ok(&manifest));
         let delta = manifest.groups[0].chunks[0].delta.take();
         assert_eq!(delta, Some(Blob { hash: [9; 32], len: 9 }));
-        assert_eq!(manifest.encode(), golden_manifest(1, &[]));
         assert_eq!(Manifest::parse(&golden_manifest(1, &[])), Ok(manifest));
     }
 
     #[test]
-    fn a_manifest_with_tiered_bytes_has_version_3() {
+    fn version_3_keeps_its_bytes() {
         let bytes = golden_manifest(3, &[1, 0, 9, 1]);
         let manifest = Manifest::parse(&bytes).expect("it parses");
         assert_eq!(manifest.summary.tiered, Tiered { bytes: 9, is_included: true });

@@ -3,12 +3,12 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 4 | magic `CDRV` |
-//! | 4 | 1 | version: 1; in a store of several drives 3 or 4, and formerly 2 |
+//! | 4 | 1 | version: 1 for an only drive; 2 to 4 for several, by the fields that the roster needs |
 //! | 5 | 1 | state: 1 forming, 2 formed |
 //! | 6 | 1 | mount point: 1 if the folder was the root of a mounted file system |
 //! | 7 | 1 | parity of the roster |
 //! | 8 | 8 | compatible feature bits: unknown ones are ignored |
-//! | 16 | 8 | incompatible feature bits: a drive with an unknown one is refused |
+//! | 16 | 8 | marks (incompatible feature bits): a drive with an unknown one is rejected |
 //! | 24 | 16 | drive id |
 //! | 40 | 16 | store id |
 //! | 56 | 16 | node id |
@@ -42,79 +42,20 @@ const VERSION_FLAGS: u8 = 4;
 /// The most drives of a roster: a bound for parsers, far above what one node has.
 const ROSTER_MAX: usize = 4096;
 
-/// The log may hold commands with entries of the audit.
-const AUDIT: u64 = 1 << 0;
-/// The log may hold versions that were restored from a backup.
-const RESTORE: u64 = 1 << 1;
-/// The log may hold commands that change several objects, and their placeholders.
-const CHANGES: u64 = 1 << 2;
-/// The log may hold drops that leave a receipt.
-const RECEIPTS: u64 = 1 << 3;
-/// The log and the indexes may hold attributes, locks, lifecycle rules and encrypted objects.
-const SETTINGS: u64 = 1 << 4;
-/// Documents may describe declarative repositories.
-const DECLARATIVE: u64 = 1 << 5;
-/// Documents may hold repository settings and self-registered users.
-const REPOSITORY_SETTINGS: u64 = 1 << 6;
+/// The number of the format that this version writes.
+pub const FORMAT: u32 = 6;
+
 /// The store is a member of a cluster.
 pub const CLUSTER: u64 = 1 << 7;
-/// The log may hold quotas, and documents may hold roles, inline policies and rate limits.
-pub const TENANCY: u64 = 1 << 8;
-/// The store key or the root key may have been rotated.
+/// The store key may have been rotated. Without this mark, a start rejects any key but the first.
 pub const ROTATED_KEY: u64 = 1 << 9;
-/// Documents may describe identity providers, second factors, certificates and the audit file.
-pub const SIGN_ON: u64 = 1 << 10;
-/// Lifecycle rules may have transitions.
-pub const TRANSITIONS: u64 = 1 << 11;
-/// Versions may have the ids of another store, and documents may describe targets and imports.
-pub const IMPORTS: u64 = 1 << 12;
-/// Buckets may have subscriptions, access logs and inventories, and targets may receive events.
-pub const DELIVERIES: u64 = 1 << 13;
-/// Feature bit: version 3 of the document `repository`, which has caches, groups and more formats.
-pub const SOURCES: u64 = 1 << 14;
-/// The store may have a standby, paused deliveries or rejected events, and targets may have limits.
-pub const SITES: u64 = 1 << 15;
-/// Index files may keep their large tables as sorted runs.
-pub const RUNS: u64 = 1 << 16;
-/// Small extents may lie inside erasure-coded packs.
-pub const PACKS: u64 = 1 << 17;
-/// Objects may be compressed, and buckets may have a setting for that.
-pub const COMPRESSION: u64 = 1 << 18;
-/// Targets may be registries, jobs may import packages, and repositories may have old paths, advisory
-/// rules, or one of the formats from `nuget` on.
-pub const PACKAGE_IMPORTS: u64 = 1 << 19;
-/// Encryption keys may depend on a key service.
-pub const KEY_SERVICE: u64 = 1 << 20;
-/// The bytes of versions may be in tiers.
-pub const TIERS: u64 = 1 << 21;
-
-/// The bits of the features that a cluster uses only from level 2 on.
-pub const LEVEL_2: u64 = TRANSITIONS;
-/// The same for level 4.
-pub const LEVEL_4: u64 = IMPORTS;
-/// The same for level 5.
-pub const LEVEL_5: u64 = DELIVERIES;
-/// The same for level 6.
-pub const LEVEL_6: u64 = SOURCES;
-/// The same for level 7.
-pub const LEVEL_7: u64 = SITES;
-/// The same for level 8.
-pub const LEVEL_8: u64 = RUNS | PACKS | COMPRESSION;
-/// The same for level 9.
-pub const LEVEL_9: u64 = PACKAGE_IMPORTS | KEY_SERVICE;
-/// The same for level 10.
-pub const LEVEL_10: u64 = TIERS;
-/// The bits of all levels.
-pub const LEVELS: u64 =
-    LEVEL_2 | LEVEL_4 | LEVEL_5 | LEVEL_6 | LEVEL_7 | LEVEL_8 | LEVEL_9 | LEVEL_10;
-
-/// The incompatible feature bits that a start sets before it writes to the log.
-pub const SET_AT_START: u64 =
-    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS;
-
-/// Incompatible feature bits that this program knows. Whatever an older program could not read
-/// needs a bit here. Those beyond [`SET_AT_START`] are set before their feature is first used.
-pub const KNOWN_INCOMPATIBLE: u64 = SET_AT_START | TENANCY | ROTATED_KEY | SIGN_ON | LEVELS;
+/// The drive may hold anything that format 5 has. Formats 2 to 5 set these bits one feature at a
+/// time, so only a version that writes format 5 or later accepts all of them.
+pub const FORMAT_5: u64 = ((1 << 22) - 1) & !(CLUSTER | ROTATED_KEY);
+/// The same for format 6. A member of a cluster gets these marks once all nodes are upgraded.
+pub const FORMAT_6: u64 = FORMAT_5 | (1 << 22);
+/// The marks that this version accepts, apart from [`CLUSTER`].
+pub const KNOWN_INCOMPATIBLE: u64 = FORMAT_6 | ROTATED_KEY;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,13 +85,18 @@ pub struct Identity {
     pub segment_len: u64,
     /// Feature bits that a program may ignore.
     pub compatible: u64,
-    /// Feature bits that a program must know.
+    /// Marks that a program must know.
     pub incompatible: u64,
     /// The drives of the node.
     pub roster: Roster,
 }
 
 impl Identity {
+    /// Whether the drive has all of these marks.
+    pub fn has_marks(&self, marks: u64) -> bool {
+        self.incompatible & marks == marks
+    }
+
     /// Whether the current store key may differ from [`Self::store_key`].
     pub(crate) fn may_have_rotated_key(&self) -> bool {
         self.incompatible & (ROTATED_KEY | CLUSTER) != 0
@@ -290,6 +236,11 @@ mod tests {
                 ..Roster::default()
             },
         }
+    }
+
+    #[test]
+    fn the_marks_of_each_format_keep_their_bits() {
+        assert_eq!([FORMAT_5, FORMAT_6], [0x3f_fd7f, 0x7f_fd7f]);
     }
 
     #[test]

@@ -23,9 +23,6 @@ use crate::object::find::{self, Found};
 use crate::object::{self, ObjectError, VersionInfo};
 use crate::store::Store;
 
-/// The cluster level from which all nodes can apply imports.
-pub const LEVEL: u32 = 4;
-
 /// A version, and where it came from.
 #[derive(Clone, Debug)]
 pub struct StoredVersion {

@@ -3,8 +3,6 @@
 use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 
 use crate::bucket::BucketRef;
-use crate::feed;
-use crate::format::identity::{DELIVERIES, IMPORTS};
 use crate::metadata::bucket_feed::replicates;
 use crate::metadata::command::{Command, FeedCommand, NewReplica, Outcome, RemoteChange};
 use crate::metadata::query;
@@ -19,13 +17,6 @@ use crate::store::Store;
 
 /// The most versions that move for one replica. Beyond that, the newest still stay on top.
 const SLOTS_MAX: u8 = 200;
-
-pub(super) async fn prepare(store: &Store) -> Result<(), ObjectError> {
-    if store.level() < feed::LEVEL {
-        return Err(ObjectError::PreconditionFailed("cluster level"));
-    }
-    Ok(store.require_feature(IMPORTS | DELIVERIES).await?)
-}
 
 /// The precondition that fails if an older copy would replace or remove a newer replica.
 pub const NEWER_REPLICA: &str = "newer replica";
@@ -124,7 +115,6 @@ pub(crate) async fn follow(
     change: RemoteChange,
     keeps_later: bool,
 ) -> Result<(), ObjectError> {
-    prepare(store).await?;
     let is_null_removal = version.id == VersionId::Null && change == RemoteChange::Removed;
     if is_null_removal {
         let Some(found) = null_version_to_remove(store, bucket, &key, &version)? else {
@@ -133,10 +123,8 @@ pub(crate) async fn follow(
         version = found;
     }
     let is_access = matches!(change, RemoteChange::Attribute(AttributeChange::Access(_), _));
-    let command = if (is_null_removal || is_access || keeps_later) && store.use_sites().await? {
+    let command = if is_null_removal || is_access || keeps_later {
         FeedCommand::FollowExactly { key, version, change }
-    } else if is_access {
-        return Err(ObjectError::PreconditionFailed("cluster level"));
     } else {
         FeedCommand::Follow { key, version, change }
     };

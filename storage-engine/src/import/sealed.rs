@@ -32,7 +32,7 @@ impl VersionImport {
         body: Pin<&'a mut (dyn Body + '_)>,
     ) -> Committed<'a> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             let Taken { extents, small, written, .. } =
                 intake::take(&self.store, to.group, Some(sealed.stored_size()), body).await?;
             let PutObject { key, headers, user_metadata, class, .. } = self.put.clone();
@@ -59,7 +59,7 @@ impl VersionImport {
         whole: &'a SealedBody,
     ) -> BoxFuture<'a, Result<(), ObjectError>> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             let PutObject { bucket, headers, user_metadata, class, .. } = self.put.clone();
             let (key, checksum) = (staging_key(), None);
             let begin =
@@ -84,7 +84,7 @@ impl VersionImport {
         body: Pin<&'a mut (dyn Body + '_)>,
     ) -> BoxFuture<'a, Result<(), ObjectError>> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             let upload = self.upload.as_ref().ok_or(ObjectError::NoSuchUpload)?.upload;
             let Taken { extents, small, written, .. } =
                 intake::take(&self.store, to.group, Some(part.body.stored_size()), body).await?;
@@ -118,7 +118,7 @@ impl VersionImport {
         checksum_kind: ChecksumKind,
     ) -> Committed<'a> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             let completion = Completion {
                 bucket: to.bucket,
                 key: self.put.key.clone(),

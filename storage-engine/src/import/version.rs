@@ -6,7 +6,6 @@ use coffer_types::{ChecksumValue, PartNumber, Timestamp, VersionSeq};
 use futures::future::BoxFuture;
 
 use super::replica::{self, Arrival, Planned};
-use crate::format::identity::IMPORTS;
 use crate::keys;
 use crate::metadata::command::{
     Command, Completion, Encoded, ExtendedWrite, ObjectWrite, Outcome, PutVersion, RestoreVersion,
@@ -86,7 +85,7 @@ impl VersionImport {
     /// Adds it as a delete marker.
     pub fn marker(&self) -> Committed<'_> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             self.commit(to, Restored::Marker(to.bucket, self.put.key.clone()), None, Vec::new())
                 .await
         })
@@ -95,7 +94,7 @@ impl VersionImport {
     /// Adds it in one piece.
     pub fn whole<'a>(&'a self, body: Pin<&'a mut (dyn Body + '_)>) -> Committed<'a> {
         Box::pin(async move {
-            let (to, Self { store, put, origin, .. }) = (self.prepare().await?, self);
+            let (to, Self { store, put, origin, .. }) = (self.prepare()?, self);
             let requested = put.options.encryption.as_ref();
             let (encryption, compression) = {
                 let bucket = find::target(store, &put.bucket)?.row;
@@ -176,7 +175,7 @@ impl VersionImport {
     /// Adds it from its parts, if they have this checksum.
     pub fn complete(&self, checksum: Option<ChecksumValue>) -> Committed<'_> {
         Box::pin(async move {
-            let to = self.prepare().await?;
+            let to = self.prepare()?;
             let (completion, encoded) = self.completion(checksum)?;
             self.commit(to, Restored::Parts(completion), encoded, Vec::new()).await
         })
@@ -224,15 +223,8 @@ impl VersionImport {
         if computed.to_etag() == *kept { computed } else { TagRow::Text(kept.to_string()) }
     }
 
-    pub(super) async fn prepare(&self) -> Result<Destination, ObjectError> {
+    pub(super) fn prepare(&self) -> Result<Destination, ObjectError> {
         self.store.refuse_if_full()?;
-        if self.store.level() < super::LEVEL {
-            return Err(ObjectError::PreconditionFailed("cluster level"));
-        }
-        if self.arrival.is_some() {
-            replica::prepare(&self.store).await?;
-        }
-        self.store.require_feature(IMPORTS).await?;
         Ok(Destination::of(&find::target(&self.store, &self.put.bucket)?))
     }
 
@@ -249,7 +241,7 @@ impl VersionImport {
         let write = match self.arrival.clone() {
             None => ObjectWrite::Import(restore, id.into()),
             Some(arrival) => {
-                let is_guarded = id == VersionId::Null && self.store.use_sites().await?;
+                let is_guarded = id == VersionId::Null;
                 let version = VersionIdentity { id, modified, etag: self.origin.etag.clone() };
                 let Planned { replica, null_position } =
                     replica::plan(&self.store, &self.put.bucket, &self.put.key, version, arrival)?;

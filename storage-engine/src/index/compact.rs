@@ -1,5 +1,5 @@
-//! Rewrites an index into a new, dense file while it is in use. That is also how its large tables
-//! become sorted runs, so a file has either form, and never a mix of both.
+//! Rewrites an index into a new, dense file while it is in use. That is also how the indexes of
+//! older formats get sorted runs, so a file has either form, and never a mix of both.
 //!
 //! redb reuses free pages, but can only give back those at the end of its file, and its own
 //! compaction needs a database without readers.
@@ -35,23 +35,20 @@ pub(crate) struct RowCount {
     pub(crate) stored: u64,
     /// Removals that the next checkpoint will write.
     pub(crate) removed: u64,
-    /// In its file, in tables that could be sorted runs but are not.
-    pub(crate) convertible: u64,
 }
 
 impl Index {
+    /// Whether an older version has written its file without sorted runs. A compaction converts it.
+    pub(crate) fn lacks_runs(&self) -> bool {
+        !self.options().runs.tables.is_empty() && !self.shared().snapshot().base.layout.has_runs()
+    }
+
     /// Counts its rows, without reading them.
     pub(crate) fn row_count(&self) -> Result<RowCount, IndexError> {
         let now = self.shared().snapshot();
-        let mut count = RowCount { stored: 0, removed: 0, convertible: 0 };
+        let mut count = RowCount { stored: 0, removed: 0 };
         for table in tables(&now.base) {
-            let (stored, options) = (now.base.table(table)?, self.options());
-            let rows = stored.len().map_err(IndexError::read)?;
-            count.stored += rows;
-            if stored.levels.is_none() && options.runs.tables.contains(&options.tables[table.at()])
-            {
-                count.convertible += rows;
-            }
+            count.stored += now.base.table(table)?.len().map_err(IndexError::read)?;
             count.removed +=
                 now.active.rows(table).filter(|it| it.value().is_none()).count() as u64;
         }
@@ -80,16 +77,6 @@ impl Index {
     /// file, whose space returns with the last of them. After an error the index is unchanged. Only
     /// one compaction may run at a time. Blocks.
     pub(crate) fn compact(&self, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
-        let has_runs = self.shared().snapshot().base.layout.has_runs();
-        self.rewrite(has_runs, goes_on)
-    }
-
-    /// Like [`Self::compact`], but the new file has sorted runs, so older versions cannot open it.
-    pub(crate) fn convert_to_runs(&self, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
-        self.rewrite(true, goes_on)
-    }
-
-    fn rewrite(&self, with_runs: bool, goes_on: &dyn Fn() -> bool) -> Result<(), CompactError> {
         let shared = self.shared();
         let replacement = Replacement::begin(&self.mirror()).map_err(redb::Error::Io)?;
         let replacement = replacement.ok_or(CompactError::Interrupted)?;
@@ -98,7 +85,7 @@ impl Index {
         let (database, _) =
             start_database(backend, shared.options.cache_bytes).map_err(redb::Error::from)?;
         shared.store().journal = Some(Vec::new());
-        let compaction = Compaction { shared, replacement, state: Arc::clone(&state), with_runs };
+        let compaction = Compaction { shared, replacement, state: Arc::clone(&state) };
         let done = compaction.run(database, goes_on);
         shared.store().journal = None;
         // redb may report a later error than the one that caused it.
@@ -110,7 +97,6 @@ struct Compaction<'a> {
     shared: &'a Shared,
     replacement: Replacement,
     state: Arc<BackendState>,
-    with_runs: bool,
 }
 
 /// The newest checkpoint, and the overlays that were written since the step before.
@@ -124,7 +110,7 @@ impl Compaction<'_> {
         let (shared, mut cursor) = (self.shared, Cursor::default());
         let mut layout = Layout::default();
         database::commit(&database, |transaction| {
-            layout = Layout::create(transaction, &shared.options, self.with_runs)?;
+            layout = Layout::create(transaction, &shared.options, true)?;
             while goes_on() {
                 let Progress { base, journal } = self.progress(&mut shared.store())?;
                 cursor.catch_up(transaction, &mut layout, &base, &journal)?;

@@ -31,7 +31,7 @@ use crate::sync::lock;
 
 /// The newest version of the format.
 pub(super) const VERSION: u16 = 2;
-/// The version of a file without runs, which older programs can open.
+/// The version of a file without runs: a drive index, or an index that awaits its conversion.
 const VERSION_PLAIN: u16 = 1;
 
 const HEADER: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("coffer.index");

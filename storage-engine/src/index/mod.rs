@@ -63,7 +63,6 @@ pub use crate::format::Position;
 pub(crate) use changed_keys::ChangedKeys;
 pub(crate) use check_progress::CheckProgress;
 pub use checkpoint::Checkpoint;
-pub(crate) use compact::RowCount;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
 };

@@ -142,9 +142,6 @@ pub enum KeyError {
     /// The key service has failed or rejected a call.
     #[error(transparent)]
     Service(#[from] KeyServiceError),
-    /// Some nodes could not read the key.
-    #[error("keys in a key service need all nodes of the cluster to be upgraded")]
-    NeedsUpgrade,
     /// Other requests changed keys during every attempt.
     #[error("other requests are changing the encryption keys; try again")]
     Conflict,
@@ -172,7 +169,6 @@ impl KeyError {
             | Self::NotDue { .. }
             | Self::IsDefault { .. }
             | Self::ProtectsLocked { .. }
-            | Self::NeedsUpgrade
             | Self::Conflict => ErrorKind::Conflict,
             Self::Metadata(error) => error.kind(),
         }

@@ -3,7 +3,7 @@
 use coffer_types::GroupId;
 use zeroize::Zeroizing;
 
-use super::{KeyError, KeyName, external, ring};
+use super::{KeyError, KeyName, ring};
 use crate::encryption::KeyRecord;
 use crate::metadata::command::Command;
 use crate::metadata::{MetadataError, Outcome};
@@ -31,9 +31,6 @@ pub(crate) async fn follow(store: &Store, theirs: &[Zeroizing<Vec<u8>>]) -> Resu
                     record.adopt(own, version);
                 }
             }
-        }
-        if !external::may_store(store, &record).await? {
-            return Err(KeyError::NeedsUpgrade);
         }
         if own.is_none_or(|own| own.encode() != record.encode()) {
             commit(store, ring::put(store, &keys, &record)).await?;

@@ -2,7 +2,7 @@
 
 use coffer_types::{AccountId, GroupId};
 
-use super::{EncryptionError, KeyAccessError, external, resolve, ring};
+use super::{EncryptionError, KeyAccessError, resolve, ring};
 use crate::encryption::{KeyRecord, KeySet, KeyVersion, Sealer};
 use crate::metadata::rows::DocumentRow;
 use crate::store::Store;
@@ -55,9 +55,6 @@ pub(crate) async fn import(
             KeyRecord { state: saved.state, ..new }
         });
         record.adopt(saved, key);
-        if !external::may_store(store, &record).await? {
-            return Err(EncryptionError::KeyServiceUnavailable(stored.name.to_owned()).into());
-        }
         store.propose(GroupId::SYSTEM, ring::put(store, &keys, &record)).await?;
         tried = Some(keys.revision);
     }

@@ -62,9 +62,6 @@ pub(super) async fn change_with(
         if let Some(secret) = secret {
             record.bind(record.current.id, secret);
         }
-        if !external::may_store(store, &record).await? {
-            return Err(KeyError::NeedsUpgrade);
-        }
         let info = info(store, &record, &buckets);
         if let (KeyChange::ScheduleDeletion { .. } | KeyChange::Delete, Some(bucket)) =
             (change, info.default_of.first())

@@ -216,7 +216,9 @@ pub(crate) async fn rotate(store: &Store, next: Option<StoreKey>) -> Result<(), 
         }
         None => return Err(StoreKeyError::KeyRequired),
     };
-    store.require_feature(ROTATED_KEY).await?;
+    if store.marks() & ROTATED_KEY == 0 {
+        store.drives().set().mark(ROTATED_KEY).await.map_err(MetadataError::from)?;
+    }
     let rotation = Rotation {
         revision: last.map_or(0, |last| last.revision),
         history: keys.history_after(&next, store.world().clock.wall(), store.rand()),

@@ -3,7 +3,6 @@
 use coffer_types::{BucketId, GroupId};
 
 use crate::bucket::{BucketError, BucketRef, read};
-use crate::format::identity::TRANSITIONS;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Command, Outcome};
@@ -63,12 +62,6 @@ pub(crate) async fn set(
     rules: Option<LifecycleRules>,
 ) -> Result<(), BucketError> {
     let OpenBucket { id, group, .. } = OpenBucket::find(store, bucket)?;
-    if rules.as_ref().is_some_and(LifecycleRules::has_transitions) {
-        if store.level() < 2 {
-            return Err(BucketError::NeedsUpgrade("lifecycle transitions"));
-        }
-        store.require_feature(TRANSITIONS).await?;
-    }
     let command = match rules {
         Some(rules) => {
             LifecycleCommand::Set { bucket: id, rules, context: context(store, bucket)? }

@@ -75,22 +75,10 @@ macro_rules! rows {
 rows!(HeadRow: FEEDS, FeedState: FEEDS, ChangeTimes: EVENTS, ReplicaRecord: EVENTS, FailureRow: EVENTS);
 rows!(LeftOutRow: EVENTS, LeftOutCountRow: EVENTS, RejectedEvent: EVENTS, DueRow: EVENTS);
 
-/// Version 1 lacks the requester, which is the last field. It is still written for events without
-/// one, so that older builds can read them.
+/// Version 1 lacks the requester, which is the last field.
 impl Row for BucketEvent {
     const TABLE: TableId = EVENTS;
     const VERSION: u8 = 2;
-
-    fn encode(&self) -> Vec<u8> {
-        let mut buffer = Vec::with_capacity(192);
-        buffer.push(if self.requester.is_some() { Self::VERSION } else { 1 });
-        let mut bytes =
-            crate::encoding::append(self, buffer).expect("postcard encodes every field");
-        if self.requester.is_none() {
-            bytes.pop();
-        }
-        bytes
-    }
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
         whole(&[bytes, &[0]].concat()).filter(|it: &Self| version == 1 && it.requester.is_none())

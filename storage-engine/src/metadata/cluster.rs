@@ -8,10 +8,10 @@ use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::rows::{Row, whole};
-use super::tables::COMMANDS_SEEN;
+use super::tables::{COMMANDS_SEEN, table_name};
 use super::{MetadataError, query};
 use crate::index::{IndexView, TableId};
-use crate::model::topology::{PlacementPolicy, RaftPosition, Topology};
+use crate::model::topology::{RaftPosition, Topology};
 
 pub(super) const LAST_ENTRY_KEY: &[u8] = b"p";
 pub(super) const TOPOLOGY_KEY: &[u8] = b"t";
@@ -28,23 +28,23 @@ impl Row for LastEntryRow {
     const TABLE: TableId = COMMANDS_SEEN;
 }
 
-/// Version 2 appends the placement policy. Without one the row keeps version 1, which nodes that
-/// are not upgraded yet can read in a snapshot.
+/// Version 2 appends the placement policy.
 impl Row for Topology {
     const TABLE: TableId = COMMANDS_SEEN;
+    const VERSION: u8 = 2;
 
     fn encode(&self) -> Vec<u8> {
-        let encoded = if self.policy == PlacementPolicy::default() {
-            crate::encoding::append(self, vec![1])
-        } else {
-            crate::encoding::append(&(self, &self.policy), vec![2])
-        };
-        encoded.expect("rows hold only what postcard encodes")
+        crate::encoding::append(&(self, &self.policy), vec![Self::VERSION])
+            .expect("rows hold only what postcard encodes")
     }
 
-    fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
-        let (topology, policy) = whole::<(Self, _)>(bytes).filter(|_| version == 2)?;
-        Some(Self { policy, ..topology })
+    fn decode(bytes: &[u8]) -> Result<Self, MetadataError> {
+        let topology = match bytes.split_first() {
+            Some((1, rest)) => whole(rest),
+            Some((2, rest)) => whole(rest).map(|(topology, policy)| Self { policy, ..topology }),
+            _ => None,
+        };
+        topology.ok_or(MetadataError::Row { table: table_name(Self::TABLE) })
     }
 }
 

@@ -130,11 +130,6 @@ impl LifecycleRules {
         &self.rules
     }
 
-    /// Whether any rule, enabled or not, has a transition.
-    pub(crate) fn has_transitions(&self) -> bool {
-        self.rules.iter().any(|rule| !rule.transitions.is_empty())
-    }
-
     /// Whether any rule, enabled or not, has a transition to this class.
     pub(crate) fn moves_to(&self, class: u8) -> bool {
         self.rules.iter().flat_map(|rule| &rule.transitions).any(|it| it.class == class)

@@ -30,11 +30,6 @@ pub struct RuleOptions {
 }
 
 impl RuleOptions {
-    /// Whether a release without the feature bit `SITES` would ignore a part of the rule.
-    pub(crate) fn needs_sites(&self) -> bool {
-        self.acls || self.forwards_replicas
-    }
-
     /// Whether the destination may know later changes than one of this time, because the rule was
     /// restored from a backup that has the change.
     pub fn may_be_outdated(&self, changed: Timestamp) -> bool {

@@ -4,9 +4,8 @@ use coffer_types::ObjectKey;
 
 use super::{ObjectError, VersionId, WriteCondition, find};
 use crate::bucket::{BucketRef, Versioning};
-use crate::format::identity::IMPORTS;
 use crate::metadata::command::{Command, Outcome};
-use crate::metadata::{condition, query};
+use crate::metadata::query;
 use crate::store::Store;
 
 /// What to delete.
@@ -44,15 +43,6 @@ pub(crate) async fn delete(store: &Store, delete: DeleteObject) -> Result<Delete
         if query::current(target.key(&key))?.is_none() && store.is_settled() {
             return Ok(DeleteDone { version: None, delete_marker: false });
         }
-    }
-    // Such an id must not reach the log of a store that has never imported: older programs cannot
-    // read it.
-    if let Some(id @ VersionId::Foreign(_)) = version
-        && query::version(target.key(&key), id.into())?.is_none()
-        && (store.is_settled() || store.features() & IMPORTS == 0)
-    {
-        condition::check(&condition, None).map_err(|outcome| super::refusal(outcome, &named))?;
-        return Ok(DeleteDone { version, delete_marker: false });
     }
     let bucket = target.bucket;
     let command = match version.map(Into::into) {

@@ -151,8 +151,7 @@ async fn receive(
     size_max: u64,
     mut body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Taken, ObjectError> {
-    let awaits_sample =
-        may_compress(compression, key.as_deref()) && store.use_compression().await?;
+    let awaits_sample = may_compress(compression, key.as_deref());
     let mut intake =
         Intake { awaits_sample, ..Intake::new(store, group, Digests::new(algorithms), key) };
     let limit = announced.unwrap_or(u64::MAX);

@@ -157,7 +157,7 @@ pub(super) async fn commit(
     }
 }
 
-/// Older versions cannot read the command of a copy, but they cannot have a feed either.
+/// A copy has a command of its own only where a feed needs to tell it from an upload.
 fn command(
     store: &Store,
     group: GroupId,

@@ -231,7 +231,7 @@ impl ClusterDrives {
         self.read_shard(address, range, true)
     }
 
-    /// See [`crate::ports::Drive::read_unverified`]. Only for packs, which no older node can have.
+    /// See [`crate::ports::Drive::read_unverified`]. Only for packs.
     pub(crate) fn read_unverified(
         &self,
         address: DriveAddress,

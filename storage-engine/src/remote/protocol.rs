@@ -32,7 +32,7 @@ pub(super) enum Request {
     Locate(ExtentId),
     /// Removes extents that no command will ever name.
     Abandon(Vec<ExtentId>),
-    /// From level 8 on: like `Read`, for a part of a block, which the caller verifies.
+    /// Like `Read`, for a part of a block, which the caller verifies.
     ReadUnverified { drive: DriveId, range: ShardRange },
 }
 

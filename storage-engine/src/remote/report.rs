@@ -1,5 +1,5 @@
 //! What a node tells the others about its drives, with every ping. The encoding is postcard: a
-//! [`NodeReport`], and then the reclaimable bytes of its drives, which older versions do not send.
+//! [`NodeReport`], and then the reclaimable bytes of its drives.
 
 use std::time::Duration;
 
@@ -54,9 +54,7 @@ impl NodeReport {
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
-        let Ok((mut report, reclaimable)) = network::decode::<(Self, Vec<u64>)>(bytes) else {
-            return network::decode(bytes).ok();
-        };
+        let (mut report, reclaimable) = network::decode::<(Self, Vec<u64>)>(bytes).ok()?;
         for (drive, bytes) in report.drives.iter_mut().zip(reclaimable) {
             drive.reclaimable_bytes = bytes;
         }

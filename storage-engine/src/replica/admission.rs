@@ -13,7 +13,6 @@ use super::{Rejection, Replica, Topology, TopologyChange};
 use crate::format::batch::BatchBuilder;
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
-use crate::model::topology::{SPACE_LEVEL, TIERS_LEVEL};
 use crate::model::{CommandActor, all_groups};
 use crate::planted::PlantedBug;
 
@@ -125,14 +124,10 @@ impl Admission {
             {
                 false
             }
-            Command::ChangeTopology(change) => {
-                group == GroupId::SYSTEM && change.level() <= self.projected.level
-            }
+            Command::ChangeTopology(_) => group == GroupId::SYSTEM,
             Command::Orphans(extents) => {
                 extents.iter().all(|extent| self.projected.is_closed(extent.epoch))
             }
-            Command::Pack(_) => self.projected.level >= SPACE_LEVEL,
-            Command::Tier(..) => self.projected.level >= TIERS_LEVEL,
             _ => true,
         }
     }

@@ -33,8 +33,8 @@ pub use crate::metadata::consensus::{Consensus, Rejection, SubmitError};
 pub use crate::metadata::{Applied, MetadataError};
 pub use crate::model::topology::{
     ClusterDrive, DrivePhase, FailureDomain, LEVEL, NODES_MAX, NODES_MIN, NodeDrive, NodeInfo,
-    Phase, PlacementPolicy, RaftPosition, Role, Topology, TopologyChange, TopologyError,
-    WITNESS_LEVEL,
+    PREVIOUS_LEVEL, Phase, PlacementPolicy, RaftPosition, Role, Topology, TopologyChange,
+    TopologyError,
 };
 pub use crate::peers::{Barrier, LeaderTerm, Leadership, Liveness, NoLeader, PeerState};
 pub use crate::store::cluster::ChangeError;

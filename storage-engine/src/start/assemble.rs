@@ -152,7 +152,7 @@ impl<'a> Folders<'a> {
     pub(super) fn newest(&self) -> Option<Identity> {
         let all = || self.drives.iter().map(|(_, identity)| identity);
         let mut newest = all().max_by_key(|identity| identity.roster.epoch)?.clone();
-        // A bit that is set at first use comes without a new roster.
+        // Marks are written without a new roster.
         newest.incompatible |= all().fold(0, |bits, drive| bits | drive.incompatible) & !CLUSTER;
         let Roster { start, starts, epoch, .. } = &mut newest.roster;
         for Identity { roster, .. } in all().filter(|identity| identity.roster.is_many()) {
@@ -161,6 +161,10 @@ impl<'a> Folders<'a> {
             roster.starts.after(epoch.term).for_each(|it| starts.add(it));
         }
         Some(newest)
+    }
+
+    pub(super) fn all_have_marks(&self, marks: u64) -> bool {
+        self.drives.iter().all(|(_, identity)| identity.has_marks(marks))
     }
 
     /// How many of the folders are drives.

@@ -10,12 +10,14 @@ use super::{EngineConfig, Loaded, finish_buckets, refused};
 use crate::commit::{DocumentChanges, MemberState};
 use crate::drive::layout;
 use crate::error::OpenError;
-use crate::format::identity::{CLUSTER, KNOWN_INCOMPATIBLE, LEVELS};
+use crate::format::identity::{CLUSTER, ROTATED_KEY};
 use crate::jobs::{JobSpec, Step};
 use crate::metadata::Command;
 use crate::metadata::cluster::{last_entry, topology};
 use crate::peers::{ClusterView, ViewSources};
-use crate::replica::{ClusterLinks, DriveQuorum, LEVEL, RaftPosition, Topology, epochs};
+use crate::replica::{
+    ClusterLinks, DriveQuorum, LEVEL, PREVIOUS_LEVEL, RaftPosition, Topology, epochs,
+};
 use crate::store::Store;
 use crate::tasks::Tasks;
 
@@ -76,7 +78,12 @@ pub(super) fn prepare(
     let topology = stored_topology(loaded)?.ok_or(OpenError::NotMember)?;
     loaded.limits.fragment_max = topology.fragment_len as usize;
     loaded.limits.check().map_err(|error| refused(&error))?;
-    set_feature_bit(loaded)?;
+    mark_as_member(loaded)?;
+    if topology.level < PREVIOUS_LEVEL {
+        tracing::info!(
+            "upgrading a cluster of an older release, which can no longer open these drives"
+        );
+    }
     let mut applied = RaftPosition::default();
     for (_, view) in loaded.states.views() {
         let last = last_entry(&view).map_err(|error| refused(&error))?;
@@ -113,15 +120,12 @@ pub(super) fn prepare(
     })))
 }
 
-/// Keeps versions that know no cluster from serving this store alone. A member also gets the bits
-/// that are otherwise set at first use, because it must apply whatever another node commits.
-/// Those of later levels are left out: the level keeps older versions away once it has risen, and
-/// until then a node can go back.
-fn set_feature_bit(loaded: &mut Loaded) -> Result<(), OpenError> {
-    let bits = CLUSTER | (KNOWN_INCOMPATIBLE & !LEVELS);
-    let was_set = loaded.identity.incompatible & bits == bits;
+/// Keeps the store from being served alone. Any other node may rotate the store key.
+fn mark_as_member(loaded: &mut Loaded) -> Result<(), OpenError> {
+    let bits = CLUSTER | ROTATED_KEY;
+    let was_set = loaded.identity.has_marks(bits);
     loaded.identity.incompatible |= bits;
-    loaded.members.iter().for_each(|member| member.pool.require_feature(bits));
+    loaded.members.iter().for_each(|member| member.pool.add_marks(bits));
     // Several drives get it with the roster of this start.
     if was_set || loaded.segments.set().is_many() {
         return Ok(());

@@ -12,7 +12,6 @@ use super::{Member, StartReport, refused};
 use crate::commit::group_name;
 use crate::drive::pool::SegmentPool;
 use crate::error::OpenError;
-use crate::format::identity::RUNS;
 use crate::index::{
     self, Index, IndexCopy, IndexOptions, IndexWriter, OpenIndexError, Position, RunOptions, dump,
     set_aside,
@@ -28,8 +27,6 @@ use crate::ports::FileSystem;
 pub(super) struct Indexes<'a> {
     members: &'a [Member],
     limits: &'a Limits,
-    /// The incompatible feature bits of the drives.
-    features: u64,
     /// The drive on which each index is opened, unless its copies are adopted.
     homes: RefCell<BTreeMap<GroupId, &'a SegmentPool>>,
     /// The copies that a clean stop left identical. That holds only until the index is first opened.
@@ -55,16 +52,10 @@ impl<'a> Indexes<'a> {
     pub(super) fn find(
         members: &'a [Member],
         limits: &'a Limits,
-        features: u64,
         stop: Option<&CleanStop>,
     ) -> Self {
-        let mut found = Self {
-            members,
-            limits,
-            features,
-            homes: RefCell::default(),
-            identical: RefCell::default(),
-        };
+        let mut found =
+            Self { members, limits, homes: RefCell::default(), identical: RefCell::default() };
         for group in all_groups() {
             let copies = stop.map(|stop| found.copies(stop, group)).unwrap_or_default();
             if !copies.is_empty() {
@@ -125,7 +116,7 @@ impl<'a> Indexes<'a> {
             runs: RunOptions {
                 tables: RUN_TABLES,
                 run_len: self.limits.run_len(),
-                from_the_start: self.features & RUNS != 0 || self.limits.runs_min_rows == 0,
+                from_the_start: self.limits.creates_runs,
                 planted: self.limits.planted,
             },
         }

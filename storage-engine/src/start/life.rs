@@ -215,7 +215,7 @@ async fn open(
 ) -> Result<Arc<LocalDrive>, DriveChangeError> {
     let ours = Identity {
         roster: store.drives().members().roster.clone(),
-        incompatible: store.features(),
+        incompatible: store.marks(),
         ..store.identity().clone()
     };
     let open = || {
@@ -239,8 +239,8 @@ async fn open(
     if history::goes_beyond(&ours.roster, &pool).map_err(DriveChangeError)? {
         return Err(parted(&store.drives().members(), folder.root));
     }
-    // It may have been away when the store became a member of a cluster.
-    pool.require_feature(ours.incompatible);
+    // It may have been away when the store was upgraded, or became a member of a cluster.
+    pool.add_marks(ours.incompatible);
     pool.write_roster(&ours.roster).map_err(DriveRefused::io("write to", folder.root))?;
     let log = &store.local().log.segments;
     log.adopt_returned(&pool);

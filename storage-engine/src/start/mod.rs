@@ -2,8 +2,9 @@
 //! begins to serve.
 //!
 //! ```text
-//! load     drive.id, lock, store key ─► segment headers ─► drive index ─► indexes (or their dumps)
-//!          ─► log after the checkpoints ─► bulk segments after their scanned offsets
+//! load     drive.id, lock, store key ─► segment headers ─► drive index ─► the marks of the format
+//!          ─► indexes (or their dumps) ─► log after the checkpoints
+//!          ─► bulk segments after their scanned offsets
 //! open     a new log segment with `Start` and an `EpochStart` per group, flushed; on a nearly
 //!          full drive only with the first command
 //!          ─► buckets that a crash left half created or half deleted ─► background work
@@ -65,7 +66,7 @@ use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Keyring;
 use crate::error::{OpenError, chain};
 use crate::extents::Extents;
-use crate::format::identity::{CLUSTER, Identity, SET_AT_START};
+use crate::format::identity::{CLUSTER, FORMAT_5, FORMAT_6, Identity};
 use crate::format::roster::Slot;
 use crate::format::starts::{Start, Starts};
 use crate::format::store_key::StoreKey;
@@ -153,6 +154,8 @@ pub(crate) struct Load {
 pub(crate) enum Expects {
     /// A store.
     Store,
+    /// A store that is, or is to become, a member of a cluster.
+    Member,
     /// A store, or nothing: then it is formatted.
     StoreOrNothing,
     /// Only the mark of the restore that formats it. Further folders are left to that.
@@ -186,7 +189,7 @@ async fn open_once(
     let (load_world, asked) = (world.clone(), config.clone());
     let (peers, progress) = (links.clone(), config.progress.clone());
     progress.enter(StartPhase::OpeningDrives);
-    let expects = if peers.is_some() { Expects::Store } else { Expects::StoreOrNothing };
+    let expects = if peers.is_some() { Expects::Member } else { Expects::StoreOrNothing };
     let may_resume = peers.is_none() && !config.accept_loss;
     let load = move || {
         let loaded = load_explained(Load { may_resume, expects, ..Load::of(load_world, asked) })?;
@@ -274,25 +277,23 @@ pub(crate) fn load_explained(how: Load) -> Result<Loaded, OpenError> {
 /// Reads everything that a start needs. Blocks.
 pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let mut report = StartReport::default();
-    let Found { identity, drives, limits, joining, read_everything, loss, mended } =
+    let Found { mut identity, drives, limits, joining, read_everything, loss, mended } =
         find(&load, &mut report)?;
-    let Load { world, config, rebuild, only_checks, may_resume, .. } = load;
+    let Load { world, config, rebuild, only_checks, may_resume, expects, .. } = load;
     let Assembled { key, members, absences, stop_records } = drives;
     let pools: Vec<_> = members.iter().map(|member| Arc::clone(&member.pool)).collect();
-    let snapshot = install::apply_staged(&identity, &pools, only_checks)?;
-    for pool in &pools {
-        // A drive that has missed a bit gets it with the roster of this start.
-        pool.require_feature(identity.incompatible & !CLUSTER);
+    if !only_checks {
+        mark_format(&mut identity, &members, expects);
     }
+    let snapshot = install::apply_staged(&identity, &pools, only_checks)?;
     let set = DriveSet::new(identity.roster.clone(), &pools, config.protection.parity);
     let clean_stop = CleanStop::accept(stop_records, &set.members(), &members)
         .filter(|_| may_resume && snapshot.is_none());
     let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
-    let features = identity.incompatible;
     let replay = replay::Replay {
         limits: &limits,
         members: &members,
-        indexes: indexes::Indexes::find(&members, &limits, features, clean_stop.as_ref()),
+        indexes: indexes::Indexes::find(&members, &limits, clean_stop.as_ref()),
         after_clean_stop: clean_stop.is_some(),
         segments: &segments,
         only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),
@@ -339,6 +340,23 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
         keep_identity(&mut loaded, mended)?;
     }
     Ok(loaded)
+}
+
+/// Marks the drives before the replay, which may write rows and indexes that older versions would
+/// misread. A member gets the marks of the newest format later, so that it can go back until then.
+fn mark_format(identity: &mut Identity, members: &[Member], expects: Expects) {
+    let is_member = expects == Expects::Member || identity.has_marks(CLUSTER);
+    let marks = if is_member { FORMAT_5 } else { FORMAT_6 };
+    identity.incompatible |= marks;
+    for Member { pool, .. } in members {
+        // A drive that has missed other marks gets them with the roster of this start.
+        pool.add_marks(identity.incompatible & !CLUSTER);
+        // Deletes must work on a drive without one free block. A background job tries again.
+        if let Err(error) = pool.mark_format(marks) {
+            let drive = pool.paths().root().display();
+            tracing::warn!(%drive, %error, "drive.id could not be upgraded; this will be retried");
+        }
+    }
 }
 
 fn use_rotated_key(
@@ -398,8 +416,6 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
             // indexes that made the old log obsolete, so they still need their own copy of it.
             identity.roster.log_floor = 0;
         }
-        // For backups and new drives. The drives that are here are marked with their next roster.
-        identity.incompatible |= SET_AT_START;
         return Ok(Found {
             identity,
             drives,
@@ -410,16 +426,14 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
             mended: None,
         });
     }
-    let (may_format, given_key) = (expects != Expects::Store, config.given_key());
+    let may_format = matches!(expects, Expects::StoreOrNothing | Expects::Restore);
+    let given_key = config.given_key();
     let root = &folders.only(named, may_format)?;
     if expects != Expects::Restore {
         layout::refuse_unfinished(&*world.file_system, root).map_err(|error| refused(&error))?;
     }
     let open = OpenDrive { root, given_key, limits: &of_new, may_format, may_rebuild: rebuild };
     let mut drive = open_drive(world, &open).map_err(|error| refused(&error))?;
-    if !only_checks {
-        drive.identity.incompatible |= SET_AT_START;
-    }
     report.formatted = drive.formatted;
     let (identity, key, mended) =
         (drive.identity.clone(), drive.store_key.clone(), drive.mended.take());
@@ -433,6 +447,13 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
         stop_records: BTreeMap::new(),
     };
     Ok(Found { identity, drives, limits, joining, loss, read_everything, mended })
+}
+
+/// Whether a drive of a stopped store lacks the marks of the newest format. Blocks.
+pub(crate) fn has_older_format(config: &EngineConfig, world: &World) -> bool {
+    limits(world, config).is_ok_and(|limits| {
+        Folders::look(world, &limits, &config.drives).is_ok_and(|it| !it.all_have_marks(FORMAT_6))
+    })
 }
 
 /// Gives a stopped store another key, if its own is lost: the configured one, or a new one on its
@@ -555,6 +576,7 @@ async fn serve(
     let store = Store::new(Shared {
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
+        no_fence_at: AtomicU64::new(u64::MAX),
         keys: Mutex::new(CachedStoreKeys::new(key)),
         keyring: Keyring::default(),
         key_service: ExternalState::default(),

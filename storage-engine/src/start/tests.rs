@@ -13,6 +13,7 @@ mod rotated;
 mod scrubbed;
 mod shrunk;
 mod stale_roster;
+mod upgraded;
 
 use std::path::PathBuf;
 use std::pin::{Pin, pin};

@@ -35,11 +35,6 @@ impl Store {
         self.member().map(|member| &member.view)
     }
 
-    /// The level whose features all nodes support. A store without peers has the highest.
-    pub(crate) fn level(&self) -> u32 {
-        self.cluster().map_or(crate::model::topology::LEVEL, |cluster| cluster.topology().level)
-    }
-
     /// Waits until the indexes show everything that any node has acknowledged.
     pub(crate) async fn barrier(&self) -> Result<Barrier, MetadataError> {
         match self.member() {

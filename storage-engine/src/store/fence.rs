@@ -6,12 +6,13 @@
 //!
 //! Bytes of the document: a version byte (1), then [`WriteFence`] (postcard).
 
+use std::sync::atomic::Ordering;
+
 use coffer_types::GroupId;
 use serde::{Deserialize, Serialize};
 
 use super::Store;
 use crate::extents::large_extents;
-use crate::format::identity::SITES;
 use crate::metadata::command::{FeedCommand, LifecycleCommand, Write};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
@@ -132,13 +133,9 @@ impl Store {
         self.fencing != Fencing::Applies
     }
 
-    fn can_be_fenced(&self) -> bool {
-        !self.is_unfenced() && self.features() & SITES != 0
-    }
-
     /// Fails if the store has a fence that covers this change.
     pub(crate) fn check_fence(&self, changed: &Changed) -> Result<(), MetadataError> {
-        if matches!(changed, Changed::Nothing) || !self.can_be_fenced() {
+        if matches!(changed, Changed::Nothing) || self.is_unfenced() {
             return Ok(());
         }
         let Some(row) = self.fence_document()? else { return Ok(()) };
@@ -151,7 +148,17 @@ impl Store {
     }
 
     fn fence_document(&self) -> Result<Option<DocumentRow>, MetadataError> {
-        query::get(&self.view(GroupId::SYSTEM), &document_key(WriteFence::KIND, WriteFence::NAME))
+        // Every write asks, so the row is looked up again only after group 0 has changed.
+        let view = self.view(GroupId::SYSTEM);
+        let position = view.position().index;
+        if self.shared.no_fence_at.load(Ordering::Relaxed) == position {
+            return Ok(None);
+        }
+        let row = query::get(&view, &document_key(WriteFence::KIND, WriteFence::NAME))?;
+        if row.is_none() {
+            self.shared.no_fence_at.store(position, Ordering::Relaxed);
+        }
+        Ok(row)
     }
 
     /// The first check of a command. Pass the result to [`Self::check_fence`] after its commit.

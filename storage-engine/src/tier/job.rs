@@ -19,7 +19,6 @@ use super::{WorkError, batch_len, check, heartbeat, manage, propose, restore};
 use crate::backoff::Backoff;
 use crate::error::chain;
 use crate::extents::Observed;
-use crate::format::identity::TIERS;
 use crate::jobs::{JobSpec, Step};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Direction, TierCommand, VersionKey};
@@ -75,9 +74,6 @@ async fn follow_documents(
     store: &Store,
     restores_ended: &mut Option<Timestamp>,
 ) -> Result<Vec<Tier>, MetadataError> {
-    if store.features() & TIERS == 0 {
-        return Ok(Vec::new());
-    }
     let tiers = StoredTier::all(&store.view(GroupId::SYSTEM))?;
     for stored in &tiers {
         manage::configure_groups(store, stored).await?;

@@ -7,11 +7,9 @@ use futures::TryStreamExt;
 use super::{copies, document, propose, put_documents, status, unique_number};
 use crate::documents::{DocumentError, PutDocument};
 use crate::error::ErrorKind;
-use crate::format::identity::TIERS;
 use crate::metadata::command::TierCommand;
 use crate::metadata::tier::{StoredTier, TIER, TierRow, encode_document};
 use crate::metadata::{MetadataError, Outcome};
-use crate::model::topology::TIERS_LEVEL;
 use crate::model::{TIER_CLASSES, Tier, TierLocation, TierProblem};
 use crate::object::find;
 use crate::ports::TierStore;
@@ -132,9 +130,6 @@ pub(crate) async fn create(store: &Store, new: NewTier) -> Result<(), TierError>
     if !TIER_CLASSES.contains(&class) {
         return Err(TierError::InvalidClass);
     }
-    if store.level() < TIERS_LEVEL {
-        return Err(DocumentError::NeedsUpgrade.into());
-    }
     if StoredTier::get(&store.view(GroupId::SYSTEM), class)?.is_some() {
         return Err(TierError::Exists);
     }
@@ -151,7 +146,6 @@ pub(crate) async fn create(store: &Store, new: NewTier) -> Result<(), TierError>
     };
     test(store, &tier).await?;
     copies::claim(store, &tier).await.map_err(failed("writing a file"))?;
-    store.require_feature(TIERS).await?;
     replace(store, 0, tier).await.map(drop)
 }
 

@@ -2,15 +2,22 @@
 
 import os
 import shutil
+import sys
+import tarfile
 import unittest
+from pathlib import Path
 
 from bad_cases import Objects, members
 from founding import assert_fails
-from nodes import COFFER, Balancer, Cluster, wait
+from nodes import COFFER, Balancer, Cluster, s3_client, wait
 from operations import Clients
 
-# From 76b60295 itself, and from a newer node while the cluster has its level.
-NO_TRANSITIONS = ("NotImplemented", "InvalidBucketState")
+sys.path.append(str(Path(__file__).resolve().parent.parent / "site"))
+
+from sites import SECOND_ROOT, Pair, Site, read
+
+STORES = Path(__file__).resolve().parents[2] / "tests/released/stores"
+FORMAT_6 = 1 << 22
 
 
 def parity(node):
@@ -58,83 +65,155 @@ class Changes(unittest.TestCase):
             objects.check([third])
 
 
-class Upgrade(unittest.TestCase):
-    """`PREVIOUS_COFFER` names a build of be12eb54 or of 76b60295. Both have a lower level."""
+def is_marked(node):
+    identities = [Path(drive, "drive.id").read_bytes() for drive in node.drives]
+    return all(int.from_bytes(it[16:24], "little") & FORMAT_6 for it in identities)
 
-    def test_a_rolling_upgrade_fails_no_call_and_keeps_the_parity(self):
-        previous = os.environ["PREVIOUS_COFFER"]
-        with Cluster(4, start=False) as cluster:
+
+def files(directory):
+    return {path: path.read_bytes() for path in Path(directory).rglob("*") if path.is_file()}
+
+
+def restart(node, binary):
+    node.stop()
+    node.binary = binary
+    node.start()
+
+
+def write_records(node, name):
+    """Stores rows and documents of the kinds that the previous release wrote in older versions."""
+    node.s3().create_bucket(Bucket=name)
+    node.s3().put_bucket_tagging(Bucket=name, Tagging={"TagSet": [{"Key": "name", "Value": name}]})
+    node.s3().put_object(Bucket=name, Key="secret", Body=name.encode(), ServerSideEncryption="AES256")
+    node.coffer("registry", "create", f"{name}-npm", "--format", "npm")
+    Path(node.folder, "secret").write_text("a secret")
+    where = ["--url", node.url, "--access-key", "any", "--secret-file", "secret"]
+    node.coffer("target", "create", name, *where, "--no-test")
+    return node.user(name, "readwrite")
+
+
+def check_records(node, name, key):
+    assert read(s3_client(node.url, key), name, "secret") == name.encode()
+    assert node.s3().get_bucket_tagging(Bucket=name)["TagSet"] == [{"Key": "name", "Value": name}]
+    assert f"{name}-npm" in node.manage("GET", "repositories").expect(200).body.decode()
+    node.manage("GET", f"targets/{name}").expect(200)
+
+
+class Upgrade(Pair):
+    """`PREVIOUS_COFFER` names a build of the previous release, 9a1d7471."""
+
+    def setUp(self):
+        self.previous = os.environ["PREVIOUS_COFFER"]
+
+    def test_a_rolling_upgrade_fails_no_request_and_can_go_back_until_its_last_node(self):
+        with Cluster(3, drives=2, start=False) as cluster:
+            cluster.announce("share a device")
             for node in cluster.nodes:
-                node.binary = previous
+                node.binary = self.previous
             cluster.start()
-            first, *_, last = cluster.nodes
+            first, second, last = cluster.nodes
             objects = Objects(first)
-            rule = {"Status": "Enabled", "Filter": {}, "Transitions": [{"Days": 30, "StorageClass": "STANDARD_IA"}]}
-            lifecycle = {"Bucket": "data", "LifecycleConfiguration": {"Rules": [rule]}}
-            s3 = first.s3()
 
-            def accepts_transitions():
-                try:
-                    s3.put_bucket_lifecycle_configuration(**lifecycle)
-                except s3.exceptions.ClientError as error:
-                    self.assertIn(error.response["Error"]["Code"], NO_TRANSITIONS)
-                    return False
-                return True
-
-            # Transitions came with the first level after that of 76b60295.
-            had_transitions = accepts_transitions()
-            if had_transitions:
-                # What 76b60295 chooses for four nodes. Zone `a` will have two of them.
-                first.coffer("node", "parity", "2", "--yes")
-            wait("the parity is 2", lambda: parity(first) == 2)
-
-            def restart(node, binary, *flags):
-                node.stop()
-                node.binary = binary
-                node.start(*flags)
+            def install(node, binary):
+                restart(node, binary)
                 cluster.wait_healthy()
 
             with Balancer(cluster.nodes, keep_alive=True) as balancer, Clients(balancer.s3()):
-                restart(first, COFFER)
-                restart(first, previous)
-                for node, zone in zip(cluster.nodes, "aabc", strict=True):
-                    if node is last:
-                        self.assertEqual(accepts_transitions(), had_transitions)
-                        if not had_transitions:
-                            first.coffer("node", "parity", "1", "--yes", code=None)
-                    restart(node, COFFER, "--cluster-zone", zone)
-                wait("zones are in effect", lambda: first.status().get("toleratesZone"), 60)
+                install(first, COFFER)
+                install(second, COFFER)
+                self.assertIn(f"an older version runs on {last.address}", first.coffer("node", "list"))
+                # After this restart a new node leads, and writes the records.
+                install(last, self.previous)
+                self.assertIsNot(cluster.leader(), last)
+                key = write_records(first, "mixed")
+                for node in first, second:
+                    install(node, self.previous)
+                for node in cluster.nodes:
+                    check_records(node, "mixed", key)
 
-            self.assertEqual(parity(first), 2)
-            self.assertTrue(accepts_transitions())
+                install(first, COFFER)
+                install(second, COFFER)
+                self.assertFalse(any(map(is_marked, cluster.nodes)))
+                install(last, COFFER)
+                wait("all drives are marked", lambda: all(map(is_marked, cluster.nodes)), 60)
+
             objects.check(cluster.nodes)
+            check_records(last, "mixed", key)
             last.stop()
-            last.binary = previous
-            assert_fails(last, "level")
+            last.binary = self.previous
+            assert_fails(last, "a newer version has served this drive")
 
-    def test_a_new_node_among_old_ones_says_to_upgrade_and_rejoins_without_a_drive(self):
-        with Cluster(3, drives=2, start=False) as cluster:
-            cluster.announce("drive", "raft id", "redundancy", "share a device")
-            for node in cluster.nodes:
-                node.binary = os.environ["PREVIOUS_COFFER"]
-            cluster.start()
-            objects = Objects(cluster.nodes[0])
-            new = cluster.followers()[0]
-            new.stop()
-            new.binary = COFFER
-            shutil.rmtree(new.drives[0])
-            os.mkdir(new.drives[0])
-            new.start()
-            self.assertIn("upgrade all nodes", new.log())
-            cluster.wait_healthy()
-            objects.check([new])
+    def test_a_node_does_not_start_beside_the_nodes_of_an_older_cluster(self):
+        with Cluster(3, start=False) as cluster:
+            with tarfile.open(STORES / "be12eb54-cluster.tar.xz") as archive:
+                archive.extractall(cluster.folder, filter="tar")
+            for number, node in enumerate(cluster.nodes):
+                node.drives, node.key_file = [f"{cluster.folder}/drive-{number}"], f"{cluster.folder}/cluster.key"
+            # Without its third node, the previous release leaves the cluster at the level of be12eb54.
+            old, new, _ = cluster.nodes
+            cluster.announce("is offline", "the clock is", "still waiting")
+            old.binary = self.previous
+            old.launch()
+            wait("it has started", lambda: "started as a member" in old.log())
+            identity = Path(new.drives[0], "drive.id").read_bytes()
+            assert_fails(new, "stop all nodes, upgrade all of them")
+            self.assertEqual(Path(new.drives[0], "drive.id").read_bytes(), identity)
 
-            self.assertIsNot(cluster.leader(), new)
-            self.assertIn("upgrade all nodes", new.coffer("node", "list"))
-            self.assertIn("upgrade all nodes", new.coffer("alert", "test", code=1))
-            unknown_field = new.manage("POST", "buckets", {"name": "new", "later": 1}).expect(400)
-            self.assertIn("upgrade all nodes", unknown_field.json()["hint"])
-            self.assertNotIn("upgrade", new.coffer("bucket", "delete", "missing", "--yes", code=1))
+    def test_after_a_rollback_backups_fail_with_an_alert_until_they_get_a_new_target(self):
+        with Cluster(1, start=False) as cluster:
+            [node] = cluster.nodes
+            [drive], copy, target = node.drives, f"{cluster.folder}/copy", f"{cluster.folder}/backups"
+            cluster.announce("a newer version of Coffer has written this backup")
+            node.peers, node.binary = [], self.previous
+            node.environment["COFFER_BACKUP_TARGET"] = target
+            node.start()
+            key = write_records(node, "old")
+            node.coffer("backup", "create")
+            node.stop()
+            shutil.copytree(drive, copy)
+
+            self.assertIn("cannot be undone", node.coffer("config", "check", drive))
+            node.coffer("store", "check", drive)
+            self.assertEqual(files(drive), {Path(drive, it.relative_to(copy)): data for it, data in files(copy).items()})
+            node.binary = COFFER
+            node.start()
+            self.assertEqual(node.log().count("upgraded the drive to format 6"), 1)
+            self.assertNotIn("cannot be undone", node.coffer("config", "check", drive))
+            node.coffer("backup", "create")
+            node.stop()
+            node.binary, upgraded = self.previous, files(drive)
+            assert_fails(node, "a newer version has served this drive")
+            self.assertEqual(files(drive), upgraded)
+
+            shutil.rmtree(drive)
+            shutil.copytree(copy, drive)
+            backups = files(target)
+            node.environment["COFFER_BACKUP_SCHEDULE"] = "1 s"
+            node.start()
+            wait("there is an alert", lambda: "a newer version" in node.manage("GET", "alerts").body.decode())
+            node.stop()
+            self.assertEqual(files(target), backups)
+            del node.environment["COFFER_BACKUP_SCHEDULE"]
+            node.environment["COFFER_BACKUP_TARGET"] = f"{target}-2"
+            node.start()
+            node.coffer("backup", "create")
+            node.coffer("backup", "verify")
+            check_records(node, "old", key)
+
+    def test_a_pair_with_the_previous_release_works_in_both_directions(self):
+        self.a, self.b = Site(self), Site(self, SECOND_ROOT, binary=self.previous)
+        self.a.add_target("second", self.b)
+        self.pair()
+        key = write_records(self.a.node, "new")
+        self.a.sync()
+        self.b.coffer("site", "promote", "--yes")
+        self.a.becomes("standby")
+        check_records(self.b.node, "new", key)
+
+        key = write_records(self.b.node, "old")
+        self.b.sync()
+        self.a.coffer("site", "promote", "--yes")
+        check_records(self.a.node, "old", key)
 
 
 if __name__ == "__main__":

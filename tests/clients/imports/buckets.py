@@ -367,10 +367,6 @@ class Election(TwoStores):
         put_many(self.old, self.bucket, [f"key-{number % 40}" for number in range(120)], 8 << 10)
         with Cluster() as cluster:
             leader, follower = cluster.leader(), cluster.followers()[0]
-            wait(
-                "the level has risen",
-                lambda: "all nodes are upgraded" in str([it.log() for it in cluster.nodes]),
-            )
             add_target(follower, "old", self.source.url)
             imported(follower, "s3", "old", "--no-wait", "--bandwidth", "96KiB")
             interrupt_halfway(leader, 60)

@@ -13,7 +13,7 @@ for folder in "cluster", "events", "imports":
 import delivery
 import migration
 from botocore.exceptions import ClientError
-from nodes import ROOT, Cluster, Key, Request, s3_client, wait
+from nodes import COFFER, ROOT, Cluster, Key, Request, s3_client, wait
 
 __all__ = ["ROOT", "Key", "Pair", "Request", "Site", "delivery", "migration", "s3_client", "wait"]
 
@@ -24,13 +24,13 @@ SETTINGS = "[s3]\nallow_insecure_customer_keys = true\n"
 class Site:
     """One server or a cluster. Commands and clients use its first node."""
 
-    def __init__(self, test, root=ROOT, size=1):
+    def __init__(self, test, root=ROOT, size=1, binary=COFFER):
         self.root, self.cluster = root, Cluster(size, settings=SETTINGS, start=False)
         self.node = self.cluster.nodes[0]
         self.url = self.node.url
         self.configure(root)
         for node in self.cluster.nodes:
-            node.peers = node.peers if size > 1 else []
+            node.peers, node.binary = node.peers if size > 1 else [], binary
         test.addCleanup(self.cluster.close)
         self.start()
 

@@ -24,7 +24,7 @@ pub fn consensus(data: &[u8]) {
         4 => membership_frame(bytes),
         5 => round_trip(engine::drive_requests, bytes),
         6 => round_trip(engine::drive_responses, bytes),
-        // A report without its last field is what older versions send.
+        // A report is accepted with any number of reclaimable sizes.
         7 => drop(stable_encoding(engine::drive_report, bytes)),
         8 => round_trip(engine::maintenance_request, bytes),
         9 => round_trip(engine::maintenance_response, bytes),

@@ -81,8 +81,8 @@ pub(crate) fn draw(rng: &mut Rng) -> Limits {
     // Derived from another draw, so that a seed keeps all its other choices.
     let variant = usize::try_from(limits.checkpoint_commands).expect("a small number");
     Limits {
-        // Sorted runs from the start, after a conversion, and never.
-        runs_min_rows: [0, 30, u64::MAX][variant % 3],
+        // Some runs begin with the indexes of an older format, which are then converted.
+        creates_runs: variant % 3 != 1,
         packing_delay: Duration::from_millis([1, 2_000, 30_000][variant / 3 % 3]),
         ..limits
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_storage_engine::consensus_log::ConsensusLog;
-use coffer_storage_engine::replica::{Leadership, Replica, Topology, WITNESS_LEVEL};
+use coffer_storage_engine::replica::{Leadership, Replica, Topology};
 use futures::future::{Either, select};
 use tokio::sync::{mpsc, oneshot};
 
@@ -114,7 +114,7 @@ impl EventLoop {
             }
             Event::Testify(reply) => drop(reply.send(driver.testimony())),
             Event::Flushed => {
-                self.report_drives();
+                self.driver.set_drives(self.replica.drive_quorum());
                 self.driver.flushed();
             }
             Event::FlushFailed(reason) => driver.flush_failed(reason),
@@ -135,14 +135,8 @@ impl EventLoop {
         }
     }
 
-    fn report_drives(&mut self) {
-        if self.topology.level >= WITNESS_LEVEL {
-            self.driver.set_drives(self.replica.drive_quorum());
-        }
-    }
-
     fn tick(&mut self, now: Duration) {
-        self.report_drives();
+        self.driver.set_drives(self.replica.drive_quorum());
         self.driver.avoid_leading(self.shared.avoids_leading.load(Ordering::Relaxed));
         self.driver.tick();
         if !self.handovers.is_empty() {

@@ -350,14 +350,8 @@ impl Registries {
                 "a repository has at most {HOSTS_MAX} host names"
             )));
         }
-        let has_version_4 = self.shared.repositories.has_version_4();
-        let sources = source_settings::apply(
-            format,
-            &old.sources,
-            &new.sources,
-            has_version_4,
-            self.shared.now(),
-        )?;
+        let sources =
+            source_settings::apply(format, &old.sources, &new.sources, self.shared.now())?;
         // A host name or a path takes all requests that come by it, also those of other accounts.
         let has_new_address = hosts != old.hosts || sources.old_paths != old.sources.old_paths;
         let account = caller.principal.account().map(|account| account.id);

@@ -1,7 +1,6 @@
 //! Sets, generates and changes the keys that sign the indexes of a repository.
 
 use coffer_access::{BoundSecret, ConnectionChange, Secret};
-use coffer_control_plane::RepositoryError;
 use coffer_package_types::{RepositoryKind, SourcesChange, WriteOnly};
 
 use crate::failure::Failure;
@@ -30,27 +29,22 @@ pub(super) fn changes(
     }
     let mut changes = Vec::new();
     match signing_key {
-        Some(key) => changes.push(set(SIGNING_SECRET, checked(caller, key)?)),
+        Some(key) => changes.push(set(SIGNING_SECRET, checked(key)?)),
         None if connections.secrets.contains_key(SIGNING_SECRET) => {}
         None => changes.push(set(SIGNING_SECRET, openpgp::generate(shared, repository)?)),
     }
     let Some(next) = next_signing_key else { return Ok(changes) };
     changes.push(match next.0.trim() {
         "" => remove_next,
-        _ if !shared.repositories.has_version_4() => {
-            return Err(RepositoryError::NeedsUpgrade.into());
-        }
         SourcesChange::GENERATE => set(NEXT_SIGNING_SECRET, openpgp::generate(shared, repository)?),
-        _ => set(NEXT_SIGNING_SECRET, checked(caller, next)?),
+        _ => set(NEXT_SIGNING_SECRET, checked(next)?),
     });
     Ok(changes)
 }
 
-fn checked(caller: &RepositoryCaller, key: &WriteOnly) -> Result<Secret, Failure> {
+fn checked(key: &WriteOnly) -> Result<Secret, Failure> {
     let armored = Secret::new(key.0.trim());
-    if Key::parse(&armored)?.is_rsa() && !caller.shared.repositories.has_version_4() {
-        return Err(RepositoryError::NeedsUpgrade.into());
-    }
+    Key::parse(&armored)?;
     Ok(armored)
 }
 

@@ -32,7 +32,6 @@ pub(super) fn apply(
     format: PackageFormat,
     old: &Sources,
     change: &SourcesChange,
-    has_version_4: bool,
     now: Timestamp,
 ) -> Result<Sources, Failure> {
     let text = |new: Option<&String>, old: &String| new.unwrap_or(old).trim().to_owned();
@@ -77,9 +76,7 @@ pub(super) fn apply(
         members: change.members.as_ref().unwrap_or(&old.members).clone(),
         claims: list(change.claims.as_ref(), &old.claims, &|it| patterns::claim(format, it))?,
         architectures: list(change.architectures.as_ref(), &old.architectures, &architecture)?,
-        merge_hosted: change
-            .merge_hosted
-            .unwrap_or(old.merge_hosted || (is_new_group && has_version_4)),
+        merge_hosted: change.merge_hosted.unwrap_or(old.merge_hosted || is_new_group),
         merge_upstream: list(change.merge_upstream.as_ref(), &old.merge_upstream, &|it| {
             patterns::name(format, it)
         })?,
@@ -88,9 +85,7 @@ pub(super) fn apply(
         })?,
         search_upstream: change.search_upstream.unwrap_or(old.search_upstream),
         trust_unsigned: change.trust_unsigned.unwrap_or(old.trust_unsigned),
-        http_caching: change
-            .http_caching
-            .unwrap_or(old.http_caching || (is_new_http_cache && has_version_4)),
+        http_caching: change.http_caching.unwrap_or(old.http_caching || is_new_http_cache),
         immutable: list(change.immutable.as_ref(), &old.immutable, &patterns::path)?,
         protect: list(change.protect.as_ref(), &old.protect, &patterns::version)?,
         protect_read_days: change.protect_read_days.unwrap_or(old.protect_read_days),

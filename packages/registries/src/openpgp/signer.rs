@@ -100,10 +100,6 @@ impl Key {
         ))
     }
 
-    pub(crate) fn is_rsa(&self) -> bool {
-        self.rsa.is_some()
-    }
-
     fn sign(
         &self,
         kind: SignatureType,

@@ -199,7 +199,7 @@ impl<'w> Edit<'w> {
 
     /// Deletes the pages if the record now has their builds. Otherwise, if it may get another page,
     /// returns an id for a first one.
-    async fn prepare_pages(&mut self) -> Result<Option<String>, Failure> {
+    fn prepare_pages(&mut self) -> Result<Option<String>, Failure> {
         if self.scope != Scope::WithoutPages {
             for path in self.record.pages.take().iter().flat_map(Pages::paths) {
                 self.commit.delete(&path)?;
@@ -214,8 +214,7 @@ impl<'w> Edit<'w> {
                 .iter()
                 .any(|it| self.format().build_timestamp(&it.version).is_some())
         };
-        Ok((is_large && has_builds() && shared.store.allow_record_pages().await?)
-            .then(|| shared.new_id()))
+        Ok((is_large && has_builds()).then(|| shared.new_id()))
     }
 
     /// Commits the record and its renderings. `told` goes into the audit, unless it is empty.
@@ -225,7 +224,7 @@ impl<'w> Edit<'w> {
         Box::pin(self.finish_texts()).await?;
         let _creation_turn = self.track_creation().await?;
         let paged_before = self.record.pages.as_ref().map_or(0, |it| it.size);
-        let pages_id = self.prepare_pages().await?;
+        let pages_id = self.prepare_pages()?;
         let Self { package, mut record, mut commit, released, seen, scope, _turn: turn, .. } = self;
         record.rendered_by = format.revision();
         // Without an entry of the audit, nothing has changed that a client would notice.

@@ -10,7 +10,7 @@ use coffer_access::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, Rep
 use coffer_access::{AuthType, Authorized};
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
-use coffer_storage_engine::feed::{self, Placement, RemoteChange, VersionIdentity};
+use coffer_storage_engine::feed::{Placement, RemoteChange, VersionIdentity};
 use coffer_storage_engine::import::NEWER_REPLICA;
 use coffer_storage_engine::keys::{DefaultEncryption, EncryptionRequest};
 use coffer_storage_engine::object::delete::DeleteObject;
@@ -55,9 +55,6 @@ pub(crate) fn greet(
             None => "the target's access key needs coffer:ReceiveReplicas on the bucket",
             Some(receive) if api.store.has_reader(&receive, id, created) => {
                 "it is the rule's own bucket, or a restored copy that still has the rule"
-            }
-            Some(_) if !api.store.has_level(feed::LEVEL) => {
-                "not all nodes of its cluster are upgraded"
             }
             Some(_) => READY,
         };

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use coffer_storage_engine::drive::OsFileSystem;
 use coffer_storage_engine::drive::layout::DrivePaths;
 use coffer_storage_engine::drive::mount_table::{self, Mount};
-use coffer_storage_engine::format::identity::{CLUSTER, Identity};
+use coffer_storage_engine::format::identity::{CLUSTER, FORMAT_6, Identity};
 use coffer_storage_engine::format::roster::Roster;
 use coffer_storage_engine::ports::FileSystem;
 
@@ -87,6 +87,12 @@ pub fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failure> {
 pub fn any_is_in_a_cluster(drives: &[PathBuf]) -> bool {
     let identities = in_parallel(drives.to_vec(), |drive| read_identity(&drive));
     identities.flatten().any(|identity| identity.incompatible & CLUSTER != 0)
+}
+
+/// Whether one of these drives has an older format than this version writes.
+pub fn any_has_an_older_format(drives: &[PathBuf]) -> bool {
+    let identities = in_parallel(drives.to_vec(), |drive| read_identity(&drive));
+    identities.flatten().any(|identity| !identity.has_marks(FORMAT_6))
 }
 
 /// A directory that cannot be read, or does not respond, is left for the engine to judge.

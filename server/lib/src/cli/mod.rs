@@ -15,11 +15,12 @@ use std::path::{Path, PathBuf};
 
 use coffer_environment::config::{self, DEFAULT_DRIVE, Flags, Loaded};
 use coffer_environment::failure::Failure;
-use coffer_environment::host::cluster_key;
 use coffer_environment::host::stdio::StreamWriter;
+use coffer_environment::host::{cluster_key, new_store};
 use coffer_frontend::http::tls::Certificate;
 use coffer_frontend::observability::logging;
 use coffer_mgmt_api::Setting;
+use coffer_storage_engine::format::identity::FORMAT;
 
 use crate::key_service::KeyServiceClient;
 
@@ -94,5 +95,23 @@ pub fn config_check(flags: &Flags) -> Result<String, Failure> {
             .map(|account| format!("  account {:<16} {}", account.name.as_str(), account.id)),
     );
     lines.extend(loaded.warnings.iter().map(|warning| format!("warning: {warning}")));
+    lines.extend(upgrade_warning(&loaded.settings.drives));
     Ok(lines.join("\n") + "\n")
+}
+
+fn upgrade_warning(drives: &[PathBuf]) -> Option<String> {
+    if !new_store::any_has_an_older_format(drives) {
+        return None;
+    }
+    let when = if new_store::any_is_in_a_cluster(drives) {
+        "once all nodes run it"
+    } else {
+        "at its first start"
+    };
+    Some(format!(
+        "warning: the drives have an older format. This version upgrades them to format {FORMAT} \
+         {when}, and that cannot be undone: older versions then reject the drives, and any backup \
+         target that this version has written to. Copy the drives first; see \
+         docs/operations/upgrade.md"
+    ))
 }

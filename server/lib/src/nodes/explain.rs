@@ -83,7 +83,7 @@ pub(super) fn advice(node: &Node, members: &[NodeStatus]) -> Vec<String> {
     if !older.is_empty() {
         let older = older.join(", ");
         advice.push(format!(
-            "an older version runs on {older}: upgrade all nodes to use new features"
+            "an older version runs on {older}: upgrade all nodes to finish the upgrade"
         ));
     }
     if engine.rebuild_fits() == Some(false) {

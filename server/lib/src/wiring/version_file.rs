@@ -1,7 +1,7 @@
 //! The file `version` in the directory of each drive: one line with the version of Coffer that last
 //! served it, such as `0.2.0`. It tells an operator which upgrade notes apply.
 //!
-//! Nothing else depends on it: feature bits decide whether a version may open a drive. Version 0.1.0
+//! Nothing else depends on it: the marks in `drive.id` decide whether a version may open a drive. Version 0.1.0
 //! ignores the file and does not update it. Each node of a cluster records its own version.
 
 use std::collections::BTreeSet;

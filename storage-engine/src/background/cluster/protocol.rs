@@ -103,7 +103,7 @@ pub(super) enum Operation {
     Checkpoint,
     /// Releases shards that their rows do not name.
     Release(Vec<ShardId>),
-    /// Fails unless the drive holds this mark. This and the following need cluster level 6.
+    /// Fails unless the drive holds this mark.
     CheckMark(ClusterMark),
     /// Replaces any mark with one that covers nothing yet.
     ResetMark(ClusterMark),

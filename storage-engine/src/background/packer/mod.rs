@@ -26,7 +26,6 @@ use crate::format::geometry::Geometry;
 use crate::jobs::{self, Step};
 use crate::metadata::rows::{ExtentRow, ExtentRun, PackRow, SPARSE_PACKS};
 use crate::metadata::{MetadataError, query};
-use crate::model::topology::SPACE_LEVEL;
 use crate::store::Store;
 
 /// So many packs are written at once, and share their flushes.
@@ -144,7 +143,7 @@ impl Packer {
 
     /// The geometry of new packs; `None` if none may be written now.
     fn geometry(&self) -> Option<Geometry> {
-        (self.store.level() >= SPACE_LEVEL).then(|| self.store.extents().pack_geometry()).flatten()
+        self.store.extents().pack_geometry()
     }
 
     /// Whether packs that can wait should be written now, with this geometry.

@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 
-use crate::format::identity::PACKS;
 use crate::metadata::command::{NewMember, NewPack};
 use crate::metadata::{Command, MetadataError};
 use crate::store::Store;
@@ -37,8 +36,6 @@ pub(crate) async fn pack(
         writer.append(vec![next], bytes.is_empty()).await?;
     }
     let (extents, written) = writer.flush().await?;
-    // Only now, so that a store that has no space for packs can still go back to an older version.
-    store.require_feature(PACKS).await?;
     let [extent] = extents.try_into().expect("a pack is far below the size of an extent");
     let (count, _epoch) = (new_members.len() as u64, written.hand_over());
     tracing::debug!(pack = ?extent.id, members = count, "a pack was written");

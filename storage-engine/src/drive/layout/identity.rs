@@ -26,7 +26,7 @@ use super::{
 };
 use crate::drive::refused::DriveRefused;
 use crate::format::FormatError;
-use crate::format::identity::{FormState, Identity, KNOWN_INCOMPATIBLE, SET_AT_START};
+use crate::format::identity::{FORMAT_6, FormState, Identity, KNOWN_INCOMPATIBLE};
 use crate::format::roster::{Roster, RosterEpoch};
 use crate::format::segment::{DATA_START, SegmentHeader};
 use crate::format::store_key::StoreKeyId;
@@ -125,7 +125,7 @@ impl Search<'_> {
         let is_first = traces.longest == new_segment::first_len(self.open.limits);
         let segment_len = if is_first { self.open.limits.segment_len } else { traces.longest };
         only_drive(self.world, self.paths, *drive, (key.id(), segment_len))
-            // The segments do not say which features were used.
+            // The segments do not say whether the key was rotated.
             .map(|identity| Identity { incompatible: KNOWN_INCOMPATIBLE, ..identity })
             .map_err(DriveRefused::io("access", self.paths.root()))
     }
@@ -148,7 +148,7 @@ pub(super) fn only_drive(
         mount_point: world.file_system.is_mount_point(paths.root())?,
         segment_len,
         compatible: 0,
-        incompatible: SET_AT_START,
+        incompatible: FORMAT_6,
         roster: Roster {
             parity: 0,
             epoch: RosterEpoch { term: 1, counter: 0 },

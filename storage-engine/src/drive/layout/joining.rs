@@ -7,12 +7,12 @@ use super::{
     DrivePaths, ID, OpenDrive, STORE_KEY, check_ours, new_segment, replace_file, take_lock,
 };
 use crate::drive::DriveRefused;
-use crate::format::identity::CLUSTER;
+use crate::format::identity::{CLUSTER, FORMAT_5};
 use crate::format::store_key::StoreKey;
 use crate::ports::World;
 
 /// Makes an empty directory the only drive of a new node of `store`. The key is written to it unless
-/// `open` has it. `drive.id` is the commit point, and has the cluster's feature bit from the start,
+/// `open` has it. `drive.id` is the commit point, and has the mark `CLUSTER` from the start,
 /// so the drive can never serve as an empty store of its own. Blocks.
 pub(crate) fn format(
     world: &World,
@@ -38,7 +38,8 @@ pub(crate) fn format(
         let drive = DriveId::random(&*world.rand);
         let mut identity = only_drive(world, paths, drive, (key.id(), open.limits.segment_len))?;
         identity.store = store;
-        identity.incompatible |= CLUSTER;
+        // The cluster may still have nodes of the previous release.
+        identity.incompatible = FORMAT_5 | CLUSTER;
         new_segment::create_first(fs, paths, drive, open.limits)?;
         replace_file(fs, open.root, ID, &identity.encode())
     };

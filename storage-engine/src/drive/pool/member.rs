@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use super::SegmentPool;
 use crate::drive::layout;
-use crate::format::identity::{Identity, SET_AT_START};
+use crate::format::identity::{FORMAT, FORMAT_6, Identity};
 use crate::format::roster::{Roster, Slot};
 use crate::ports::{Device, File, FileLock, Space, World, is_full};
 use crate::sync::lock;
@@ -25,6 +25,8 @@ pub(super) struct Membership {
     /// The term of the roster in `drive.id`. It is older than that of `identity` if the drive was
     /// too full for the write.
     durable_term: AtomicU64,
+    /// The marks in `drive.id`, which can lag behind those of `identity` for the same reason.
+    durable_marks: AtomicU64,
     key_file: Mutex<()>,
     /// As long as anybody has the pool, the drive cannot be opened again: not even by this process,
     /// and not while a call to it hangs.
@@ -45,6 +47,7 @@ impl Membership {
             is_one_of_many: identity.roster.is_many().into(),
             identity: Mutex::new(identity.clone()),
             durable_term: AtomicU64::new(identity.roster.epoch.term),
+            durable_marks: AtomicU64::new(identity.incompatible),
             key_file: Mutex::default(),
             lock: Mutex::default(),
             space: Mutex::new(Space { total: 0, available: 0 }),
@@ -107,28 +110,51 @@ impl SegmentPool {
         lock(&self.membership.key_file)
     }
 
-    /// Adds an incompatible feature bit, which is written with the next roster.
-    pub(crate) fn require_feature(&self, bit: u64) {
-        lock(&self.membership.identity).incompatible |= bit;
+    /// Adds marks, which are written with the next roster.
+    pub(crate) fn add_marks(&self, marks: u64) {
+        lock(&self.membership.identity).incompatible |= marks;
+    }
+
+    /// Whether `drive.id` lacks one of these marks.
+    pub(crate) fn lacks_marks(&self, marks: u64) -> bool {
+        self.membership.durable_marks.load(Ordering::Relaxed) & marks != marks
+    }
+
+    /// Writes the marks of a format into `drive.id`, unless they are there. Blocks.
+    pub(crate) fn mark_format(&self, marks: u64) -> io::Result<()> {
+        if !self.lacks_marks(marks) {
+            return Ok(());
+        }
+        let mut identity = lock(&self.membership.identity);
+        identity.incompatible |= marks;
+        self.write_identity(&identity)?;
+        if marks == FORMAT_6 {
+            tracing::info!(
+                drive = %self.paths.root().display(),
+                "upgraded the drive to format {FORMAT}: older versions of Coffer can no longer open it"
+            );
+        }
+        Ok(())
     }
 
     /// Writes a roster into `drive.id`, unless that has a newer one. Blocks.
-    ///
-    /// A drive gets a roster before it serves, also when it returns after an upgrade. So this is
-    /// where it is marked with the features of this version.
     pub(crate) fn write_roster(&self, roster: &Roster) -> io::Result<()> {
         let mut identity = lock(&self.membership.identity);
-        identity.incompatible |= SET_AT_START;
         if identity.roster.epoch <= roster.epoch {
             identity.roster = roster.clone();
         }
         self.membership.is_one_of_many.store(roster.is_many(), Ordering::Relaxed);
         self.files.share_among(identity.roster.slots().count());
-        let keep = || layout::keep(&*self.world.file_system, &self.paths, &identity);
+        self.write_identity(&identity)
+    }
+
+    fn write_identity(&self, identity: &Identity) -> io::Result<()> {
+        let keep = || layout::keep(&*self.world.file_system, &self.paths, identity);
         keep().or_else(
             |error| if is_full(&error) && self.give_up_one() { keep() } else { Err(error) },
         )?;
         self.membership.durable_term.store(identity.roster.epoch.term, Ordering::Relaxed);
+        self.membership.durable_marks.store(identity.incompatible, Ordering::Relaxed);
         Ok(())
     }
 

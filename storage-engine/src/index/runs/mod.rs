@@ -40,7 +40,7 @@ pub struct RunOptions {
     pub tables: &'static [&'static str],
     /// The usual bytes of a run. Runs have half to one and a half times as many.
     pub run_len: usize,
-    /// Whether an index that is created or restored gets runs at once. Older versions cannot open it.
+    /// Whether an index that is created or restored gets runs at once.
     pub from_the_start: bool,
     /// A bug that a test planted.
     pub planted: Planted,

@@ -194,8 +194,7 @@ fn an_index_is_converted_to_runs_while_it_changes() {
     let (index, writer) = Index::create(&fs, path(), &options).expect("a new index");
     let mut subject = Subject { index: index.clone(), writer, model: Model::new() };
     subject.change((0..300).map(|row| (row, true)));
-    index.compact(&|| true).expect("compacted");
-    assert_eq!(index.row_count().expect("counted").convertible, 200, "compaction keeps the form");
+    assert!(index.lacks_runs());
     let state = RefCell::new((subject, Dice(5)));
     let between_steps = || {
         let (subject, dice) = &mut *state.borrow_mut();
@@ -203,10 +202,10 @@ fn an_index_is_converted_to_runs_while_it_changes() {
         subject.change((0..5).map(|_| (row(), row() % 2 == 0)));
         true
     };
-    index.convert_to_runs(&between_steps).expect("converted");
+    index.compact(&between_steps).expect("converted");
     // The next checkpoint makes the new file's name durable.
     between_steps();
     let (reopened, _) = open(&memory.cut(&mut Dice(1)).1);
-    assert_eq!(reopened.row_count().expect("counted").convertible, 0);
+    assert!(!reopened.lacks_runs());
     assert_eq!(contents(&reopened.view()), state.into_inner().0.model);
 }

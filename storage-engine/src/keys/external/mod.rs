@@ -19,9 +19,7 @@ pub(crate) use self::status::{info, status};
 use super::{EncryptionError, KeyChange, KeyError, KeyInfo, KeyRef, manage, ring};
 use crate::encryption::external::{ExternalSecret, SecretId, combine};
 use crate::encryption::{KeyRecord, MasterKey};
-use crate::format::identity::KEY_SERVICE;
 use crate::metadata::MetadataError;
-use crate::model::topology::KEY_SERVICE_LEVEL;
 use crate::ports::{KeyService, KeyServiceError};
 use crate::store::Store;
 use crate::store::key_service::{CachedSecret, KeyServiceConfig, Lease, Observed};
@@ -74,18 +72,6 @@ fn leased(
         }
         _ => Err(EncryptionError::KeyServiceUnavailable(name())),
     }
-}
-
-/// Marks the drives before a record is stored that older versions cannot read. Returns false if the
-/// cluster's level is too low for it.
-pub(super) async fn may_store(store: &Store, record: &KeyRecord) -> Result<bool, MetadataError> {
-    if record.external.is_empty() {
-        return Ok(true);
-    }
-    if store.level() < KEY_SERVICE_LEVEL {
-        return Ok(false);
-    }
-    store.require_feature(KEY_SERVICE).await.map(|()| true)
 }
 
 /// Encrypts a secret, and proves that the service decrypts it again.

@@ -2,7 +2,6 @@
 
 use super::{check, config, leased, observed};
 use crate::encryption::KeyRecord;
-use crate::format::identity::KEY_SERVICE;
 use crate::keys::ring;
 use crate::metadata::MetadataError;
 use crate::ports::KeyServiceError;
@@ -85,9 +84,6 @@ fn error_of(store: &Store, record: &KeyRecord) -> Option<KeyServiceError> {
 pub(crate) fn status(store: &Store) -> Result<KeyServiceStatus, MetadataError> {
     let mut status = KeyServiceStatus::default();
     let config = config(store);
-    if config.is_none() && store.features() & KEY_SERVICE == 0 {
-        return Ok(status);
-    }
     let checked = observed(store).check.clone();
     status.state = match (config, checked) {
         (None, _) => KeyServiceState::NotConfigured,

@@ -1,7 +1,6 @@
 //! Rules that change the storage class.
 
 use super::*;
-use crate::format::identity::TRANSITIONS;
 use crate::model::{ListEntry, ListObjects, ListVersions};
 use crate::object::list;
 
@@ -49,9 +48,7 @@ fn an_object_passes_through_its_classes_and_then_expires() {
     let it = Fixture::new(Versioning::Off);
     it.put("before", 1);
     it.set_rules(&[expire("", 9)]);
-    assert_eq!(it.store.features() & TRANSITIONS, 0);
     it.set_rules(&[expire("", 4), moving(vec![to(5, after(2)), to(2, after(0))])]);
-    assert_eq!(it.store.features() & TRANSITIONS, TRANSITIONS);
     it.put("later", 1);
     it.pass(11 * HOUR);
     assert_eq!(classes(&it), [0, 0]);

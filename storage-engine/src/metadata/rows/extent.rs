@@ -61,7 +61,7 @@ pub(crate) struct ExtentRow {
     pub(crate) shared: u32,
     /// Bytes that all references cover together. Of a pack, those of its members.
     pub(crate) live: u64,
-    /// Follows the other fields in version 2. Other extents keep version 1, which older programs read.
+    /// Follows the other fields in version 2. `None` is stored as version 1, which saves a byte in most rows.
     #[serde(skip)]
     pub(crate) packing: Packing,
 }

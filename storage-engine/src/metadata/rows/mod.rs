@@ -48,19 +48,7 @@ pub(crate) trait Row: Serialize + DeserializeOwned {
         // Enough for most rows; growing from one byte would reallocate several times.
         let mut buffer = Vec::with_capacity(128);
         buffer.push(Self::VERSION);
-        let mut bytes =
-            crate::encoding::append(self, buffer).expect("rows hold only what postcard encodes");
-        if self.fits_previous_version() {
-            bytes[0] -= 1;
-            bytes.pop();
-        }
-        bytes
-    }
-
-    /// Whether its last field, which the previous version lacks, is zero or `None`. It is then
-    /// written in that version, which older programs can read.
-    fn fits_previous_version(&self) -> bool {
-        false
+        crate::encoding::append(self, buffer).expect("rows hold only what postcard encodes")
     }
 
     /// From its bytes.
@@ -254,10 +242,6 @@ impl Row for BucketRow {
     const TABLE: TableId = tables::BUCKETS;
     const VERSION: u8 = 4;
 
-    fn fits_previous_version(&self) -> bool {
-        self.compression.is_none()
-    }
-
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
         match version {
             1 => without_last(bytes, 5),
@@ -284,10 +268,6 @@ pub(crate) struct StatsRow {
 impl Row for StatsRow {
     const TABLE: TableId = tables::STATS;
     const VERSION: u8 = 3;
-
-    fn fits_previous_version(&self) -> bool {
-        self.saved_bytes == 0
-    }
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
         match version {

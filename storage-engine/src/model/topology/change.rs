@@ -150,8 +150,8 @@ impl TopologyChange {
         )
     }
 
-    /// The [`Topology::level`] from which all nodes can apply it.
-    pub fn level(&self) -> u32 {
+    /// The [`Topology::level`] from which it applies. Old entries must replay as they first did.
+    fn level(&self) -> u32 {
         match self {
             Self::SetZone { .. }
             | Self::ChooseParity { .. }

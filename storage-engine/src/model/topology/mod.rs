@@ -16,18 +16,11 @@ use serde::{Deserialize, Serialize};
 pub use change::{NodeDrive, TopologyChange, TopologyError};
 pub use policy::{FailureDomain, PlacementPolicy};
 
-/// The highest [`Topology::level`] that this version supports.
-pub const LEVEL: u32 = 10;
-/// The level from which there can be tiers.
-pub(crate) const TIERS_LEVEL: u32 = 10;
-/// The level from which encryption keys can depend on a key service.
-pub(crate) const KEY_SERVICE_LEVEL: u32 = 9;
-/// The level from which sorted runs, packs and compression can be used.
-pub(crate) const SPACE_LEVEL: u32 = 8;
-/// The level from which the features of the bit `SITES` can be used.
-pub(crate) const SITES_LEVEL: u32 = 7;
-/// The level from which voters record that another continues on fewer drives.
-pub const WITNESS_LEVEL: u32 = 7;
+/// The [`Topology::level`] of a cluster whose nodes all run this release.
+pub const LEVEL: u32 = 11;
+/// The level of the previous release, whose nodes can serve beside this one's. At a lower level, this
+/// release proposes nothing but the rise to this one, which shuts older nodes out.
+pub const PREVIOUS_LEVEL: u32 = 10;
 /// The fewest nodes that survive the failure of one.
 pub const NODES_MIN: usize = 3;
 /// The most nodes of a cluster.
@@ -54,7 +47,7 @@ pub struct Topology {
     pub cluster: ClusterId,
     /// Counts changes of members, roles, addresses and drives.
     pub epoch: u64,
-    /// Decides which commands and formats are in use. It rises once all nodes support the next.
+    /// Decides which format is written. It rises once all nodes support the next.
     pub level: u32,
     /// The parity shards of a new extent while all nodes are up.
     pub parity: u8,
@@ -76,7 +69,7 @@ pub struct Topology {
     pub open_epochs: BTreeMap<WriterEpoch, NodeId>,
     /// Higher than the epoch of every extent.
     pub next_epoch: WriterEpoch,
-    /// Zones and the chosen parity. It is empty below level 3, and the row stores it separately.
+    /// Zones and the chosen parity. The row stores it after the other fields.
     #[serde(skip)]
     pub policy: PlacementPolicy,
 }
@@ -153,7 +146,7 @@ impl Topology {
         Self {
             cluster,
             epoch: 1,
-            level: 1,
+            level: PREVIOUS_LEVEL,
             parity: 0,
             fragment_len: 0,
             founder,

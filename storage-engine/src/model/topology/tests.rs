@@ -133,7 +133,7 @@ fn set_zone(number: u8, zone: &str) -> TopologyChange {
 
 #[test]
 fn a_policy_waits_for_level_3_and_is_appended_to_the_row() {
-    let mut topology = cluster(1);
+    let mut topology = Topology { level: 1, ..cluster(1) };
     assert_eq!(topology.apply(&set_zone(1, "z")), Err(TopologyError::NotUpgraded));
     topology.apply(&RaiseLevel(3)).expect("applies");
     let choose = ChooseParity { parity: 4, epoch: topology.epoch };
@@ -142,6 +142,8 @@ fn a_policy_waits_for_level_3_and_is_appended_to_the_row() {
     topology.apply(&set_zone(1, "z")).expect("applies");
 
     let plain = Topology { policy: PlacementPolicy::default(), ..topology.clone() }.encode();
+    let plain = [&[1], &plain[1..plain.len() - 2]].concat();
+    assert_eq!(Topology::decode(&plain).expect("version 1").policy, PlacementPolicy::default());
     let golden = [&[2], &plain[1..], &[1, 4, 1], &[1; 16], &[1, b'z']].concat();
     assert_eq!(topology.encode(), golden);
     assert_eq!(Topology::decode(&golden).expect("decodes"), topology);

@@ -20,6 +20,7 @@ use crate::engine::OpenError;
 use crate::format::identity::{CLUSTER, Identity};
 use crate::metadata::Command;
 use crate::metadata::command::Order;
+use crate::model::topology::{PREVIOUS_LEVEL, Topology, TopologyChange};
 
 const YEAR_MILLIS: i64 = 365 * 24 * 3_600_000;
 
@@ -53,6 +54,17 @@ fn a_store_opens_only_as_what_it_is() {
     let member = Member::open(world).expect("opens");
     assert_eq!(member.replica.applied(), RaftPosition::FOUNDING);
     assert!(is_marked(&member.world));
+}
+
+#[test]
+fn a_cluster_of_an_older_release_commits_nothing_before_its_level_has_risen() {
+    let leader = Member::leading(founded(), 2);
+    let topology = Topology { level: PREVIOUS_LEVEL - 1, ..(*leader.replica.topology()).clone() };
+    leader.replica.member.view.publish_topology(&topology.into());
+    assert!(leader.run(leader.engine.put_document(document("a", Some(0)))).is_err());
+    let rise = TopologyChange::RaiseLevel(PREVIOUS_LEVEL);
+    leader.run(leader.replica.store.change_topology(rise)).expect("committed");
+    leader.run(leader.engine.put_document(document("a", Some(0)))).expect("written");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use super::markers;
 use crate::drive::layout::member::MemberFolder;
 use crate::drive::layout::{OpenDrive, joining};
 use crate::error::OpenError;
-use crate::format::identity::CLUSTER;
+use crate::format::identity::{CLUSTER, FORMAT_5};
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 use crate::ports::World;
@@ -24,8 +24,10 @@ pub struct StoredNode {
     pub node: NodeId,
     /// Its store.
     pub store: StoreId,
-    /// Whether it has the cluster's feature bit: it has served as a member, or is joining.
+    /// Whether it has the mark `CLUSTER`: it has served as a member, or is joining.
     pub is_clustered: bool,
+    /// Whether releases before the previous one already reject its drives.
+    pub is_upgraded: bool,
     /// Whether it knows that it was removed from its cluster.
     pub is_removed: bool,
     /// How many of its drives were found.
@@ -109,6 +111,7 @@ fn inspect_now(config: &EngineConfig, world: &World) -> Result<Option<StoredNode
         node: identity.node,
         store: identity.store,
         is_clustered: identity.incompatible & CLUSTER != 0,
+        is_upgraded: identity.has_marks(FORMAT_5),
         is_removed,
         drives: folders.drive_count(),
     }))

@@ -6,7 +6,7 @@ use super::{config, opened};
 use crate::documents::{self, PutDocument};
 use crate::drive::testing::{Fate, TestWorld};
 use crate::engine::{EngineConfig, StoreKeySource};
-use crate::format::identity::{ROTATED_KEY, SET_AT_START};
+use crate::format::identity::{FORMAT_6, ROTATED_KEY};
 use crate::keys::{StoreKeyError, store_key};
 use crate::start::{close, open};
 use crate::store::Store;
@@ -87,7 +87,7 @@ fn a_power_cut_at_any_write_or_flush_loses_nothing() {
 fn the_previous_key_opens_the_store_only_during_the_overlap() {
     let world = TestWorld::new();
     let store = store_with_secrets(&world);
-    assert_eq!(store.features(), SET_AT_START);
+    assert_eq!(store.marks(), FORMAT_6);
     let store_key = StoreKeySource::Given(Zeroizing::new(*store.key().as_bytes()));
     let with_previous = EngineConfig { store_key, ..config() };
     let reopen = |store: &Store| {
@@ -96,7 +96,7 @@ fn the_previous_key_opens_the_store_only_during_the_overlap() {
     };
     world.runtime.run(store_key::rotate(&store, None)).expect("rotated");
     let (store, _) = reopen(&store).expect("opens");
-    assert_eq!(store.features(), SET_AT_START | ROTATED_KEY);
+    assert_eq!(store.marks(), FORMAT_6 | ROTATED_KEY);
     assert_secrets(&store);
     let early = world.runtime.run(store_key::retire(&store, true));
     assert!(matches!(early, Err(StoreKeyError::NotInstalled(_))), "{early:?}");

@@ -2,8 +2,6 @@
 
 use std::path::PathBuf;
 
-use coffer_storage_engine::replica::{LEVEL, WITNESS_LEVEL};
-
 use super::requests::Method;
 use super::testbed::Testbed;
 use crate::disk::Restart;
@@ -22,9 +20,6 @@ struct Mirror {
 
 impl Testbed {
     pub(super) async fn lose_drives(&self) -> Checked {
-        if self.machine(0).max_level < WITNESS_LEVEL {
-            self.lose_drives_during_upgrade().await?;
-        }
         self.lose_drives_in_blackout().await?;
         self.return_with_older_drive().await?;
         self.return_with_older_drives_together().await
@@ -82,30 +77,6 @@ impl Testbed {
             Some(Mirror { node, .. }) => wrong(format!("n{node} has started unconfirmed")),
             None => Ok(()),
         }
-    }
-
-    /// Below the level, nobody can confirm a drive. Only a leader can let its node rejoin.
-    async fn lose_drives_during_upgrade(&self) -> Checked {
-        let [a, b, c] = &self.mirrors().await?;
-        self.cut_all_power().await;
-        for mirror in [a, b] {
-            self.machine(mirror.node).max_level = LEVEL;
-            self.set_missing(mirror.node, Some(&mirror.first));
-        }
-        self.start_in_turn(&[a, b, c]).await;
-        self.check_waiting(&[a, b]).await?;
-        self.set_missing(b.node, None);
-        self.eventually(async || self.check_ready()).await?;
-        self.event("rejoined before the upgrade", a.node);
-        self.set_missing(a.node, None);
-        self.until_healthy().await?;
-        self.machine(c.node).max_level = LEVEL;
-        self.start(c.node, Restart::Process);
-        self.eventually(async || match self.check_node_ready(c.node)?.status().level {
-            LEVEL => Ok(()),
-            level => wrong(format!("the cluster stays at level {level}")),
-        })
-        .await
     }
 
     /// What status promises: a power cut, and as many drives as the parity.

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use coffer_cluster::ChangeError;
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::replica::WITNESS_LEVEL;
+use coffer_storage_engine::replica::PREVIOUS_LEVEL;
 use futures::future::join_all;
 
 use super::objects::{PLAIN, VERSIONED};
@@ -46,9 +46,9 @@ impl Testbed {
         };
         let machines: Vec<_> = (0..count).map(|_| self.add_machine()).collect();
         self.note("heal after", self.heal_after);
-        if self.scenario == ClusterScenario::LostDrives && self.chance(1, 3) {
+        if self.scenario == ClusterScenario::Upgrade {
             for number in &machines {
-                self.machine(*number).max_level = WITNESS_LEVEL - 1;
+                self.machine(*number).max_level = PREVIOUS_LEVEL;
             }
         }
         if self.chance(1, 4) {

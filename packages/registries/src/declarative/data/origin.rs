@@ -15,22 +15,12 @@ use crate::package::reservation::{Forget, hashed};
 use crate::store::{Commit, Reader, Writer};
 
 const ORIGINS: &str = ".coffer/declarative/origins/";
-/// The cluster level from which every leader enforces origins.
-const ENFORCED_FROM: u32 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Origin {
     Published,
     Fetched,
-}
-
-impl Origin {
-    /// An older leader lets users publish to a fetched package, and leaves its stored origin as it
-    /// is. Later leaders would go on fetching into it. A published package stays one either way.
-    fn can_be_stored(self, is_enforced: bool) -> bool {
-        is_enforced || self == Self::Published
-    }
 }
 
 /// What a commit does to a package.
@@ -62,8 +52,6 @@ impl OriginChange<'_> {
             }
             _ => self.added.or(old),
         };
-        let is_enforced = commit.writer.shared.store.has_level(ENFORCED_FROM);
-        let new = new.filter(|origin| origin.can_be_stored(is_enforced));
         if new == stored.data {
             return Ok(());
         }
@@ -174,12 +162,6 @@ mod tests {
     fn golden_bytes() {
         assert_golden::<Option<Origin>>(r#""published""#);
         assert_golden::<Option<Origin>>(r#""fetched""#);
-    }
-
-    #[test]
-    fn only_an_origin_that_an_older_leader_cannot_outdate_is_stored_early() {
-        assert!(Origin::Published.can_be_stored(false));
-        assert_eq!([false, true].map(|it| Origin::Fetched.can_be_stored(it)), [false, true]);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use hyper::Response;
 use hyper::body::{Body, Bytes};
 
 use super::wire::{self, Frames, Reply, RequestHead};
-use super::{Router, Unavailable, older};
+use super::{Router, Unavailable};
 use crate::http::body::ResponseBody;
 use crate::observability::access_log::ServedElsewhere;
 
@@ -45,9 +45,6 @@ impl Router {
         let is_lost = || !self.node.is_up(leader) && !self.follows(leader);
         let response = unless(is_lost, Box::pin(exchange(channel, body))).await;
         let mut response = response.ok_or(Unavailable::LeaderLost)?;
-        if self.node.runs_older_version(leader) {
-            response = older::explain(response).await.ok_or(Unavailable::LeaderLost)?;
-        }
         response.extensions_mut().insert(ServedElsewhere);
         Ok(response)
     }

@@ -19,7 +19,6 @@
 mod forward;
 mod gate;
 mod named;
-mod older;
 mod receive;
 mod revocation;
 mod wire;

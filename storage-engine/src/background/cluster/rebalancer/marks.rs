@@ -17,13 +17,10 @@ use crate::remote::DriveInfo;
 use crate::store::Store;
 use crate::sync::lock;
 
-/// From this cluster level on, every leader drops the mark before a move.
-const LEVEL: u32 = 6;
-
 /// The mark that all drives hold. If they disagree, they get an empty one. `None` if a drive is away.
 pub(super) async fn confirm(store: &Store, nodes: &Nodes<'_>) -> Option<ClusterMark> {
     let all = nodes.view.drives.len();
-    if nodes.topology.level < LEVEL || !nodes.are_all_targets() {
+    if !nodes.are_all_targets() {
         return None;
     }
     let topology_epoch = nodes.topology.epoch;
@@ -45,9 +42,7 @@ pub(super) async fn confirm(store: &Store, nodes: &Nodes<'_>) -> Option<ClusterM
 
 /// Invalidates the mark if it covers an epoch, and returns whether that is certain.
 pub(super) async fn remove(store: &Store, nodes: &Nodes<'_>, epoch: WriterEpoch) -> bool {
-    if nodes.topology.level < LEVEL
-        || store.limits().planted.is(PlantedBug::ClusterMarkKeptAcrossMoves)
-    {
+    if store.limits().planted.is(PlantedBug::ClusterMarkKeptAcrossMoves) {
         return true;
     }
     // One drive might be rolled back, and waiting for all would let a full one block repairs.
