@@ -7,7 +7,7 @@ import shutil
 
 from common import ACCESS, COFFER, SECRET, Case, blocks, free_port, needs, run, until
 
-COPY, NEW_BINARY, OLD_BINARY, PUT_BACK = blocks("docs/operations/upgrade.md")
+COPY, NEW_BINARY, PUT_BACK, OLD_BINARY = blocks("docs/operations/upgrade.md")
 # The binary to upgrade from. With a released one, the drives get marks that it rejects.
 PREVIOUS = os.environ.get("PREVIOUS_COFFER", COFFER)
 # `systemctl` for a server in the working directory. Like the unit, it names only the first drive.
