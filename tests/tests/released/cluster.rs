@@ -6,7 +6,10 @@ use std::time::{Duration, Instant};
 
 use coffer_tests::{Launch, Request, Server, free_port, manage, offline, pattern};
 
-use super::{LIMIT, Sample};
+use super::{LIMIT, Sample, feature_bits, until};
+
+/// The bit in `drive.id` that 9a1d7471 rejects.
+const FORMAT_6: u64 = 1 << 22;
 
 /// How to start each node.
 fn launches(sample: &Sample) -> Vec<Launch> {
@@ -29,8 +32,12 @@ fn start(launches: &[Launch]) -> Vec<Server> {
             node.announce(text);
         }
     }
+    nodes
+}
+
+fn wait_until_healthy(sample: &Sample, nodes: &mut [Server]) {
     let started = Instant::now();
-    for node in &mut nodes {
+    for node in &mut *nodes {
         node.wait_until_ready(LIMIT);
         loop {
             let status = manage(node, &node.keys, "GET", "/api/v1/nodes", "");
@@ -79,4 +86,35 @@ fn three_nodes_of_76b60295() {
 #[test]
 fn three_nodes_of_be12eb54() {
     assert_whole(&Sample::unpack("be12eb54-cluster"));
+}
+
+/// Two nodes serve without the third, and the drives get the newest format only after its return.
+fn upgrades_with_a_node_absent(name: &str) {
+    let sample = Sample::unpack(name);
+    let launches = launches(&sample);
+    let marked = || sample.drives.iter().filter(|it| feature_bits(it) & FORMAT_6 != 0).count();
+    let mut nodes = start(&sample, &launches[..2]);
+    for node in &mut nodes {
+        node.wait_until_ready(LIMIT);
+    }
+    nodes[0].create_bucket("during");
+    let (path, body) = ("/during/object", pattern(1, 300_000));
+    assert_eq!(nodes[0].call(&Request::new("PUT", path).length(body.len()), &body).status, 200);
+    assert_eq!(marked(), 0);
+
+    nodes.extend(start(&sample, &launches[2..]));
+    wait_until_healthy(&sample, &mut nodes);
+    sample.expected.verify_objects(&nodes[2]);
+    assert!(nodes[2].call(&Request::new("GET", path), b"").body == body, "{path}");
+    until("all drives are marked", || marked() == 3);
+}
+
+#[test]
+fn two_of_three_nodes_of_76b60295() {
+    upgrades_with_a_node_absent("76b60295-cluster");
+}
+
+#[test]
+fn two_of_three_nodes_of_be12eb54() {
+    upgrades_with_a_node_absent("be12eb54-cluster");
 }

@@ -9,10 +9,10 @@ use coffer_tests::{Request, Server, pattern};
 
 use super::{Sample, feature_bits};
 
-const RUNS: u64 = 1 << 16;
-const PACKS: u64 = 1 << 17;
-/// Two checkpoints of this many objects make an index large enough to be converted.
-const OBJECTS_PER_START: usize = 21_000;
+const CONVERTED: &str = "an index was converted to sorted runs";
+/// Enough for several checkpoints, which merge runs.
+const OBJECTS_MIN: usize = 21_000;
+const PACKED_MIN: u64 = 10_000;
 const CLIENTS: usize = 16;
 
 fn path(number: usize) -> String {
@@ -76,14 +76,13 @@ fn grows_and_converts(name: &str) {
     let has_packs = sample.drives.len() > 2;
     let server = sample.serve();
     server.create_bucket("grown");
-    ledger.write_until(server, |_| ledger.count() >= OBJECTS_PER_START);
-    // The bit is set just before the conversion begins.
-    ledger.write_until(sample.serve(), |_| feature_bits(&sample.drives[0]) & RUNS != 0);
+    // The first kill comes between the conversions of two indexes, or during one.
+    ledger.write_until(server, |server| ledger.count() > 0 && server.log().contains(CONVERTED));
     ledger.write_until(sample.serve(), |server| {
-        !has_packs || server.figure("coffer_packed_objects_total") > 10_000
+        ledger.count() >= OBJECTS_MIN
+            && (!has_packs || server.figure("coffer_packed_objects_total") > PACKED_MIN)
     });
     let mut server = sample.serve();
-    assert_eq!(feature_bits(&sample.drives[0]) & PACKS != 0, has_packs);
     ledger.verify(&server);
     server.stop();
     sample.offline(&["check"]);

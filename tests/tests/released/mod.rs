@@ -80,7 +80,7 @@ impl Sample {
     }
 
     /// Every drive has the incompatible feature bits of a new store, so older versions reject it.
-    /// Besides them it has only those that the sample had, for features in use.
+    /// Besides them it has only those that the sample had, such as that of a rotated key.
     fn assert_marked(&self, before: u64) {
         let new = self.directory.path().join("new");
         Launch::on(&new).start().stop();
