@@ -2,7 +2,7 @@
 
 use coffer_package_types::PackageImport;
 use coffer_types::{BucketName, TargetName, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::{JobId, JobStatus};
 
@@ -143,6 +143,14 @@ pub struct ImportJob {
     pub error: Option<String>,
     /// What it has done since it started or last resumed.
     pub report: ImportReport,
+    /// Never sent. The previous release has the options here and not in `request`, so repeating its
+    /// request could copy into, and delete from, other buckets than the job did.
+    #[serde(default, skip_serializing, deserialize_with = "reject_previous_release")]
+    pub options: (),
+}
+
+fn reject_previous_release<'de, D: Deserializer<'de>>(_: D) -> Result<(), D::Error> {
+    Err(serde::de::Error::custom("the server, or its cluster's leader, runs an older release"))
 }
 
 impl ImportJob {
@@ -333,3 +341,14 @@ pub struct GetImport {}
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CancelImport {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_whose_options_are_outside_its_request_is_rejected() {
+        let error = serde_json::from_str::<ImportJob>(r#"{"options": {}}"#).expect_err("rejected");
+        assert!(error.to_string().contains("older release"), "{error}");
+    }
+}

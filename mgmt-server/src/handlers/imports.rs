@@ -82,6 +82,7 @@ pub(super) fn shown(job: &Job) -> Result<ImportJob, Failure> {
         outcome: outcome.to_owned(),
         error: progress.error,
         report,
+        options: (),
     })
 }
 
