@@ -4,7 +4,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use coffer_tests::{Launch, Request, Server, free_port, manage, offline, pattern};
+use coffer_tests::{Launch, Request, Server, free_port, manage, pattern};
 
 use super::{LIMIT, Sample, feature_bits, until};
 
@@ -24,11 +24,11 @@ fn launches(sample: &Sample) -> Vec<Launch> {
     nodes.collect()
 }
 
-/// Returns once the cluster is healthy.
-fn start(launches: &[Launch]) -> Vec<Server> {
+fn start(sample: &Sample, launches: &[Launch]) -> Vec<Server> {
     let mut nodes: Vec<_> = launches.iter().map(Launch::start_unready).collect();
     for node in &mut nodes {
-        for text in ["the clock is", "is offline", "still waiting"] {
+        sample.announce(node);
+        for text in ["is offline", "still waiting"] {
             node.announce(text);
         }
     }
@@ -48,12 +48,15 @@ fn wait_until_healthy(sample: &Sample, nodes: &mut [Server]) {
             thread::sleep(Duration::from_millis(100));
         }
     }
-    nodes
+    if let Some(tier) = &sample.tier {
+        nodes.iter().for_each(|node| tier.connect(node));
+    }
 }
 
 /// Everything is there on each node, and without the first one.
 fn assert_whole(sample: &Sample) {
-    let mut nodes = start(&launches(sample));
+    let mut nodes = start(sample, &launches(sample));
+    wait_until_healthy(sample, &mut nodes);
     for node in &nodes {
         sample.expected.verify(node);
     }
@@ -65,16 +68,14 @@ fn assert_whole(sample: &Sample) {
     nodes[0].stop();
     sample.expected.verify_objects(&nodes[1]);
     assert!(nodes[2].call(&Request::new("GET", path), b"").body == body, "{path}");
-    sample.expected.deliver_backlogs(&nodes[2]);
-    sample.expected.send_writes(&nodes[2]);
+    sample.change(&nodes[2]);
 
     nodes[1..].iter().for_each(Server::ask_to_stop);
     for node in &mut nodes[1..] {
         assert_eq!(node.wait(LIMIT).code(), Some(0));
     }
-    for drive in &sample.drives {
-        let output = offline("check", drive);
-        assert_eq!(output.code, Some(0), "{}", output.text);
+    for drive in sample.drives.chunks(1) {
+        sample.offline_on(&["store", "check"], drive);
     }
 }
 
@@ -86,6 +87,11 @@ fn three_nodes_of_76b60295() {
 #[test]
 fn three_nodes_of_be12eb54() {
     assert_whole(&Sample::unpack("be12eb54-cluster"));
+}
+
+#[test]
+fn three_nodes_of_9a1d7471() {
+    assert_whole(&Sample::unpack("9a1d7471-cluster"));
 }
 
 /// Two nodes serve without the third, and the drives get the newest format only after its return.

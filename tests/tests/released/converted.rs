@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use coffer_tests::{Request, Server, pattern};
 
-use super::{Sample, feature_bits};
+use super::Sample;
 
 const CONVERTED: &str = "an index was converted to sorted runs";
 /// Enough for several checkpoints, which merge runs.
@@ -85,8 +85,8 @@ fn grows_and_converts(name: &str) {
     let mut server = sample.serve();
     ledger.verify(&server);
     server.stop();
-    sample.offline(&["check"]);
-    sample.offline(&["rebuild-index"]);
+    sample.offline(&["store", "check"]);
+    sample.offline(&["store", "rebuild-index"]);
     let mut server = sample.serve();
     sample.expected.complete_uploads(&server);
     sample.expected.verify_objects(&server);

@@ -36,6 +36,21 @@ impl Expected {
         keys(&self.0["root"])
     }
 
+    /// What only some samples have: `tier`, `vault` or `standby`.
+    pub(crate) fn section(&self, name: &str) -> Option<&Value> {
+        self.0.get(name)
+    }
+
+    /// Checks a promoted standby, with so many of the requests. It has no incomplete uploads, and its
+    /// own audit log.
+    pub(crate) fn verify_other_site(&self, server: &Server, count: usize) {
+        let is_upload = |path: &str| path.contains("uploadId=") || path.contains("?uploads");
+        let requests = list(&self.0["requests"]).iter().take(count);
+        for request in requests.filter(|it| !is_upload(text(&it["path"]))) {
+            check(server, request);
+        }
+    }
+
     /// Checks a store that was not written to.
     pub(crate) fn verify(&self, server: &Server) {
         for request in list(&self.0["requests"]) {
@@ -260,6 +275,6 @@ pub(super) fn list(value: &Value) -> &[Value] {
 }
 
 /// The fields of an object of strings; none if it is absent.
-fn texts(value: &Value) -> impl Iterator<Item = (&str, &str)> {
+pub(super) fn texts(value: &Value) -> impl Iterator<Item = (&str, &str)> {
     value.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value)))
 }

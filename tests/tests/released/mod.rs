@@ -7,16 +7,23 @@ mod backlogs;
 mod cluster;
 mod converted;
 mod expected;
+mod killed;
+mod sites;
+mod tier;
+mod vault;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use coffer_tests::{Launch, Request, Server, coffer, pattern, run_for_output};
 use tempfile::TempDir;
 
-use crate::released::expected::Expected;
+use self::expected::Expected;
+use self::tier::Tier;
+use self::vault::Vault;
 
 /// How long a test waits for a command, or for work in the background.
 const LIMIT: Duration = Duration::from_mins(2);
@@ -29,8 +36,19 @@ fn feature_bits(drive: &Path) -> u64 {
     u64::from_le_bytes(identity[INCOMPATIBLE_BITS].try_into().expect("eight bytes"))
 }
 
-/// One archive, unpacked.
+fn until(what: &str, mut holds: impl FnMut() -> bool) {
+    let started = Instant::now();
+    while !holds() {
+        assert!(started.elapsed() < LIMIT, "timed out waiting until {what}");
+        thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// One archive, unpacked, and the other servers that it needs.
 struct Sample {
+    // These come first, so that they end before their directory is removed.
+    tier: Option<Tier>,
+    vault: Option<Vault>,
     directory: TempDir,
     drives: Vec<PathBuf>,
     expected: Expected,
@@ -45,7 +63,17 @@ impl Sample {
         assert!(tar.status().expect("tar runs").success());
         let expected = Expected::read(&stores.join(format!("{name}.json")));
         let drive = |number| directory.path().join(format!("drive-{number}"));
-        Self { drives: (0..expected.drives()).map(drive).collect(), directory, expected }
+        Self {
+            tier: expected.section("tier").map(|it| Tier::start(directory.path(), it)),
+            vault: expected.section("vault").map(|it| Vault::start(directory.path(), it)),
+            drives: (0..expected.drives()).map(drive).collect(),
+            directory,
+            expected,
+        }
+    }
+
+    fn feature_bits(&self) -> u64 {
+        feature_bits(&self.drives[0])
     }
 
     /// Replaces its drives by one that is restored from its backup.
@@ -60,23 +88,55 @@ impl Sample {
 
     fn launch(&self, drive: &Path) -> Launch {
         let keys = Some(self.expected.root());
-        Launch { keys, ..Launch::on(drive) }.configured(self.expected.settings())
+        let key_service = self.vault.as_ref().map_or("", |vault| &vault.settings);
+        let settings = [self.expected.settings(), key_service].concat();
+        Launch { keys, ..Launch::on(drive) }.configured(&settings)
+    }
+
+    /// One server on all drives.
+    fn launch_all(&self) -> Launch {
+        let more = self.drives[1..].iter().map(|drive| drive.display().to_string()).collect();
+        Launch { more, ..self.launch(&self.drives[0]) }
+    }
+
+    /// Allows the warnings that are due to the sample's age and its old addresses.
+    fn announce(&self, server: &mut Server) {
+        server.announce("the clock is");
+        if self.tier.is_some() {
+            server.announce("a tier fails; retrying");
+        }
     }
 
     fn serve(&self) -> Server {
-        let more = self.drives[1..].iter().map(|drive| drive.display().to_string()).collect();
-        let mut server = Launch { more, ..self.launch(&self.drives[0]) }.start();
-        // The last write may be years ago.
-        server.announce("the clock is");
+        let mut server = self.launch_all().start();
+        self.announce(&mut server);
+        if let Some(tier) = &self.tier {
+            tier.connect(&server);
+        }
         server
     }
 
     /// Runs a command on the stopped store. It has to succeed.
     fn offline(&self, arguments: &[&str]) {
+        self.offline_on(arguments, &self.drives);
+    }
+
+    fn offline_on(&self, arguments: &[&str], drives: &[PathBuf]) {
         let mut command = coffer();
-        command.current_dir(&self.directory).args(arguments).args(&self.drives);
+        command.env("COFFER_CONFIG", self.launch(&drives[0]).config.expect("it is configured"));
+        command.current_dir(&self.directory).args(arguments).args(drives);
         let output = run_for_output(&mut command, LIMIT);
         assert_eq!(output.code, Some(0), "{arguments:?}: {}", output.text);
+    }
+
+    /// The last steps of a test, which change what the earlier ones expect.
+    fn change(&self, server: &Server) {
+        if self.tier.is_some() {
+            Tier::drain(server);
+            self.expected.verify_objects(server);
+        }
+        self.expected.deliver_backlogs(server);
+        self.expected.send_writes(server);
     }
 
     /// Every drive has the incompatible feature bits of a new store, so older versions reject it.
@@ -92,13 +152,13 @@ impl Sample {
     /// Everything is there, also after new writes, a restart, and a rebuild from the old dumps.
     fn is_whole(&self) {
         let written = [("/plain-too/small", 100), ("/plain-too/large", 300_000)];
-        let bits = feature_bits(&self.drives[0]);
+        let bits = self.feature_bits();
         let mut server = self.serve();
         self.expected.verify(&server);
         server.stop();
         self.assert_marked(bits);
-        self.offline(&["check"]);
-        self.offline(&["rebuild-index"]);
+        self.offline(&["store", "check"]);
+        self.offline(&["store", "rebuild-index"]);
         let mut server = self.serve();
         self.expected.verify(&server);
         self.expected.complete_uploads(&server);
@@ -113,10 +173,9 @@ impl Sample {
         for (path, len) in written {
             assert!(server.call(&Request::new("GET", path), b"").body == pattern(1, len), "{path}");
         }
-        self.expected.deliver_backlogs(&server);
-        self.expected.send_writes(&server);
+        self.change(&server);
         server.stop();
-        self.offline(&["check"]);
+        self.offline(&["store", "check"]);
     }
 }
 
@@ -163,4 +222,19 @@ fn one_drive_of_76b60295() {
 #[test]
 fn one_drive_of_be12eb54() {
     Sample::unpack("be12eb54-one-drive").is_whole();
+}
+
+#[test]
+fn one_drive_of_9a1d7471() {
+    Sample::unpack("9a1d7471-one-drive").is_whole();
+}
+
+#[test]
+fn erasure_coded_drives_of_9a1d7471() {
+    Sample::unpack("9a1d7471-erasure-coded").is_whole();
+}
+
+#[test]
+fn backup_of_9a1d7471() {
+    Sample::unpack("9a1d7471-erasure-coded").restored().is_whole();
 }
