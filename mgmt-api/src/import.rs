@@ -143,14 +143,16 @@ pub struct ImportJob {
     pub error: Option<String>,
     /// What it has done since it started or last resumed.
     pub report: ImportReport,
-    /// Never sent. The previous release has the options here and not in `request`, so repeating its
-    /// request could copy into, and delete from, other buckets than the job did.
-    #[serde(default, skip_serializing, deserialize_with = "reject_previous_release")]
+    /// Always null; see `request`. The previous release has the options here, so it and this one reject
+    /// each other's jobs, and neither repeats one into other buckets than it had.
+    #[serde(default, deserialize_with = "reject_previous_release")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Object>))]
     pub options: (),
 }
 
-fn reject_previous_release<'de, D: Deserializer<'de>>(_: D) -> Result<(), D::Error> {
-    Err(serde::de::Error::custom("the server, or its cluster's leader, runs an older release"))
+fn reject_previous_release<'de, D: Deserializer<'de>>(options: D) -> Result<(), D::Error> {
+    let cause = "the server, or its cluster's leader, runs an older release";
+    Deserialize::deserialize(options).map_err(|_| serde::de::Error::custom(cause))
 }
 
 impl ImportJob {
