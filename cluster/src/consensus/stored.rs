@@ -163,6 +163,8 @@ impl<'de> Deserialize<'de> for Payload {
 mod tests {
     use super::*;
 
+    const EMPTY_GUARD: [u8; 4] = [0; 4];
+
     #[test]
     fn golden_state() {
         let mut state = DurableState {
@@ -177,7 +179,7 @@ mod tests {
         state.starts.push(8);
         let fields = [2, 0xac, 2, 3, 9, 4, 1, 1, 8, 1, 3, 5, 6, 1, 1, b'x'];
         let golden = [&[1][..], &[7; 16], &fields].concat();
-        assert_eq!(state.encode(), golden);
+        assert_eq!(state.encode(), [&golden[..], &EMPTY_GUARD].concat());
         assert_eq!(DurableState::decode(&golden), Ok(Some(state)));
         for len in 1..golden.len() {
             assert!(DurableState::decode(&golden[..len]).is_err());
@@ -194,7 +196,9 @@ mod tests {
             to_ask: [3, 4].into(),
             is_pending: true,
         };
-        let golden = [&plain.encode()[..], &[1], &[9; 16], &[1, 3, 2, 3, 4, 1]].concat();
+        let encoded = plain.encode();
+        let fields = encoded.strip_suffix(&EMPTY_GUARD).expect("it has no drives");
+        let golden = [fields, &[1], &[9; 16], &[1, 3, 2, 3, 4, 1]].concat();
         let state = DurableState { guard, ..plain };
         assert_eq!(state.encode(), golden);
         assert_eq!(DurableState::decode(&golden), Ok(Some(state)));
