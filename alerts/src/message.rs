@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use coffer_mgmt_api::Alert;
-use coffer_types::calendar::format_time;
+use coffer_types::calendar::Date;
 use serde_json::json;
 
 use crate::ledger::Changes;
@@ -28,7 +28,7 @@ impl Message {
             (console.to_owned(), Vec::new(), String::new());
         for alert in &changes.started {
             let heading = format!("{}: {}", alert.severity.as_str(), one_line(alert));
-            let since = alert.since.map(format_time).unwrap_or_default();
+            let since = alert.since.map(|time| Date::of(time).to_string()).unwrap_or_default();
             let _ = writeln!(text, "{heading}\nSince: {since}\nWhat to do: {}", alert.advice);
             for detail in alert.details.iter().take(DETAILS_SHOWN) {
                 let _ = writeln!(text, "- {}", detail.replace(char::is_control, " "));

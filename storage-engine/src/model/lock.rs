@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use coffer_types::Timestamp;
-use coffer_types::calendar::{format_time, plus_years};
+use coffer_types::calendar::Date;
 use serde::{Deserialize, Serialize};
 
 /// Who can end a retention early.
@@ -90,7 +90,7 @@ impl DefaultRetention {
     pub fn starting(self, start: Timestamp) -> Retention {
         let until = match self.period {
             RetentionPeriod::Days(days) => start.plus(Duration::from_hours(24 * u64::from(days))),
-            RetentionPeriod::Years(years) => plus_years(start, years),
+            RetentionPeriod::Years(years) => Date::of(start).plus_years(years),
         };
         Retention { mode: self.mode, until }
     }
@@ -129,11 +129,11 @@ impl fmt::Display for LockReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::LegalHold { by, since } => {
-                write!(f, "it has been under a legal hold since {}", format_time(*since))?;
+                write!(f, "it has been under a legal hold since {}", Date::of(*since))?;
                 if by.is_empty() { Ok(()) } else { write!(f, ", placed by {by}") }
             }
             Self::Retention(Retention { mode, until }) => {
-                write!(f, "it is retained in {mode} mode until {}", format_time(*until))
+                write!(f, "it is retained in {mode} mode until {}", Date::of(*until))
             }
             Self::RetentionNotElapsed { retention: Retention { mode, until }, remaining } => {
                 let minutes = remaining.as_millis().div_ceil(60_000);
@@ -142,7 +142,7 @@ impl fmt::Display for LockReason {
                     "its retention in {mode} mode ended on {} by the server's clock, but the \
                      server has not measured that much time, because it was stopped or its clock \
                      was changed; the lock ends after {} h {} min more of uptime",
-                    format_time(*until),
+                    Date::of(*until),
                     minutes / 60,
                     minutes % 60
                 )

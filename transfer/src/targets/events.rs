@@ -5,7 +5,7 @@ use coffer_connectors::publish::{
 };
 use coffer_control_plane::targets::{Protocol, Target, TargetSecret};
 use coffer_storage_engine::ports::World;
-use coffer_types::calendar::format_time;
+use coffer_types::calendar::Date;
 
 use super::{InvalidTarget, outbound, timeout};
 
@@ -59,7 +59,7 @@ pub(crate) fn test_event(world: &World) -> Message {
     let body = serde_json::json!({
         "Service": "Amazon S3",
         "Event": "s3:TestEvent",
-        "Time": format_time(world.clock.wall()),
+        "Time": Date::of(world.clock.wall()).to_string(),
         "Bucket": "",
         "RequestId": id,
         "HostId": "coffer",
