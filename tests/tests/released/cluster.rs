@@ -110,7 +110,7 @@ fn upgrades_with_a_node_absent(name: &str) {
 
     nodes.extend(start(&sample, &launches[2..]));
     wait_until_healthy(&sample, &mut nodes);
-    sample.expected.verify_objects(&nodes[2]);
+    sample.expected.verify(&nodes[2]);
     assert!(nodes[2].call(&Request::new("GET", path), b"").body == body, "{path}");
     until("all drives are marked", || marked() == 3);
 }

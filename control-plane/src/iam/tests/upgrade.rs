@@ -21,12 +21,7 @@ use super::world::{House, attached, people_of, sent};
 const RELEASED: &str = include_str!("released_rights.txt");
 
 /// The actions added since the last release that do not amount to root.
-const NOT_ROOT: &[&str] = &[
-    "coffer:ConfigureAlerts",
-    "coffer:ListTiers",
-    "coffer:SetBucketCompression",
-    "coffer:SilenceAlerts",
-];
+const NOT_ROOT: &[&str] = &[];
 
 /// Stored policies whose wildcards grow with the table of actions: name, element and value.
 const STORED: [(&str, &str, &str); 5] = [

@@ -104,7 +104,9 @@ impl State {
 
     /// Whether this is the write or flush that is to find no space.
     fn lacks_space(&mut self, path: &Path) -> bool {
-        if self.full_folder.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+        // A file stands for its copy and its temporary files too.
+        let is_full = |full: &PathBuf| path.to_string_lossy().starts_with(&*full.to_string_lossy());
+        if self.full_folder.as_ref().is_some_and(is_full) {
             return true;
         }
         if !path.parent().is_some_and(|folder| folder.ends_with("seg"))

@@ -63,13 +63,18 @@ fn a_new_store_has_the_newest_format() {
 }
 
 #[test]
-fn a_power_cut_at_any_flush_of_the_migration_loses_nothing() {
-    for flushes in 0.. {
+fn a_power_cut_after_any_failed_flush_of_the_migration_loses_nothing() {
+    let world = old_store(&[ROOT]);
+    let before = world.disk.flushes();
+    let store = opened(&world);
+    world.runtime.run_for(Duration::from_secs(3));
+    assert!(!lacks_runs(&store));
+    for flushes in 0..u32::try_from(world.disk.flushes() - before).expect("a few") {
         let world = old_store(&[ROOT]);
         world.disk.fail_flush_after(flushes);
         let started = world.runtime.run(open(config(), world.ports.clone()));
         world.runtime.run_for(Duration::from_secs(3));
-        let is_done = started.is_ok_and(|(store, _)| !lacks_runs(&store));
+        drop(started);
         let world = world.after_power_cut(|_| Fate::Old);
         let store = opened(&world);
         assert_eq!(marks(&world, ROOT), FORMAT_6, "flush {flushes}");
@@ -78,10 +83,6 @@ fn a_power_cut_at_any_flush_of_the_migration_loses_nothing() {
         assert_whole(&world, &store);
         drop(store);
         world.runtime.stop();
-        // A failed flush of drive.id is only retried, so the first few rounds can finish too.
-        if is_done && flushes > 20 {
-            return;
-        }
     }
 }
 
@@ -106,8 +107,7 @@ fn a_full_store_serves_and_deletes_and_migrates_once_there_is_space() {
 #[test]
 fn a_drive_that_cannot_take_the_marks_gets_them_later() {
     let world = old_store(&[ROOT]);
-    let paths = DrivePaths::new(ROOT);
-    world.disk.set_full_folder(Some(paths.root().to_owned()));
+    world.disk.set_full_folder(Some(DrivePaths::new(ROOT).id()));
     let store = opened(&world);
     assert_whole(&world, &store);
     assert_eq!(marks(&world, ROOT), OLD_MARKS);
