@@ -94,7 +94,7 @@ fn a_new_leader_reports_health_from_the_mark_before_it_counts_everything() {
     };
     let options =
         RunOptions { operations: 10, cuts: 8, drives: Some(1..=1), ..RunOptions::default() };
-    let report = run(1, &RunOptions { cluster: Some(cluster), ..options });
+    let report = run(2, &RunOptions { cluster: Some(cluster), ..options });
     assert_eq!(report.failure, None);
     assert!(report.drive_events.contains_key("healthy from a mark"));
     assert!(report.drive_events.contains_key("mark kept by a full pass"));

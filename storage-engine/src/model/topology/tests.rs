@@ -54,8 +54,9 @@ fn golden_bytes() {
         &[2],
     ]
     .concat();
-    assert_eq!(cluster(1).encode(), golden);
-    assert_eq!(Topology::decode(&golden).expect("decodes"), cluster(1));
+    let topology = Topology { level: 1, ..cluster(1) };
+    assert_eq!(topology.encode(), [&[2], &golden[1..], &[0, 0]].concat());
+    assert_eq!(Topology::decode(&golden).expect("version 1"), topology);
     assert_eq!(postcard::to_vec(&CloseEpochs(vec![WriterEpoch(5)])), Ok(vec![11, 1, 5]));
 }
 
