@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_is_read_with_and_without_reclaimable_bytes() {
+    fn the_reclaimable_bytes_follow_the_report() {
         let drive = DriveReport {
             id: DriveId::from_bytes([1; 16]),
             accepts_shards: true,
@@ -127,11 +127,8 @@ mod tests {
             reclaimable_bytes: 7,
         };
         let instance = Instance { start: 1, roster_changes: 2 };
-        let mut report = NodeReport { instance, parity: 1, drives: vec![drive] };
-        let older = network::encode(&report);
-        assert!(report.encode().starts_with(&older));
-        assert_eq!(NodeReport::decode(&report.encode()).as_ref(), Some(&report));
-        report.drives[0].reclaimable_bytes = 0;
-        assert_eq!(NodeReport::decode(&older), Some(report));
+        let report = NodeReport { instance, parity: 1, drives: vec![drive] };
+        assert_eq!(report.encode(), [&network::encode(&report)[..], &[1, 7]].concat());
+        assert_eq!(NodeReport::decode(&report.encode()), Some(report));
     }
 }

@@ -84,8 +84,11 @@ fn golden_bytes_of_a_key() {
         ..KeyRecord::generate(AccountId::from_bytes([9; 32]), name("k"), at(5), &Fixed(3))
     };
     let golden = [&[1][..], &[9; 32], &[1, b'k', 2, 7, 5, 1, 6], &[3; 40], &[1], &[4; 40]].concat();
-    assert_eq!(*record.encode(), golden);
-    assert_eq!(*KeyRecord::decode(&golden).expect("decodes").encode(), golden);
+    let newest = [&[2], &golden[1..], &[0]].concat();
+    assert_eq!(*record.encode(), newest);
+    for bytes in [&golden, &newest] {
+        assert_eq!(*KeyRecord::decode(bytes).expect("decodes").encode(), newest);
+    }
 }
 
 #[test]

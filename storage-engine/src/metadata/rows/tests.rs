@@ -83,7 +83,8 @@ fn bucket_rows_of_all_versions() {
     let decoded = |bytes: &[u8]| BucketRow::decode(bytes).expect("decodes");
     assert_eq!(decoded(&[1, 0, 5, 1, 0, 0]), row);
     assert_eq!(decoded(&[2, 0, 5, 1, 0, 0, 0]), row);
-    assert_eq!(bytes(&row), [3, 0, 5, 1, 0, 0, 0, 0, 0, 0]);
+    assert_eq!(decoded(&[3, 0, 5, 1, 0, 0, 0, 0, 0, 0]), row);
+    assert_eq!(bytes(&row), [4, 0, 5, 1, 0, 0, 0, 0, 0, 0, 0]);
     let compressing = BucketRow { compression: Some(Compression::Unencrypted), ..row.clone() };
     assert_eq!(bytes(&compressing), [4, 0, 5, 1, 0, 0, 0, 0, 0, 0, 1, 1]);
     let mark = DropMark { at: 300, prefix: "p".to_owned(), left: Left::Newer };
@@ -103,7 +104,9 @@ fn bucket_rows_of_all_versions() {
     };
     let golden =
         [&[3, 0, 5, 1][..], &[1, 1, 1, 1, 7], &[0, 0], &[1, 1, 1, 1, b'k', 0, 0, 0], &[1, 1, 9]];
-    assert_eq!(bytes(&configured), golden.concat());
+    let golden = golden.concat();
+    assert_eq!(decoded(&golden), configured);
+    assert_eq!(bytes(&configured), [&[4], &golden[1..], &[0]].concat());
 }
 
 fn attributes() -> AttributesRow {
@@ -255,11 +258,12 @@ fn rows_of_sweeps_and_references() {
 }
 
 #[test]
-fn counters_of_both_versions() {
+fn counters_of_all_versions() {
     let counts = BucketStats { objects: 1, versions: 2, delete_markers: 3, bytes: 300 };
     let row = StatsRow { counts, multipart_bytes: 4, written: 0, saved_bytes: 0 };
     assert_eq!(StatsRow::decode(&[1, 1, 2, 3, 0xac, 2, 4]).expect("decodes"), row);
-    assert_eq!(bytes(&StatsRow { written: 5, ..row }), [2, 1, 2, 3, 0xac, 2, 4, 5]);
+    let second = StatsRow::decode(&[2, 1, 2, 3, 0xac, 2, 4, 5]).expect("decodes");
+    assert_eq!(second, StatsRow { written: 5, ..row });
     assert_eq!(bytes(&StatsRow { saved_bytes: 6, ..row }), [3, 1, 2, 3, 0xac, 2, 4, 0, 6]);
 }
 

@@ -110,10 +110,10 @@ fn golden_bytes() {
         row::<FeedState>(&machine, &state_key(BUCKET)).encode(),
         [b"\x01\x03src", &[7; 32][..], b"\xd0\x0f\x02", RULES, READERS].concat()
     );
-    assert_eq!(
-        row::<BucketEvent>(&machine, &event_key(BUCKET, 0)).encode(),
-        b"\x01\0\x03\xb8\x17\xb8\x17\0\0\0\0\x01a\0\xb8\x17\x011\x09"
-    );
+    let event = row::<BucketEvent>(&machine, &event_key(BUCKET, 0));
+    let first_version = b"\x01\0\x03\xb8\x17\xb8\x17\0\0\0\0\x01a\0\xb8\x17\x011\x09";
+    assert_eq!(event.encode(), [&[2], &first_version[1..], &[0]].concat());
+    assert_eq!(BucketEvent::decode(first_version).expect("decodes"), event);
     let version = VersionIdentity {
         id: VersionId::Seq(VersionSeq(4)),
         modified: Timestamp::from_millis(5),
