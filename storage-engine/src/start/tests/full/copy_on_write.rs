@@ -32,7 +32,8 @@ fn deletes_go_on_after_a_snapshot_has_filled_the_drive() {
         world.runtime.run(close(&store)).expect("closed");
         drop(store);
         world.disk.snapshot(overwrite);
-        world.disk.set_capacity(world.disk.used() + (2 << 20));
+        // Checkpoints and compaction take a part of this for as long as the snapshot exists.
+        world.disk.set_capacity(world.disk.used() + (2_304 << 10));
 
         let world = world.after_kill();
         let store = start(&world);
