@@ -34,7 +34,7 @@ walk("a node is offline and removed, and the page works without a leader", async
   try {
     const [line] = await once(createInterface({ input: cluster.stdout }), "line");
     const { url, addresses, user, spare } = JSON.parse(line);
-    const page = await open(`${url}/nodes`);
+    const page = await open(`${url}/cluster`);
     const node = (number) => page.getByRole("region", { name: `Node ${addresses[number]}` });
     const dialog = page.getByRole("dialog");
     await signIn(page, user);

@@ -137,7 +137,7 @@ fn a_backup_of_a_newer_version_is_refused() {
     site.run("backup create b", 0, "");
     let name = format!("b/backups/000002-{}", blake3::hash(b"CBAK\x7f"));
     fs::write(site.at(&name), b"CBAK\x7f").expect("ours");
-    for line in ["restore b new --store-key-file KEY", "backup b", "backup verify b"] {
+    for line in ["restore b new --store-key-file KEY", "backup create b", "backup verify b"] {
         site.run(line, 1, "a newer version of Coffer");
     }
 }

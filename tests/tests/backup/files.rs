@@ -51,10 +51,10 @@ fn a_backup_whose_passphrase_has_a_bom_still_opens() {
 #[test]
 fn a_passphrase_in_utf16_without_a_bom_opens_a_backup_but_makes_none() {
     let site = with_files();
-    site.run("backup b --passphrase-file plain", 0, "with the store key");
+    site.run("backup create b --passphrase-file plain", 0, "with the store key");
     fs::write(site.at("unmarked"), &utf16(PASSPHRASE)[2..]).expect("ours");
     site.run("restore b restored --passphrase-file unmarked", 0, "was restored");
-    site.run("backup b --passphrase-file unmarked", 2, "UTF-16 without a byte order mark");
+    site.run("backup create b --passphrase-file unmarked", 2, "UTF-16 without a byte order mark");
 }
 
 #[test]
