@@ -199,7 +199,8 @@ mod tests {
             }
             assert_eq!(empty.path().read_dir().expect("read").count(), 0);
         };
-        let endpoints = toml::from_str("s3 = 'a'\nmanagement = 'b'\nregion = 'c'").expect("valid");
+        let endpoints =
+            toml::from_str("s3 = 'a'\nmanagement = 'b'\nregion = 'c'\nlocal = 'd'").expect("valid");
         let drives = vec![empty.path().to_owned(), drive.clone()];
         let start = publish_during(start, progress.clone(), endpoints, drives);
         tokio::time::timeout(60 * SECOND, start).await.expect("the file was written");
