@@ -110,8 +110,11 @@ fn upgrades_with_a_node_absent(name: &str) {
 
     nodes.extend(start(&sample, &launches[2..]));
     wait_until_healthy(&sample, &mut nodes);
-    sample.expected.verify(&nodes[2]);
     assert!(nodes[2].call(&Request::new("GET", path), b"").body == body, "{path}");
+    for path in [path, "/during"] {
+        assert_eq!(nodes[2].call(&Request::new("DELETE", path), b"").status, 204);
+    }
+    sample.expected.verify(&nodes[2]);
     until("all drives are marked", || marked() == 3);
 }
 

@@ -42,11 +42,13 @@ impl Expected {
     }
 
     /// Checks a promoted standby, with so many of the requests. It has no incomplete uploads, and its
-    /// own audit log. Its list of access keys has the primary's root key as an ordinary one.
+    /// own audit log and dates of buckets. Its list of access keys has the primary's root key as an
+    /// ordinary one.
     pub(crate) fn verify_other_site(&self, server: &Server, count: usize) {
         let is_upload = |path: &str| path.contains("uploadId=") || path.contains("?uploads");
         let requests = list(&self.0["requests"]).iter().take(count);
-        let is_shared = |path: &str| !is_upload(path) && path != "/api/v1/access-keys";
+        let is_shared =
+            |path: &str| !is_upload(path) && !["/", "/api/v1/access-keys"].contains(&path);
         for request in requests.filter(|it| is_shared(text(&it["path"]))) {
             check(server, request);
         }
