@@ -49,7 +49,9 @@ fn wait_until_healthy(sample: &Sample, nodes: &mut [Server]) {
         }
     }
     if let Some(tier) = &sample.tier {
-        nodes.iter().for_each(|node| tier.connect(node));
+        for node in nodes {
+            tier.connect(node);
+        }
     }
 }
 
