@@ -106,7 +106,7 @@ impl Deliveries {
                                 step.fail_unless_transient(cause.kind(), cause);
                             }
                             // The rules have changed meanwhile.
-                            _ => step.postpone(),
+                            BucketFeedError::Stale => step.postpone(),
                         }
                     }
                 }
