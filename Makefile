@@ -218,10 +218,11 @@ test-slow: tools build-tests
 
 # The tests of the crate in the directory CRATE, or those whose names contain ONLY. Naming `coffer`
 # gives it the features of the other builds; that package has no tests, so it is not compiled.
+test-crate: PACKAGE = $(if $(CRATE),$(shell sed -n '0,/^name = "\(.*\)"$$/s//\1/p' $(CRATE)/Cargo.toml))
 test-crate: toolchain $(NEXTEST)
 	@$(if $(CRATE),,echo 'Name the directory of a crate: make test-crate CRATE=s3-gateway' >&2; exit 1)
 	$(BUILD) --bin xtask
-	@$(call nextest,--ignore-default-filter --package coffer --package path+file://$(abspath $(CRATE)) $(ONLY)) $(SUMMARY)
+	@$(call nextest,--ignore-default-filter --package coffer --package $(PACKAGE) $(ONLY)) $(SUMMARY)
 
 # Only the black-box tests, or those whose names contain ONLY.
 test-clients: tools build-server
