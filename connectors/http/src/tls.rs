@@ -50,8 +50,10 @@ pub struct Trust(Verifier);
 #[derive(Clone, Debug)]
 enum Verifier {
     Listed(Listed),
-    Unnamed(Unnamed),
-    Deferred(Deferred),
+    /// Ignores names and issuers. It trusts the pinned certificate alone, or any if there is none.
+    Unnamed(Option<CertificateDer<'static>>),
+    /// Trusts the certificates of this machine, or no server if it has none.
+    Deferred(Arc<OnceLock<Trust>>),
 }
 
 impl Trust {
@@ -87,29 +89,23 @@ impl Trust {
     /// Like [`Self::system`], but reads the certificates only at the first handshake. Each copy is
     /// large, and plain HTTP needs one only for a redirect or a proxy with TLS.
     pub fn system_on_demand() -> Self {
-        let algorithms = provider().signature_verification_algorithms;
-        Self(Verifier::Deferred(Deferred { loaded: Arc::default(), algorithms }))
+        Self(Verifier::Deferred(Arc::default()))
     }
 
     /// The server that serves this very file, by whatever name.
     pub fn pinned(file: &Path) -> Result<Self, TrustError> {
-        Ok(Self::unnamed(Some(certificates(file)?.remove(0))))
+        Ok(Self(Verifier::Unnamed(Some(certificates(file)?.remove(0)))))
     }
 
     /// Any server, as for the probes of Kubernetes. Only for requests without a secret: a
     /// certificate hardly ever names the loopback address.
     pub fn anybody() -> Self {
-        Self::unnamed(None)
+        Self(Verifier::Unnamed(None))
     }
 
     /// No server: none has an empty certificate.
     pub fn nobody() -> Self {
-        Self::unnamed(Some(Vec::new().into()))
-    }
-
-    fn unnamed(pinned: Option<CertificateDer<'static>>) -> Self {
-        let algorithms = provider().signature_verification_algorithms;
-        Self(Verifier::Unnamed(Unnamed { pinned, algorithms }))
+        Self(Verifier::Unnamed(Some(Vec::new().into())))
     }
 
     /// Expects this name in certificates, whichever address is connected to.
@@ -121,21 +117,13 @@ impl Trust {
         self
     }
 
-    fn into_verifier(self) -> Arc<dyn ServerCertVerifier> {
-        match self.0 {
-            Verifier::Listed(listed) => Arc::new(listed),
-            Verifier::Unnamed(unnamed) => Arc::new(unnamed),
-            Verifier::Deferred(deferred) => Arc::new(deferred),
-        }
-    }
-
     /// The TLS configuration of a client.
     pub fn into_config(self) -> ClientConfig {
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .expect("the default provider supports the default versions")
             .dangerous()
-            .with_custom_certificate_verifier(self.into_verifier())
+            .with_custom_certificate_verifier(Arc::new(self))
             .with_no_client_auth();
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         config
@@ -146,57 +134,11 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(crypto::aws_lc_rs::default_provider())
 }
 
-/// Ignores names and issuers. It trusts the pinned certificate alone, or any if there is none.
-#[derive(Clone, Debug)]
-struct Unnamed {
-    pinned: Option<CertificateDer<'static>>,
-    algorithms: crypto::WebPkiSupportedAlgorithms,
+fn algorithms() -> crypto::WebPkiSupportedAlgorithms {
+    crypto::aws_lc_rs::default_provider().signature_verification_algorithms
 }
 
-impl ServerCertVerifier for Unnamed {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let is_trusted = self.pinned.as_ref().is_none_or(|pinned| pinned == end_entity);
-        is_trusted.then(ServerCertVerified::assertion).ok_or(CertificateError::UnknownIssuer.into())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
-    }
-}
-
-/// Trusts the certificates of this machine, or no server if it has none.
-#[derive(Clone, Debug)]
-struct Deferred {
-    loaded: Arc<OnceLock<Arc<dyn ServerCertVerifier>>>,
-    algorithms: crypto::WebPkiSupportedAlgorithms,
-}
-
-impl ServerCertVerifier for Deferred {
+impl ServerCertVerifier for Trust {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -205,9 +147,16 @@ impl ServerCertVerifier for Deferred {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let load = || Trust::system().unwrap_or_else(|_| Trust::nobody()).into_verifier();
-        let verifier = self.loaded.get_or_init(load);
-        verifier.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now)
+        match &self.0 {
+            Verifier::Listed(listed) => listed.verify(end_entity, intermediates, server_name, now),
+            Verifier::Unnamed(Some(pinned)) if pinned != end_entity => {
+                Err(CertificateError::UnknownIssuer.into())
+            }
+            Verifier::Unnamed(_) => Ok(ServerCertVerified::assertion()),
+            Verifier::Deferred(loaded) => loaded
+                .get_or_init(|| Self::system().unwrap_or_else(|_| Self::nobody()))
+                .verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now),
+        }
     }
 
     fn verify_tls12_signature(
@@ -216,7 +165,7 @@ impl ServerCertVerifier for Deferred {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        crypto::verify_tls12_signature(message, certificate, signature, &algorithms())
     }
 
     fn verify_tls13_signature(
@@ -225,11 +174,11 @@ impl ServerCertVerifier for Deferred {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        crypto::verify_tls13_signature(message, certificate, signature, &algorithms())
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
+        algorithms().supported_schemes()
     }
 }
 
@@ -276,25 +225,18 @@ impl Listed {
         let chains = chains.map_err(|error| Error::General(error.to_string()))?;
         Ok(Self { certificates, chains, name: None })
     }
-}
 
-impl ServerCertVerifier for Listed {
-    fn verify_server_cert(
+    fn verify(
         &self,
         end_entity: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let server_name = self.name.as_ref().unwrap_or(server_name);
-        let judged = self.chains.verify_server_cert(
-            end_entity,
-            intermediates,
-            server_name,
-            ocsp_response,
-            now,
-        );
+        // This verifier ignores OCSP responses.
+        let judged =
+            self.chains.verify_server_cert(end_entity, intermediates, server_name, &[], now);
         let is_listed = || self.certificates.iter().any(|it| it.as_ref() == end_entity.as_ref());
         match judged {
             // The certificate was rejected for its issuer, or because it is marked as an authority.
@@ -310,28 +252,6 @@ impl ServerCertVerifier for Listed {
             }
             judged => judged,
         }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.chains.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.chains.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.chains.supported_verify_schemes()
     }
 }
 
@@ -369,7 +289,7 @@ mod tests {
         let listed = Listed::new(listed.to_vec()).expect("certificates");
         let now = UnixTime::since_unix_epoch(Duration::from_hours((year - 1970) * 8_766));
         let name = ServerName::try_from(name).expect("a name");
-        match listed.verify_server_cert(shown, &[], &name, &[], now) {
+        match listed.verify(shown, &[], &name, now) {
             Ok(_) => Ok(()),
             Err(Error::InvalidCertificate(why)) => Err(why),
             Err(error) => panic!("{error}"),
@@ -412,8 +332,8 @@ mod tests {
 
     #[test]
     fn a_pinned_certificate_is_believed_by_any_name_and_no_other_is() {
-        let (own, algorithms) = (signed_by_itself(), provider().signature_verification_algorithms);
-        let verifier = Unnamed { pinned: Some(own.clone()), algorithms };
+        let own = signed_by_itself();
+        let verifier = Trust(Verifier::Unnamed(Some(own.clone())));
         for (shown, name, is_trusted) in
             [(own, "other.test", true), (signed_by_itself(), NAME, false)]
         {
@@ -425,14 +345,13 @@ mod tests {
 
     #[test]
     fn certificates_on_demand_are_read_at_the_first_handshake() {
-        let Trust(Verifier::Deferred(verifier)) = Trust::system_on_demand() else {
-            panic!("they were read at once");
-        };
-        assert!(verifier.loaded.get().is_none());
+        let verifier = Trust::system_on_demand();
+        let Verifier::Deferred(loaded) = &verifier.0 else { panic!("they were read at once") };
+        assert!(loaded.get().is_none());
         let name = ServerName::try_from(NAME).expect("a name");
         let judged =
             verifier.verify_server_cert(&signed_by_itself(), &[], &name, &[], UnixTime::now());
-        assert!(judged.is_err() && verifier.loaded.get().is_some());
+        assert!(judged.is_err() && loaded.get().is_some());
     }
 
     #[test]
