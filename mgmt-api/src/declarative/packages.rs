@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+pub use coffer_package_types::ArtifactTag;
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -61,19 +62,6 @@ pub struct Artifact {
     pub labels: BTreeMap<String, String>,
     /// Where clients download it; empty if the schema has no fetch route.
     pub url: String,
-}
-
-/// A tag and its target.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct ArtifactTag {
-    /// The tag.
-    pub tag: String,
-    /// The version that it names.
-    pub version: String,
-    /// The variant that it names; empty if there is none.
-    pub variant: String,
 }
 
 /// Gets what a publisher has to fill in.

@@ -9,7 +9,7 @@ use coffer_mgmt_api::{
     TestUpstreams, VerifyRepository,
 };
 use coffer_package_registries::{
-    Caller, Check, Contents, Disposal, NewRepository, NewTerms, Registries, Saved,
+    Caller, Check, Contents, Disposal, NewRepository, Registries, Saved,
 };
 
 use crate::api::Api;
@@ -33,15 +33,7 @@ impl Handled for CreateRepository {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let caller = asked.caller();
         let Self { name, format, bucket, prefix, take_over, terms, schema } = asked.what;
-        let new = NewRepository {
-            name,
-            format,
-            bucket,
-            prefix,
-            take_over,
-            terms: new_terms(terms),
-            schema,
-        };
+        let new = NewRepository { name, format, bucket, prefix, take_over, terms, schema };
         let created = api.registries.create(&caller, new).await?;
         Ok(Reply::new(describe_saved(api, &caller, created)))
     }
@@ -50,7 +42,7 @@ impl Handled for CreateRepository {
 impl Handled for ChangeRepository {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let caller = asked.caller();
-        let changed = api.registries.change(&caller, &asked.at, new_terms(asked.what)).await?;
+        let changed = api.registries.change(&caller, &asked.at, asked.what).await?;
         Ok(Reply::new(describe_saved(api, &caller, changed)))
     }
 }
@@ -165,30 +157,5 @@ fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Reposito
         cleanup: terms.cleanup,
         status: None,
         warnings: Vec::new(),
-    }
-}
-
-fn new_terms(change: ChangeRepository) -> NewTerms {
-    let ChangeRepository {
-        public,
-        replace,
-        largest_file,
-        hosts,
-        allow_private_upstream,
-        settings,
-        sources,
-        cleanup,
-        edits,
-    } = change;
-    NewTerms {
-        is_public: public,
-        may_replace: replace,
-        largest_file,
-        hosts,
-        allow_private_upstream,
-        settings,
-        sources,
-        cleanup,
-        edits,
     }
 }

@@ -100,8 +100,7 @@ pub use copier::{ImportObserver, ImportOutcome, ImportSeverity, PlannedRepositor
 pub use declarative::manage::{
     AreaUsage, ArtifactInfo, ArtifactRef, BlobDownload, CacheUsage, ConnectionSettings,
     DeclarativeRepository, KeyInfo, KeyPage, KeyQuery, NewArtifact, PackageContents, Published,
-    RepositoryState, SampleOutcome, SchemaRevision, SecretStatus, TagInfo, UpstreamState,
-    UsagePage,
+    RepositoryState, SampleOutcome, SchemaRevision, SecretStatus, UpstreamState, UsagePage,
 };
 pub use declarative::replication::{Applied, FollowerStatus, ReplicationStatus};
 pub use declarative::retention::{Exposed, SweepReport, SweepStatus, SweptVersion};
@@ -113,7 +112,7 @@ pub use format::{PackageQuery, StoredRelease};
 pub use import::{ImportRequest, RemoteTest};
 pub use manage::{
     AdvisoryChange, BlockingPreview, Caller, Check, Community, Contents, CopiedVersion, Disposal,
-    NewRepository, NewTerms, PackageSearch, RegistryMetrics, Saved, VersionRef,
+    NewRepository, PackageSearch, RegistryMetrics, Saved, VersionRef,
 };
 pub use problems::{ProblemKind, RepositoryProblem};
 pub use promotion::Suites;

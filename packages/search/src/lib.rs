@@ -11,6 +11,6 @@ mod query;
 mod words;
 
 pub use document::{Document, Downloads, Label, Listing, Metrics};
-pub use index::{Hit, Hits, Index, Order, Page, Totals, View};
+pub use index::{Hit, Hits, Index, Page, Totals, View};
 pub use query::{Field, Query, QueryError, check_text};
 pub use words::{fold_name, slug};

@@ -5,6 +5,7 @@
 mod advisories;
 mod cache_profile;
 mod capabilities;
+mod change;
 mod cleanup;
 mod community;
 mod go_files;
@@ -25,6 +26,7 @@ pub use advisories::{
 };
 pub use cache_profile::{CacheProfile, VersionSyntax};
 pub use capabilities::Capabilities;
+pub use change::ChangeRepository;
 pub use cleanup::{CleanedVersion, CleanupReport, CleanupRules};
 pub use community::{
     Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
@@ -35,7 +37,7 @@ pub use image::{ImageManifest, ImagePart, is_attachment_tag};
 pub use import::PackageImport;
 pub use lists::{ListEdit, RepositoryList};
 pub use package::{
-    Checked, Package, PackageDetail, PackageFile, PackageLine, PackageVersion, Setup,
+    ArtifactTag, Checked, Package, PackageDetail, PackageFile, PackageLine, PackageVersion, Setup,
 };
 pub use search::{
     Category, DependencyGraph, DependencyNode, Discovery, PackageRelations, SearchHit,

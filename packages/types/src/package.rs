@@ -121,3 +121,16 @@ pub struct Checked {
     /// Where the next step begins; `None` at the end.
     pub next: Option<String>,
 }
+
+/// A tag and its target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ArtifactTag {
+    /// The tag.
+    pub tag: String,
+    /// The version that it names.
+    pub version: String,
+    /// The variant that it names; empty if there is none.
+    pub variant: String,
+}

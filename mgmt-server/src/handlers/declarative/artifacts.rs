@@ -1,11 +1,11 @@
 //! The artifacts and tags of packages, and the samples.
 
 use coffer_mgmt_api::{
-    Artifact, ArtifactTag, Artifacts, DeleteArtifact, DeleteArtifactTag, GetArtifacts,
-    GetPublishForm, LoadSamples, LoadedSample, LoadedSamples, PublishForm, SetArtifactTag,
+    Artifact, Artifacts, DeleteArtifact, DeleteArtifactTag, GetArtifacts, GetPublishForm,
+    LoadSamples, LoadedSample, LoadedSamples, PublishForm, SetArtifactTag,
 };
 use coffer_package_registries::{
-    ArtifactInfo, ArtifactRef, PackageContents, Registries, TagInfo, end_of_dry_run,
+    ArtifactInfo, ArtifactRef, PackageContents, Registries, end_of_dry_run,
 };
 use hyper::StatusCode;
 
@@ -23,7 +23,6 @@ impl Handled for GetArtifacts {
             return Err(Failure::new(StatusCode::NOT_FOUND, "not-found", "Not Found", detail));
         }
         let url = repository.url(&api.place.s3);
-        let tag = |TagInfo { tag, version, variant }| ArtifactTag { tag, version, variant };
         Ok(Reply::new(Artifacts {
             policy: Registries::publish_policy(&asked.at, &name),
             name,
@@ -31,7 +30,7 @@ impl Handled for GetArtifacts {
             latest,
             artifacts: artifacts.into_iter().map(|info| artifact(info, &url)).collect(),
             more,
-            tags: tags.into_iter().map(tag).collect(),
+            tags,
             more_tags,
         }))
     }

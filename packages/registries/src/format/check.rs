@@ -19,13 +19,15 @@ pub(crate) trait Checker: Send + Sync {
         path
     }
 
-    /// Adds the counts and the problems of a path to `done`.
+    /// Adds the counts and the problems of a path to `done`. By default, the path is a package with a record.
     fn verify<'a>(
         &'a self,
         writer: &'a Writer,
         path: &'a str,
         done: &'a mut Checked,
-    ) -> BoxFuture<'a, Result<(), Failure>>;
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(verify_package(writer, path, done))
+    }
 
     /// Writes what is derived from a path again.
     fn reindex<'a>(
@@ -39,15 +41,6 @@ pub(crate) trait Checker: Send + Sync {
 pub(super) struct RecordChecker;
 
 impl Checker for RecordChecker {
-    fn verify<'a>(
-        &'a self,
-        writer: &'a Writer,
-        package: &'a str,
-        done: &'a mut Checked,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(verify_package(writer, package, done))
-    }
-
     fn reindex<'a>(
         &'a self,
         writer: &'a Writer,

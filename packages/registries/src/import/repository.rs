@@ -5,7 +5,9 @@ use std::sync::Arc;
 use coffer_access::Repository;
 use coffer_access::action::AdministerRepository;
 use coffer_connectors::guarded::{Reach, Target};
-use coffer_package_types::{Capabilities, PackageImport, RepositoryKind, SourcesChange};
+use coffer_package_types::{
+    Capabilities, ChangeRepository, PackageImport, RepositoryKind, SourcesChange,
+};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::group::{Completeness, Imported};
@@ -14,7 +16,7 @@ use super::server::{Server, importing};
 use crate::copier::{Copier, Import, ImportSeverity};
 use crate::failure::{Failure, Kind};
 use crate::format::Importing;
-use crate::manage::{Caller, NewRepository, NewTerms};
+use crate::manage::{Caller, NewRepository};
 use crate::registries::Registries;
 use crate::remote::path_of;
 use crate::service::shadowing_bucket;
@@ -151,14 +153,14 @@ impl RepositoryImport<'_> {
 
     async fn create(&self, sources: SourcesChange) -> Result<Arc<Repository>, Failure> {
         let (kind, options) = (self.source.kind, self.options);
-        let terms = NewTerms {
-            is_public: Some(options.public),
-            may_replace: self.source.may_replace.filter(|_| kind == RepositoryKind::Hosted),
+        let terms = ChangeRepository {
+            public: Some(options.public),
+            replace: self.source.may_replace.filter(|_| kind == RepositoryKind::Hosted),
             allow_private_upstream: (kind == RepositoryKind::Cache
                 && options.allow_private_upstream)
                 .then_some(true),
             sources,
-            ..NewTerms::default()
+            ..ChangeRepository::default()
         };
         let new = NewRepository {
             name: self.destination.name.clone(),
@@ -199,7 +201,7 @@ impl RepositoryImport<'_> {
             return Ok(());
         }
         let sources = SourcesChange { old_paths: Some(all), ..SourcesChange::default() };
-        let terms = NewTerms { sources, ..NewTerms::default() };
+        let terms = ChangeRepository { sources, ..ChangeRepository::default() };
         if let Err(failure) = self.registries.change(&self.caller()?, name, terms).await {
             let failure = self.run.tolerate(failure).await?;
             self.find(ImportSeverity::Warning, &format!("it lacks its old paths: {failure}"));

@@ -5,11 +5,11 @@
 
 use coffer_access::RepositoryTerms;
 use coffer_connectors::guarded::Target;
-use coffer_package_types::{ListEdit, RepositoryList};
+use coffer_package_types::{ChangeRepository, ListEdit, RepositoryList};
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::pattern_warnings::Typed;
-use super::{NewTerms, patterns};
+use super::patterns;
 use crate::advisories::Exception;
 use crate::failure::{Failure, quoted};
 
@@ -36,57 +36,51 @@ fn spelled(format: PackageFormat, list: RepositoryList, text: &str) -> Option<St
     }
 }
 
-impl NewTerms {
-    /// The place of a list in this change. Members are names rather than texts, and have none.
-    fn texts(&mut self, list: RepositoryList) -> Option<&mut Option<Vec<String>>> {
-        Some(match list {
-            RepositoryList::Hosts => &mut self.hosts,
-            RepositoryList::Notify => &mut self.settings.notify,
-            RepositoryList::CredentialOrigins => &mut self.sources.credential_origins,
-            RepositoryList::MinAgeExempt => &mut self.sources.min_age_exempt,
-            RepositoryList::Allow => &mut self.sources.allow,
-            RepositoryList::Block => &mut self.sources.block,
-            RepositoryList::Claims => &mut self.sources.claims,
-            RepositoryList::Architectures => &mut self.sources.architectures,
-            RepositoryList::AdvisoryExceptions => &mut self.sources.advisory_exceptions,
-            RepositoryList::Members => return None,
-        })
-    }
+/// The place of a list in a change. Members are names rather than texts, and have none.
+fn texts(change: &mut ChangeRepository, list: RepositoryList) -> Option<&mut Option<Vec<String>>> {
+    Some(match list {
+        RepositoryList::Hosts => &mut change.hosts,
+        RepositoryList::Notify => &mut change.settings.notify,
+        RepositoryList::CredentialOrigins => &mut change.sources.credential_origins,
+        RepositoryList::MinAgeExempt => &mut change.sources.min_age_exempt,
+        RepositoryList::Allow => &mut change.sources.allow,
+        RepositoryList::Block => &mut change.sources.block,
+        RepositoryList::Claims => &mut change.sources.claims,
+        RepositoryList::Architectures => &mut change.sources.architectures,
+        RepositoryList::AdvisoryExceptions => &mut change.sources.advisory_exceptions,
+        RepositoryList::Members => return None,
+    })
+}
 
-    /// Replaces the edits with whole lists. Returns the entries that the caller has written.
-    pub(super) fn resolve_edits(
-        &mut self,
-        format: PackageFormat,
-        old: &RepositoryTerms,
-    ) -> Result<Vec<Typed>, Failure> {
-        let mut typed = Vec::new();
-        for list in RepositoryList::ALL {
-            let given = self.texts(list).and_then(|it| it.clone()).unwrap_or_default();
-            typed.extend(given.into_iter().map(|text| Typed { list, text }));
-        }
-        for edit in std::mem::take(&mut self.edits) {
-            let list = edit.list;
-            if let Some(slot) = self.texts(list) {
-                let entries = slot.take().unwrap_or_else(|| stored(old, list));
-                *slot = Some(apply(format, &edit, entries)?);
-            } else {
-                let members = self.sources.members.as_ref().unwrap_or(&old.sources.members);
-                let names =
-                    apply(format, &edit, members.iter().map(ToString::to_string).collect())?;
-                let members = names.iter().map(|name| {
-                    RepositoryName::parse(name).map_err(|error| {
-                        Failure::invalid(format!(
-                            "the member {} is not valid: {error}",
-                            quoted(name)
-                        ))
-                    })
-                });
-                self.sources.members = Some(members.collect::<Result<_, _>>()?);
-            }
-            typed.extend(edit.add.into_iter().map(|text| Typed { list, text }));
-        }
-        Ok(typed)
+/// Replaces the edits with whole lists. Returns the entries that the caller has written.
+pub(super) fn resolve_edits(
+    change: &mut ChangeRepository,
+    format: PackageFormat,
+    old: &RepositoryTerms,
+) -> Result<Vec<Typed>, Failure> {
+    let mut typed = Vec::new();
+    for list in RepositoryList::ALL {
+        let given = texts(change, list).and_then(|it| it.clone()).unwrap_or_default();
+        typed.extend(given.into_iter().map(|text| Typed { list, text }));
     }
+    for edit in std::mem::take(&mut change.edits) {
+        let list = edit.list;
+        if let Some(slot) = texts(change, list) {
+            let entries = slot.take().unwrap_or_else(|| stored(old, list));
+            *slot = Some(apply(format, &edit, entries)?);
+        } else {
+            let members = change.sources.members.as_ref().unwrap_or(&old.sources.members);
+            let names = apply(format, &edit, members.iter().map(ToString::to_string).collect())?;
+            let members = names.iter().map(|name| {
+                RepositoryName::parse(name).map_err(|error| {
+                    Failure::invalid(format!("the member {} is not valid: {error}", quoted(name)))
+                })
+            });
+            change.sources.members = Some(members.collect::<Result<_, _>>()?);
+        }
+        typed.extend(edit.add.into_iter().map(|text| Typed { list, text }));
+    }
+    Ok(typed)
 }
 
 fn apply(

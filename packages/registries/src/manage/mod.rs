@@ -36,7 +36,7 @@ pub use self::community::Community;
 pub use self::deletion::{Contents, Disposal};
 pub use self::packages::VersionRef;
 pub use self::promotion::CopiedVersion;
-pub use self::repositories::{NewRepository, NewTerms, Saved};
+pub use self::repositories::{NewRepository, Saved};
 pub use self::search::PackageSearch;
 pub(crate) use self::status::Sizes;
 pub use self::usage::RegistryMetrics;

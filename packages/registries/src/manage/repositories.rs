@@ -9,8 +9,7 @@ use coffer_access::{
 };
 use coffer_package_types::layout::{self, DEFAULT_BUCKET};
 use coffer_package_types::{
-    Capabilities, CleanupRules, ListEdit, RepositoryKind, SettingsChange, Setup, Sources,
-    SourcesChange,
+    Capabilities, ChangeRepository, CleanupRules, RepositoryKind, Setup, Sources, SourcesChange,
 };
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
@@ -19,6 +18,7 @@ use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
+use super::list_edits::resolve_edits;
 use super::source_settings::{self, check_private, require_upstreams};
 use super::{Caller, old_paths, pattern_warnings};
 use crate::conventions::{Place, add_session_token};
@@ -47,26 +47,9 @@ pub struct NewRepository {
     /// Whether to serve the packages that lie there already.
     pub take_over: bool,
     /// What differs from the defaults.
-    pub terms: NewTerms,
+    pub terms: ChangeRepository,
     /// The schema of a declarative repository; by default the built-in one.
     pub schema: Option<String>,
-}
-
-/// Changes to [`RepositoryTerms`].
-#[derive(Debug, Default)]
-#[allow(missing_docs)] // they are documented there
-pub struct NewTerms {
-    pub is_public: Option<bool>,
-    pub may_replace: Option<bool>,
-    pub largest_file: Option<u64>,
-    pub hosts: Option<Vec<String>>,
-    /// Whether a cache or a declarative repository may connect to private addresses.
-    pub allow_private_upstream: Option<bool>,
-    pub settings: SettingsChange,
-    pub sources: SourcesChange,
-    pub cleanup: Option<CleanupRules>,
-    /// Changes to single entries of lists.
-    pub edits: Vec<ListEdit>,
 }
 
 /// A repository that was created or changed.
@@ -93,29 +76,13 @@ impl Marker {
     }
 }
 
-impl NewTerms {
-    /// Whether any of the [`RepositoryTerms`] is given.
-    fn has_terms(&self) -> bool {
-        let Self {
-            is_public,
-            may_replace,
-            largest_file,
-            hosts,
-            allow_private_upstream: _,
-            settings,
-            sources,
-            cleanup,
-            edits,
-        } = self;
-        is_public.is_some()
-            || may_replace.is_some()
-            || largest_file.is_some()
-            || hosts.is_some()
-            || !settings.is_empty()
-            || !sources.is_empty()
-            || cleanup.is_some()
-            || !edits.is_empty()
-    }
+/// Whether any of the [`RepositoryTerms`] is given.
+fn has_terms(change: &ChangeRepository) -> bool {
+    *change
+        != ChangeRepository {
+            allow_private_upstream: change.allow_private_upstream,
+            ..ChangeRepository::default()
+        }
 }
 
 /// Writes the marker, and in the same commit what the format stores in a new repository.
@@ -186,7 +153,7 @@ impl Registries {
     ) -> Result<Saved, Failure> {
         let NewRepository { name, format, bucket, prefix, take_over, mut terms, schema } = new;
         let empty = initial_terms(format, &terms.sources);
-        let typed = terms.resolve_edits(format, &empty)?;
+        let typed = resolve_edits(&mut terms, format, &empty)?;
         let lacks_signatures =
             Capabilities::of(format).has_signatures && terms.settings.signatures.is_none();
         let allows_private = terms.allow_private_upstream;
@@ -275,19 +242,19 @@ impl Registries {
         &'a self,
         caller: &'a Caller,
         name: &'a RepositoryName,
-        mut new: NewTerms,
+        mut new: ChangeRepository,
     ) -> BoxFuture<'a, Result<Saved, Failure>> {
         Box::pin(async move {
             let asker = self.caller_of_any_account(caller, name)?;
             let (format, private) = (asker.repository.format, new.allow_private_upstream);
             // An administrator of the store decides this alone, also for another account's repository.
-            if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
+            if let Some(is_allowed) = private.filter(|_| !has_terms(&new)) {
                 require_upstreams(&asker.repository)?;
                 settings::set_private(&asker, is_allowed).await?;
                 return Ok(Saved { repository: asker.repository, warnings: Vec::new() });
             }
             let change = asker.authorize(AdministerRepository, None)?;
-            let typed = new.resolve_edits(format, &asker.repository.terms)?;
+            let typed = resolve_edits(&mut new, format, &asker.repository.terms)?;
             let (old, sources) = (&asker.repository.terms, new.sources.clone());
             let terms = self.terms(caller, format, old, new)?;
             let servers = |it: &Sources| {
@@ -341,7 +308,7 @@ impl Registries {
         caller: &Caller,
         format: PackageFormat,
         old: &RepositoryTerms,
-        new: NewTerms,
+        new: ChangeRepository,
     ) -> Result<RepositoryTerms, Failure> {
         let hosts = new.hosts.map(|all| all.iter().map(|host| self.check_host(host)).collect());
         let hosts: Vec<_> = hosts.unwrap_or_else(|| Ok(old.hosts.clone()))?;
@@ -359,8 +326,8 @@ impl Registries {
             return Err(Denied::NotRoot.into());
         }
         Ok(RepositoryTerms {
-            is_public: new.is_public.unwrap_or(old.is_public),
-            may_replace: new.may_replace.unwrap_or(old.may_replace),
+            is_public: new.public.unwrap_or(old.is_public),
+            may_replace: new.replace.unwrap_or(old.may_replace),
             largest_file: new.largest_file.unwrap_or(old.largest_file),
             hosts,
             settings: super::settings::apply(old.settings.clone(), new.settings),

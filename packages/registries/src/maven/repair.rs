@@ -9,21 +9,12 @@ use futures::future::BoxFuture;
 use super::path::{Path, SnapshotBuild, Subject};
 use super::{Maven, checksum_of};
 use crate::failure::Failure;
-use crate::format::check::{Checker, render_again, verify_package};
+use crate::format::check::{Checker, render_again};
 use crate::package::Edit;
 use crate::record::{File, StoredReadme, Version};
 use crate::store::Writer;
 
 impl Checker for Maven {
-    fn verify<'a>(
-        &'a self,
-        writer: &'a Writer,
-        package: &'a str,
-        done: &'a mut Checked,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(verify_package(writer, package, done))
-    }
-
     fn reindex<'a>(
         &'a self,
         writer: &'a Writer,

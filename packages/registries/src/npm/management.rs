@@ -7,7 +7,7 @@ use super::Npm;
 use super::upgrade::upgrade;
 use crate::failure::Failure;
 use crate::format::Management;
-use crate::format::check::{Checker, render_again, verify_package};
+use crate::format::check::{Checker, render_again};
 use crate::store::Writer;
 
 impl Management for Npm {
@@ -17,15 +17,6 @@ impl Management for Npm {
 }
 
 impl Checker for Npm {
-    fn verify<'a>(
-        &'a self,
-        writer: &'a Writer,
-        path: &'a str,
-        done: &'a mut Checked,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(verify_package(writer, path, done))
-    }
-
     fn reindex<'a>(
         &'a self,
         writer: &'a Writer,

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use coffer_package_search::{Field, Order, Page, Query, Totals, View, check_text};
-use coffer_package_types::{Category, Discovery, SearchHit, SearchResults};
+use coffer_package_search::{Field, Page, Query, Totals, View, check_text};
+use coffer_package_types::{Category, Discovery, SearchHit, SearchResults, SearchSort};
 
 use super::cache::open;
 use super::curation::Curation;
@@ -25,7 +25,7 @@ pub(crate) async fn trending(
     check_text(category.unwrap_or_default())?;
     let mut query = Query::default();
     query.require(Field::Category, category.as_slice());
-    let page = Page { order: Order::Trending, limit, ..Page::default() };
+    let page = Page { order: SearchSort::Trending, limit, ..Page::default() };
     let mut hits = run(caller, &query, page).await?.hits;
     hits.retain(|hit| hit.recent_downloads > 0);
     Ok(hits)
@@ -40,7 +40,8 @@ pub(crate) async fn recent(
 }
 
 async fn by_update(caller: &RepositoryCaller, limit: usize) -> Result<SearchResults, Failure> {
-    run(caller, &Query::default(), Page { order: Order::Updated, limit, ..Page::default() }).await
+    run(caller, &Query::default(), Page { order: SearchSort::Updated, limit, ..Page::default() })
+        .await
 }
 
 pub(crate) async fn featured(caller: &RepositoryCaller) -> Result<Vec<SearchHit>, Failure> {
@@ -79,7 +80,7 @@ pub(crate) async fn dependents(
     } else {
         query.require(Field::LocalDependency, &[package]);
     }
-    run(caller, &query, Page { order: Order::Downloads, reverse: false, offset, limit }).await
+    run(caller, &query, Page { order: SearchSort::Downloads, reverse: false, offset, limit }).await
 }
 
 pub(crate) async fn totals(caller: &RepositoryCaller) -> Result<Totals, Failure> {

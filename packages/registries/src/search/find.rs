@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use coffer_package_search::{Field, Order, Page, Query, QueryError, check_text, fold_name};
+use coffer_package_search::{Field, Page, Query, QueryError, check_text, fold_name};
 use coffer_package_types::{SearchHit, SearchResults, SearchSort};
 
 use super::visible;
@@ -67,16 +67,7 @@ impl SearchRequest {
     }
 
     fn page(&self) -> Page {
-        let order = match self.sort {
-            SearchSort::Relevance => Order::Relevance,
-            SearchSort::Downloads => Order::Downloads,
-            SearchSort::Trending => Order::Trending,
-            SearchSort::Stars => Order::Stars,
-            SearchSort::Updated => Order::Updated,
-            SearchSort::Created => Order::Created,
-            SearchSort::Name => Order::Name,
-        };
-        Page { order, reverse: self.reverse, offset: self.offset, limit: self.limit }
+        Page { order: self.sort, reverse: self.reverse, offset: self.offset, limit: self.limit }
     }
 }
 

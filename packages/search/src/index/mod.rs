@@ -18,7 +18,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 pub use self::discover::Totals;
-pub use self::ranking::{Hit, Hits, Order, Page};
+pub use self::ranking::{Hit, Hits, Page};
 use crate::dictionary::{Dictionary, Section};
 use crate::document::{Document, Downloads, Metrics, PackedListing};
 use crate::query::Field;

@@ -2,6 +2,8 @@
 
 use std::cmp::Ordering;
 
+use coffer_package_types::SearchSort;
+
 use super::names::Prefix;
 use super::{Index, View};
 use crate::document::{Listing, Metrics};
@@ -14,31 +16,11 @@ const SUBSTRING_CANDIDATES: usize = 200;
 /// far, which is the slow case. So one of every so many is visited first.
 const SAMPLE_STEP: usize = 64;
 
-/// What results are sorted by: the highest first, and equal ones by name.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Order {
-    /// The score.
-    #[default]
-    Relevance,
-    /// All downloads.
-    Downloads,
-    /// Recent downloads.
-    Trending,
-    /// Stars.
-    Stars,
-    /// The time of the newest version.
-    Updated,
-    /// The time of the first version.
-    Created,
-    /// Only the name.
-    Name,
-}
-
 /// Which results to return.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Page {
     /// Their order.
-    pub order: Order,
+    pub order: SearchSort,
     /// Whether to reverse it.
     pub reverse: bool,
     /// How many to skip.
@@ -95,14 +77,14 @@ impl View<'_> {
             let candidate = index.by_relevance(id, score);
             let metrics = &index.entries[id].metrics;
             let rank = match page.order {
-                Order::Relevance if query.words.is_empty() => candidate.score.into(),
-                Order::Relevance => candidate.rank,
-                Order::Downloads => metrics.downloads.total,
-                Order::Trending => metrics.downloads.recent,
-                Order::Stars => metrics.stars,
-                Order::Updated => metrics.updated,
-                Order::Created => metrics.created,
-                Order::Name => 0,
+                SearchSort::Relevance if query.words.is_empty() => candidate.score.into(),
+                SearchSort::Relevance => candidate.rank,
+                SearchSort::Downloads => metrics.downloads.total,
+                SearchSort::Trending => metrics.downloads.recent,
+                SearchSort::Stars => metrics.stars,
+                SearchSort::Updated => metrics.updated,
+                SearchSort::Created => metrics.created,
+                SearchSort::Name => 0,
             };
             best.offer(Candidate { rank, ..candidate }, || true);
         }

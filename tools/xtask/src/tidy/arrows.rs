@@ -50,7 +50,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     ("packages/schema", &["types"]),
     ("packages/types", &["types"]),
-    ("packages/search", &["types"]),
+    ("packages/search", &["packages/types", "types"]),
     ("packages/zig", &["types"]),
     (
         "packages/registries",

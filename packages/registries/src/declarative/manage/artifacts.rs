@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use coffer_access::action::DeletePackage;
+use coffer_package_types::ArtifactTag;
 use coffer_repo_schema::router::PathPattern;
 use coffer_repo_schema::value::Object;
 use coffer_repo_schema::{Value, VersionDocument};
@@ -48,7 +49,7 @@ pub struct PackageContents {
     /// Whether lower versions are left out.
     pub more: bool,
     /// Its tags.
-    pub tags: Vec<TagInfo>,
+    pub tags: Vec<ArtifactTag>,
     /// Whether later tags are left out.
     pub more_tags: bool,
 }
@@ -73,16 +74,6 @@ pub struct ArtifactInfo {
     pub labels: BTreeMap<String, String>,
     /// Where the fetch route serves it, below the repository's URL.
     pub path: Option<String>,
-}
-
-/// A tag and its target.
-pub struct TagInfo {
-    /// The tag.
-    pub tag: String,
-    /// The version.
-    pub version: String,
-    /// The variant; may be empty.
-    pub variant: String,
 }
 
 impl DeclarativeRepository {
@@ -240,11 +231,11 @@ fn fetch_path(package: &Package<'_>, key: &str) -> Option<String> {
     PathPattern::parse(&schema[layout.fetch_route?].path).ok()?.fill(&fields)
 }
 
-fn tag(package: &Package<'_>, tag: Tag) -> TagInfo {
+fn tag(package: &Package<'_>, tag: Tag) -> ArtifactTag {
     let versions = &package.layout.versions;
     let fields = package.loaded.schema[versions.document].key.capture(&tag.target);
     let text = |field: &str| Some(fields.as_ref()?.get(field)?.to_text()?.into_owned());
-    TagInfo {
+    ArtifactTag {
         tag: tag.name,
         version: text(&versions.version_field).unwrap_or_default(),
         variant: versions.variant_field.as_deref().and_then(text).unwrap_or_default(),

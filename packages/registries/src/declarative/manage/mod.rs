@@ -15,7 +15,7 @@ mod samples;
 mod schema;
 mod upkeep;
 
-pub use self::artifacts::{ArtifactInfo, ArtifactRef, PackageContents, TagInfo};
+pub use self::artifacts::{ArtifactInfo, ArtifactRef, PackageContents};
 pub use self::connections::{ConnectionSettings, SecretStatus};
 pub use self::handle::DeclarativeRepository;
 pub use self::objects::{AreaUsage, KeyInfo, KeyPage, KeyQuery, UsagePage};
