@@ -35,8 +35,6 @@ pub enum ValueError {
     ScrubInterval(Box<Self>),
     #[error("{word:?} is none of {}{}", LOG_LEVELS.join(", "), suggestion(*nearest))]
     LogLevel { word: String, nearest: Option<&'static str> },
-    #[error("there is no log target {module}: its messages have targets that begin with {to}")]
-    LogTarget { module: String, to: &'static str },
     #[error("{text:?}: {error}")]
     LogFilter { text: String, error: tracing_subscriber::filter::ParseError },
     #[error("a store key is 64 hexadecimal digits; make one with: openssl rand -hex 32")]

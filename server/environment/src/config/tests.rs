@@ -333,7 +333,6 @@ fn wrong_values_are_refused_where_they_stand() {
         ("[log]\nformat = \"xml\"", "neither text nor json"),
         ("[log]\nlevel = \"inof\"", "did you mean info?"),
         ("[log]\nlevel = \"info,x=loud\"", "\"loud\" is none of"),
-        ("[log]\nlevel = \"info,coffer::http::tls=off\"", "begin with coffer_frontend"),
         ("[limits]\nconnections = 0", "\"0\" is less than 1"),
         ("[limits]\nheader_bytes = \"2 MiB\"", "is more than 1 MiB"),
         ("[limits]\nidle_timeout = 30", "is not a time with its unit"),

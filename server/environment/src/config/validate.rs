@@ -434,29 +434,12 @@ fn log_filter(layers: &mut Layers) -> String {
     if layers.value("log.access", value::switch) { format!("{level},access=debug") } else { level }
 }
 
-/// Log targets are module paths. A filter for a module that has moved would silently match nothing.
-const MOVED_MODULES: [(&str, &[&str], &str); 3] = [
-    ("coffer::", &["config", "host"], "coffer_environment"),
-    ("coffer::", &["http", "observability", "reports", "routes"], "coffer_frontend"),
-    (
-        "coffer_access::",
-        &["buckets", "changes", "iam", "repositories", "services"],
-        "coffer_control_plane",
-    ),
-];
-
 fn log_level(text: &str) -> Result<String, ValueError> {
     for directive in text.split(',') {
         let level = directive.rsplit('=').next().unwrap_or(directive).trim();
         if !LOG_LEVELS.contains(&level) {
             let nearest = nearest(level, LOG_LEVELS);
             return Err(ValueError::LogLevel { word: level.to_owned(), nearest });
-        }
-        for (from, modules, to) in MOVED_MODULES {
-            let path = directive.trim().strip_prefix(from).unwrap_or_default();
-            if let Some(module) = modules.iter().find(|module| path.starts_with(**module)) {
-                return Err(ValueError::LogTarget { module: format!("{from}{module}"), to });
-            }
         }
     }
     EnvFilter::builder()
