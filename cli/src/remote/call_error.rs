@@ -32,6 +32,12 @@ pub(crate) enum CallError {
          check --endpoint (port 9001 by default)"
     )]
     NotManagementApi(String, u16),
+    /// A successful response of the management API that has other fields than this release expects.
+    #[error(
+        "the response of {0} cannot be read ({1}): use the same release of Coffer as the server, \
+         and in a cluster as its leader"
+    )]
+    OtherRelease(String, String),
     /// The connection broke off.
     #[error("the connection to {0} was lost ({1}): try again, and check the server log")]
     Broken(String, String),

@@ -126,8 +126,13 @@ impl Client {
 
     fn decode<E: Endpoint>(&self, body: &[u8]) -> Result<E::Answer, CallError> {
         let body = if has_fields::<E::Answer>() { body } else { b"null" };
-        // An endpoint of Coffer, but of another version.
-        serde_json::from_slice(body).map_err(|_| self.not_management_api(E::LINE.status))
+        serde_json::from_slice(body).map_err(|error| {
+            if error.is_data() {
+                CallError::OtherRelease(self.http.endpoint().url(), error.to_string())
+            } else {
+                self.not_management_api(E::LINE.status)
+            }
+        })
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.

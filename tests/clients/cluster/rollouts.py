@@ -1,5 +1,6 @@
 """Planned changes of a cluster: zones, another node, more parity, a new disk, a new version."""
 
+import json
 import os
 import shutil
 import sys
@@ -199,6 +200,19 @@ class Upgrade(Pair):
             node.coffer("backup", "create")
             node.coffer("backup", "verify")
             check_records(node, "old", key)
+
+    def test_an_export_from_the_previous_release_has_the_true_format(self):
+        with Cluster(1, start=False) as cluster:
+            [node] = cluster.nodes
+            node.peers, node.binary = [], self.previous
+            node.start()
+            node.coffer("registry", "create", "channel", "--format", "conda")
+            node.binary = COFFER
+            node.coffer("registry", "export", "channel", "channel.tar")
+            restart(node, COFFER)
+            node.coffer("registry", "import", "copy", "channel.tar")
+            listed = json.loads(node.manage("GET", "repositories").body)["repositories"]
+            self.assertEqual([it["format"] for it in listed], ["conda", "conda"])
 
     def test_a_pair_with_the_previous_release_works_in_both_directions(self):
         self.a, self.b = Site(self), Site(self, SECOND_ROOT, binary=self.previous)

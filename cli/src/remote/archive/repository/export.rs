@@ -13,8 +13,8 @@ use coffer_cli_common::units::{bytes, count};
 use coffer_mgmt_api::Repository;
 use coffer_package_types::RepositoryKind;
 use coffer_package_types::layout::{MARKER, is_counter, is_upload_state};
-use coffer_types::{BucketName, ObjectKey, RepositoryName};
-use serde::Serialize;
+use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
+use serde::{Deserialize, Serialize};
 
 use super::{RepositoryHeader, key_of};
 use crate::output::warn;
@@ -27,6 +27,7 @@ use crate::remote::transfer::{ConflictArgs, Transfer};
 use crate::values::now;
 
 const PASSES_MAX: usize = 100;
+const DAMAGED: &str = "the repository was deleted or is damaged: run `coffer registry verify`";
 
 #[derive(Args)]
 pub(crate) struct RepositoryExportArgs {
@@ -60,7 +61,8 @@ impl RepositoryExportArgs {
             )));
         }
         let s3 = session.s3(&self.s3)?;
-        let header = header_of(repository);
+        let format = marked_format(&s3, &repository)?;
+        let header = header_of(Repository { format, ..repository });
         let output = Output::open(&self.file, self.overwrite)?;
         let manifest = output.write(session, |file| {
             let exporter = Exporter {
@@ -84,6 +86,20 @@ impl RepositoryExportArgs {
         );
         output.report(session, &ExportReport { repository: &self.name, manifest }, text)
     }
+}
+
+/// The format in the repository's marker. An import fails unless the archive's header has the same.
+fn marked_format(s3: &S3Client, repository: &Repository) -> Result<PackageFormat, Failure> {
+    #[derive(Deserialize)]
+    struct Marker {
+        format: PackageFormat,
+    }
+    let response = match s3.get(&repository.bucket, &key_of(&repository.prefix, MARKER)?, None) {
+        Err(error) if error.has_code("NoSuchKey") => return Err(Failure::failed(DAMAGED)),
+        response => response?,
+    };
+    let marker = serde_json::from_slice::<Marker>(&response.bytes()?);
+    marker.map(|it| it.format).map_err(|_| Failure::failed(DAMAGED))
 }
 
 fn header_of(repository: Repository) -> Header {
@@ -124,9 +140,7 @@ impl<W: Write> Exporter<'_, W> {
                 continue;
             }
             if !self.copy(&key_of(self.prefix, MARKER)?)? {
-                return Err(Failure::failed(
-                    "the repository was deleted or is damaged: run `coffer registry verify`",
-                ));
+                return Err(Failure::failed(DAMAGED));
             }
             drop(self.progress);
             warn_if_decrypted(self.decrypted);
