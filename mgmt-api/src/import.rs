@@ -47,6 +47,13 @@ pub struct StartImport {
     pub packages: Option<PackageImport>,
 }
 
+impl StartImport {
+    /// Whether the import removes anything here.
+    pub fn deletes(&self) -> bool {
+        self.delete || self.options.removes_local_changes()
+    }
+}
+
 /// The options of an import for a rehearsal, a cut-over, or a whole MinIO server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -70,6 +77,17 @@ pub struct ImportOptions {
     pub root_user: Option<String>,
     /// Users, with their service accounts, and single service accounts to leave out.
     pub skip_users: Vec<String>,
+    /// Buckets that the source has deleted or emptied, and that are permanently deleted or emptied
+    /// here too. No other bucket is. Requires `delete`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub delete_buckets: Vec<BucketName>,
+    /// Buckets that the source has deleted or emptied, and that stay here without failing the import.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub keep_buckets: Vec<BucketName>,
+    /// The last dry run. The import then removes only what that has reported, and fails if there is
+    /// more to remove. A dry run can be named once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub preview: Option<JobId>,
 }
 
 impl ImportOptions {
@@ -158,6 +176,13 @@ fn reject_previous_release<'de, D: Deserializer<'de>>(options: D) -> Result<(), 
 impl ImportJob {
     /// The outcome of an import that lacks only settings or attributes.
     pub const WARNINGS: &str = "warnings";
+
+    /// The request that carries out this dry run, and removes nothing that it did not report.
+    pub fn confirmed(&self) -> StartImport {
+        let mut request = StartImport { dry_run: false, ..self.request.clone() };
+        request.options.preview = request.deletes().then(|| self.id.clone());
+        request
+    }
 
     /// Whether that is its outcome.
     pub fn has_only_warnings(&self) -> bool {

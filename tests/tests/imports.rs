@@ -13,11 +13,11 @@ fn from_another_store() {
 
 #[test]
 fn cut_over() {
-    import_script("cut_over.py").arg("CutOver").passes(11, LIMIT);
+    import_script("cut_over.py").arg("CutOver").passes(12, LIMIT);
 }
 
 #[test]
 fn leaving_minio() {
     let [minio, mc] = ["conda/minio/bin/minio", "bin/mc"].map(installed);
-    import_script("leaving_minio.py").env("MINIO", &minio).env("MC", &mc).passes(6, LIMIT);
+    import_script("leaving_minio.py").env("MINIO", &minio).env("MC", &mc).passes(7, LIMIT);
 }

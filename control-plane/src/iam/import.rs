@@ -30,7 +30,7 @@ use super::{Iam, IamError, Inner};
 const AUDITED_MAX: usize = 500;
 
 /// What to import.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Import {
     /// Identifies the server that it was read from; `None` for a file.
     pub source: Option<String>,
@@ -59,7 +59,7 @@ pub enum Changes {
 }
 
 /// A policy to import.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ImportedPolicy {
     /// Its name.
     pub name: PolicyName,
@@ -68,7 +68,7 @@ pub struct ImportedPolicy {
 }
 
 /// A group to import.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ImportedGroup {
     /// Its name.
     pub name: GroupName,
@@ -77,7 +77,7 @@ pub struct ImportedGroup {
 }
 
 /// A user to import.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ImportedUser {
     /// The name.
     pub name: UserName,
@@ -90,7 +90,7 @@ pub struct ImportedUser {
 }
 
 /// An access key to import.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ImportedKey {
     /// Its ID, from [`crate::parse_given_key_id`].
     pub id: AccessKeyId,

@@ -97,7 +97,9 @@ impl From<ImportError> for Failure {
             }
             ImportError::InvalidFetch => Self::invalid_field("fetch", error.to_string()),
             ImportError::InvalidOptions(_) => Self::invalid_field("options", error.to_string()),
-            ImportError::Finished(_) => Self::conflict(error.to_string()),
+            ImportError::Finished(_) | ImportError::UnknownPreview => {
+                Self::conflict(error.to_string())
+            }
             ImportError::TooSlow => Self::invalid_field("bytesPerSecond", error.to_string()),
             other => Self::unavailable(other.to_string()),
         }

@@ -201,8 +201,10 @@ class Imports(TwoStores):
         self.relay.spoil("max-keys=1000", replaced(b"<IsTruncated>false", b"<IsTruncated>true"))
         self.copy("--delete", code=1)
         self.assertEqual(self.keys(), ["a", "b"])
-        self.relay.spoil("max-keys=1000", replaced(b"<Contents>.*</Contents>", b""), 9)
-        self.copy("--delete")
+        self.relay.spoil("max-keys=1000", replaced(b"<Contents>.*</Contents>", b""), 99)
+        self.copy("--delete", code=1)
+        self.assertEqual(self.keys(), ["a", "b"])
+        self.copy("--delete", "--delete-bucket", self.bucket)
         self.assertEqual(self.keys(), ["a"])
 
     def test_a_full_bucket_is_reported(self):

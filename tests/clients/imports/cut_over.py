@@ -7,6 +7,7 @@ import unittest
 from buckets import TwoStores
 from migration import (
     Key,
+    confirmed,
     counts,
     findings,
     imported,
@@ -109,18 +110,47 @@ class CutOver(TwoStores):
         self.assertEqual(self.keys(), ["moved", "resident"])
         self.old.delete_object(Bucket=self.bucket, Key="moved")
         self.old.delete_bucket(Bucket=self.bucket)
-        self.copy(*WIN)
+        self.copy(*WIN, "--delete-bucket", self.bucket)
         self.assertEqual(self.keys(), ["resident"])
 
-    def test_a_deleted_bucket_goes_only_if_the_source_wins(self):
+    def test_an_emptied_or_deleted_bucket_goes_only_if_it_is_named(self):
         self.put("a")
         self.copy()
-        self.old.delete_object(Bucket=self.bucket, Key="a")
-        self.old.delete_bucket(Bucket=self.bucket)
-        self.copy("--delete", "--verify", code=1)
-        self.assertEqual(self.keys(), ["a"])
-        self.copy(*WIN)
+        for release in [
+            lambda: self.old.delete_object(Bucket=self.bucket, Key="a"),
+            lambda: self.old.delete_bucket(Bucket=self.bucket),
+        ]:
+            release()
+            for flags in ["--delete"], WIN:
+                self.assertIn("the only copy", findings(self.copy(*flags, code=1)))
+            self.copy(*WIN, "--keep-bucket", self.bucket)
+            self.assertEqual(self.keys(), ["a"])
+        self.copy(*WIN, "--delete-bucket", self.bucket)
         self.assertEqual(outcome(self.new.head_bucket, Bucket=self.bucket), "404")
+
+    def test_a_confirmed_run_removes_only_what_its_preview_showed(self):
+        at = {"Bucket": self.bucket}
+        for key in ["stays", "deleted-early", "deleted-late"]:
+            self.put(key)
+        self.copy()
+        self.old.delete_object(**at, Key="deleted-early")
+        for key in ["written-early", "written-twice"]:
+            self.put(key, to=self.new)
+
+        def meanwhile():
+            self.old.delete_object(**at, Key="deleted-late")
+            for key in ["written-late", "written-twice"]:
+                self.put(key, to=self.new)
+            self.new.put_bucket_tagging(**at, Tagging=tags("late"))
+
+        command = f"import s3 old {self.bucket} --source-wins"
+        self.assertIn("did not show", confirmed(self.store, command, meanwhile, code=1))
+        self.assertEqual(self.keys(), ["deleted-late", "stays", "written-late", "written-twice"])
+        self.assertEqual(self.new.get_bucket_tagging(**at)["TagSet"], tags("late")["TagSet"])
+        confirmed(self.store, command)
+        self.assert_same()
+        used = self.store.manage("GET", "imports").json()["imports"][0]["request"]
+        self.store.manage("POST", "imports", used).expect(409)
 
     def test_writes_during_a_verification_fail_it_and_stay(self):
         for side, message in (self.old, "changed at the source"), (self.new, "after this run"):

@@ -21,6 +21,7 @@ from migration import (
     ROOT,
     Key,
     add_target,
+    confirmed,
     described,
     findings,
     free_port,
@@ -39,6 +40,7 @@ from store import COFFER, Request
 
 GUIDES = Path(__file__).resolve().parents[3] / "docs/start"
 USERS = ["app", "reader", "scoped", "member", "leaver", "paused", "rotated"]
+FINISH = ["--finish", "--yes"]
 SERVICES = ["service", "narrowed", "leaked"]
 REQUESTS = """
     GET /
@@ -131,6 +133,8 @@ class Move(WithMinio):
             MINIO_NOTIFY_WEBHOOK_ENABLE_hook="on",
             MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook=f"http://127.0.0.1:{self.consumer.server_port}/in",
             MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_hook="hook-token",
+            # A scan during the writer's deletions would leave counts that fail the finish.
+            MINIO_SCANNER_SPEED="slowest",
         )
         self.new = self.store.s3()
         self.add_buckets()
@@ -241,11 +245,13 @@ class Move(WithMinio):
         report = str(imported(self.store, "minio", "old", "--verify", code=1)["findings"])
         for name in "doomed", "leaver", "leaked", "paused", "rotated", "reader", "in/rehearsal":
             self.assertIn(name, report)
-        early = imported(self.store, "minio", "old", "--finish", "--yes", code=1)
+        self.assertIn("doomed", self.store.coffer("import", "minio", "old", *FINISH, code=1))
+        self.new.head_object(Bucket="doomed", Key="a")
+        early = imported(self.store, "minio", "old", *FINISH, "--delete-bucket", "doomed", code=1)
         self.assertFalse(early["finished"])
         writer.stop()
         made_here = json.loads(self.store.coffer("key", "create", "--user", "app", "--json"))
-        report = imported(self.store, "minio", "old", "--finish", "--yes", code=1)
+        report = imported(self.store, "minio", "old", *FINISH, code=1)
         (extra,) = re.findall(r"key/(\w+)'\] these keys of imported", findings(report))
         self.assertIn(extra, str(made_here))
         self.store.coffer("key", "delete", extra, "--yes")
@@ -287,6 +293,7 @@ class Differences(WithMinio):
         self.assertIn("compression.default = unencrypted", str(report["neededSettings"]))
         self.assertRegex(findings(report, missing=False), "'a'.*does not list the keys below")
         self.assertIn("without ExpiredObjectAllVersions", findings(report))
+        self.assertIn("lacks settings that the source needs", findings(report))
         self.assertFalse(report["finished"])
         rules = self.store.s3().get_bucket_lifecycle_configuration(Bucket="new-name")["Rules"]
         self.assertEqual(rules[0]["Expiration"]["Days"], 900)
@@ -294,9 +301,11 @@ class Differences(WithMinio):
 
 
 class WithTwoBuckets(WithMinio):
+    MINIO: ClassVar = {}
+
     def setUp(self):
         super().setUp()
-        self.launch_minio()
+        self.launch_minio(**self.MINIO)
         self.new = self.store.s3()
         add_target(self.store, "old", self.url)
         for bucket in "aaa", "zzz":
@@ -331,6 +340,51 @@ class LateChanges(WithTwoBuckets):
             self.assertIn(f"changed {where} during the run", finish_during(change))
 
 
+class Unchecked(WithTwoBuckets):
+    MINIO: ClassVar = {"MINIO_SCANNER_SPEED": "fastest"}
+
+    def add_key(self, name, *statements):
+        file = Path(self.folder, "policy.json")
+        file.write_text(policy({"Effect": "Allow", "Action": "admin:*"}, *statements))
+        self.mc(f"admin policy create old {name} {file}")
+        self.mc(f"admin user add old {name} {key_of(name).secret}")
+        self.mc(f"admin policy attach old {name} --user {name}")
+        add_target(self.store, name, self.url, key=key_of(name))
+
+    def test_a_move_is_not_finished_while_anything_is_unseen_or_left_over(self):
+        self.add_key("narrow", statement("Allow", "s3:*", "aaa", "aaa/*"))
+        self.add_key(
+            "denied",
+            statement("Allow", "s3:Get* s3:ListBucket*", "*"),
+            statement("Deny", "s3:*", "zzz", "zzz/*"),
+        )
+        self.add_key("reader", statement("Allow", "s3:Get* s3:List*", "*"))
+        for target in "narrow", "denied":
+            self.assertIn("may not see every bucket", self.rejected(f"{target} --finish"))
+
+        self.store.coffer("bucket", "public-access", "block", "aaa")
+        self.store.coffer("bucket", "inventory", "set", "aaa", "i", "--to-bucket", "aaa", "--disabled")
+        self.assertRegex(
+            self.rejected("old --finish"), r"inventory.* only here.*\s.*access block was changed here"
+        )
+        self.store.coffer("bucket", "public-access", "allow", "aaa")
+        self.store.coffer("bucket", "inventory", "delete", "aaa", "i", "--yes")
+
+        def remove_user():
+            self.mc("admin user remove old narrow")
+
+        output = confirmed(self.store, "import minio old --finish", remove_user, code=1)
+        self.assertRegex(output, r"did not show.*\s+(key|user)/narrow")
+        self.store.coffer("user", "show", "narrow")
+
+        self.old.put_object(Bucket="zzz", Key="a/hidden", Body=b"1")
+        wait("MinIO has counted it", lambda: "counted 2" in str(imported(self.store, "minio", "old")), 120)
+        self.assertIn("counted 2", self.rejected("old --finish"))
+        self.mc("rb --force old/zzz")
+        self.assertTrue(imported(self.store, "minio", "reader", *FINISH, "--keep-bucket", "zzz")["finished"])
+        self.new.head_object(Bucket="zzz", Key="a")
+
+
 class RehearsedExpiry(WithTwoBuckets):
     ENVIRONMENT: ClassVar = {"COFFER_LIFECYCLE_DAY": "1 s"}
 
@@ -344,7 +398,7 @@ class RehearsedExpiry(WithTwoBuckets):
         )
         wait("it has expired", lambda: outcome(self.new.get_object, **at) == "NoSuchKey")
         time.sleep(1)
-        self.assertTrue(imported(self.store, "minio", "old", "--finish", "--yes")["finished"])
+        self.assertIn("The move is finished", confirmed(self.store, "import minio old --finish"))
         self.assertEqual(self.new.get_object(**at)["Body"].read(), b"production")
 
 

@@ -11,6 +11,7 @@ use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{BucketName, Timestamp};
 use futures::{FutureExt, TryStreamExt, stream};
 
+use super::consent::{NOT_SHOWN, Removal};
 use super::context::{Bucket, Run, Traits};
 use super::earlier::{Earlier, Imported};
 use super::error::{ImportError, Result};
@@ -53,7 +54,7 @@ pub(super) async fn import(
         is_own && matches!(bucket.source.setting("publicAccessBlock").await, Ok(None));
     bucket.imported_since = state.imported_since(run);
     settings::early(&bucket, &mut state).boxed().await?;
-    bucket.expiries = settings::expiries(&bucket);
+    bucket.expiries = settings::expiries(&bucket).boxed().await;
     let bucket = Arc::new(bucket);
 
     let lacks_lock = bucket.local.as_ref().is_some_and(|local| local.lock.is_none());
@@ -75,15 +76,15 @@ pub(super) async fn import(
     Compared::new(&bucket, listing, source_settings)
 }
 
-/// Deals with an imported bucket that the source has deleted. Only a source that wins takes it along,
-/// since people also delete a bucket there because it has moved.
+/// Deals with an imported bucket that the source has deleted. It is deleted here only if the request
+/// names it for that, since people also delete a bucket there because it has moved.
 pub(super) async fn follow_deletion(run: &Arc<Run>, imported: &Imported) -> Result<()> {
     let Imported { name, local, state } = imported;
     let traits = Traits { is_deleted: true, ..Traits::default() };
     let mut bucket = Bucket::new(run, name, traits, Some(local.clone()));
     (bucket.local_name, bucket.imported_since) = (local.name.clone(), state.imported_since(run));
-    if !run.source_wins() {
-        bucket.differ(None, "the source no longer has this bucket; --source-wins removes it here");
+    if !run.deletes_bucket(name) {
+        prune::report_spared(&bucket, "the source no longer has this bucket");
         return Ok(());
     }
     let missing = run.report.with(|report| report.missing);
@@ -92,6 +93,10 @@ pub(super) async fn follow_deletion(run: &Arc<Run>, imported: &Imported) -> Resu
     if !has_only_imports || run.report.with(|report| report.missing) > missing {
         bucket
             .note(None, "the source no longer has this bucket, but some of its objects stay here");
+        return Ok(());
+    }
+    if !run.consent.covers(Removal::Bucket(local.id)) {
+        bucket.miss(None, NOT_SHOWN);
         return Ok(());
     }
     let delete = run.caller.authorize(action::DeleteBucket, bucket.local()?)?;

@@ -17,9 +17,10 @@ use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, BucketSt
 use coffer_storage_engine::import::StoredVersion;
 use coffer_storage_engine::keys::{KeyError, KeyName};
 use coffer_storage_engine::ports::World;
-use coffer_types::{BucketName, ObjectKey, Timestamp};
+use coffer_types::{BucketId, BucketName, ObjectKey, Timestamp};
 use tokio::sync::{Mutex, OnceCell, Semaphore};
 
+use super::consent::{Consent, Removal};
 use super::error::{ImportError, Result};
 use super::expiry::Expiries;
 use super::report::{Report, Severity};
@@ -71,6 +72,7 @@ pub(super) struct Run {
     pub(super) job: u64,
     /// Nobody has agreed to the removal of what was written after this.
     pub(super) started: Timestamp,
+    pub(super) consent: Consent,
     pub(super) source: Source,
     pub(super) source_url: String,
     /// The id of a MinIO server, once an import of its users has asked for it.
@@ -94,6 +96,21 @@ impl Run {
 
     pub(super) fn source_wins(&self) -> bool {
         self.request.options.source_wins
+    }
+
+    /// Whether the request says that the source's loss of this whole bucket applies here too.
+    pub(super) fn deletes_bucket(&self, name: &BucketName) -> bool {
+        self.request.options.delete_buckets.contains(name)
+    }
+
+    /// Whether the request says that it does not.
+    pub(super) fn keeps_bucket(&self, name: &BucketName) -> bool {
+        self.request.options.keep_buckets.contains(name)
+    }
+
+    /// That of something which keeps this server from taking the source's place.
+    pub(super) fn obstacle(&self) -> Severity {
+        if self.request.options.finish { Severity::Warning } else { Severity::Note }
     }
 
     /// That of a difference which the run leaves as it is.
@@ -205,6 +222,11 @@ impl Bucket {
         action: BucketSetting,
     ) -> Result<Authorized<BucketSetting, BucketRef>> {
         Ok(self.run.caller.authorize(action, self.local()?)?)
+    }
+
+    /// Whether the run's preview covers a removal in this bucket.
+    pub(super) fn may_remove<'a>(&self, removal: impl FnOnce(BucketId) -> Removal<'a>) -> bool {
+        self.local.as_ref().is_none_or(|local| self.run.consent.covers(removal(local.id)))
     }
 
     pub(super) fn stats(&self) -> Result<BucketStats> {

@@ -98,13 +98,16 @@ impl<'a> Version<'a> {
                 source.attribute(self.address(), name).await?;
             }
         }
-        // Once per bucket, because it would double the requests of most imports.
         let tags = || async {
             match source.attribute(self.address(), "tagging").await {
                 Err(error) if error.rejection().is_some_and(|it| it.status == 403) => Err(error),
                 _ => Ok(()),
             }
         };
+        if self.bucket.run.request.verify && !headers.contains_key("x-amz-tagging-count") {
+            return Ok(tags().await?);
+        }
+        // Otherwise once per bucket, because it would double the requests of most imports.
         probed.get_or_try_init(tags).await?;
         Ok(())
     }

@@ -128,14 +128,15 @@ impl Earlier {
 /// Ends the move of these buckets.
 pub(super) async fn finish(run: &Run, deployment: &str, names: &[BucketName]) -> Result<()> {
     let store = &run.services.store;
+    let names = [names, &run.request.options.keep_buckets[..]].concat();
     let here = names.iter().flat_map(|name| store.bucket(&run.local_name(name)));
     let finished = Finished {
         job: run.job,
         time: run.creator.time(),
         url: run.source_url.clone(),
         deployment: deployment.to_owned(),
-        names: names.to_vec(),
         ids: here.map(|it| it.id).collect(),
+        names,
     };
     let json = serde_json::to_vec(&finished).expect("plain fields always become JSON");
     Ok(store.set_import_state(&run.allowed, &format!("{FINISHED}{}", run.job), json).await?)

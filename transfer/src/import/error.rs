@@ -56,6 +56,10 @@ pub enum ImportError {
         "{0} was imported from this source too: name it as well, or name no bucket, because --finish ends the whole move"
     )]
     LeftBehind(BucketName),
+    #[error("that preview is used up, or is not the last dry run: start another dry run")]
+    UnknownPreview,
+    #[error("{}", super::consent::NOT_SHOWN)]
+    NotShown,
     #[error("it has imports from several sources, so --delete cannot tell which versions to keep")]
     SeveralSources,
     #[error(

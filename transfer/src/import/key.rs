@@ -120,7 +120,10 @@ pub(super) async fn add_version(
             }
         }
         Err(error) if error.is_gone() => {
-            skip(version, Severity::Note, "it was listed, but the source no longer has it");
+            // A source that has lost an object may go on listing it.
+            let severity =
+                if bucket.run.request.verify { Severity::Missing } else { Severity::Note };
+            skip(version, severity, "it was listed, but the source no longer has it");
         }
         Err(error) if error.needs_customer_key() => fail(version, CUSTOMER_KEY),
         Err(error) => {

@@ -12,6 +12,7 @@
 mod acl;
 mod bucket;
 mod compare;
+mod consent;
 mod context;
 mod copy;
 mod cross_check;
@@ -45,6 +46,7 @@ use coffer_storage_engine::ports::World;
 use futures::future::{self, BoxFuture, Either};
 use tokio::sync::Semaphore;
 
+use self::consent::{Consent, LastPreview};
 use self::context::Run;
 pub use self::context::Services;
 use self::earlier::Earlier;
@@ -72,6 +74,7 @@ pub struct Imports {
     services: Arc<Services>,
     totals: Arc<Mutex<ImportStats>>,
     target_log: TargetLog,
+    last_preview: Arc<LastPreview>,
 }
 
 /// Records what an import shows about the health of its target.
@@ -95,7 +98,8 @@ impl Imports {
     pub fn new(services: Services) -> Self {
         let clock = Arc::clone(&services.world.clock);
         let target_log = TargetLog::new(services.targets.clone(), clock);
-        Self { services: Arc::new(services), totals: Arc::default(), target_log }
+        let (totals, last_preview) = Default::default();
+        Self { services: Arc::new(services), totals, target_log, last_preview }
     }
 
     /// Where imports, tests and backups record whether their targets work.
@@ -168,6 +172,10 @@ impl Imports {
         if !request.options.minio {
             Earlier::read(&run)?.check_source(&run, None)?;
         }
+        let preview = request.options.preview.as_ref().filter(|_| !request.dry_run);
+        if preview.is_some_and(|id| !self.last_preview.is(id)) {
+            return Err(ImportError::UnknownPreview);
+        }
         Ok(run.request.delete)
     }
 
@@ -205,6 +213,7 @@ impl Imports {
                     Ok(is_complete) => run.report.with(|it| it.reached_end = *is_complete),
                     Err(error) => target_use.record(&run, Some(error)),
                 }
+                imports.last_preview.keep(run.job, &run.consent);
                 publish(&run.report, &job);
                 let is_complete = ended.map_err(|it| it.to_string())?;
                 run.report
@@ -239,6 +248,7 @@ impl Imports {
             deployment: std::sync::OnceLock::new(),
             report: Report::new((!request.dry_run).then(|| Arc::clone(&self.totals))),
             bandwidth: Bandwidth::new(request.bytes_per_second, world.clone()),
+            consent: job.map_or(Consent::Unlimited, |_| self.last_preview.consent_for(&request)),
             request,
             job: job.map_or(0, Job::id),
             large: Semaphore::new(LARGE_AT_ONCE),

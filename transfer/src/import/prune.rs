@@ -2,7 +2,8 @@
 //!
 //! This runs only after the source's listing was read to its end once. It then walks both listings
 //! side by side, and asks the source about each candidate, so that a listing with gaps or in another
-//! order deletes nothing.
+//! order deletes nothing. Nor does a bucket that is empty at the source, unless the request names it:
+//! people empty a bucket there to free space once it has moved.
 
 use std::collections::BTreeSet;
 
@@ -16,6 +17,7 @@ use coffer_types::ObjectKey;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::compare::is_held;
+use super::consent::Removal;
 use super::context::Bucket;
 use super::error::{ImportError, Result};
 use super::local_writes;
@@ -33,7 +35,8 @@ const KEYS_AT_ONCE: usize = 32;
 pub(super) async fn run(bucket: &Bucket) -> Result<()> {
     let mut listing = bucket.source.list(bucket.traits.is_versioned, false);
     let mut theirs = if bucket.traits.is_deleted { None } else { listing.next().await? };
-    let mut after = None;
+    let is_spared = theirs.is_none() && !bucket.run.deletes_bucket(&bucket.name);
+    let (mut after, mut has_spared) = (None, false);
     loop {
         let (newest, next) = newest_versions(bucket, after).await?;
         let mut checks = Vec::new();
@@ -43,14 +46,32 @@ pub(super) async fn run(bucket: &Bucket) -> Result<()> {
             }
             let same = theirs.iter().filter(|it| it.key == key.as_bytes());
             let listed = same.flat_map(|it| &it.versions).map(|it| it.id().to_string()).collect();
-            checks.push(check_key(bucket, key, listed));
+            checks.push(check_key(bucket, key, listed, is_spared));
         }
-        stream::iter(checks).buffer_unordered(KEYS_AT_ONCE).try_collect::<()>().await?;
+        let spared: Vec<bool> =
+            stream::iter(checks).buffer_unordered(KEYS_AT_ONCE).try_collect().await?;
+        has_spared |= spared.contains(&true);
         if next.is_none() {
+            if has_spared {
+                report_spared(bucket, "the source has emptied this bucket");
+            }
             return Ok(());
         }
         after = next;
     }
+}
+
+/// Reports that a bucket keeps its imported versions, which may be their only copy.
+pub(super) fn report_spared(bucket: &Bucket, cause: &str) {
+    let (name, request) = (&bucket.name, &bucket.run.request);
+    if bucket.run.keeps_bucket(name) {
+        return bucket.note(None, &format!("{cause}, and its objects stay here unverified"));
+    }
+    let message = format!(
+        "{cause}, so this may be the only copy: confirm that it stays with --keep-bucket {name}, \
+         or remove it with --delete-bucket {name}"
+    );
+    if request.delete { bucket.miss(None, &message) } else { bucket.differ(None, &message) }
 }
 
 /// A page of the newest versions of the keys here, and the key after which the next page begins.
@@ -71,11 +92,20 @@ pub(super) async fn newest_versions(
     Ok((keys.collect(), page.next.map(|(key, _)| key)))
 }
 
-async fn check_key(bucket: &Bucket, key: ObjectKey, listed: BTreeSet<String>) -> Result<()> {
+/// Returns whether `is_spared` has saved an imported version.
+async fn check_key(
+    bucket: &Bucket,
+    key: ObjectKey,
+    listed: BTreeSet<String>,
+    is_spared: bool,
+) -> Result<bool> {
     let mut stored = bucket.history(&key)?;
     // The import of a key that the source lists has done this.
     if listed.is_empty() {
         stored = local_writes::make_way(bucket, &key, &[], stored).await?;
+    }
+    if is_spared {
+        return Ok(stored.iter().any(|it| it.is_imported));
     }
     // Oldest first, so that an interruption does not leave an old version current.
     for stored in stored.into_iter().rev() {
@@ -100,7 +130,7 @@ async fn check_key(bucket: &Bucket, key: ObjectKey, listed: BTreeSet<String>) ->
             }
         }
     }
-    Ok(())
+    Ok(false)
 }
 
 async fn is_gone(bucket: &Bucket, of: Address<'_>, stored: &VersionInfo) -> Result<bool> {
@@ -140,6 +170,7 @@ pub(super) async fn remove(bucket: &Bucket, stored: &VersionInfo, why: &str) -> 
             bucket.run.difference(),
             "it was to be deleted, but has changed here meanwhile".to_owned(),
         ),
+        Err(error @ ImportError::NotShown) => (Severity::Missing, error.to_string()),
         Err(ImportError::Locked | ImportError::Object(ObjectError::Locked(_))) => {
             (bucket.run.difference(), ImportError::Locked.to_string())
         }
@@ -166,12 +197,18 @@ async fn try_remove(bucket: &Bucket, stored: &VersionInfo) -> Result<()> {
     let delete =
         DeleteObject { bucket: bucket.local()?, key, version, condition, bypass_governance: false };
     let delete = bucket.run.caller.authorize(action::DeleteObject, delete)?;
-    if !bucket.is_dry_run() {
-        return Ok(bucket.store().delete_object(delete).await.map(drop)?);
-    }
     let is_locked = stored.attributes.as_ref().is_some_and(|it| {
         is_held(it)
             || it.retention.is_some_and(|retention| retention.until > bucket.run.caller.time())
     });
-    if is_locked { Err(ImportError::Locked) } else { Ok(()) }
+    if is_locked {
+        return Err(ImportError::Locked);
+    }
+    if !bucket.may_remove(|id| Removal::Version(id, stored)) {
+        return Err(ImportError::NotShown);
+    }
+    if !bucket.is_dry_run() {
+        bucket.store().delete_object(delete).await?;
+    }
+    Ok(())
 }

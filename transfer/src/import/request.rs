@@ -41,6 +41,14 @@ pub(super) fn check(request: &StartImport) -> Result<()> {
             options.accept_differences && !options.finish,
             "differences can be accepted only when finishing",
         ),
+        (
+            !options.delete_buckets.is_empty() && !request.deletes(),
+            "--delete-bucket requires --delete, --source-wins or --finish",
+        ),
+        (
+            options.delete_buckets.iter().any(|it| options.keep_buckets.contains(it)),
+            "a bucket cannot be both deleted and kept",
+        ),
         (renamed.len() < options.rename.len(), "a bucket can have only one new name"),
     ];
     let mistake = mistakes.into_iter().find(|(is_made, _)| *is_made);
@@ -51,6 +59,10 @@ pub(super) fn check(request: &StartImport) -> Result<()> {
 pub(super) fn with_implied(mut request: StartImport) -> StartImport {
     request.options.source_wins |= request.options.finish;
     request.delete |= request.options.source_wins;
+    if !request.buckets.is_empty() {
+        let options = &request.options;
+        request.buckets.extend(options.delete_buckets.iter().chain(&options.keep_buckets).cloned());
+    }
     request.verify |= request.options.finish && !request.dry_run;
     request
 }

@@ -14,15 +14,17 @@ use crate::source::listing::{History, Listed};
 pub(super) struct Seen {
     is_versioned: bool,
     with_tags: bool,
+    keys: u64,
     digest: Box<blake3::Hasher>,
 }
 
 impl Seen {
     pub(super) fn new(is_versioned: bool, with_tags: bool) -> Self {
-        Self { is_versioned, with_tags, digest: Box::default() }
+        Self { is_versioned, with_tags, keys: 0, digest: Box::default() }
     }
 
     pub(super) fn add(&mut self, History { key, versions }: &History) {
+        self.keys += 1;
         for Listed { version, modified, etag, size, tags, .. } in versions {
             let line = format!("{:?}", (key.len(), version, modified, etag, size, tags));
             self.digest.update(line.as_bytes()).update(key);
@@ -81,6 +83,11 @@ impl Compared {
             Local { settings: Vec::new(), stats: None }
         };
         Ok(Self { bucket: Arc::clone(bucket), listing, source_settings, local })
+    }
+
+    /// How many keys the source has listed.
+    pub(super) fn keys(&self) -> u64 {
+        self.listing.keys
     }
 
     pub(super) async fn is_current_at_source(&self) -> Result<bool> {

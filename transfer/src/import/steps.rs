@@ -13,7 +13,7 @@ use futures::future::{self, FutureExt};
 use super::context::{Run, Services};
 use super::earlier::Earlier;
 use super::error::{ImportError, Result};
-use super::minio::Minio;
+use super::minio::{self, Minio};
 use super::report::{self, Report, Severity};
 use super::seen::Compared;
 use super::{TargetUse, bucket};
@@ -32,6 +32,10 @@ pub(super) async fn import_all(
     let mut earlier = Earlier::read(run)?;
     if earlier.is_finished_by(run) {
         run.report.with(|report| report.finished = true);
+        if run.request.options.accept_differences {
+            let message = "an interruption has lost the list of differences: see the server's log";
+            run.report.find(Severity::Missing, "", None, message);
+        }
         return Ok(());
     }
     let listed = selected(run).await?;
@@ -65,7 +69,9 @@ pub(super) async fn import_all(
     let is_settled = is_verified && is_unchanged(run, &listed, &seen).boxed().await?;
     match minio {
         Some(minio) => {
-            minio.end(run, &names, is_settled && seen.len() == names.len()).boxed().await
+            minio::check_listings(run, &seen).boxed().await?;
+            let is_settled = is_settled && seen.len() == names.len() && !run.consent.is_exceeded();
+            minio.end(run, &names, is_settled).boxed().await
         }
         None => Ok(()),
     }
@@ -101,6 +107,13 @@ fn check_names(run: &Run, listed: &BTreeSet<String>, earlier: &Earlier) -> Resul
             "a bucket that is to be renamed is not among those to import",
         ));
     }
+    let options = &run.request.options;
+    let is_imported = |name: &BucketName| earlier.imported.iter().any(|it| it.name == *name);
+    if !options.keep_buckets.iter().all(is_imported) {
+        return Err(ImportError::InvalidOptions(
+            "a bucket that is to be kept was not imported from this source",
+        ));
+    }
     let (mut names, mut taken) =
         (listed.iter().flat_map(|it| BucketName::parse(it)), BTreeSet::new());
     if !names.all(|name| taken.insert(run.local_name(&name))) {
@@ -126,7 +139,10 @@ async fn follow_deletions(
         }
         let probe = run.source.bucket(name.clone()).check_listing("").await;
         match probe.map_err(ImportError::from) {
-            Err(error) if error.lacks_bucket() && (is_whole || run.source_wins()) => {
+            Err(error)
+                if error.lacks_bucket()
+                    && (is_whole || run.request.delete || run.keeps_bucket(name)) =>
+            {
                 listed.remove(name.as_str());
                 run.report.begin_bucket(name);
                 incomplete(run, name, bucket::follow_deletion(run, imported).await)?;

@@ -33,10 +33,25 @@ struct Node {
     minio_env_vars: BTreeMap<String, String>,
 }
 
+/// What a server says about the user to whom the target's key belongs.
 #[derive(Deserialize)]
-struct AccountInfo {
+pub(crate) struct AccountInfo {
     #[serde(rename = "AccountName")]
-    name: String,
+    pub(crate) name: String,
+    /// All of the user's statements in one document.
+    #[serde(rename = "Policy", default)]
+    pub(crate) policy: serde_json::Value,
+    #[serde(rename = "Buckets", default)]
+    pub(crate) buckets: Option<Vec<BucketUsage>>,
+}
+
+/// A bucket as MinIO's scanner last found it on the drives.
+#[derive(Deserialize)]
+pub(crate) struct BucketUsage {
+    pub(crate) name: String,
+    /// Its keys, also those that no listing shows; 0 before the first scan.
+    #[serde(default)]
+    pub(crate) objects: u64,
 }
 
 impl ServerInfo {
@@ -75,9 +90,8 @@ pub(crate) async fn info(source: &Source) -> Result<ServerInfo, S3Error> {
     json(&get(source, "info", "admin:ServerInfo").await?)
 }
 
-/// The user to whom the target's key belongs.
-pub(crate) async fn own_user(source: &Source) -> Result<String, S3Error> {
-    Ok(json::<AccountInfo>(&get(source, "accountinfo", "a policy").await?)?.name)
+pub(crate) async fn account(source: &Source) -> Result<AccountInfo, S3Error> {
+    json(&get(source, "accountinfo", "a policy").await?)
 }
 
 /// The zip file with all users and their secrets.

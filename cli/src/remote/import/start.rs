@@ -2,7 +2,7 @@
 
 use clap::Args;
 use coffer_cli_common::failure::Failure;
-use coffer_mgmt_api::{ImportOptions, JobStatus, RenamedBucket, StartImport};
+use coffer_mgmt_api::{ImportOptions, JobId, JobStatus, RenamedBucket, StartImport};
 use coffer_types::quantity::parse_size;
 use coffer_types::{BucketName, TargetName};
 
@@ -30,6 +30,13 @@ struct CommonArgs {
     /// shows that first, and asks
     #[arg(long)]
     source_wins: bool,
+    /// Permanently delete this bucket, or its objects, if the source has deleted or emptied it; can be
+    /// repeated
+    #[arg(long, value_name = "BUCKET", value_parser = crate::values::bucket)]
+    delete_bucket: Vec<BucketName>,
+    /// Keep this bucket without failing, although the source has deleted or emptied it; can be repeated
+    #[arg(long, value_name = "BUCKET", value_parser = crate::values::bucket)]
+    keep_bucket: Vec<BucketName>,
     /// Also read every version on both sides, and fail for any difference
     #[arg(long)]
     verify: bool,
@@ -67,7 +74,7 @@ pub(crate) struct MinioArgs {
     common: CommonArgs,
     /// After writes have stopped: the source wins, everything is verified, and notifications start;
     /// further imports from this source are then rejected
-    #[arg(long)]
+    #[arg(long, conflicts_with = "no_wait")]
     finish: bool,
     /// Finish although something does not carry over; the exit code is then 1
     #[arg(long, requires = "finish")]
@@ -99,7 +106,7 @@ impl MinioArgs {
 
 impl CommonArgs {
     fn run(self, session: &Session, options: ImportOptions) -> Result<(), Failure> {
-        let request = StartImport {
+        let mut request = StartImport {
             target: self.target,
             buckets: self.buckets,
             dry_run: self.dry_run,
@@ -114,6 +121,8 @@ impl CommonArgs {
                 source_wins: self.source_wins,
                 rename: self.rename,
                 account: self.into_account,
+                delete_buckets: self.delete_bucket,
+                keep_buckets: self.keep_bucket,
                 ..options
             },
         };
@@ -121,7 +130,7 @@ impl CommonArgs {
             && !request.dry_run
             && self.confirmation.is_needed()
         {
-            confirm(session, &request, self.confirmation)?;
+            request.options.preview = Some(confirm(session, &request, self.confirmation)?);
         }
         start(session, &request, self.no_wait)
     }
@@ -141,17 +150,18 @@ pub(super) fn start(
     finish(session, job)
 }
 
-/// Shows a dry run, and asks.
+/// Shows a dry run, and asks. Returns the dry run that was confirmed.
 fn confirm(
     session: &Session,
     request: &StartImport,
     confirmation: Confirmation,
-) -> Result<(), Failure> {
+) -> Result<JobId, Failure> {
     let preview = StartImport { dry_run: true, verify: false, ..request.clone() };
     let job = follow(session, session.call(&(), &preview)?)?;
     if job.status == JobStatus::Canceled || !job.report.reached_end {
         return Err(Failure::failed(job.error.unwrap_or("the dry run was canceled".to_owned())));
     }
     described(&job).lines().for_each(note);
-    confirmation.ask("Make these changes? What is removed here cannot be brought back.")
+    confirmation.ask("Make these changes? What is removed here cannot be brought back.")?;
+    Ok(job.id)
 }

@@ -69,13 +69,13 @@ fn action(job: &ImportJob, page: Dialogs) -> AnyView {
     if job.report.finished {
         return ().into_any();
     }
-    // Every run that removes local changes needs a preview of its own.
-    if job.request.options.removes_local_changes() && !job.request.dry_run {
+    // Every run that removes something needs a preview of its own.
+    if job.request.deletes() && !job.request.dry_run {
         let preview = StartImport { dry_run: true, ..job.request.clone() };
         return page.send_action(text::imports_start_dry_run(), Question::of(&(), &preview));
     }
     let label = if job.request.dry_run { text::imports_start() } else { text::imports_again() };
-    let start = Question::of(&(), &StartImport { dry_run: false, ..job.request.clone() });
+    let start = Question::of(&(), &job.confirmed());
     if job.request.options.removes_local_changes() {
         return page.confirm_button(label.clone(), label, text::imports_source_wins(), start);
     }
@@ -110,7 +110,7 @@ fn figures(job: &ImportJob) -> AnyView {
         };
         all.push(parts::figure(text::imports_free(), format::bytes(report.usable_bytes), verdict));
     }
-    if request.delete || request.options.removes_local_changes() {
+    if request.deletes() {
         all.push(count(
             if request.dry_run { text::imports_to_delete() } else { text::deleted() },
             totals.deleted,

@@ -112,6 +112,11 @@ fn further_options(prompt: &mut Prompt) -> impl Fn() -> Option<ImportOptions> + 
         Input::optional("skip", text::minio_import_skip()),
     ]
     .map(|input| prompt.field(input, ""));
+    let [keep, delete] = [
+        Input::optional("keep-buckets", text::imports_keep_buckets()),
+        Input::optional("delete-buckets", text::imports_delete_buckets()),
+    ]
+    .map(|input| prompt.field(input.help(text::imports_lost_buckets_help()), ""));
     let labels = [
         text::imports_minio(),
         text::imports_source_wins(),
@@ -134,8 +139,15 @@ fn further_options(prompt: &mut Prompt) -> impl Fn() -> Option<ImportOptions> + 
             account,
             root_user,
             skip_users: words(&skip.trimmed()).map(str::to_owned).collect(),
+            keep_buckets: keep.read(bucket_names)?,
+            delete_buckets: delete.read(bucket_names)?,
+            preview: None,
         })
     }
+}
+
+fn bucket_names(typed: &str) -> Result<Vec<BucketName>, String> {
+    words(typed).map(|name| BucketName::parse(name).map_err(|error| error.to_string())).collect()
 }
 
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {

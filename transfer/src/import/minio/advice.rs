@@ -6,17 +6,7 @@ use crate::minio::admin::ServerInfo;
 use crate::minio::config::Section;
 
 /// A subsystem, the key that shows that it is in use, and what to do about it.
-const BY_HAND: [(&str, &str, &str); 8] = [
-    (
-        "identity_openid",
-        "config_url",
-        "Set up single sign-on with the settings oidc.*, as the source uses OpenID.",
-    ),
-    (
-        "identity_ldap",
-        "server_addr",
-        "Set up LDAP with the settings ldap.*, as the source uses it.",
-    ),
+const BY_HAND: [(&str, &str, &str); 6] = [
     ("identity_plugin", "url", "Give keys to the users of the source's identity plugin."),
     (
         "policy_plugin",
@@ -39,6 +29,12 @@ const BY_HAND: [(&str, &str, &str); 8] = [
         "Collect this server's log, which the source sends to a webhook.",
     ),
     ("lambda_webhook", "endpoint", "Replace the source's object lambda, which has no equivalent."),
+];
+
+/// A subsystem, the key that shows that it is in use, the setting that replaces it, and its name.
+const SIGN_IN: [(&str, &str, &str, &str); 2] = [
+    ("identity_openid", "config_url", "oidc.issuer", "OpenID"),
+    ("identity_ldap", "server_addr", "ldap.url", "LDAP"),
 ];
 
 /// The settings that differ from what the source's clients expect.
@@ -80,18 +76,25 @@ pub(super) fn settings(own: &[Setting], info: &ServerInfo, config: &[Section]) -
             "the source compresses objects, and the setting must be on before they are imported",
         ),
     ];
-    let lacking =
-        wanted.iter().filter(|(key, all, _)| !all.iter().all(|it| value(key).contains(it)));
-    lacking.map(|(key, all, why)| format!("{key} = {}: {why}", all.join(","))).collect()
+    let has = |key: &str, item: &str| value(key).split([',', ' ']).any(|it| it == item);
+    let lacking = wanted.iter().filter(|(key, all, _)| !all.iter().all(|it| has(key, it)));
+    let sign_in = SIGN_IN
+        .iter()
+        .filter(|(subsystem, key, own, _)| is_used(config, subsystem, key) && value(own).is_empty())
+        .map(|(.., own, name)| format!("{own}: the source's users sign in with {name}"));
+    lacking
+        .map(|(key, all, why)| format!("{key} = {}: {why}", all.join(",")))
+        .chain(sign_in)
+        .collect()
+}
+
+fn is_used(config: &[Section], subsystem: &str, key: &str) -> bool {
+    config.iter().any(|it| it.subsystem == subsystem && it.is_enabled() && !it.get(key).is_empty())
 }
 
 pub(super) fn to_do(config: &[Section]) -> Vec<String> {
-    let is_used = |subsystem: &str, key: &str| {
-        config
-            .iter()
-            .any(|it| it.subsystem == subsystem && it.is_enabled() && !it.get(key).is_empty())
-    };
-    let used = BY_HAND.iter().filter(|(subsystem, key, _)| is_used(subsystem, key)).map(|it| it.2);
+    let used =
+        BY_HAND.iter().filter(|(subsystem, key, _)| is_used(config, subsystem, key)).map(|it| it.2);
     let always = "If applications use MinIO's root key, give it to a user with `coffer key create --access-key`.";
     used.chain([always]).map(str::to_owned).collect()
 }

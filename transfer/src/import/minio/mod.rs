@@ -1,12 +1,14 @@
 //! What an import takes from a MinIO server besides its buckets, and the end of the move.
 
 mod advice;
+mod listings;
 mod notifications;
 mod users;
 
 use coffer_control_plane::targets::Target;
 use coffer_types::BucketName;
 
+pub(super) use self::listings::check as check_listings;
 use super::context::Run;
 use super::earlier::{self, Earlier};
 use super::error::Result;
@@ -35,11 +37,16 @@ impl Minio {
         let config = config.unwrap_or_else(|error| {
             let message =
                 format!("the source's configuration cannot be read: {}", explained(&error));
-            run.report.find(Severity::Note, "", None, &message);
+            run.report.find(run.obstacle(), "", None, &message);
             Vec::new()
         });
+        let needed = advice::settings(&run.services.settings, &info, &config);
+        if run.request.options.finish && !needed.is_empty() {
+            let message = "this server lacks settings that the source needs: set them, and restart";
+            run.report.find(Severity::Warning, "", None, message);
+        }
         run.report.with(|report| {
-            report.needed_settings = advice::settings(&run.services.settings, &info, &config);
+            report.needed_settings = needed;
             report.to_do = advice::to_do(&config);
         });
         let minio = Self { deployment: info.deployment, config };

@@ -4,6 +4,7 @@ use coffer_access::{IamOf, action};
 use coffer_control_plane::{Changes, Import, ImportOutcome};
 use coffer_mgmt_api::{IamImportNote, IamImportNoteKind as Kind};
 
+use crate::import::consent::{NOT_SHOWN, Removal};
 use crate::import::context::Run;
 use crate::import::error::{ImportError, Result};
 use crate::import::report::Severity;
@@ -30,6 +31,10 @@ pub(super) async fn import(run: &Run, deployment: &str) -> Result<()> {
         };
         report(run, severity, &format!("{}: {message}", kind.label().to_lowercase()), [entry]);
     }
+    let is_bound = run.request.dry_run || run.request.options.preview.is_some();
+    if is_bound && run.source_wins() && !is_covered(run, import.clone()).await? {
+        return Ok(());
+    }
     let outcome = store(run, import, run.request.dry_run || has_errors).await?;
     for rejected in &outcome.rejected {
         report(run, Severity::Missing, &format!("error: {}", rejected.error), [&rejected.entry]);
@@ -44,6 +49,17 @@ pub(super) async fn import(run: &Run, deployment: &str) -> Result<()> {
         report(run, Severity::Note, &format!("these keys can no longer {right}"), keys);
     }
     Ok(())
+}
+
+/// Checks the changes against the preview, and reports those that it lacks.
+async fn is_covered(run: &Run, import: Import) -> Result<bool> {
+    let ImportOutcome { updated, removed, .. } = store(run, import, true).await?;
+    let changed = updated.iter().filter(|it| !run.consent.covers(Removal::IamChange(it)));
+    let deleted = removed.iter().filter(|it| !run.consent.covers(Removal::IamDeletion(it)));
+    let unshown: Vec<_> = changed.chain(deleted).collect();
+    let is_covered = unshown.is_empty();
+    report(run, Severity::Missing, &format!("no user is imported: {NOT_SHOWN}"), unshown);
+    Ok(is_covered)
 }
 
 /// Reports it if they have changed on either side since they were imported.
@@ -64,7 +80,7 @@ pub(super) async fn are_current(run: &Run, deployment: &str) -> Result<bool> {
 }
 
 async fn plan(run: &Run, deployment: &str) -> Result<Plan> {
-    let (zip, own) = (admin::export(&run.source).await?, admin::own_user(&run.source).await?);
+    let (zip, own) = (admin::export(&run.source).await?, admin::account(&run.source).await?.name);
     let (options, now) = (run.request.options.clone(), run.creator.time());
     let translate = move || {
         let export = Export::from_zip(&zip)?;

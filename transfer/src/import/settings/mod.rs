@@ -1,6 +1,7 @@
 //! Carries the settings of a bucket over. A setting follows the source until it is changed here:
 //! the import remembers what it last set, and compares both sides with that.
 
+mod left_out;
 mod lifecycle;
 mod local;
 mod policy;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use self::value::{Setting, Value};
 use super::acl;
+use super::consent::{NOT_SHOWN, Removal};
 use super::context::{Bucket, Run};
 use super::error::{ImportError, Result};
 use super::expiry::Expiries;
@@ -151,11 +153,15 @@ impl State {
 }
 
 /// What the lifecycle rules here do.
-pub(super) fn expiries(bucket: &Bucket) -> Expiries {
-    // An error is reported when that setting has its turn.
-    let Ok(Some(Value::Lifecycle(rules))) = local::read(bucket, Setting::Lifecycle) else {
-        return Expiries::default();
+pub(super) async fn expiries(bucket: &Bucket) -> Expiries {
+    // A preview has not replaced the rules of a rehearsal, but must show what follows from that.
+    let rules = if bucket.is_dry_run() && bucket.run.source_wins() && has_lifecycle(bucket) {
+        remote::read(bucket, Setting::Lifecycle).await
+    } else {
+        local::read(bucket, Setting::Lifecycle)
     };
+    // An error is reported when that setting has its turn.
+    let Ok(Some(Value::Lifecycle(rules))) = rules else { return Expiries::default() };
     Expiries::new(&rules, bucket.run.services.lifecycle_day)
 }
 
@@ -191,12 +197,7 @@ pub(super) async fn late(bucket: &Bucket, state: &mut State) -> Result<()> {
     if !bucket.traits.has_lock && bucket.local.as_ref().is_some_and(|it| it.lock.is_some()) {
         differ(bucket, "it has object lock only here, which cannot be turned off");
     }
-    let left_out = ["replication", "logging", "notification"];
-    for name in &left_out[..left_out.len() - usize::from(bucket.run.request.options.minio)] {
-        if bucket.source.setting(name).await.is_ok_and(|it| it.iter().any(remote::has_text)) {
-            bucket.note(None, &format!("its {name} configuration is not imported"));
-        }
-    }
+    left_out::report(bucket, state).boxed().await?;
     state.save(bucket).await
 }
 
@@ -253,6 +254,12 @@ async fn carry(
                     &format!("its {name} was set here, and is kept although the source's differs"),
                 );
             }
+            return Ok(());
+        }
+        // Nobody chose the defaults of a bucket that this run has created.
+        let own = ours.filter(|_| is_changed_here && state.created_by != Some(bucket.run.job));
+        if own.as_deref().is_some_and(|own| !bucket.may_remove(|id| Removal::Setting(id, own))) {
+            bucket.warn(None, &format!("its {name} was changed here: {NOT_SHOWN}"));
             return Ok(());
         }
         local::write(bucket, setting, value).await?;
