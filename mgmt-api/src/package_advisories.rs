@@ -36,5 +36,5 @@ pub const LOAD_ADVISORIES: Line = Line {
     path: "/api/v1/repositories/{repository}/advisory-file",
     status: 204,
     needs: Needs::Action("coffer:AdministerRepository"),
-    about: "Replace the advisories of a cache with those of a file",
+    about: "Add, update and withdraw the advisories of a cache that a file names",
 };

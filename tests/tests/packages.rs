@@ -103,7 +103,7 @@ fn caches() {
 
 #[test]
 fn advisories() {
-    package_script("advisories.py").passes(16, LIMIT);
+    package_script("advisories.py").passes(17, LIMIT);
 }
 
 #[test]

@@ -40,7 +40,7 @@ texts! {
     advisory_acknowledge = "Acknowledge new advisories";
     advisory_from_file = "Without a feed";
     advisory_file = "File of advisories";
-    advisory_file_help = "JSON in the OSV format, or a zip archive of it. It replaces the loaded advisories.";
+    advisory_file_help = "JSON in the OSV format, or a zip archive of it. Advisories that it does not name stay.";
     advisory_load = "Load";
     advisory_affected = "Affected releases";
     advisory_preview = "Preview what would be blocked";

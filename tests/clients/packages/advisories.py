@@ -93,6 +93,8 @@ class Advisories(OriginCase):
                 f"{it['id']} (malware)",
                 self.store.ask("GET", cache.index("tool")).expect(403).json()["error"],
             )
+            if it is not by_go:
+                load(cache, it | {"withdrawn": it["modified"]})
         self.store.stop()
         self.store.start()
         cache.read("tool", "1.0.0").expect(403)
@@ -215,7 +217,9 @@ class Advisories(OriginCase):
         malware = advisory("MAL-2026-1", "tool")
         load(cache, old, malware)
         loaded = report(cache)["loaded"]
-        self.assertIn("older than", load_bytes(cache, zipped(old), code=1))
+        outdated = advisory(malware["id"], "tool", "0.1.0", modified=old["modified"])
+        self.assertIn("older than", load_bytes(cache, zipped(outdated), code=1))
+        load(cache, old)
         load(cache, old, malware)
         self.set(cache, "--advisory-feed", self.mock(reply(200, zipped(old))).url)
         self.store.registry("advisories", cache.name, "--refresh", code=1)
@@ -225,6 +229,20 @@ class Advisories(OriginCase):
         self.set(cache, "--advisory-feed", "")
         load(cache, old, malware | {"withdrawn": malware["modified"]})
         cache.read("tool", "1.0.0").expect(200)
+
+    def test_a_few_advisories_do_not_replace_many(self):
+        cache = self.filled("1.0.0", flags=["--block-malware"])
+        many = [advisory(f"MAL-2026-{it}", "tool") for it in range(20)]
+        own = advisory("ACME-1", "other", severity=None, modified="2026-06-01T00:00:00Z")
+        load(cache, *many)
+        expected = report(cache)["loaded"] | {"count": 21, "unrated": 1}
+        for file in [own], many:
+            load(cache, *file)
+            self.assertEqual(report(cache)["loaded"], expected)
+        self.set(cache, "--advisory-feed", self.mock(reply(200, zipped(own))).url)
+        self.addCleanup(self.set, cache, "--advisory-feed", "")
+        self.assertIn("lacks 20", self.store.registry("advisories", cache.name, "--refresh", code=1))
+        cache.read("tool", "1.0.0").expect(403)
 
     def test_an_advisory_applies_or_counts_as_skipped(self):
         cache, package = self.filled("1.0.0"), {"ecosystem": "npm", "name": "tool"}

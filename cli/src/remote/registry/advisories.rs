@@ -19,7 +19,7 @@ pub(super) struct AdvisoriesArgs {
     /// Cache [default: all that can have advisories]
     #[arg(value_parser = repository)]
     name: Option<RepositoryName>,
-    /// Replace the advisories with those of an OSV file, or of a zip archive of such files
+    /// Add or update the advisories of an OSV file, or of a zip archive of such files; others stay
     #[arg(long, value_name = "FILE", requires = "name", conflicts_with_all = ["refresh", "clear"])]
     load: Option<PathBuf>,
     /// Request the feed now

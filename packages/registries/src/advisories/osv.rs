@@ -1,4 +1,4 @@
-//! Reads advisories in the [OSV format](https://ossf.github.io/osv-schema/) into a [`Table`].
+//! Reads advisories in the [OSV format](https://ossf.github.io/osv-schema/) into an [`Update`].
 //!
 //! The input is a zip archive of JSON files, or one file with an advisory, an array of them, or one on each
 //! line. That file may be compressed.
@@ -10,7 +10,7 @@ use coffer_package_types::{Advisory, AdvisorySeverity, LoadedAdvisories, Version
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::Table;
+use super::update::Update;
 use crate::archive::{self, Source};
 use crate::conventions::Conventions;
 use crate::failure::quoted;
@@ -19,7 +19,7 @@ use crate::ranges::{self, ALL};
 use crate::text::{cut, extension, is_word, parse_time};
 
 /// The most bytes of one JSON file, and of a table.
-const TEXT_MAX: usize = 128 << 20;
+pub(super) const TEXT_MAX: usize = 128 << 20;
 const ADVISORY_MAX: usize = 8 << 20;
 const EVENTS_MAX: usize = 1_000;
 /// Go's database has advisories for these, which no client requests as modules.
@@ -97,6 +97,7 @@ pub(crate) struct Collector {
     ecosystem: &'static str,
     order: VersionOrder,
     lines: Vec<Box<[u8]>>,
+    named: BTreeSet<String>,
     bytes: usize,
     loaded: LoadedAdvisories,
     /// The first few, for the error if there are only those.
@@ -109,12 +110,12 @@ impl Collector {
         ecosystem: &'static str,
         order: VersionOrder,
     ) -> Self {
-        let (lines, bytes, loaded, other_ecosystems) = Default::default();
-        Self { format, ecosystem, order, lines, bytes, loaded, other_ecosystems }
+        let (lines, named, bytes, loaded, other_ecosystems) = Default::default();
+        Self { format, ecosystem, order, lines, named, bytes, loaded, other_ecosystems }
     }
 
     /// This blocks. A download that went wrong must not replace good advisories, so finding none is an error.
-    pub(crate) fn read(mut self, source: &Source<'_>) -> io::Result<(Table, LoadedAdvisories)> {
+    pub(crate) fn read(mut self, source: &Source<'_>) -> io::Result<Update> {
         if (source.window)(0)?.starts_with(b"PK") {
             source.zip_files(&mut |path, file| {
                 if extension(path).eq_ignore_ascii_case("json") && !path.starts_with("__MACOSX/") {
@@ -129,17 +130,14 @@ impl Collector {
             let bytes = read_whole(&mut archive::decompress(&mut source.reader(0..source.size))?)?;
             self.add_file(&bytes)?;
         }
-        if self.loaded.count == 0 {
+        if self.named.is_empty() {
             let others = Vec::from_iter(self.other_ecosystems).join(", ");
             let hint = self.loaded.first_skipped.map(|it| format!(" ({it})"));
             let hint = (!others.is_empty()).then(|| format!(", only for {others}")).or(hint);
             let message = format!("it has no advisories for {}", self.ecosystem);
             return Err(io::Error::other(message + &hint.unwrap_or_default()));
         }
-        // A tab sorts before all that a name can have, so this is the order of the names.
-        self.lines.sort_unstable();
-        self.lines.dedup();
-        Ok((Table(self.lines.concat().into()), self.loaded))
+        Ok(Update { lines: self.lines, named: self.named, loaded: self.loaded })
     }
 
     fn check_size(&self) -> io::Result<()> {
@@ -173,6 +171,13 @@ impl Collector {
         Ok(())
     }
 
+    /// Keeps the withdrawals in another ecosystem's file from making it pass for one of this cache.
+    fn may_concern(&self, entry: &Entry) -> bool {
+        let mut packages = entry.affected.iter().flatten().flat_map(|it| &it.package).peekable();
+        packages.peek().is_none()
+            || packages.any(|it| it.ecosystem.eq_ignore_ascii_case(self.ecosystem))
+    }
+
     fn skip(&mut self, why: &str) {
         self.loaded.skipped += 1;
         self.loaded.first_skipped.get_or_insert_with(|| cut(why, 300).to_owned());
@@ -192,6 +197,7 @@ impl Collector {
         if entry.withdrawn.is_some() {
             // Otherwise withdrawing the newest advisory would make a file look older.
             self.loaded.newest = self.loaded.newest.max(modified);
+            self.named.extend(self.may_concern(&entry).then(|| entry.id.clone()));
             return Ok(());
         }
         let all = entry.affected.as_deref().unwrap_or_default();
@@ -236,6 +242,7 @@ impl Collector {
             self.lines.push(line.into());
         }
         if self.lines.len() > before {
+            self.named.insert(entry.id.clone());
             self.loaded.count += 1;
             self.loaded.unrated += u64::from(!is_rated);
             self.loaded.newest = self.loaded.newest.max(modified);

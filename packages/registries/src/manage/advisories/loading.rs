@@ -1,4 +1,4 @@
-//! Replaces the advisories of a cache with those of its feed or of a file. After a failure, the old ones stay.
+//! Updates the advisories of a cache from its feed or from a file. After a failure, the old ones stay.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,6 +13,7 @@ use tokio::sync::OwnedMutexGuard;
 
 use super::{ONLY_CACHES, affected};
 use crate::advisories::osv::Collector;
+use crate::advisories::update::Updated;
 use crate::advisories::{STATE, State, TABLE, Table, Tables};
 use crate::cache::{Cache, fingerprint};
 use crate::failure::{Failure, Kind};
@@ -27,10 +28,11 @@ const RETRY_AFTER: Duration = Duration::from_mins(10);
 
 /// Advisories that were read, and are not stored yet.
 struct Parsed {
-    table: Table,
-    loaded: LoadedAdvisories,
+    updated: Updated,
+    /// The table to which they were applied; `None` if there is none, or it is lost.
+    old_table: Option<Table>,
     validator: Option<String>,
-    /// Held until they are stored.
+    /// Held until they are stored, so that no other load comes between.
     _parsing: OwnedMutexGuard<()>,
 }
 
@@ -135,32 +137,42 @@ async fn parse(
     let staged = staged.map_err(|it| if it.kind == Kind::TooLarge { too_large() } else { it })?;
     let parsing = Arc::clone(&writer.shared.state::<Tables>().parsing).lock_owned().await;
     let collector = Collector::new(writer.format(), ecosystem, order);
-    let (_, read) =
-        archive::read_staged(&writer.shared, staged, |it| Ok(collector.read(it))).await?;
-    let (table, loaded) =
+    let old_table =
+        if has_table(writer).await? { Table::of(&writer.shared, writer).await? } else { None };
+    let old = old_table.clone().unwrap_or_default();
+    let is_feed = !writer.repository().terms.sources.advisory_feed.is_empty();
+    let (_, read) = archive::read_staged(&writer.shared, staged, move |source| {
+        let update = collector.read(source).map_err(|why| why.to_string());
+        Ok(update.and_then(|it| it.apply(&old, is_feed)))
+    })
+    .await?;
+    let updated =
         read.map_err(|why| Failure::invalid(format!("the file of advisories is rejected: {why}")))?;
-    Ok(Parsed { table, loaded, validator: None, _parsing: parsing })
+    Ok(Parsed { updated, old_table, validator: None, _parsing: parsing })
 }
 
 async fn store(
     writer: &Writer,
-    Parsed { table, loaded, validator, _parsing }: Parsed,
+    Parsed { updated, old_table, validator, _parsing }: Parsed,
 ) -> Result<(), Failure> {
+    let Updated { table, mut loaded, revises, is_supplement } = updated;
     let (shared, sources) = (&writer.shared, &writer.repository().terms.sources);
     let affected = affected::releases(writer, &table, sources).await?;
     let _turn = shared.turn(writer.repository(), STATE).await;
     require_same_feed(writer)?;
     let (old, expect) = State::read(writer).await?;
-    let old_table = if has_table(writer).await? { Table::of(shared, writer).await? } else { None };
     let (now, count) = (shared.now(), loaded.count.to_string());
     let mut time = now;
     // Any advisories may replace a table that is lost.
     if let Some((earlier, earlier_table)) = old.loaded.as_ref().zip(old_table.as_ref()) {
-        reject_older(&loaded, earlier)?;
-        // A feed confirms that nothing has changed, but another copy of a file does not.
-        let is_same = loaded.newest == earlier.newest && table.0 == earlier_table.0;
-        if is_same && sources.advisory_feed.is_empty() {
-            time = earlier.time.min(now);
+        if revises {
+            reject_older(&loaded, earlier)?;
+        }
+        // A feed confirms that nothing has changed, but another or an older copy of a file does not.
+        let is_same = loaded.newest <= earlier.newest && table.0 == earlier_table.0;
+        // Nor does a file of a few own advisories say anything about the age of the others.
+        if is_supplement || (is_same && sources.advisory_feed.is_empty()) {
+            (time, loaded.newest) = (earlier.time.min(now), earlier.newest);
         }
     }
     let known = affected::releases(writer, &old_table.unwrap_or_default(), sources).await?;

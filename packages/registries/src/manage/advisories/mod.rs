@@ -113,7 +113,7 @@ impl Registries {
         })
     }
 
-    /// Replaces the advisories of a cache with those in the body of a request.
+    /// Adds, updates and withdraws the advisories that the body of a request names.
     pub fn load_advisories<'a>(
         &'a self,
         caller: &'a Caller,
