@@ -126,7 +126,7 @@ class AuditFile(AuditCase):
             ("coffer.toml", "does not begin like an audit file"),
             ("audit.log", "another server"),
         ]:
-            self.store.configure(f'segment_size = "4 MiB"\naudit.file = "{path}"')
+            self.store.configure(f'create_store = true\nsegment_size = "4 MiB"\naudit.file = "{path}"')
             self.assertIn(message, self.store.coffer("serve", "second", *ports, code=2))
 
 

@@ -215,6 +215,31 @@ fn replacing_the_only_named_drive_creates_no_new_store() {
 }
 
 #[test]
+fn an_empty_mount_point_becomes_no_store_if_anything_shows_an_earlier_one() {
+    let mut site = Site::on("a");
+    site.run("backup create backups", 0, "");
+    let signs = [
+        (format!("store_marker = {:?}", site.at("marker")), "records that there was one"),
+        (format!("backup.target = {:?}", site.at("backups")), "has backups of one"),
+        (format!("audit.file = {:?}", site.at("audit.log")), "has the audit log of one"),
+        ("create_store_until = 1".to_owned(), "first start (create_store_until) is over"),
+    ];
+    site.server.stop();
+    site.settings = signs.each_ref().map(|it| it.0.as_str()).join("\n");
+    site.serve("a");
+    site.run("bucket create audited", 0, "");
+    site.server.stop();
+    site.shell("mv a unmounted && mkdir a");
+    for (setting, message) in &signs {
+        fs::write(site.at("sign.toml"), setting).expect("the directory is ours");
+        refuses(&site, "a --config sign.toml", message);
+    }
+    site.shell("[ -z \"$(ls a)\" ]");
+    site.settings = format!("create_store = true\n{}", signs[0].0);
+    site.serve("a");
+}
+
+#[test]
 fn erasing_a_drained_first_drive_creates_no_new_store() {
     let mut site = Site::on("a");
     assert_eq!(site.ask("PUT", "key", b"precious").status, 200);

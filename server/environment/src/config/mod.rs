@@ -153,6 +153,7 @@ fn override_for_ephemeral(layers: &mut Layers, drive: &Path) {
     for key in [
         "drives",
         "create_store",
+        "store_marker",
         "parity",
         "backup.target",
         "backup.schedule",

@@ -93,6 +93,10 @@ pub struct Settings {
     pub overridden_drives: Vec<PathBuf>,
     /// Whether a start with only empty directories creates a new store.
     pub create_store: bool,
+    /// From when on it does not, in seconds since the epoch.
+    pub create_store_until: Option<usize>,
+    /// The file that records that there has been a store.
+    pub store_marker: Option<PathBuf>,
     /// Start even if acknowledged commands were lost to rot.
     pub accept_loss: bool,
     /// How several drives protect each other.

@@ -45,10 +45,7 @@ pub(super) fn settings(
     let accounts_file = file.filter(|_| !accounts.is_empty());
     warnings.extend(readable_secrets(&layers, cluster.as_ref(), accounts_file));
     let root_key_file = layers.path("root_key_file");
-    let root = match &root_key_file {
-        Some(file) => root_in_file(&mut layers, file, secrets, &mut warnings),
-        None => root(&mut layers, secrets),
-    };
+    let root = root_key(&mut layers, root_key_file.as_deref(), secrets, &mut warnings);
     let management_url = layers.optional("management.url", value::url);
     let s3_domains = domains(&mut layers, "s3.domains", &[]);
     let website_domains = domains(&mut layers, "s3.website_domains", &s3_domains);
@@ -60,6 +57,8 @@ pub(super) fn settings(
         drives: layers.drives(&mut warnings),
         overridden_drives: layers.overridden_drives(),
         create_store: layers.value("create_store", value::switch),
+        create_store_until: layers.optional("create_store_until", value::count),
+        store_marker: layers.path("store_marker"),
         accept_loss: layers.value("accept_loss", value::switch),
         protection: protection(&mut layers),
         segment_size: layers.optional("segment_size", segment_size),
@@ -102,6 +101,19 @@ pub(super) fn settings(
     check_distinct_ports(&mut layers, &settings);
     warnings.extend(patterns::warnings(&layers));
     if layers.has_problems() { Err(layers.into_problems()) } else { Ok((settings, warnings)) }
+}
+
+/// The root key from its file, or else from the environment.
+fn root_key(
+    layers: &mut Layers,
+    file: Option<&Path>,
+    secrets: &SecretVariables,
+    warnings: &mut Vec<Problem>,
+) -> Option<Credentials> {
+    match file {
+        Some(file) => root_in_file(layers, file, secrets, warnings),
+        None => root(layers, secrets),
+    }
 }
 
 /// Warnings about the files with keys that others may read.

@@ -5,6 +5,7 @@ pub mod address_file;
 pub mod cluster_key;
 pub mod credentials;
 pub mod drive_files;
+pub mod earlier_store;
 pub mod ephemeral;
 pub mod memory;
 pub mod new_store;

@@ -3,7 +3,7 @@
 //! A store that grew by `coffer drive add` is often still started with only its first drive, which
 //! knows where the others are. When that disk is replaced, the start sees one empty directory. So
 //! before a store is created, other directories are searched for a drive whose store has or had
-//! a member at one of the named paths.
+//! a member at one of the named paths. A store on one drive leaves only [other signs](earlier_store).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,6 +22,7 @@ use coffer_storage_engine::ports::FileSystem;
 
 use crate::config::Settings;
 use crate::host::drive_files::names;
+use crate::host::earlier_store;
 use coffer_cli_common::failure::Failure;
 
 /// A disk that does not respond must not block the first start of an unrelated store.
@@ -77,6 +78,14 @@ pub fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failure> {
         return Err(Failure::failed(format!(
             "{} holds no store, and create_store is false. Mount its disk, name the other drives \
              of the store, or restore a backup; to create a new store, set create_store to true",
+            names(named)
+        )));
+    }
+    if let Some(sign) = settings.cluster.is_none().then(|| earlier_store::sign(settings)).flatten()
+    {
+        return Err(Failure::failed(format!(
+            "{} holds no store, but {sign}, so no new store was created. Mount its disk, or \
+             restore a backup; to create a new store, set create_store to true for one start",
             names(named)
         )));
     }

@@ -28,7 +28,7 @@ use coffer_environment::host::shutdown::{
     ShutdownControl, ShutdownWatch, Stage, StopRequest, handle_signals, stages,
 };
 use coffer_environment::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
-use coffer_environment::host::{memory, new_store, owner};
+use coffer_environment::host::{earlier_store, memory, new_store, owner};
 use coffer_frontend::http::allowed_hosts::AllowedHosts;
 use coffer_frontend::http::forwarded::ClientResolver;
 use coffer_frontend::http::listener::Listener;
@@ -334,6 +334,7 @@ async fn serve_alone(
     let config =
         wiring::start_config(settings, key_service, lifecycle.start_progress.clone()).await?;
     let store = handlers.starting(settings, wiring::open(settings, config, key_service)).await?;
+    earlier_store::record(settings);
     let engine = store.engine.clone();
     let mut running = Running::start(settings, store, &handlers, &stop)?;
     let serve = async {

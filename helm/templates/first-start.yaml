@@ -1,0 +1,18 @@
+{{- /*
+A single pod creates a store only within an hour of the installation. Afterwards an empty volume is
+a lost one. A pod of a cluster starts empty to join.
+*/}}
+{{- $name := printf "%s-first-start" (include "coffer.name" .) }}
+{{- if and (not (include "coffer.isCluster" .)) (or .Release.IsInstall (not (lookup "v1" "ConfigMap" .Release.Namespace $name))) }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "coffer.labels" . | nindent 4 }}
+  annotations:
+    # No part of the release, so that the time does not change with each upgrade.
+    helm.sh/hook: pre-install,pre-upgrade
+data:
+  COFFER_CREATE_STORE_UNTIL: {{ ternary (now | dateModify "1h" | unixEpoch) "0" .Release.IsInstall | quote }}
+{{- end }}
