@@ -50,6 +50,20 @@ impl Confirmation {
         if io::stdin().is_terminal() { self.ask(question) } else { Ok(()) }
     }
 
+    /// After the user has confirmed a preview, which may have taken long, fails unless a new preview
+    /// shows nothing more.
+    pub(crate) fn recheck(
+        self,
+        is_within_preview: impl FnOnce() -> Result<bool, Failure>,
+    ) -> Result<(), Failure> {
+        if self.yes || !io::stdin().is_terminal() || is_within_preview()? {
+            return Ok(());
+        }
+        Err(Failure::failed(
+            "more would be removed by now than was shown, so nothing was changed: run the command again",
+        ))
+    }
+
     /// Asks for the name of a bucket, before data in it is deleted permanently.
     pub(crate) fn ask_for_name(self, warning: &str, bucket: &str) -> Result<(), Failure> {
         let prompt = format!("{}\nTo continue, type the name of the bucket: ", one_line(warning));

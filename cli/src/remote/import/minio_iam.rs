@@ -46,6 +46,11 @@ impl MinioIamArgs {
             if confirmation.is_needed() && report.updated.len() + report.removed.len() > 0 {
                 describe(&report).lines().for_each(note);
                 confirmation.ask("Make these changes?")?;
+                confirmation.recheck(|| {
+                    let now = session.call(&(), &preview)?;
+                    Ok(now.updated.iter().all(|it| report.updated.contains(it))
+                        && now.removed.iter().all(|it| report.removed.contains(it)))
+                })?;
             }
             report = session.call(&(), &ImportMinioIam { dry_run, ..preview })?;
         }

@@ -92,6 +92,7 @@ impl RegistryArgs {
             output::print(&text)?;
         }
         args.confirmation.ask(question)?;
+        args.confirmation.recheck(|| Ok(is_within(&clean(false)?, &preview)))?;
         if args.save {
             let change = ChangeRepository { cleanup: Some(rules), ..ChangeRepository::default() };
             self.call(name, &change)?;
@@ -108,6 +109,15 @@ impl RegistryArgs {
             Err(Failure::found(format!("some packages of {name} could not be cleaned up")))
         }
     }
+}
+
+/// Of a list that is cut off, only the number of versions was shown.
+fn is_within(now: &CleanupReport, shown: &CleanupReport) -> bool {
+    let is_shown = |new: &CleanedVersion| {
+        shown.listed.iter().any(|it| it.package == new.package && it.version == new.version)
+    };
+    let is_cut_off = shown.versions > shown.listed.len() as u64;
+    now.versions <= shown.versions && (is_cut_off || now.listed.iter().all(is_shown))
 }
 
 /// The rules that are on, as their flags.

@@ -36,6 +36,10 @@ impl RegistryArgs {
                     confirmation,
                     &format!("this permanently deletes {packages}: {objects}, {size}"),
                 )?;
+                confirmation.recheck(|| {
+                    let now = self.call_slow(name, &GetRepositoryContents {})?;
+                    Ok(now.packages <= contents.packages && now.objects <= contents.objects)
+                })?;
             } else if expiring > 0 && (!confirmation.is_needed() || io::stdin().is_terminal()) {
                 // Otherwise the server rejects it: a script that says "keep" must lose nothing.
                 let warning = format!(
