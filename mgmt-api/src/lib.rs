@@ -121,6 +121,12 @@ pub const BODY_MAX: usize = 64 << 10;
 pub const JSON_TYPE: &str = "application/json";
 /// The header that ties an answer to its lines in the log.
 pub const REQUEST_ID_HEADER: &str = "x-request-id";
+/// The header in which some reads return an opaque revision of the settings that they show.
+pub const REVISION_HEADER: &str = "x-coffer-revision";
+/// The header with such a revision, which makes a PUT or DELETE fail if it is no longer current.
+pub const IF_REVISION_HEADER: &str = "x-coffer-if-revision";
+/// The kind of problem of a write that is based on an outdated read.
+pub const CHANGED_MEANWHILE: &str = "changed-meanwhile";
 /// The header that only the console sends, so that a foreign page cannot act with its cookie.
 pub const CONSOLE_HEADER: &str = "x-coffer-console";
 /// The value of [`CONSOLE_HEADER`] if a person caused the request.

@@ -27,6 +27,7 @@ mod moment;
 mod mounts;
 mod objects;
 mod proxy;
+mod revision;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};

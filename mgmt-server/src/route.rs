@@ -12,9 +12,9 @@ use coffer_access::{
     Access, Actor, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Sent, Signature,
     Subject, UNSIGNED_PAYLOAD,
 };
-use coffer_control_plane::Visit;
+use coffer_control_plane::{IamError, Visit};
 use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
-use coffer_mgmt_api::{At, Endpoint, Line, Needs};
+use coffer_mgmt_api::{At, Endpoint, Line, Method, Needs, REVISION_HEADER};
 use coffer_package_registries::Caller;
 use coffer_types::{AccountId, RequestId};
 use futures::future::BoxFuture;
@@ -25,6 +25,7 @@ use crate::api::Api;
 use crate::auth::{self, Sender, Signed};
 use crate::failure::Failure;
 use crate::proxy::Forwarding;
+use crate::revision::Condition;
 use crate::{answer, body};
 
 /// What the server does for an endpoint.
@@ -117,19 +118,26 @@ pub(crate) struct Reply<T> {
     pub(crate) answer: T,
     /// The value of `Set-Cookie`.
     pub(crate) cookie: Option<HeaderValue>,
+    /// The [digest](crate::revision::digest) on which a later write can depend.
+    digest: Option<String>,
 }
 
 impl<T> Reply<T> {
     /// An answer without a cookie.
     pub(crate) fn new(answer: T) -> Self {
-        Self { answer, cookie: None }
+        Self { answer, cookie: None, digest: None }
+    }
+
+    /// The response of a read that [`Condition`] knows.
+    pub(crate) fn with_revision(digest: String, answer: T) -> Self {
+        Self { digest: Some(digest), ..Self::new(answer) }
     }
 
     /// An answer with this cookie, which does not show in logs.
     pub(crate) fn with_cookie(answer: T, cookie: &str) -> Self {
         let mut cookie = HeaderValue::try_from(cookie).expect("`Iam` writes cookies in ASCII");
         cookie.set_sensitive(true);
-        Self { answer, cookie: Some(cookie) }
+        Self { cookie: Some(cookie), ..Self::new(answer) }
     }
 }
 
@@ -208,12 +216,49 @@ impl Route {
             query: head.uri.query().unwrap_or_default(),
             body: &body,
         };
-        let reply = (self.start)(api, request)?.await?;
+        let reply = match self.line.method {
+            Method::Put | Method::Delete => self.write(api, request, &head).await?,
+            Method::Get | Method::Post => (self.start)(api, request)?.await?,
+        };
         let mut response = answer::success(&self.line, reply.answer, &head.headers);
         if let Some(cookie) = reply.cookie {
             response.headers_mut().insert(header::SET_COOKIE, cookie);
         }
+        let revision = reply.digest.zip(head.uri.path_and_query());
+        let revision = revision.map(|(digest, target)| format!("{digest} {target}"));
+        if let Some(revision) = revision.and_then(|text| HeaderValue::try_from(text).ok()) {
+            response.headers_mut().insert(REVISION_HEADER, revision);
+        }
         Ok(response)
+    }
+
+    /// Runs a PUT or DELETE, unless it depends on a revision that is no longer current.
+    async fn write(
+        &self,
+        api: &Api,
+        request: Authenticated<'_>,
+        head: &hyper::http::request::Parts,
+    ) -> Result<Reply<Option<Vec<u8>>>, Failure> {
+        let lock = api.browser.path_locks.of(head.uri.path());
+        let Some(Condition { digest, read, placeholder, query }) = Condition::of(&head.headers)?
+        else {
+            let _shared = lock.read().await;
+            return (self.start)(api, request)?.await;
+        };
+        let _exclusive = lock.write().await;
+        let check = Authenticated {
+            principal: request.principal.clone(),
+            visit: request.visit.clone(),
+            signed: None,
+            forwarding: Forwarding::of(head),
+            placeholder: Ok(placeholder),
+            query: &query,
+            body: &[],
+        };
+        if (read.start)(api, check)?.await?.digest != Some(digest) {
+            return Err(IamError::Changed.into());
+        }
+        (self.start)(api, request)?.await
     }
 }
 
@@ -228,8 +273,8 @@ fn start<'a, E: Handled>(api: &'a Api, request: Authenticated<'_>) -> Result<Run
     let handler =
         E::handle(api, ApiRequest { principal, access, visit, at, what, signed, forwarding });
     Ok(Box::pin(async move {
-        let Reply { answer, cookie } = handler.await?;
-        Ok(Reply { answer: answer::body(&answer), cookie })
+        let Reply { answer, cookie, digest } = handler.await?;
+        Ok(Reply { answer: answer::body(&answer), cookie, digest })
     }))
 }
 

@@ -2,8 +2,8 @@
 //! built from, so what compiles here is understood there.
 
 use coffer_mgmt_api::{
-    CONSOLE_ACTS, CONSOLE_HEADER, CONSOLE_POLLS, Endpoint, JSON_TYPE, Method, Problem, body,
-    has_fields, target,
+    CONSOLE_ACTS, CONSOLE_HEADER, CONSOLE_POLLS, Endpoint, IF_REVISION_HEADER, JSON_TYPE, Method,
+    Problem, REVISION_HEADER, body, has_fields, target,
 };
 use futures::future::LocalBoxFuture;
 use gloo_net::http::RequestBuilder;
@@ -14,7 +14,7 @@ use crate::text;
 const PATIENCE: u32 = 4_500;
 
 /// The kind of problem of saving something that somebody else has changed since it was read.
-pub(crate) const CHANGED: &str = "changed-meanwhile";
+pub(crate) const CHANGED: &str = coffer_mgmt_api::CHANGED_MEANWHILE;
 
 /// Why a call has no answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -65,9 +65,25 @@ pub(crate) async fn call<E: Endpoint>(at: &E::At, request: &E) -> Result<E::Answ
     read::<E>(&text_of(Question::of(at, request)).await?)
 }
 
-/// The same, for the answer as the server wrote it. Boxed, so that callers share one copy.
+/// Reads what is about to be changed. Also returns the revision for [`Question::depending_on`].
+pub(crate) async fn call_to_edit<E: Endpoint>(
+    at: &E::At,
+    request: &E,
+) -> Result<(E::Answer, Option<String>), Failed> {
+    let response = ask(Question::of(at, request), CONSOLE_ACTS, None).await?.ok_or(Failed::Away)?;
+    Ok((read::<E>(&response.text)?, response.revision))
+}
+
+/// The text of a successful response, and its headers.
+struct Response {
+    text: String,
+    tag: Option<String>,
+    revision: Option<String>,
+}
+
+/// Calls an endpoint, for the answer as the server wrote it. Boxed, so that callers share one copy.
 pub(crate) fn text_of(question: Question) -> LocalBoxFuture<'static, Result<String, Failed>> {
-    Box::pin(async { Ok(ask(question, CONSOLE_ACTS, None).await?.ok_or(Failed::Away)?.0) })
+    Box::pin(async { Ok(ask(question, CONSOLE_ACTS, None).await?.ok_or(Failed::Away)?.text) })
 }
 
 /// Asks for what a page shows. `tag` identifies what it shows already; the answer is `None` if that
@@ -78,7 +94,7 @@ pub(crate) async fn poll(
     tag: Option<&str>,
 ) -> Result<Option<(String, Option<String>)>, Failed> {
     let who = if first { CONSOLE_ACTS } else { CONSOLE_POLLS };
-    ask(question, who, Some(tag.unwrap_or_default())).await
+    Ok(ask(question, who, Some(tag.unwrap_or_default())).await?.map(|it| (it.text, it.tag)))
 }
 
 /// The answer of an endpoint from its text.
@@ -93,27 +109,38 @@ pub(crate) struct Question {
     method: Method,
     target: String,
     body: Vec<u8>,
+    revision: Option<String>,
 }
 
 impl Question {
     /// The request of an endpoint.
     pub(crate) fn of<E: Endpoint>(at: &E::At, request: &E) -> Self {
-        Self { method: E::LINE.method, target: target(at, request), body: body(request) }
+        Self {
+            method: E::LINE.method,
+            target: target(at, request),
+            body: body(request),
+            revision: None,
+        }
     }
 
     /// A GET of a path with its query.
     pub(crate) fn get(target: String) -> Self {
-        Self { method: Method::Get, target, body: Vec::new() }
+        Self { method: Method::Get, target, body: Vec::new(), revision: None }
+    }
+
+    /// Makes a write fail with [`CHANGED`] unless this revision is still current.
+    pub(crate) fn depending_on(self, revision: Option<String>) -> Self {
+        Self { revision, ..self }
     }
 }
 
 /// Sends a request. `known` is for what is asked again and again: the tag of what is known already,
-/// or an empty one. Returns the text of the answer and its tag; `None` if it is still the same.
+/// or an empty one. Returns `None` if the response is still the same.
 async fn ask(
     question: Question,
     who: &str,
     known: Option<&str>,
-) -> Result<Option<(String, Option<String>)>, Failed> {
+) -> Result<Option<Response>, Failed> {
     let method = match question.method {
         Method::Get => gloo_net::http::Method::GET,
         Method::Post => gloo_net::http::Method::POST,
@@ -122,6 +149,9 @@ async fn ask(
     };
     let mut built =
         RequestBuilder::new(&question.target).method(method).header(CONSOLE_HEADER, who);
+    if let Some(revision) = &question.revision {
+        built = built.header(IF_REVISION_HEADER, revision);
+    }
     if let Some(tag) = known {
         built = built.abort_signal(Some(&web_sys::AbortSignal::timeout_with_u32(PATIENCE)));
         if !tag.is_empty() {
@@ -139,9 +169,10 @@ async fn ask(
         return Ok(None);
     }
     let (is_good, tag) = (answer.ok(), answer.headers().get("etag"));
+    let revision = answer.headers().get(REVISION_HEADER);
     let text = answer.text().await.map_err(|_| Failed::Away)?;
     if is_good {
-        return Ok(Some((text, tag)));
+        return Ok(Some(Response { text, tag, revision }));
     }
     Err(serde_json::from_str(&text).map_or(Failed::Away, Failed::Problem))
 }

@@ -254,11 +254,18 @@ impl S3Call {
         self.access.if_allowed(&self.principal, (&self.sent, &self.headers), action, input).ok()
     }
 
-    /// The policy that the console's editor has read. S3 has no conditions on policies, so those of
-    /// other clients are ignored.
+    /// Whether the console or Coffer's command line asks. S3 has no conditions on policies, so those
+    /// of other clients are ignored.
+    pub(crate) fn uses_policy_tags(&self, headers: &HeaderMap) -> bool {
+        self.state.visitor.is_some() || headers.contains_key("x-coffer-conditional")
+    }
+
+    /// The policy that such a client has read.
     pub(crate) fn seen_policy(&self, headers: &HeaderMap) -> SeenPolicy {
         let tag = headers.get(IF_MATCH).map(|tag| tag.to_str().unwrap_or_default());
-        if self.state.visitor.is_none() || (tag.is_none() && !headers.contains_key(IF_NONE_MATCH)) {
+        if !self.uses_policy_tags(headers)
+            || (tag.is_none() && !headers.contains_key(IF_NONE_MATCH))
+        {
             return SeenPolicy::Any;
         }
         // A proxy that compresses answers marks their tags as weak.

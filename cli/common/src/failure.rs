@@ -26,22 +26,23 @@ pub(crate) enum Exit {
 pub struct Failure {
     exit: Exit,
     text: String,
+    is_conflict: bool,
 }
 
 impl Failure {
     /// Could not be done.
     pub fn failed(text: impl Into<String>) -> Self {
-        Self { exit: Exit::Failed, text: text.into() }
+        Self { exit: Exit::Failed, text: text.into(), is_conflict: false }
     }
 
     /// The arguments or the settings were wrong.
     pub fn usage(text: impl Into<String>) -> Self {
-        Self { exit: Exit::Usage, text: text.into() }
+        Self { exit: Exit::Usage, text: text.into(), is_conflict: false }
     }
 
     /// Found something wrong.
     pub fn found(text: impl Into<String>) -> Self {
-        Self { exit: Exit::Found, text: text.into() }
+        Self { exit: Exit::Found, text: text.into(), is_conflict: false }
     }
 
     /// Could not be done because of an error, which is printed with its causes.
@@ -101,6 +102,17 @@ impl Failure {
             }
             _ => format!("{path} cannot be used ({error}): choose another directory"),
         })
+    }
+
+    /// Says whether a write failed only because another one came first.
+    #[must_use]
+    pub fn conflicting(self, is_conflict: bool) -> Self {
+        Self { is_conflict, ..self }
+    }
+
+    /// Whether reading and writing again may succeed.
+    pub fn is_conflict(&self) -> bool {
+        self.is_conflict
     }
 
     /// The exit code.

@@ -49,11 +49,15 @@ impl AclGrants {
         Ok((!self.grants.is_empty()).then_some(self.grants))
     }
 
-    pub(super) fn added_to(self, mut acl: Acl) -> Result<Vec<AclGrant>, Failure> {
-        let new = self.read()?.ok_or_else(|| Failure::usage("give --grant or --file"))?;
-        lists::add(&mut acl.grants, new);
-        Ok(acl.grants)
+    pub(super) fn required(self) -> Result<Vec<AclGrant>, Failure> {
+        self.read()?.ok_or_else(|| Failure::usage("give --grant or --file"))
     }
+}
+
+/// The grants of an ACL, and those of `new` that it lacks.
+pub(super) fn merged(mut acl: Acl, new: &[AclGrant]) -> Vec<AclGrant> {
+    lists::add(&mut acl.grants, new.iter().cloned());
+    acl.grants
 }
 
 /// Only the server knows the grants of a canned ACL, so `new` is read back from it.

@@ -109,14 +109,19 @@ impl Run for AlertCommand {
 
 impl SetArgs {
     fn run(self, session: &Session) -> Result<(), Failure> {
+        session.edit(|| self.save(session))
+    }
+
+    fn save(&self, session: &Session) -> Result<(), Failure> {
         let before = session.call(&(), &ListAlerts {})?.settings.mail;
-        let kept = self.mail.or_else(|| (!self.add_mail.is_empty()).then(|| before.clone()));
+        let kept =
+            self.mail.clone().or_else(|| (!self.add_mail.is_empty()).then(|| before.clone()));
         let mail: Option<Vec<_>> = kept.map(|kept| {
             let all = kept.iter().chain(&self.add_mail).map(|address| address.trim().to_owned());
             all.filter(|address| !address.is_empty()).collect()
         });
         let request = SetAlertSettings {
-            target: self.target,
+            target: self.target.clone(),
             mail,
             delay_seconds: self.delay,
             storage_percent: self.storage_percent,

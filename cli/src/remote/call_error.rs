@@ -2,7 +2,7 @@
 
 use coffer_cli_common::failure::Failure;
 use coffer_http_client::http::{Distrust, HttpClient, HttpError};
-use coffer_mgmt_api::Problem;
+use coffer_mgmt_api::{CHANGED_MEANWHILE, Problem};
 
 use crate::terminal::one_line;
 
@@ -115,7 +115,10 @@ fn distrust(why: Distrust) -> &'static str {
 
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
-        Self::failed(error.to_string())
+        // Notification and replication rules have a kind of their own for this.
+        let is_conflict = matches!(&error, CallError::Problem(it)
+            if it.is(CHANGED_MEANWHILE) || it.is("rules-not-changed"));
+        Self::failed(error.to_string()).conflicting(is_conflict)
     }
 }
 

@@ -27,6 +27,7 @@ use tokio::runtime::Runtime;
 
 use super::call_error::CallError;
 use super::dry_run::Mode;
+use super::edit::Revision;
 
 /// Time for a call, from connecting to the last byte of its response.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -52,6 +53,7 @@ pub(super) struct Client {
     session_token: Option<Secret>,
     timeout: Duration,
     mode: Mode,
+    pub(super) revision: Revision,
 }
 
 impl Client {
@@ -59,7 +61,8 @@ impl Client {
         let TargetKey { key, session_token } = key;
         let session_token = session_token
             .or_else(|| super::credentials::session_token(&key, |name| std::env::var(name).ok()));
-        Self { http, trust, key, session_token, timeout: TIMEOUT, mode: Mode::Normal }
+        let revision = Revision::default();
+        Self { http, trust, key, session_token, timeout: TIMEOUT, mode: Mode::Normal, revision }
     }
 
     pub(super) fn http(&self) -> &HttpClient {
@@ -148,6 +151,7 @@ impl Client {
 
     async fn send(&self, method: &str, path: &str, body: Vec<u8>) -> Result<Bytes, CallError> {
         let mut request = self.signed(method, path, &hash(&body))?;
+        self.revision.add_to(&mut request);
         if !body.is_empty() {
             request.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(JSON_TYPE));
         }
@@ -252,6 +256,7 @@ impl Client {
         if status == StatusCode::NO_CONTENT {
             return Ok(Bytes::new());
         }
+        self.revision.take_from(response.headers());
         let content_type = response.content_type();
         let is_problem = content_type == PROBLEM_TYPE.as_bytes();
         let is_answer = status.is_success() && content_type == JSON_TYPE.as_bytes();

@@ -45,12 +45,12 @@ impl Run for LimitCommand {
                 let limits = session.call(&(), &ListLimits {})?;
                 session.print(&limits, || tables(&limits))
             }
-            Self::Set { subject, requests, bandwidth, add } => {
+            Self::Set { subject, requests, bandwidth, add } => session.edit(|| {
                 let old = find(session, &subject);
                 let old = if add { Some(old?) } else { old.ok() };
                 let kept = old.as_ref().filter(|_| add).and_then(Option::as_ref);
                 let request = SetRateLimit {
-                    subject,
+                    subject: subject.clone(),
                     requests_per_second: requests
                         .or(kept.map(|it| it.requests_per_second))
                         .unwrap_or(0),
@@ -67,7 +67,7 @@ impl Run for LimitCommand {
                 let dropped = old.map(|old| old.map(dropped).unwrap_or_default());
                 lists::report_dropped("limit", dropped, (!add).then_some("--add"));
                 session.report(&request, &format!("Set the rate limit of {}.", request.subject))
-            }
+            }),
             Self::Delete { subject } if session.is_dry_run() => {
                 let missing =
                     || Failure::failed(format!("`coffer limit list` has no limit for {subject:?}"));

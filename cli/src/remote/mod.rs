@@ -22,6 +22,7 @@ mod doctor;
 mod drive;
 mod drive_facts;
 pub(crate) mod dry_run;
+mod edit;
 mod empty;
 #[cfg(feature = "server")]
 pub(crate) mod full;

@@ -110,6 +110,14 @@ impl Session {
         self.client.call(&self.runtime, at, request)
     }
 
+    /// Runs a read and the write that depends on it, and repeats both after a concurrent change.
+    pub(super) fn edit<T>(
+        &self,
+        mut attempt: impl FnMut() -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        super::edit::retry(|| self.client.revision.track(&mut attempt))
+    }
+
     /// Collects a whole list. `split` returns a page's items, and the request for the next page.
     pub(super) fn all_pages<E: Endpoint, Item>(
         &self,

@@ -30,13 +30,12 @@ impl TagArgs {
         self.tags.extend(lists::read(self.file.as_deref(), trimmed)?);
         Ok(self.tags)
     }
+}
 
-    /// The new tags, and those of `old` that have other keys.
-    pub(super) fn added_to(self, old: &[Tag]) -> Result<Vec<Tag>, Failure> {
-        let new = self.read()?;
-        let kept = old.iter().filter(|old| new.iter().all(|new| new.key != old.key));
-        Ok(kept.chain(&new).cloned().collect())
-    }
+/// The new tags, and those of `old` that have other keys.
+pub(super) fn merged(old: &[Tag], new: &[Tag]) -> Vec<Tag> {
+    let kept = old.iter().filter(|old| new.iter().all(|new| new.key != old.key));
+    kept.chain(new).cloned().collect()
 }
 
 /// `old` is `None` if the caller may not read the tags.

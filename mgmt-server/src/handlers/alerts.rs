@@ -16,6 +16,7 @@ use hyper::StatusCode;
 use super::overview;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 /// The shortest time between two lists that nobody has asked for.
@@ -37,7 +38,8 @@ impl Handled for ListAlerts {
         let allowed = asked.may(action::GetOverview, Server)?;
         let overview = overview::for_caller(api, &allowed, &asked.visit.sent.client).await;
         let (silences, settings) = (api.alerts.silences()?, api.alerts.settings()?);
-        Ok(Reply::new(Alerts { alerts: overview.alerts, silences, settings }))
+        let digest = revision::digest(&settings);
+        Ok(Reply::with_revision(digest, Alerts { alerts: overview.alerts, silences, settings }))
     }
 }
 

@@ -9,6 +9,7 @@ use coffer_storage_engine::bucket::{BucketRef, QuotaUsage};
 
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListLimits {
@@ -26,7 +27,8 @@ impl Handled for ListLimits {
             delayed_bytes: caller.delayed_bytes,
         });
         let quotas = api.store.quotas(&list)?.into_iter().map(shown).collect();
-        Ok(Reply::new(Limits { quotas, rates: rates.collect(), throttled: throttled.collect() }))
+        let limits = Limits { quotas, rates: rates.collect(), throttled: throttled.collect() };
+        Ok(Reply::with_revision(revision::digest(&limits.rates), limits))
     }
 }
 

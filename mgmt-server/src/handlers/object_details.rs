@@ -36,7 +36,9 @@ impl Handled for GetObjectDetails {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<ObjectDetails>, Failure> {
         let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
-        describe(&asked, &client, &asked.what.key, version).await
+        let details = describe(&asked, &client, &asked.what.key, version).await?.answer;
+        let editable = (&details.version_id, &details.revision, &details.tags, &details.acl);
+        Ok(Reply::with_revision(crate::revision::digest(&editable), details))
     }
 }
 

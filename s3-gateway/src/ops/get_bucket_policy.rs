@@ -25,7 +25,7 @@ pub(crate) async fn get_bucket_policy(
     let json = HeaderValue::from_static("application/json");
     let output = GetBucketPolicyOutput { policy: Some(policy.text.to_string()) };
     let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, json)]);
-    if let Some(tag) = asked.state.visitor.as_ref().and_then(|_| rules.policy_tag()) {
+    if let Some(tag) = rules.policy_tag().filter(|_| asked.uses_policy_tags(&request.headers)) {
         headers.insert(ETAG, HeaderValue::try_from(tag).expect("base64 is valid in headers"));
     }
     Ok(S3Response::with_headers(output, headers))

@@ -1,5 +1,7 @@
 //! Commands that replace a list say what they dropped, and have a form that adds.
 
+use std::process::Stdio;
+
 use super::Site;
 
 const STATEMENT: &str = r#"{"Version": "2012-10-17", "Statement": {"Sid": "Closed", "Effect": "Deny",
@@ -131,6 +133,58 @@ fn a_replaced_list_names_what_it_dropped_and_adding_keeps_it() {
         root.json("bucket tags show docs")["tags"][0],
         serde_json::json!({"key": "b", "value": "2"})
     );
+}
+
+/// Each row adds an item named ITEM to a list, and shows that list.
+const ADDITIONS: [[&str; 2]; 10] = [
+    ["bucket tags add docs ITEM=1", "bucket tags show docs"],
+    ["object tags add docs/a ITEM=1", "object tags show docs/a"],
+    ["bucket cors add docs --origin https://ITEM.example", "bucket cors show docs"],
+    ["bucket lifecycle add docs --prefix ITEM/ --expire-days 1", "bucket lifecycle show docs"],
+    ["bucket website set docs --file ITEM-site.json --add", "bucket website show docs"],
+    ["bucket policy set docs --file ITEM.json --add", "bucket policy show docs"],
+    ["policy set p --read docs/ITEM --add", "policy show p"],
+    ["key set KEY --read docs/ITEM --add", "key show KEY"],
+    ["user grant one --read docs/ITEM", "user show one"],
+    ["role set r --trust-user ITEM --add", "role show r"],
+];
+
+#[test]
+fn concurrent_additions_all_succeed_and_stay() {
+    let site = Site::start();
+    let root = site.root();
+    root.run("bucket create docs");
+    site.put("/docs/a", b"a");
+    for line in
+        ["user create one", "policy create p --read docs/a", "role create r --trust-user one"]
+    {
+        root.run(line);
+    }
+    let key = root.json("key create --user one --read docs/a");
+    let key = key["accessKey"].as_str().expect("an ID");
+    let items = ["item1", "item2", "item3", "item4"];
+    let website = r#"{"website": {"indexDocument": "i", "routingRules": [{"ifPrefix": "ITEM/", "replacePrefix": "b/"}]}}"#;
+    for item in items {
+        root.run(&format!("user create {item}"));
+        site.write(
+            &format!("{item}.json"),
+            STATEMENT.replace("FOLDER", item).replace("Closed", item),
+        );
+        site.write(&format!("{item}-site.json"), website.replace("ITEM", item));
+    }
+    for commands in ADDITIONS {
+        let [add, show] = &commands.map(|it| it.replace("KEY", key));
+        let started = items.map(|item| {
+            let mut command = root.command(&add.replace("ITEM", item));
+            command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("started")
+        });
+        for child in started {
+            let output = child.wait_with_output().expect("it was started");
+            assert!(output.status.success(), "{add}: {}", String::from_utf8_lossy(&output.stderr));
+        }
+        let shown = root.run(&format!("{show} --json"));
+        assert!(items.iter().all(|item| shown.contains(item)), "{show}: {shown}");
+    }
 }
 
 #[test]

@@ -139,10 +139,13 @@ impl Run for AclCommand {
                 session.report(&request, &format!("Set the ACL of bucket {name}."))
             }
             Self::Add { bucket: BucketArg { name }, grants } => {
-                let grants = Some(grants.added_to(current_acl(session, &name)?)?);
-                let request = SetBucketAcl { canned: None, grants };
-                session.call(&name, &request)?;
-                session.report(&request, &format!("Set the ACL of bucket {name}."))
+                let new = grants.required()?;
+                session.edit(|| {
+                    let grants = Some(acl::merged(current_acl(session, &name)?, &new));
+                    let request = SetBucketAcl { canned: None, grants };
+                    session.call(&name, &request)?;
+                    session.report(&request, &format!("Set the ACL of bucket {name}."))
+                })
             }
             Self::Delete(BucketArg { name }) if session.is_dry_run() => {
                 let Acl { owner, mut grants, .. } = current_acl(session, &name)?;

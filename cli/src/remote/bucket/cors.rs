@@ -109,9 +109,11 @@ impl AddArgs {
             max_age_seconds: self.max_age,
             id: self.id,
         };
-        let mut rules = current(session, name)?;
-        lists::add(&mut rules, [rule]);
-        set(session, name, &SetCors { rules })
+        session.edit(|| {
+            let mut rules = current(session, name)?;
+            lists::add(&mut rules, [rule.clone()]);
+            set(session, name, &SetCors { rules })
+        })
     }
 }
 

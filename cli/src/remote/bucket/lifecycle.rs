@@ -130,7 +130,7 @@ impl Run for LifecycleCommand {
                 set(session, &name, old.as_deref(), &request, Some("`coffer bucket lifecycle add`"))
             }
             Self::Delete { bucket: BucketArg { name }, id: Some(id), .. } => {
-                delete_rule(session, &name, &id)
+                session.edit(|| delete_rule(session, &name, &id))
             }
             Self::Delete { bucket: BucketArg { name }, .. } if session.is_dry_run() => {
                 let rules = current(session, &name)?.iter().map(describe).collect();
@@ -181,17 +181,19 @@ impl AddArgs {
             return preview(session, name, request);
         }
         let expires_everything = rule.expires() && filters(&rule).is_empty();
-        let old = current(session, name)?;
-        let mut rules = old.clone();
-        add_rule(&mut rules, rule);
-        let deletes = warn_about_deletions(session, name, &old, &rules)?;
-        if expires_everything {
-            let question = format!("The rule has no filter. Expire every object in {name}?");
-            self.confirmation.ask(&question)?;
-        } else if deletes {
-            self.confirmation.ask_in_terminal(SAVE_QUESTION)?;
-        }
-        set(session, name, Some(&old), &SetLifecycle { rules }, None)
+        session.edit(|| {
+            let old = current(session, name)?;
+            let mut rules = old.clone();
+            add_rule(&mut rules, rule.clone());
+            let deletes = warn_about_deletions(session, name, &old, &rules)?;
+            if expires_everything {
+                let question = format!("The rule has no filter. Expire every object in {name}?");
+                self.confirmation.ask(&question)?;
+            } else if deletes {
+                self.confirmation.ask_in_terminal(SAVE_QUESTION)?;
+            }
+            set(session, name, Some(&old), &SetLifecycle { rules }, None)
+        })
     }
 }
 

@@ -125,7 +125,7 @@ impl Run for NotificationCommand {
             Self::Create(args) => args.run(session),
             Self::List(BucketArg { name }) => list(session, &name),
             Self::Delete { bucket, id, dry_run, confirmation } => {
-                delete(session, &bucket.name, &id, dry_run, confirmation)
+                session.edit(|| delete(session, &bucket.name, &id, dry_run, confirmation))
             }
             Self::Status { bucket } => Kind::Notification.print_status(session, bucket.as_ref()),
             Self::Rejected(args) => list_rejected(session, &args),
@@ -173,15 +173,18 @@ impl CreateArgs {
         let is_same = |old: &NotificationRule| {
             new == *old || new == NotificationRule { id: String::new(), ..old.clone() }
         };
-        let mut stored = session.call(name, &GetNotifications::default())?;
-        let is_new = !stored.rules.iter().any(is_same);
-        if is_new {
-            let Notifications { mut rules, revision, .. } = stored;
+        let is_new = session.edit(|| {
+            let Notifications { mut rules, revision, .. } =
+                session.call(name, &GetNotifications::default())?;
+            if rules.iter().any(is_same) {
+                return Ok(false);
+            }
             rules.push(new.clone());
             let (revision, no_test) = (Some(revision), self.no_test);
             session.call(name, &SetNotifications { rules, revision, no_test })?;
-            stored = session.call(name, &GetNotifications::default())?;
-        }
+            Ok(true)
+        })?;
+        let stored = session.call(name, &GetNotifications::default())?;
         let rule = stored.rules.into_iter().find(is_same).unwrap_or(new);
         session.report(
             &rule,

@@ -7,7 +7,8 @@ use clap::{Args, Subcommand};
 use coffer_cli_common::failure::Failure;
 use coffer_mgmt_api::GetBucket;
 use coffer_types::BucketName;
-use hyper::Method;
+use hyper::header::{ETAG, HeaderValue, IF_MATCH, IF_NONE_MATCH};
+use hyper::{HeaderMap, Method};
 use serde_json::json;
 
 use super::BucketArg;
@@ -61,17 +62,14 @@ impl PolicyArgs {
                 print(&(lines(String::from_utf8_lossy(&document).trim_end()) + "\n"))
             }
             Command::Set { bucket: BucketArg { name }, file, add } => {
-                let mut document = read_input(&file)?.to_string();
-                let old = current(&s3, &name);
-                let old = if add { Some(old?) } else { old.ok() };
-                if let Some(Some(old)) = old.as_ref().filter(|_| add) {
-                    document = statements::add(old, &document)?;
+                let document = read_input(&file)?;
+                if add {
+                    session.edit(|| add_statements(&s3, &name, &document))?;
+                } else {
+                    let old = current(&s3, &name).ok().map(|it| it.text.unwrap_or_default());
+                    s3.send(&request(Method::PUT, &name), &Bytes::from(document.to_string()))?;
+                    statements::report_dropped(old.as_deref(), &document);
                 }
-                s3.send(&request(Method::PUT, &name), &Bytes::from(document.clone()))?;
-                statements::report_dropped(
-                    old.map(Option::unwrap_or_default).as_deref(),
-                    &document,
-                );
                 // S3 responses have no place for warnings.
                 let access =
                     session.call(&name, &GetBucket {}).ok().and_then(|bucket| bucket.access);
@@ -80,7 +78,8 @@ impl PolicyArgs {
                 session.report(&result, &format!("Set the policy of bucket {name}."))
             }
             Command::Delete { bucket: BucketArg { name }, .. } if session.is_dry_run() => {
-                let items = statements::describe_all(&current(&s3, &name)?.unwrap_or_default());
+                let items =
+                    statements::describe_all(&current(&s3, &name)?.text.unwrap_or_default());
                 session.would_delete_items(format!("the policy of bucket {name}"), items)
             }
             Command::Delete { bucket: BucketArg { name }, confirmation } => {
@@ -92,13 +91,38 @@ impl PolicyArgs {
     }
 }
 
+/// The header makes the server return and obey the entity tags of policies, which S3 does not have.
 fn request(method: Method, name: &BucketName) -> S3Request {
-    S3Request::bucket(method, name).query("policy", "")
+    S3Request::bucket(method, name).query("policy", "").header("x-coffer-conditional", "1")
 }
 
-fn current(s3: &S3Client, name: &BucketName) -> Result<Option<String>, S3Error> {
-    match s3.fetch(&request(Method::GET, name)) {
-        Err(error) if error.has_code("NoSuchBucketPolicy") => Ok(None),
-        response => Ok(Some(String::from_utf8_lossy(&response?.bytes()?).into_owned())),
-    }
+/// A bucket's policy as it was read.
+struct Stored {
+    text: Option<String>,
+    /// The headers that make a write fail once the policy has changed.
+    condition: HeaderMap,
+}
+
+fn current(s3: &S3Client, name: &BucketName) -> Result<Stored, S3Error> {
+    let response = match s3.fetch(&request(Method::GET, name)) {
+        Err(error) if error.has_code("NoSuchBucketPolicy") => {
+            let condition = HeaderMap::from_iter([(IF_NONE_MATCH, HeaderValue::from_static("*"))]);
+            return Ok(Stored { text: None, condition });
+        }
+        response => response?,
+    };
+    let condition = response.headers().get(ETAG).map(|tag| (IF_MATCH, tag.clone()));
+    let text = Some(String::from_utf8_lossy(&response.bytes()?).into_owned());
+    Ok(Stored { text, condition: condition.into_iter().collect() })
+}
+
+fn add_statements(s3: &S3Client, name: &BucketName, new: &str) -> Result<(), Failure> {
+    let Stored { text, condition } = current(s3, name)?;
+    let document = match &text {
+        Some(old) => statements::add(old, new)?,
+        None => new.to_owned(),
+    };
+    s3.send(&request(Method::PUT, name).headers(condition), &Bytes::from(document.clone()))?;
+    statements::report_dropped(Some(text.as_deref().unwrap_or_default()), &document);
+    Ok(())
 }

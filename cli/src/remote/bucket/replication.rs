@@ -153,10 +153,12 @@ impl Run for ReplicationCommand {
             Self::Create(args) => args.run(session),
             Self::List(BucketArg { name }) => list(session, &name),
             Self::Delete { rule, dry_run, confirmation } => {
-                rule.delete(session, dry_run, confirmation)
+                session.edit(|| rule.delete(session, dry_run, confirmation))
             }
-            Self::Enable { rule, no_test } => rule.set_disabled(session, false, no_test),
-            Self::Disable(rule) => rule.set_disabled(session, true, false),
+            Self::Enable { rule, no_test } => {
+                session.edit(|| rule.set_disabled(session, false, no_test))
+            }
+            Self::Disable(rule) => session.edit(|| rule.set_disabled(session, true, false)),
             Self::Fetch(args) => args.run(session),
             Self::Test(args) => test(session, args),
             Self::Status { bucket, wait } => {
@@ -197,15 +199,18 @@ impl CreateArgs {
             let id = if new.id.is_empty() { String::new() } else { old.id.clone() };
             new == ReplicationRule { id, disabled: false, ..old.clone() }
         };
-        let mut stored = session.call(name, &GetBucketReplication {})?;
-        let is_new = !stored.rules.iter().any(is_same);
-        if is_new {
-            let BucketReplication { mut rules, revision, .. } = stored;
+        let is_new = session.edit(|| {
+            let BucketReplication { mut rules, revision, .. } =
+                session.call(name, &GetBucketReplication {})?;
+            if rules.iter().any(is_same) {
+                return Ok(false);
+            }
             rules.push(new.clone());
             let (revision, no_test) = (Some(revision), self.no_test);
             session.call(name, &SetBucketReplication { rules, revision, no_test })?;
-            stored = session.call(name, &GetBucketReplication {})?;
-        }
+            Ok(true)
+        })?;
+        let stored = session.call(name, &GetBucketReplication {})?;
         let rule = stored.rules.into_iter().find(is_same).unwrap_or(new);
         let ReplicationRule { id, target, to_bucket, .. } = &rule;
         let state = if rule.disabled { ", but is disabled" } else { "" };

@@ -182,15 +182,7 @@ impl Run for InventoryCommand {
 }
 
 impl InventoryArgs {
-    fn run(mut self, session: &Session) -> Result<(), Failure> {
-        let name = self.bucket.name;
-        let old = find_inventory(session, &name, &self.id);
-        let old = old.map(|inventory| inventory.map(|it| it.fields).unwrap_or_default());
-        let old = if self.add { Some(old?) } else { old.ok() };
-        if self.add {
-            let new = std::mem::replace(&mut self.fields, old.clone().unwrap_or_default());
-            lists::add(&mut self.fields, new);
-        }
+    fn run(self, session: &Session) -> Result<(), Failure> {
         let request = SetInventory {
             id: self.id,
             to_bucket: self.to.to_bucket,
@@ -202,11 +194,27 @@ impl InventoryArgs {
             disabled: self.disabled,
             fields: self.fields,
         };
-        session.call(&name, &request)?;
-        let dropped = old.map(|old| lists::dropped(&old, &request.fields, String::clone));
-        lists::report_dropped("column", dropped, Some("--add"));
-        session.report(&request, &format!("Set inventory {} of bucket {name}.", request.id))
+        session.edit(|| set_inventory(session, &self.bucket.name, request.clone(), self.add))
     }
+}
+
+fn set_inventory(
+    session: &Session,
+    name: &BucketName,
+    mut request: SetInventory,
+    add: bool,
+) -> Result<(), Failure> {
+    let old = find_inventory(session, name, &request.id);
+    let old = old.map(|inventory| inventory.map(|it| it.fields).unwrap_or_default());
+    let old = if add { Some(old?) } else { old.ok() };
+    if add {
+        let new = std::mem::replace(&mut request.fields, old.clone().unwrap_or_default());
+        lists::add(&mut request.fields, new);
+    }
+    session.call(name, &request)?;
+    let dropped = old.map(|old| lists::dropped(&old, &request.fields, String::clone));
+    lists::report_dropped("column", dropped, Some("--add"));
+    session.report(&request, &format!("Set inventory {} of bucket {name}.", request.id))
 }
 
 fn find_inventory(

@@ -42,8 +42,11 @@ impl Run for TagsCommand {
                 set(session, &name, old.as_deref(), new, Some("`coffer bucket tags add`"))
             }
             Self::Add { bucket: BucketArg { name }, tags } => {
-                let old = current(session, &name)?;
-                set(session, &name, Some(&old), tags.added_to(&old)?, None)
+                let new = tags.read()?;
+                session.edit(|| {
+                    let old = current(session, &name)?;
+                    set(session, &name, Some(&old), tags::merged(&old, &new), None)
+                })
             }
             Self::Delete(BucketArg { name }) if session.is_dry_run() => {
                 let tags = current(session, &name)?.iter().map(tags::text).collect();

@@ -81,7 +81,7 @@ impl Run for WebsiteCommand {
 impl SetArgs {
     fn run(self, session: &Session) -> Result<(), Failure> {
         let name = &self.bucket.name;
-        let mut website = match (&self.file, &self.redirect_to) {
+        let website = match (&self.file, &self.redirect_to) {
             (Some(file), _) => document::website(file)?.website,
             (None, Some(url)) => {
                 Website { redirect_all: Some(host_redirect(url)), ..Website::default() }
@@ -92,21 +92,29 @@ impl SetArgs {
                 ..Website::default()
             },
         };
-        let old = current(session, name).map(|old| old.unwrap_or_default().routing_rules);
-        let old = if self.add { Some(old?) } else { old.ok() };
-        if self.add {
-            let new =
-                std::mem::replace(&mut website.routing_rules, old.clone().unwrap_or_default());
-            lists::add(&mut website.routing_rules, new);
-        }
-        let request = SetWebsite { website };
-        session.call(name, &request)?;
-        let dropped = old.map(|old| lists::dropped(&old, &request.website.routing_rules, describe));
-        lists::report_dropped("routing rule", dropped, Some("--add"));
-        crate::remote::session::warn_all(&request.website.warnings());
-        warn_if_unreachable(session, name, &request.website);
-        session.report(&request, &format!("Set the website configuration of bucket {name}."))
+        session.edit(|| set(session, name, website.clone(), self.add))
     }
+}
+
+fn set(
+    session: &Session,
+    name: &BucketName,
+    mut website: Website,
+    add: bool,
+) -> Result<(), Failure> {
+    let old = current(session, name).map(|old| old.unwrap_or_default().routing_rules);
+    let old = if add { Some(old?) } else { old.ok() };
+    if add {
+        let new = std::mem::replace(&mut website.routing_rules, old.clone().unwrap_or_default());
+        lists::add(&mut website.routing_rules, new);
+    }
+    let request = SetWebsite { website };
+    session.call(name, &request)?;
+    let dropped = old.map(|old| lists::dropped(&old, &request.website.routing_rules, describe));
+    lists::report_dropped("routing rule", dropped, Some("--add"));
+    crate::remote::session::warn_all(&request.website.warnings());
+    warn_if_unreachable(session, name, &request.website);
+    session.report(&request, &format!("Set the website configuration of bucket {name}."))
 }
 
 fn current(session: &Session, name: &BucketName) -> Result<Option<Website>, Failure> {

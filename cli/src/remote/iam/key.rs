@@ -127,7 +127,7 @@ impl Run for KeyCommand {
             Self::Show(KeyArg { id }) => show(session, &find(session, id)?),
             Self::Create { user, given, options } => create(session, user, &given, options),
             Self::Set { key: KeyArg { id }, options, never_expires, add } => {
-                set(session, id, options, never_expires, add)
+                set(session, id, &options, never_expires, add)
             }
             Self::Rotate { key: KeyArg { id }, overlap } => {
                 let overlap_seconds = overlap.as_secs().try_into().unwrap_or(u32::MAX);
@@ -199,12 +199,14 @@ fn create(
 fn set(
     session: &Session,
     id: AccessKeyId,
-    options: KeyOptions,
+    options: &KeyOptions,
     never_expires: bool,
     add: bool,
 ) -> Result<(), Failure> {
+    let policy = options.policy(session)?;
+    session.edit(|| {
     let old = unchanged(find(session, id)?);
-    let new = match (options.policy(session)?, &old.policy) {
+    let new = match (policy.clone(), &old.policy) {
         (Some(new), Some(old)) if add => Some(statements::add(old, &new)?),
         (Some(_), None) if add => {
             return Err(Failure::failed(format!(
@@ -216,7 +218,7 @@ fn set(
     let request = ChangeAccessKey {
         policy: new.clone().or_else(|| old.policy.clone()),
         ends: options.expires.or(old.ends).filter(|_| !never_expires),
-        about: options.description.unwrap_or(old.about),
+        about: options.description.clone().unwrap_or(old.about),
         ..old
     };
     let key = session.call(&id, &request)?;
@@ -224,6 +226,7 @@ fn set(
         statements::report_dropped(Some(&old), &new);
     }
     show(session, &key)
+})
 }
 
 pub(crate) fn all_keys(

@@ -141,8 +141,8 @@ impl Run for PolicyCommand {
                 session.call(&name, &DeletePolicy {})?;
                 session.report_deleted("policy", name.as_str())
             }
-            Self::Attach(args) => args.run(session, true),
-            Self::Detach(args) => args.run(session, false),
+            Self::Attach(args) => session.edit(|| args.run(session, true)),
+            Self::Detach(args) => session.edit(|| args.run(session, false)),
             Self::Check { file, bucket } => check(session, &file, bucket),
             Self::Simulate(args) => simulate(session, args),
         }
@@ -164,16 +164,21 @@ fn preview_deletion(session: &Session, name: &PolicyName) -> Result<(), Failure>
 impl DocumentArgs {
     fn set(&self, session: &Session, if_revision: Option<u64>, add: bool) -> Result<(), Failure> {
         let (name, seen) = (&self.policy.name, if_revision.map(Timestamp::from_millis));
-        let mut request = ChangePolicy { text: self.text(session)?, seen };
-        let old = session.call(name, &GetPolicy {});
-        let old = if add { Some(old?) } else { old.ok() };
-        if let Some(old) = old.as_ref().filter(|_| add) {
-            request.text = statements::add(&old.text, &request.text)?;
-            request.seen = seen.or(Some(old.changed));
-        }
-        let saved = session.call(name, &request)?;
-        statements::report_dropped(old.map(|it| it.text).as_deref(), &request.text);
-        report_saved(session, &saved, "Updated")
+        let text = self.text(session)?;
+        let attempt = || {
+            let mut request = ChangePolicy { text: text.clone(), seen };
+            let old = session.call(name, &GetPolicy {});
+            let old = if add { Some(old?) } else { old.ok() };
+            if let Some(old) = old.as_ref().filter(|_| add) {
+                request.text = statements::add(&old.text, &request.text)?;
+                request.seen = seen.or(Some(old.changed));
+            }
+            let saved = session.call(name, &request)?;
+            statements::report_dropped(old.map(|it| it.text).as_deref(), &request.text);
+            report_saved(session, &saved, "Updated")
+        };
+        // A revision that the user has given cannot become current again.
+        if seen.is_some() { attempt() } else { session.edit(attempt) }
     }
 
     fn text(&self, session: &Session) -> Result<String, Failure> {

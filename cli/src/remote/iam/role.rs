@@ -162,7 +162,12 @@ impl Run for RoleCommand {
 
 impl RoleSettings {
     fn set(&self, session: &Session, add: bool) -> Result<(), Failure> {
-        let (name, mut change) = (&self.role.name, self.to_change(session)?);
+        let change = self.to_change(session)?;
+        session.edit(|| self.save(session, change.clone(), add))
+    }
+
+    fn save(&self, session: &Session, mut change: ChangeRole, add: bool) -> Result<(), Failure> {
+        let name = &self.role.name;
         let Some(new) = &mut change.trust_policy else {
             return show(session, &session.call(name, &change)?);
         };

@@ -147,7 +147,7 @@ impl Run for UserCommand {
                         new.iter().any(|new| new.bucket == old.bucket && new.prefix == old.prefix)
                     };
                     grants.retain(|old| !is_replaced(old));
-                    grants.extend(new);
+                    grants.extend(new.iter().cloned());
                     Ok(())
                 })
             }
@@ -283,8 +283,9 @@ fn set_active(session: &Session, name: &UserName, active: bool) -> Result<(), Fa
 fn change_grants(
     session: &Session,
     name: &UserName,
-    edit: impl FnOnce(&mut Vec<BucketGrant>) -> Result<(), Failure>,
+    edit: impl Fn(&mut Vec<BucketGrant>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
+    session.edit(|| {
     let user = session.call(name, &GetUser {})?;
     if let (None, Some(policy)) = (&user.grants, &user.grants_policy) {
         return Err(Failure::failed(format!(
@@ -301,6 +302,7 @@ fn change_grants(
     let changed = session.call(name, &ChangeUser { grants: Some(grants), ..unchanged(&user) })?;
     lists::report_dropped("grant", Some(dropped), None);
     show(session, &changed)
+})
 }
 
 fn revoke(grants: &mut Vec<BucketGrant>, path: &ObjectPath) -> Result<(), Failure> {

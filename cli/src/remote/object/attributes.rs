@@ -39,14 +39,15 @@ impl VersionArgs {
     }
 
     fn set_tags(
-        self,
+        &self,
         session: &Session,
         old: Option<&[Tag]>,
         tags: Vec<Tag>,
         adding_form: Option<&str>,
     ) -> Result<(), Failure> {
         let Self { path, version_id } = self;
-        let request = SetObjectTags { key: path.object_key()?, version_id, tags };
+        let request =
+            SetObjectTags { key: path.object_key()?, version_id: version_id.clone(), tags };
         session.call(&path.bucket, &request)?;
         tags::report_dropped(old, &request.tags, adding_form);
         session.report(&request, &format!("Set the tags of {path}."))
@@ -102,8 +103,11 @@ impl Run for TagsCommand {
                 version.set_tags(session, old.as_deref(), new, Some("`coffer object tags add`"))
             }
             Self::Add { version, tags } => {
-                let old = version.tags(session)?;
-                version.set_tags(session, Some(&old), tags.added_to(&old)?, None)
+                let new = tags.read()?;
+                session.edit(|| {
+                    let old = version.tags(session)?;
+                    version.set_tags(session, Some(&old), tags::merged(&old, &new), None)
+                })
             }
             Self::Delete(version) if session.is_dry_run() => {
                 let tags = version.tags(session)?.iter().map(tags::text).collect();
@@ -155,7 +159,8 @@ impl Run for AclCommand {
                 Ok(())
             }
             Self::Add { version, grants } => {
-                set(&version, None, Some(grants.added_to(version.acl(session)?)?))
+                let new = grants.required()?;
+                session.edit(|| set(&version, None, Some(acl::merged(version.acl(session)?, &new))))
             }
         }
     }

@@ -17,6 +17,7 @@ use coffer_types::{RepositoryName, text_file};
 
 use super::{RegistryArgs, RepositoryArg, one_line};
 use crate::prompt::{Confirmation, input_name, is_standard_stream, read_input};
+use crate::remote::edit;
 use crate::remote::server_code::INSTALLED;
 use crate::table::table;
 use crate::{output, terminal};
@@ -163,15 +164,18 @@ impl RegistryArgs {
     }
 
     fn add_template(&self, name: &RepositoryName, kind: &str, file: &Path) -> Result<(), Failure> {
-        let (fragment, stored) = (read_document(file)?, self.call(name, &GetSchema {})?);
-        let request =
-            MergeSchemaTemplate { document: stored.document, kind: kind.to_owned(), fragment };
-        let merged = self.call(&(), &request)?;
-        require_valid(&merged.report, &format!("the schema with {}", input_name(file)))?;
-        self.load_schema(
-            name,
-            &LoadSchema { document: merged.document, if_match: Some(stored.etag) },
-        )
+        let fragment = read_document(file)?;
+        edit::retry(|| {
+            let (fragment, stored) = (fragment.clone(), self.call(name, &GetSchema {})?);
+            let request =
+                MergeSchemaTemplate { document: stored.document, kind: kind.to_owned(), fragment };
+            let merged = self.call(&(), &request)?;
+            require_valid(&merged.report, &format!("the schema with {}", input_name(file)))?;
+            self.load_schema(
+                name,
+                &LoadSchema { document: merged.document, if_match: Some(stored.etag) },
+            )
+        })
     }
 }
 

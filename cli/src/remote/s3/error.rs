@@ -103,6 +103,6 @@ fn advice(error: &HttpError) -> &'static str {
 
 impl From<S3Error> for Failure {
     fn from(error: S3Error) -> Self {
-        Self::failed(error.to_string())
+        Self::failed(error.to_string()).conflicting(error.has_code("PreconditionFailed"))
     }
 }

@@ -11,6 +11,7 @@ use crate::api::Api;
 use crate::failure::Failure;
 use crate::handlers::bucket::allowed_actions;
 use crate::model::{acl, cors, encryption, lifecycle, lock, tags, website};
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 /// A setting, and the actions that read and change it.
@@ -63,8 +64,19 @@ impl Handled for GetBucketSettings {
             drop(asked.may_also(BucketSetting::GetBucketTagging, BucketRef::from(&bucket))?);
         }
         settings.server = api.process.server_defaults();
-        Ok(Reply::new(settings))
+        Ok(Reply::with_revision(digest(&settings), settings))
     }
+}
+
+/// Leaves out the state of deliveries, and what depends on the caller or the node.
+fn digest(all: &BucketSettings) -> String {
+    let logging = all.logging.as_ref().map(|it| &it.configuration);
+    let inventories = all.inventory.iter().flat_map(|it| &it.inventories);
+    let inventories: Vec<_> = inventories.map(|it| &it.configuration).collect();
+    let rules = (&all.tags, &all.cors, &all.website, &all.lifecycle, logging, inventories);
+    let access = (&all.ownership, &all.acl, &all.public_access_block);
+    let protection = (&all.object_lock, &all.encryption, all.block_customer_keys);
+    revision::digest(&(rules, access, protection))
 }
 
 fn fill_in(

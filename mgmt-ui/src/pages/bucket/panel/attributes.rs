@@ -86,12 +86,13 @@ impl Change {
         let Target { bucket, key, version } = self.panel.target.get_value();
         let Some(before) = self.editing.get_untracked() else { return };
         let saved = async move {
-            let now = api::call(&bucket, &GetObjectDetails { key, version_id: version }).await?;
+            let read = GetObjectDetails { key, version_id: version };
+            let (now, revision) = api::call_to_edit(&bucket, &read).await?;
             if now.revision != before.revision || !(self.attribute.is_same)(&before, &now) {
                 self.panel.live.pulse.now();
                 return Err(Failed::told(text::panel_changed()));
             }
-            api::text_of(request).await
+            api::text_of(request.depending_on(revision)).await
         };
         self.sending.send(saved, fields, move |_| {
             self.panel.live.pulse.now();

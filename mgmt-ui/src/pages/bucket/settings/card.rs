@@ -1,7 +1,7 @@
 //! The card that shows and edits one of the settings in [`BucketSettings`].
 //!
 //! A form never overwrites what its user has not seen: it opens only on a fresh, successful read,
-//! and reads the setting again before it saves.
+//! reads the setting again before it saves, and saves only if that read is still current.
 
 use coffer_mgmt_api::{BucketSettingName, BucketSettings, Endpoint, GetBucketSettings};
 use leptos::ev;
@@ -70,7 +70,7 @@ impl Card {
             }
         });
         let open = move || {
-            opening.send(self.read(settings), Vec::new(), move |fresh| {
+            opening.send(self.read(settings), Vec::new(), move |(fresh, _)| {
                 editing.try_set(Some(fresh));
                 browser::focus_soon(format!("#{} :is(input, select, button)", self.id));
             });
@@ -94,12 +94,13 @@ impl Card {
         (parts::anew(shown), parts::alert(opening.failed)).into_any()
     }
 
-    /// Fails if the user may not read this card's setting, which the server reports as unset.
-    async fn read(&self, settings: Settings) -> Result<BucketSettings, Failed> {
+    /// Fails if the user may not read this card's setting, which the server reports as unset. Also
+    /// returns the revision.
+    async fn read(&self, settings: Settings) -> Result<(BucketSettings, Option<String>), Failed> {
         let name = settings.name.try_get_value().ok_or(Failed::Away)?;
-        let stored = api::call(&name, &GetBucketSettings {}).await?;
+        let (stored, revision) = api::call_to_edit(&name, &GetBucketSettings {}).await?;
         if stored.is_readable(self.setting) {
-            Ok(stored)
+            Ok((stored, revision))
         } else {
             Err(Failed::told(text::bucket_requires(self.read_action)))
         }
@@ -144,12 +145,12 @@ impl Edit {
     pub(super) fn save(self, request: Question, fields: Vec<(&'static str, Field)>) {
         let seen = self.conflict.get_untracked().or_else(|| self.editing.get_untracked());
         let saved = async move {
-            let stored = self.card.read(self.settings).await?;
+            let (stored, revision) = self.card.read(self.settings).await?;
             if !seen.is_some_and(|seen| is_same(self.card.setting, &seen, &stored)) {
                 self.conflict.try_set(Some(stored));
                 return Err(Failed::told(text::setting_changed()));
             }
-            api::text_of(request).await
+            api::text_of(request.depending_on(revision)).await
         };
         self.sending.send(saved, fields, move |_| self.close());
     }
