@@ -7,8 +7,8 @@ SHELL := /usr/bin/env bash
 .PHONY: help run docs toolchain check lint quick-lint fmt clippy tidy doc deny ruff mypy biome shellcheck \
         actionlint vet features build-server build-tests lint-build test test-slow test-crate \
         test-clients test-console pictures record-packages test-more-clients test-small-drive \
-        test-deploy test-upgrade test-all soak soak-single-node soak-cluster fuzz bench bench-summary \
-        qualify test-qualify scan-dependencies scan-image
+        test-deploy test-upgrade test-all soak soak-single-node soak-cluster drill fuzz bench \
+        bench-summary qualify test-qualify scan-dependencies scan-image
 
 TOOLCHAIN := $(shell sed -n 's/^channel = "\(.*\)"$$/\1/p' rust-toolchain.toml)
 TARGET    := $(abspath $(or $(CARGO_TARGET_DIR),target))
@@ -36,6 +36,8 @@ SOAK_CRASH_SEEDS     ?= 500
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
+DRILL_SEEDS          ?= 50
+DRILL_STEPS          ?= 100
 FUZZ_SECONDS         ?= 120
 
 help:
@@ -52,7 +54,8 @@ help:
 	@echo 'make test-clients ONLY=NAME          some black-box tests, building only the server'
 	@echo 'make test-crate CRATE=DIR ONLY=NAME  some tests of one crate, building only those'
 	@echo 'make test-all  check, test, slow tests, more clients, a small drive, deployment, installation, soak'
-	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
+	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the drill and the fuzz targets'
+	@echo 'make drill     $(DRILL_SEEDS) seeds of random operations and faults on real processes, against a model'
 	@echo 'make qualify   load, soak, faults, coverage and an SBOM, in one report; takes hours'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
@@ -296,8 +299,8 @@ SOAK := cargo run --locked --release --package coffer-simulator --features plant
 
 # Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
 # then full, copy-on-write and changing drives; then bit rot; then each planted bug; then clusters;
-# then fuzzing.
-soak: soak-single-node soak-cluster fuzz
+# then real processes; then fuzzing.
+soak: soak-single-node soak-cluster drill fuzz
 
 soak-single-node: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
@@ -319,6 +322,12 @@ soak-cluster: toolchain $(CHECKER)
 	$(SOAK) --seeds 0..200 --cluster random --plant NoBarrier --histories $(HISTORIES)/stale \
 	  > /dev/null 2>&1 && exit 1 || [[ $$? == 3 ]]
 	$(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
+
+# For example: make drill DRILL_FLAGS='--seeds 7 --verbose'. The steps of a seed that fails are kept
+# in $(TARGET)/drill, for `--replay`.
+drill: build-server $(VENV)/.installed
+	COFFER=$(TARGET)/debug/coffer $(VENV)/bin/python -B tests/clients/drill/main.py \
+	  --seeds 0..$(DRILL_SEEDS) --steps $(DRILL_STEPS) --output $(TARGET)/drill $(DRILL_FLAGS)
 
 # All fuzz targets, or those that ONLY names. An input that fails is kept in tools/fuzz/artifacts/.
 fuzz: toolchain

@@ -34,9 +34,9 @@ pub use drive::{Segment, SegmentUse, bytes_in, files_in, flip_a_byte, offline, s
 pub use payload::{base64, crc32_header, pattern};
 pub use ports::free_port;
 pub use python::{
-    Script, Talk, client_if_any, client_program, client_script, cluster_script, event_script,
-    iam_script, import_script, installed, oidc_script, package_script, site_script, skip, tests_in,
-    tier_script, with_client, with_server,
+    Script, Talk, client_if_any, client_program, client_script, cluster_script, drill_script,
+    event_script, iam_script, import_script, installed, oidc_script, package_script, site_script,
+    skip, tests_in, tier_script, with_client, with_server,
 };
 pub use server::{Keys, Launch, Server, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};

@@ -65,6 +65,11 @@ pub fn tier_script(name: &str) -> Script {
     script_with_binary(&format!("tiers/{name}"))
 }
 
+/// The entry point of `tests/clients/drill/`, which starts its own servers.
+pub fn drill_script() -> Script {
+    script_with_binary("drill/main.py")
+}
+
 fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
     let script = isolated(&venv.join("bin/python")).arg(path);

@@ -13,6 +13,7 @@ mod clients;
 mod cluster;
 mod console;
 mod declarative;
+mod drill;
 mod drives;
 mod empty;
 mod events;

@@ -1,0 +1,142 @@
+"""What the store must contain, and who may read it. A backup is modelled as a copy of this."""
+
+import functools
+import itertools
+import pickle
+from dataclasses import dataclass, field
+
+from fixtures import ROOT, Key, pattern
+
+new_serial = itertools.count().__next__
+
+
+@functools.lru_cache(maxsize=256)
+def content(seed, size, compressible=False):
+    return pattern(seed, size).hex().encode()[:size] if compressible else pattern(seed, size)
+
+
+@dataclass(kw_only=True)
+class Stored:
+    """The bytes of a version or of a package."""
+
+    # The arguments of `content`.
+    source: tuple | None
+    # It has the tier's storage class, so its bytes may be in the tier.
+    cold: bool = False
+    # The drill has destroyed what may have been its only copy. Reads may fail, but never lie.
+    doubtful: bool = False
+    # Identifies it in the models of backups, where a version's ID can be `null`.
+    serial: int = field(default_factory=new_serial)
+
+    @property
+    def body(self):
+        return content(*self.source)
+
+
+@dataclass(kw_only=True)
+class Version(Stored):
+    """An object version, or a delete marker if it has no source."""
+
+    # None until a response or a listing has shown it.
+    id: str | None = None
+    encryption: str = "none"
+    tags: int = 0
+    lock: str = "none"
+    # RestoreObject may have brought it back from the tier.
+    is_recalled: bool = False
+
+    @property
+    def is_marker(self):
+        return self.source is None
+
+
+@dataclass(kw_only=True)
+class Package(Stored):
+    published: bool = True
+
+
+@dataclass
+class Bucket:
+    versioned: bool
+    # The versions of each key, oldest first.
+    keys: dict[str, list[Version]] = field(default_factory=dict)
+    # The users whom the bucket denies.
+    denied: set[str] = field(default_factory=set)
+    # A copy may have fewer rights than its original, so only its denials are checked.
+    is_copy: bool = False
+
+    def add(self, key, version):
+        earlier = self.keys.get(key, []) if self.versioned else []
+        self.keys[key] = [*earlier, version]
+
+    def remove(self, key, version):
+        self.keys[key].remove(version)
+        if not self.keys[key]:
+            del self.keys[key]
+
+    def current(self, key):
+        versions = self.keys.get(key)
+        return versions[-1] if versions and not versions[-1].is_marker else None
+
+    def versions(self):
+        return [(key, it) for key, versions in sorted(self.keys.items()) for it in versions]
+
+    def objects(self):
+        """The versions that are not delete markers, with their keys."""
+        return [(key, it) for key, it in self.versions() if not it.is_marker]
+
+
+@dataclass
+class User:
+    enabled: bool = True
+    # The buckets that the user's own policies deny.
+    denied: set[str] = field(default_factory=set)
+
+
+@dataclass
+class Credential:
+    user: str
+    # The key that created this one, without a policy that allowed it.
+    parent: Key | None = None
+
+
+@dataclass
+class Model:
+    buckets: dict[str, Bucket] = field(default_factory=dict)
+    # By format, and then by version.
+    repositories: dict[str, dict[str, Package]] = field(default_factory=dict)
+    users: dict[str, User] = field(default_factory=dict)
+    credentials: dict[Key, Credential] = field(default_factory=dict)
+    revoked: list[Key] = field(default_factory=list)
+    root: Key = ROOT
+    has_tier: bool = False
+    has_kms_key: bool = False
+
+    def copy(self):
+        # This is several times faster than `copy.deepcopy`.
+        return pickle.loads(pickle.dumps(self))
+
+    def stored(self):
+        """Everything that has bytes."""
+        versions = [it for bucket in self.buckets.values() for _, it in bucket.objects()]
+        return versions + [it for found in self.repositories.values() for it in found.values()]
+
+    def doubtful(self):
+        return [it for it in self.stored() if it.doubtful]
+
+    def may_be_tiered(self, stored):
+        return self.has_tier and stored.cold
+
+    def lose_tier(self):
+        for stored in filter(self.may_be_tiered, self.stored()):
+            stored.doubtful = True
+
+    def revoke(self, key):
+        del self.credentials[key]
+        self.revoked.append(key)
+        for child in [it for it, about in self.credentials.items() if about.parent == key]:
+            self.revoke(child)
+
+    def denied_users(self, bucket):
+        by_own_policy = {name for name, user in self.users.items() if bucket in user.denied}
+        return self.buckets[bucket].denied | by_own_policy

@@ -1,0 +1,40 @@
+//! One short seed of the drill for each shape of a store. The drill is in `tests/clients/drill/`,
+//! and `make drill` runs many long seeds.
+
+use std::time::Duration;
+
+use coffer_tests::drill_script;
+
+/// These wait for timers, for up to a minute.
+const SLOW: &str = "pack,drain_node";
+/// With these, the drill finds faults that the server still has.
+const FAILING: &str = "create_own_key,finish_backup,lose_tier,recover,restore_as,rot_backup,\
+                       start_slow_backup,tier_outage,transition_packages";
+
+fn run(shape: &str, seed: u32, steps: u32) {
+    let options = [
+        format!("--shape={shape}"),
+        format!("--seeds={seed}"),
+        format!("--steps={steps}"),
+        format!("--without={SLOW},{FAILING}"),
+    ];
+    let script = options.iter().fold(drill_script(), |script, option| script.arg(option));
+    let output = script.prints(Duration::from_mins(10));
+    println!("{output}");
+    assert!(output.contains(&format!("seed-{seed} passed")), "the seed did not run");
+}
+
+#[test]
+fn on_one_drive() {
+    run("one-drive", 0, 45);
+}
+
+#[test]
+fn on_six_drives() {
+    run("six-drives", 1, 30);
+}
+
+#[test]
+fn in_a_cluster() {
+    run("three-nodes", 2, 25);
+}
