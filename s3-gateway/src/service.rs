@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use coffer_access::{Access, Client, Store};
+use coffer_access::{Access, AuthType, Client, Store};
 use coffer_control_plane::feeds::Feeds;
 use coffer_control_plane::sites::Sites;
 use coffer_control_plane::{BucketSettings, Iam};
@@ -148,6 +148,11 @@ impl S3Gateway {
     /// Its pair of sites.
     pub fn sites(&self) -> Sites {
         self.shared.api.sites.clone()
+    }
+
+    /// The users and policies by which it authorizes.
+    pub fn access(&self) -> &Access {
+        &self.shared.api.access
     }
 
     /// The region that it names in responses.
@@ -422,7 +427,11 @@ impl Shared {
         if !signature.is_v4 && !self.signature_v2 {
             return Err(coverage::version_2_disabled());
         }
-        coverage::check(signature, query.unwrap_or_default(), &head.headers)?;
+        let query = query.unwrap_or_default();
+        coverage::check(signature, query, &head.headers)?;
+        if !signature.is_v4 && signature.auth_type == AuthType::Query && !self.names_object(head) {
+            coverage::check_version_2_bucket_url(&head.method, query)?;
+        }
         Ok(true)
     }
 
@@ -439,6 +448,13 @@ impl Shared {
 
     fn host_bucket(&self, headers: &HeaderMap) -> Option<String> {
         self.hosts.bucket_in(headers)
+    }
+
+    /// Whether a request has a key after its bucket.
+    fn names_object(&self, head: &Parts) -> bool {
+        let path = percent_decode_str(head.uri.path()).decode_utf8_lossy();
+        let key_position = if self.host_bucket(&head.headers).is_some() { 1 } else { 2 };
+        path.splitn(key_position + 1, '/').nth(key_position).is_some_and(|key| !key.is_empty())
     }
 
     /// The bucket that the host or the path names; empty if there is none.

@@ -223,6 +223,9 @@ class Presigned(Case):
             ("PUT", put, {"Content-Type": "text/y-test"}),
             ("PUT", get, {}),
             ("DELETE", get, {}),
+            ("GET", self.url("list_objects_v2", Prefix="public/"), {}),
+            ("GET", self.url("list_multipart_uploads", Prefix="public/"), {}),
+            ("DELETE", self.url("delete_bucket_encryption").replace("encryption&", ""), {}),
             ("GET", get.replace("/key?", "/other?"), {}),
             ("GET", get.replace("Expires=", "Expires=1"), {}),
         ):

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 
 use coffer_access::{AuthType, Signature};
+use hyper::Method;
 use hyper::header::{AUTHORIZATION, HeaderMap, HeaderName};
 use s3s_sigv4::{AuthorizationV4, PresignedUrlV4};
 
@@ -167,6 +168,26 @@ fn check_version_2_query<'a>(
         return Err(not_covered("the parameter id"));
     }
     Ok(())
+}
+
+/// Rejects a presigned URL of version 2 that lists or deletes a bucket, or lists all buckets. Its
+/// holder could remove `prefix`, or the newer subresource that the signer had meant.
+pub(crate) fn check_version_2_bucket_url(method: &Method, query: &str) -> Result<(), Failure> {
+    let selects_setting = |name: &str| {
+        SIGNED_BY_VERSION_2.contains(&name)
+            && !matches!(name, "uploads" | "versions")
+            && !name.starts_with("response-")
+    };
+    if form_urlencoded::parse(query.as_bytes()).any(|(name, _)| selects_setting(&name)) {
+        return Ok(());
+    }
+    match *method {
+        Method::GET => Err(not_covered("the parameters of a presigned listing, such as prefix")),
+        Method::DELETE => {
+            Err(not_covered("the parameters that tell a bucket from its settings in a DELETE URL"))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn check_version_2_headers(headers: &HeaderMap) -> Result<(), Failure> {

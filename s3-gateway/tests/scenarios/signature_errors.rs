@@ -102,7 +102,7 @@ async fn errors_about_time_show_both_clocks() {
     }
     for (draft, lifetime) in [
         (late.get("/photos").presigned(60), Some("60")),
-        (in_query(late.get("/photos"), "GET", "/photos", -940), None),
+        (in_query(late.get("/photos/a"), "GET", "/photos/a", -940), None),
     ] {
         let answer = draft.send().await;
         assert_eq!(answer.element("Message"), Some("Request has expired"));
@@ -116,7 +116,7 @@ async fn errors_about_time_show_both_clocks() {
 async fn the_part_of_a_signature_that_is_wrong_is_named() {
     let stand = with_bucket().await;
     let get = || stand.main.get("/photos");
-    let v2 = || in_query(get(), "GET", "/photos", 60);
+    let v2 = || in_query(stand.main.get("/photos/a"), "GET", "/photos/a", 60);
     let mut other_day = stand.main.clone();
     other_day.day = Some("20130524");
     let unsigned = get().changed(|headers| {

@@ -236,7 +236,8 @@ async fn version_2_covers_the_resource_and_its_subresources() {
         let told = in_headers(ask(), "GET", resource, &date).send().await;
         assert_eq!(told.status, 200, "{resource}: {}", told.text());
         let told = in_query(ask(), "GET", resource, 60).send().await;
-        assert_eq!(told.status, 200, "{resource}: {}", told.text());
+        let is_listing = matches!(query.0, "versions" | "prefix");
+        assert_eq!(told.status, if is_listing { 403 } else { 200 }, "{resource}: {}", told.text());
     }
     let delete = stand.main.delete("/photos").query("encryption", "");
     assert_eq!(in_headers(delete, "DELETE", "/photos", &date).send().await.error(), DENIED);

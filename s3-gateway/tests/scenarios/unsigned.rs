@@ -281,7 +281,18 @@ async fn version_2_rejects_what_its_string_to_sign_cannot_tell_apart() {
     for _ in 0..2 {
         typed_twice = typed_twice.query("content-type", "text/html");
     }
-    for draft in [get("a&versionId=1", "a&versionId=1"), typed_twice] {
+    let list = |name, resource| in_query(main.get("/photos").query(name, ""), "GET", resource, 60);
+    for draft in [
+        get("a&versionId=1", "a&versionId=1"),
+        typed_twice,
+        list("prefix", "/photos"),
+        list("events", "/photos"),
+        list("uploads", "/photos?uploads"),
+        list("versions", "/photos?versions"),
+        in_query(main.get("/photos/"), "GET", "/photos/", 60),
+        in_query(main.get("/"), "GET", "/", 60),
+        in_query(main.delete("/photos"), "DELETE", "/photos", 60),
+    ] {
         let answer = draft.send().await;
         assert_eq!(answer.error(), (403, "AccessDenied"));
         assert!(answer.text().contains("version 2 do not cover"), "{}", answer.text());
@@ -297,11 +308,13 @@ async fn version_2_may_sign_a_bucket_with_a_slash_but_not_a_key() {
     let stand = stand(|config| config.base_domains = vec!["s3.test".parse().expect("valid")]).await;
     let (main, date) = (&stand.main, http_date(0));
     assert_eq!(in_headers(main.put("/photos"), "PUT", "/photos/", &date).send().await.status, 200);
-    assert_eq!(in_query(main.get("/photos"), "GET", "/photos/", 60).send().await.status, 200);
+    assert_eq!(in_query(main.head("/photos"), "HEAD", "/photos/", 60).send().await.status, 200);
     let acl = in_query(main.get("/photos").query("acl", ""), "GET", "/photos/?acl", 60);
     assert_eq!(acl.send().await.status, 200);
+    let list = in_query(main.get("/").header("host", "photos.s3.test"), "GET", "/photos/", 60);
+    assert_eq!(list.send().await.error(), (403, "AccessDenied"));
     for (draft, resource) in [
-        (main.get("/photos"), "/videos/"),
+        (main.get("/photos").query("acl", ""), "/videos/?acl"),
         (main.get("/photos/key"), "/photos/key/"),
         (main.get("/").raw_path("/photos%2Fkey"), "/photos%2Fkey/"),
         (main.get("/key").header("host", "photos.s3.test"), "/photos/key/"),

@@ -38,7 +38,8 @@ fn keys_have_their_values_on_every_path() {
             // The gateway parses reads of objects itself, and leaves the rest to its library.
             let [get, list] = ["/photos/k", "/photos"]
                 .map(|target| fixture.send(&signer, auth, &request("GET", target), "").status);
-            assert_eq!(get, list, "{auth:?}");
+            // Version 2 cannot presign a listing.
+            assert_eq!(list, if matches!(auth, Auth::PresignedV2) { 403 } else { get }, "{auth:?}");
             denied.extend(is_denied(get).then(|| format!("{auth:?}")));
         }
         let objects = "/api/v1/buckets/photos/objects";
