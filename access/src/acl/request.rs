@@ -67,6 +67,13 @@ pub enum AclError {
          s3.block_public_access"
     )]
     Blocked,
+    /// The list is private, but would not make its bucket or object private.
+    #[error(
+        "a private ACL would have no effect, because the bucket's policy grants public access. \
+         Change that policy first. To make single objects public or private, enable ACLs and remove \
+         the public policy"
+    )]
+    PublicByPolicy,
     /// The request names another owner.
     #[error("an ACL cannot change the owner")]
     WrongOwner,

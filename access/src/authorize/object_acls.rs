@@ -114,6 +114,22 @@ impl Access {
         if is_true { Ok(()) } else { Err(AclError::Disabled) }
     }
 
+    /// Applications hide an object by making its list private, so that must not succeed while the
+    /// object stays public.
+    pub(crate) fn check_hides(
+        &self,
+        sent: &Sent,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        request: &AclRequest,
+    ) -> Result<(), AclError> {
+        let is_private = bucket.owner().is_some_and(|owner| request.is_owner_only(owner));
+        if is_private && self.is_public_by_policy(sent, Resource::Object(bucket, key, None)) {
+            return Err(AclError::PublicByPolicy);
+        }
+        Ok(())
+    }
+
     fn is_public_by_policy(&self, sent: &Sent, object: Resource<'_>) -> bool {
         // The writer's own address must not make a policy for some networks look public.
         let sent = Sent {

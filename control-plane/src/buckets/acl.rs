@@ -14,7 +14,7 @@ type Proof = Authorized<BucketSetting, BucketRef>;
 
 impl BucketSettings {
     /// Replaces the access control list of a bucket. Where lists are disabled, a private one is
-    /// accepted and changes nothing.
+    /// accepted if the bucket is private anyway.
     pub fn put_bucket_acl(
         &self,
         put: Authorized<BucketSetting, SetBucketAcl>,
@@ -29,6 +29,8 @@ impl BucketSettings {
                     rules.set_acl(access.resolve_acl(&request, &rules, owner, owner)?);
                 } else if !request.is_owner_only(owner) {
                     return Err(AclError::Disabled.into());
+                } else if rules.is_public() {
+                    return Err(AclError::PublicByPolicy.into());
                 }
                 Ok(rules)
             })

@@ -102,6 +102,12 @@ impl From<AclError> for Failure {
                 "ACLs are disabled for the bucket: grant the access in its policy, or change its \
                  object ownership",
             ),
+            AclError::PublicByPolicy => conflict(
+                "public-by-policy",
+                "The bucket's policy is public",
+                "a private ACL would have no effect, because the bucket's policy grants public \
+                 access: change that policy first",
+            ),
             AclError::Blocked => conflict(
                 "public-acl-blocked",
                 "Public ACLs are blocked",

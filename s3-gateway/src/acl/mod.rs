@@ -61,7 +61,7 @@ pub(crate) fn add_version(headers: &mut HeaderMap, bucket: &BucketInfo, version:
 impl From<AclError> for Failure {
     fn from(error: AclError) -> Self {
         let code = match error {
-            AclError::Disabled => Code::AccessControlListNotSupported,
+            AclError::Disabled | AclError::PublicByPolicy => Code::AccessControlListNotSupported,
             AclError::ConflictsWithOwnership => Code::InvalidBucketAclWithObjectOwnership,
             AclError::Blocked | AclError::WrongOwner => Code::AccessDenied,
             AclError::TooManyGrants => Code::MalformedAcl,

@@ -137,6 +137,15 @@ class Disabled(Bucket):
         ROOT.put_object_acl(**self.at("open/a"), ACL="public-read")
         self.assertEqual(read(ANONYMOUS, self.bucket, "open/a"), b"x")
         self.refused("AccessControlListNotSupported", 400, self.put, key="a", ACL="public-read")
+        rejected = ("AccessControlListNotSupported", 400)
+        self.refused(*rejected, ROOT.put_bucket_acl, Bucket=self.bucket, ACL="private")
+        self.put("closed")
+        owner_only = {"AccessControlPolicy": document((ROOT_ID, "FULL_CONTROL"))}
+        for ownership in ["ObjectWriter", "BucketOwnerEnforced"]:
+            self.set_ownership(ownership)
+            for private in [{"ACL": "private"}, owner_only]:
+                self.refused(*rejected, ROOT.put_object_acl, **self.at("open/a"), **private)
+                ROOT.put_object_acl(**self.at("closed"), **private)
         # Public for the writer's own address is not public.
         local = {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
         self.set_policy(self.statement("Allow", "GetObject", local, "*"))
