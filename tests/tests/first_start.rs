@@ -128,10 +128,11 @@ fn health_is_told_on_both_ports_without_a_login() {
         let answer = plain_get(server.management, path).expect("an answer");
         assert_eq!(answer.status, 200, "{path} on the management port");
     }
-    for path in ["/-/live", "/-/ready", "/-/health", "/-/metrics"] {
+    for path in ["/-/live", "/-/ready", "/-/health"] {
         let answer = plain_get(server.s3, path).expect("an answer");
         assert_eq!(answer.status, 200, "{path} on the S3 port");
     }
+    assert_eq!(plain_get(server.s3, "/-/metrics").expect("an answer").status, 401);
     let anonymous = plain_get(server.s3, "/").expect("an answer");
     assert_eq!((anonymous.status, anonymous.element("Code")), (403, Some("AccessDenied".into())));
     server.stop();

@@ -4,7 +4,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use coffer_access::{Access, Actor, ApiHeaders, Client, Repository, Sent, Store};
+use coffer_access::{Access, Actor, ApiHeaders, Client, Principal, Repository, Sent, Store};
 use coffer_control_plane::{BucketSettings, Iam, Repositories};
 use coffer_package_types::Capabilities;
 use coffer_types::{PackageFormat, RequestId};
@@ -108,6 +108,14 @@ impl Registries {
     /// What declarative repositories have done since startup.
     pub fn declarative_stats(&self) -> DeclarativeStats {
         DeclarativeStats::of(&self.shared)
+    }
+
+    /// Who sent a request without a body, by any credentials that a registry accepts. `None` if it has
+    /// none, or wrong ones.
+    pub fn authenticate(&self, head: &Parts, client: Client) -> Option<(Principal, Sent)> {
+        let sent = Sent { id: RequestId(0), client, time: self.shared.now(), session: None };
+        let principal = service::identify(&self.shared, head, &sent, false).ok()?.principal;
+        (principal != Principal::Anonymous).then_some((principal, sent))
     }
 
     /// Where a request goes; `None` if it is not for a registry.

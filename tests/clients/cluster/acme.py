@@ -128,7 +128,7 @@ class OneNode(Case):
         self.assertIn("IssueCertificate", self.coffer("audit", "list", "--json"))
         self.assertIn(f"https://{NAME}:{node.management}/", self.coffer("signin"))
         self.assertIn("<html", fetch(node.management, "/", NAME))
-        self.assertRegex(fetch(node.port, "/-/metrics"), r"expiry_timestamp_seconds \d{10}\n")
+        self.assertRegex(fetch(node.management, "/metrics"), r"expiry_timestamp_seconds \d{10}\n")
         node.kill()
         for path in filter(Path.is_file, Path(node.folder).rglob("*")):
             self.assertFalse(b"PRIVATE KEY" in path.read_bytes(), path)

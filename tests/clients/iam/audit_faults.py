@@ -101,7 +101,7 @@ class FullDisk(unittest.TestCase):
         wait("the file is behind", lambda: node.metric("audit_file_behind"))
         self.assertGreater(node.metric("audit_file_pending_entries"), 0)
         self.assertIn("No space left", node.coffer("status", code=None))
-        health = node.ask("GET", "/-/health", key=None).expect(200).body
+        health = node.ask("GET", "/-/health").expect(200).body
         self.assertEqual(json.loads(health)["failing_checks"], ["audit_file"])
         self.assertNotIn(b"audit.log", health)
         file.with_name("filler").unlink()

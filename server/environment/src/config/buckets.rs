@@ -1,4 +1,4 @@
-//! Settings that apply to all buckets, or give new buckets their defaults.
+//! Settings that apply to the whole S3 port or to all buckets, or give new buckets their defaults.
 
 use std::time::Duration;
 
@@ -30,6 +30,8 @@ pub struct BucketSettings {
     pub allow_insecure_customer_keys: bool,
     /// Whether signatures of version 2 are accepted.
     pub signature_v2: bool,
+    /// Whether anyone may read health details and metrics on the S3 port.
+    pub has_public_metrics: bool,
     /// Whether objects are encrypted if neither their request nor their bucket says so.
     pub encrypt_by_default: bool,
     /// Which new objects are compressed in buckets without a setting of their own.
@@ -54,6 +56,7 @@ impl BucketSettings {
             allow_insecure_customer_keys: layers
                 .value("s3.allow_insecure_customer_keys", value::switch),
             signature_v2: layers.value("s3.signature_v2", value::switch),
+            has_public_metrics: layers.value("s3.public_metrics", value::switch),
             encrypt_by_default: layers.value("encryption.by_default", value::switch),
             compression: layers.value("compression.default", compression),
             lifecycle_day: layers.optional("lifecycle.day", day).filter(|day| *day != DAY),

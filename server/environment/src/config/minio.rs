@@ -34,7 +34,7 @@ const REPLACEMENTS: &[(&str, &str)] = &[
     ("IDENTITY_OPENID_", "COFFER_OIDC_ISSUER and the other oidc settings"),
     ("IDENTITY_LDAP_", "COFFER_LDAP_URL and the other ldap settings"),
     ("AUDIT_", "COFFER_AUDIT_FILE"),
-    ("PROMETHEUS_", "the path /-/metrics, which needs no token"),
+    ("PROMETHEUS_", "the path /-/metrics with a bearer token, or COFFER_S3_PUBLIC_METRICS"),
 ];
 
 /// The warning for a variable, if it is one of MinIO's.

@@ -155,6 +155,9 @@ pub const SETTINGS: &[Setting] = &[
         "In headers, presigned URLs and forms. It covers less of a request than version 4, so turn \
          it off if no client needs it. boto3 presigns with it by default.",
     ),
+    one("s3.public_metrics", None, "false")
+        .about("Show metrics and health details to anyone on the S3 port")
+        .details("Otherwise `/-/metrics` and the details of `/-/health` need a token or a key."),
     one("management.listen", Some("--management-listen"), "127.0.0.1:9001")
         .about("Listen address of the console, management API and probes")
         .details(
@@ -253,7 +256,8 @@ pub const SETTINGS: &[Setting] = &[
          `USER=write:BUCKET[/FOLDER]`. Repeat a user to combine them. Existing users are not changed.",
     ),
     one("provision.keys_file", None, "").about("File with access keys to create once").details(
-        "Each line is `USER=ACCESS-KEY-ID:SECRET`, for a user in `provision.users`. A key that is \
+        "Each line is `USER=ACCESS-KEY-ID:SECRET`, for a user in `provision.users`. A changed \
+         secret replaces the old one. A key that is \
          disabled or deleted later stays so.",
     ),
     one("lifecycle.day", None, "").about("Length of a day in lifecycle rules, for tests").details(

@@ -170,6 +170,16 @@ pub(crate) enum State {
     Stopping,
 }
 
+impl State {
+    /// The status of a health response.
+    pub(crate) fn status(self) -> StatusCode {
+        match self {
+            Self::Serving | Self::Degraded => StatusCode::OK,
+            Self::Starting | Self::Failed | Self::Stopping => StatusCode::SERVICE_UNAVAILABLE,
+        }
+    }
+}
+
 /// Everything that the health endpoint, the status page and the console report.
 #[derive(Debug, Serialize)]
 pub(crate) struct Health {
@@ -655,12 +665,8 @@ pub(crate) fn health(lifecycle: &Lifecycle) -> Response<ResponseBody> {
     for drive in health.protection.iter_mut().flat_map(|all| &mut all.drives) {
         (drive.path, drive.why) = Default::default();
     }
-    let status = match health.state {
-        State::Serving | State::Degraded => StatusCode::OK,
-        State::Starting | State::Failed | State::Stopping => StatusCode::SERVICE_UNAVAILABLE,
-    };
     let json = serde_json::to_vec(&health).expect("plain fields always become JSON");
-    response::with_type(status, "application/json", json)
+    response::with_type(health.state.status(), "application/json", json)
 }
 
 #[cfg(test)]

@@ -23,8 +23,8 @@ use super::{check_page, code, row, table_head};
 const INTRODUCTION: &str = "\
 # Metrics reference
 
-The server exposes these Prometheus metrics at `/metrics` on the management port and at `/-/metrics`
-on the S3 port, without authentication. Counters restart at zero with the process. Storage metrics
+The server exposes these Prometheus metrics at `/metrics` on the management port, and with a token or a key at `/-/metrics`
+on the S3 port. Counters restart at zero with the process. Storage metrics
 appear once the store is open, and `coffer_cluster_*` only on the nodes of a cluster.
 `coffer_acme_*`, `coffer_key_service_*`, `coffer_tier_*` and `coffer_traces_*` appear only if those features are configured.
 

@@ -6,6 +6,7 @@
 use std::future::ready;
 use std::sync::Arc;
 
+use coffer_access::{Client, Server, action};
 use coffer_environment::host::shutdown::ShutdownWatch;
 use coffer_package_registries::{Outcome, Registries};
 use coffer_s3_gateway::{OperationName, S3Gateway, Visitor};
@@ -13,6 +14,7 @@ use coffer_storage_engine::Engine;
 use coffer_types::BucketName;
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
+use hyper::http::request::Parts;
 use hyper::{Request, Response};
 
 use crate::http::body::{RequestBody, ResponseBody};
@@ -22,7 +24,7 @@ use crate::observability::access_log::{ErrorCode, Operation};
 use crate::reports::logs::BucketLogs;
 use crate::routes::cluster::Router;
 use crate::routes::management::ManagementHandler;
-use crate::routes::s3::{Backend, Protocol, S3Handler};
+use crate::routes::s3::{Backend, Details, DetailsDenied, Protocol, S3Handler};
 use crate::routes::shares::ShareSite;
 
 /// The protocols behind the S3 port.
@@ -52,6 +54,28 @@ impl Backend for Gateway {
 
     fn bucket_logs(&self) -> Option<&Arc<BucketLogs>> {
         Some(&self.logs)
+    }
+
+    fn authorize_details(
+        &self,
+        head: &Parts,
+        client: Client,
+        details: Details,
+    ) -> Result<(), DetailsDenied> {
+        let access = self.s3.access();
+        // No read barrier: monitoring matters most when a node has no leader or its store has failed.
+        _ = access.refresh();
+        let (principal, sent) =
+            self.registries.authenticate(head, client).ok_or(DetailsDenied::Unauthenticated)?;
+        let is_allowed = match details {
+            Details::Health => {
+                access.if_allowed(&principal, (&sent, &()), action::GetOverview, Server).is_ok()
+            }
+            Details::Metrics => {
+                access.if_allowed(&principal, (&sent, &()), action::ListMetrics, Server).is_ok()
+            }
+        };
+        if is_allowed { Ok(()) } else { Err(DetailsDenied::Forbidden) }
     }
 
     fn router(&self) -> Option<&Router> {

@@ -456,6 +456,7 @@ fn s3_handler_config(
 ) -> S3HandlerConfig {
     S3HandlerConfig {
         domains: settings.bucket_domains(),
+        has_public_metrics: settings.buckets.has_public_metrics,
         header_bytes: settings.limits.header_bytes,
         body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),

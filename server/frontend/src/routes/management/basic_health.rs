@@ -1,12 +1,12 @@
 //! `/healthz` for a host name that the port does not know. Probes use such names, but so can a web
 //! page (DNS rebinding). So this has the status of the full response, and only its basic fields.
 
-use hyper::{Response, StatusCode};
+use hyper::Response;
 use serde_json::Value;
 
 use crate::http::body::ResponseBody;
 use crate::http::response;
-use crate::observability::health::{Lifecycle, State};
+use crate::observability::health::Lifecycle;
 
 // Lists of what is allowed, so that a field that is added to the full response stays out.
 const FIELDS: &[&str] = &[
@@ -27,15 +27,11 @@ const STORE_FIELDS: &[&str] =
 
 pub(super) fn response(lifecycle: &Lifecycle) -> Response<ResponseBody> {
     let health = lifecycle.health();
-    let status = match health.state {
-        State::Serving | State::Degraded => StatusCode::OK,
-        State::Starting | State::Failed | State::Stopping => StatusCode::SERVICE_UNAVAILABLE,
-    };
     let mut json = serde_json::to_value(&health).expect("plain fields always become JSON");
     keep(&mut json, FIELDS);
     keep(&mut json["start"], START_FIELDS);
     keep(&mut json["store"], STORE_FIELDS);
-    response::with_type(status, "application/json", json.to_string())
+    response::with_type(health.state.status(), "application/json", json.to_string())
 }
 
 fn keep(object: &mut Value, fields: &[&str]) {

@@ -282,6 +282,7 @@ mod tests {
             (BodyLimits { idle: Duration::from_secs(1), min_rate: 0 }, Arc::default());
         let s3_handler = S3HandlerConfig {
             domains: Vec::new(),
+            has_public_metrics: false,
             header_bytes: 8 << 10,
             body_limits,
             first_request: 1,

@@ -8,6 +8,7 @@
 //! Every response, except those of probes, carries a request id, is counted, and is logged in one
 //! line.
 
+mod monitoring;
 mod waiting_page;
 
 use std::future::Future;
@@ -25,8 +26,10 @@ use coffer_types::RequestId;
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use hyper::body::Incoming;
+use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method, Request, Response, StatusCode, header};
 
+pub use self::monitoring::{Details, DetailsDenied};
 use crate::http::body::{CountedBody, InboundBody, Progress, RequestBody, ResponseBody, TooSlow};
 use crate::http::connections::RunningRequest;
 use crate::http::forwarded::ClientResolver;
@@ -67,6 +70,11 @@ pub trait Backend: Send + Sync + 'static {
         None
     }
 
+    /// Whether the credentials of a request allow it to read these details.
+    fn authorize_details(&self, _: &Parts, _: Client, _: Details) -> Result<(), DetailsDenied> {
+        Err(DetailsDenied::Unauthenticated)
+    }
+
     /// Decides where requests run; `None` without peers.
     fn router(&self) -> Option<&Router>;
 
@@ -90,6 +98,8 @@ pub trait Backend: Send + Sync + 'static {
 pub struct S3HandlerConfig {
     /// Domains whose subdomains name buckets, for the S3 API or as websites.
     pub domains: Vec<String>,
+    /// Whether anyone may read health details and metrics.
+    pub has_public_metrics: bool,
     /// Bytes of a request's line and headers.
     pub header_bytes: usize,
     /// How slowly a client may send a body.
@@ -259,7 +269,7 @@ impl<F: Backend> S3Handler<F> {
         response.map(|body| CountedBody::new(body, Some(exchange)))
     }
 
-    fn probe<B>(&self, request: &Request<B>) -> Option<Response<ResponseBody>> {
+    fn probe<B>(&self, request: &Request<B>, client: Client) -> Option<Response<ResponseBody>> {
         let path = request.uri().path();
         let of_minio = path.strip_prefix("/minio/health/");
         let name = of_minio.or_else(|| path.strip_prefix("/-/"))?;
@@ -267,15 +277,37 @@ impl<F: Backend> S3Handler<F> {
         if !is_read || names_bucket(request, &self.config.domains) {
             return None;
         }
+        let authorize = |details| self.authorize_details(request, client, details);
+        let has_details = || authorize(Details::Health).is_ok();
         match name {
             _ if of_minio.is_some() => self.minio_probe(request, name),
             "live" => Some(health::live(&self.lifecycle)),
             "ready" => Some(health::ready(&self.lifecycle)),
-            "health" => Some(health::health(&self.lifecycle)),
-            "can-stop" => Some(health::can_stop(&self.lifecycle)),
-            "metrics" => Some(self.metrics.response()),
+            "health" => Some(monitoring::health(&self.lifecycle, has_details())),
+            "can-stop" => Some(monitoring::can_stop(&self.lifecycle, has_details())),
+            "metrics" => Some(monitoring::metrics(&self.metrics, authorize(Details::Metrics))),
             _ => None,
         }
+    }
+
+    fn authorize_details<B>(
+        &self,
+        request: &Request<B>,
+        client: Client,
+        details: Details,
+    ) -> Result<(), DetailsDenied> {
+        if self.config.has_public_metrics {
+            return Ok(());
+        }
+        if !request.headers().contains_key(header::AUTHORIZATION) {
+            return Err(DetailsDenied::Unauthenticated);
+        }
+        let backend = self.backend.load_full().ok_or(DetailsDenied::Starting)?;
+        let (mut head, ()) = Request::new(()).into_parts();
+        head.method.clone_from(request.method());
+        head.uri.clone_from(request.uri());
+        head.headers.clone_from(request.headers());
+        backend.authorize_details(&head, client, details)
     }
 
     /// MinIO's probes, unless their paths belong to a bucket or a repository.
@@ -290,7 +322,8 @@ impl<F: Backend> S3Handler<F> {
             _ if is_taken => None,
             "live" => Some(health::live(&self.lifecycle)),
             "cluster" | "cluster/read" if query.split('&').any(|it| it == "maintenance=true") => {
-                let mut response = health::can_stop(&self.lifecycle);
+                let mut response =
+                    monitoring::can_stop(&self.lifecycle, self.config.has_public_metrics);
                 if !response.status().is_success() {
                     *response.status_mut() = StatusCode::PRECONDITION_FAILED;
                 }
@@ -313,7 +346,7 @@ impl<F: Backend> Handler for S3Handler<F> {
         _running: &RunningRequest,
     ) -> Response<Counted> {
         let client = self.config.client_resolver.client(&mut request, peer);
-        let mut response = match self.probe(&request) {
+        let mut response = match self.probe(&request, client) {
             Some(answer) => answer.map(|body| CountedBody::new(body, None)),
             None => self.serve(request.map(InboundBody::Direct), client).await,
         };

@@ -98,6 +98,7 @@ impl Port {
         let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)));
         let config = S3HandlerConfig {
             domains: vec!["s3.test".to_owned()],
+            has_public_metrics: true,
             header_bytes: limits.header_bytes,
             body_limits: limits.body_limits(),
             first_request: 1,
@@ -463,6 +464,7 @@ fn request_ids_do_not_repeat() {
     let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)));
     let config = S3HandlerConfig {
         domains: Vec::new(),
+        has_public_metrics: false,
         header_bytes: 1,
         body_limits: LIMITS.body_limits(),
         first_request: u64::MAX - 3,
