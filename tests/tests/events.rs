@@ -8,7 +8,7 @@ const LIMIT: Duration = Duration::from_mins(5);
 
 #[test]
 fn targets() {
-    event_script("targets.py").passes(10, LIMIT);
+    event_script("targets.py").passes(11, LIMIT);
 }
 
 #[test]

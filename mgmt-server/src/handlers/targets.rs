@@ -43,7 +43,7 @@ impl Handled for CreateTarget {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<TargetInfo>, Failure> {
         let Self { name, kind, settings } = &asked.what;
         let create = asked.may(action::CreateTarget, name.clone())?;
-        let target = targets::changed(targets::blank(*kind), settings)?;
+        let target = targets::changed(&targets::blank(*kind), settings)?;
         api.targets.create(create, target.clone()).await?;
         saved(api, &asked, name, &target, settings).await.map(Reply::new)
     }
@@ -58,7 +58,7 @@ impl Handled for UpdateTarget {
             let _reads = asked.may_also(action::GetOverview, Server)?;
         }
         let seen = api.targets.get(&update)?;
-        let target = targets::changed(seen.target.clone(), &asked.what)?;
+        let target = targets::changed(&seen.target, &asked.what)?;
         api.targets.update(update, seen, target.clone()).await?;
         saved(api, &asked, &asked.at, &target, &asked.what).await.map(Reply::new)
     }

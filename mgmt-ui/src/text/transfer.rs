@@ -37,7 +37,8 @@ texts! {
     targets_sasl = "SASL mechanism";
     targets_jetstream = "Wait until a JetStream stream has stored each event";
     targets_secret = "Secret key";
-    targets_secret_kept = "Leave it empty to keep the stored one.";
+    targets_secret_kept = "Leave it empty to keep the stored one. A new server, proxy or CA \
+        needs a password again.";
     targets_more = "More settings";
     targets_bucket = "Bucket for backups";
     targets_bucket_help = "BUCKET or BUCKET/PREFIX. Back up to it as target://NAME.";

@@ -40,8 +40,11 @@ class AnyBroker:
         self.broker.start()
         self.assertEqual(self.count_test_events(), before + 1)
 
+    def reroute(self, *flags):
+        self.target("set", *flags, "--secret-file", self.broker.password_file)
+
     def test_a_dead_server_is_skipped(self):
-        self.target("set", "--url", self.broker.url.replace("//", f"//127.0.0.1:{free_port()},"))
+        self.reroute("--url", self.broker.url.replace("//", f"//127.0.0.1:{free_port()},"))
         self.assert_works(self.RESPONSE)
 
     def test_wrong_settings_are_explained(self):
@@ -49,7 +52,7 @@ class AnyBroker:
         self.assert_fails("no stream|no queue|topic does not exist")
         self.target("set", "--secret-file", write(self.store.folder, "wrong", f"wrong-{SECRET}"))
         self.assert_fails("authorization|Authentication|password")
-        self.target("set", "--target-ca", certificate(self.store.folder, "other")[0])
+        self.reroute("--target-ca", certificate(self.store.folder, "other")[0])
         self.assert_fails("certificate")
 
     def test_notifications_survive_an_outage_and_a_crash(self):
@@ -105,7 +108,7 @@ class Nats(AnyBroker, TargetCase):
         self.assert_fails("Permissions Violation")
 
     def test_the_server_may_demand_tls(self):
-        self.target("set", "--url", self.broker.url.replace("tls", "nats"), "--no-target-ca")
+        self.reroute("--url", self.broker.url.replace("tls", "nats"), "--no-target-ca")
         self.assert_fails("certificate")
 
     def test_a_token(self):
@@ -123,7 +126,7 @@ class RabbitMq(AnyBroker, TargetCase):
     def test_a_full_queue_and_missing_names(self):
         url = f"amqp://127.0.0.1:{self.broker.plain_port}"
         self.broker.create_topic("small", {"x-max-length": 1, "x-overflow": "reject-publish"})
-        self.target("set", "--url", f"{url}/%2F", "--no-target-ca", "--routing-key", "small")
+        self.reroute("--url", f"{url}/%2F", "--no-target-ca", "--routing-key", "small")
         self.assert_works(self.RESPONSE)
         self.assert_fails("may be full")
         self.target("set", "--exchange", "missing")

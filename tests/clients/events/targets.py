@@ -11,6 +11,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 from target_case import SECRET, TargetCase, certificate, free_port, write
 
@@ -65,6 +66,9 @@ class Targets(TargetCase):
         body = {"name": name, "kind": kind, "settings": settings | {"noTest": True}}
         return self.store.manage("POST", "targets", body)
 
+    def change(self, name, settings):
+        return self.store.manage("PUT", f"targets/{name}", settings | {"noTest": True})
+
     def test_requests_are_signed_and_carry_the_token(self):
         self.set_secrets()
         self.target("set", "--url", self.shown()["url"])
@@ -103,8 +107,34 @@ class Targets(TargetCase):
             body = self.store.manage("GET", path).expect(200).body.decode()
             self.assertIn(self.hook.url, body)
             self.assertNotRegex(body, f"{SECRET}|whsec_")
-        self.target("set", "--url", f"http://127.0.0.1:{free_port()}/{SECRET}")
+        self.target("set", "--url", f"http://127.0.0.1:{free_port()}/{SECRET}", "--no-token")
         self.assert_fails("cannot connect")
+
+    def test_a_stored_secret_does_not_follow_a_new_route(self):
+        ca = Path(certificate(self.store.folder, "other")[0]).read_text()
+        token, topic = {"token": SECRET}, {"topic": "t"}
+        for kind, scheme, secret, more in [
+            ("webhook", "https", token, {}),
+            ("webhook", "https", {"url": f"https://127.0.0.1:1/{SECRET}"}, {}),
+            ("registry", "https", token, {}),
+            ("registry", "https", LOGIN, {}),
+            ("nats", "tls", token, topic),
+            ("kafka", "kafkas", LOGIN, topic),
+            ("amqp", "amqps", LOGIN, topic),
+        ]:
+            url = f"{scheme}://127.0.0.1:1"
+            self.create("moved", kind, {"url": url} | secret | more).expect(201)
+            routes = [{"ca": ca}, {"proxy": self.hook.url} if scheme == "https" else {}]
+            if "url" not in secret:
+                plain = "nats" if kind == "nats" else scheme[:-1]
+                routes = [{"url": f"{plain}://127.0.0.1:1"}, {"url": f"{url}0"}, *routes]
+                routes += [] if scheme == "https" else [{"url": f"{url},127.0.0.1:2"}]
+            self.change("moved", {"url": url} if "url" not in secret else {}).expect(200)
+            for route in filter(None, routes):
+                with self.subTest(kind, route=route):
+                    self.assertIn(b"stored", self.change("moved", route).expect(400).body)
+                    self.change("moved", route | secret).expect(200)
+            self.store.manage("DELETE", "targets/moved").expect(204)
 
     def test_redirects_are_not_followed(self):
         self.hook.status = 307

@@ -1,5 +1,5 @@
-//! What waited in a sample's feeds is delivered, with the stored secrets, once its targets point to
-//! servers that respond.
+//! What waited in a sample's feeds is delivered, signed with the stored secrets, once its targets
+//! point to servers that respond.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -56,8 +56,9 @@ fn serve_webhook(listener: TcpListener) -> Receiver<Event> {
 }
 
 /// Points the backlog's target to `url`, and ends the pause after its last failure.
-fn redirect(server: &Server, backlog: &Value, kind: &str, url: &str) {
-    remote(server, &server.keys, &["target", "set", text(&backlog["target"]), "--url", url]);
+fn redirect(server: &Server, backlog: &Value, kind: &str, url: &str, flags: &[&str]) {
+    let set = ["target", "set", text(&backlog["target"]), "--url", url];
+    remote(server, &server.keys, &[&set[..], flags].concat());
     remote(server, &server.keys, &["bucket", kind, "retry", text(&backlog["bucket"])]);
 }
 
@@ -65,7 +66,11 @@ pub(super) fn deliver_events(server: &Server, backlog: &Value) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}/events", listener.local_addr().expect("an address"));
     let events = serve_webhook(listener);
-    redirect(server, backlog, "notification", &url);
+    // A stored token does not follow its target to another server.
+    let mut token = tempfile::NamedTempFile::new().expect("a file");
+    token.write_all(text(&backlog["authorization"]).as_bytes()).expect("written");
+    let flags = ["--token-file", token.path().to_str().expect("text")];
+    redirect(server, backlog, "notification", &url, &flags);
 
     let waiting: BTreeSet<_> = list(&backlog["events"]).iter().map(text).collect();
     let mut missing = waiting.clone();
@@ -93,7 +98,7 @@ pub(super) fn replicate(server: &Server, backlog: &Value) {
     for request in list(&backlog["setup"]) {
         check(&destination, request);
     }
-    redirect(server, backlog, "replication", &destination.endpoint());
+    redirect(server, backlog, "replication", &destination.endpoint(), &[]);
 
     assert!(!list(&backlog["replicas"]).is_empty());
     for request in list(&backlog["replicas"]) {

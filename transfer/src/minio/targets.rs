@@ -65,7 +65,7 @@ pub(crate) fn translate(section: &Section) -> Result<Target, Untranslatable> {
             new.url = Some(format!("{scheme}://{host}"));
         }
     }
-    Ok(changed(blank(kind), &new)?)
+    Ok(changed(&blank(kind), &new)?)
 }
 
 #[cfg(test)]

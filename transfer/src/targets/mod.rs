@@ -5,6 +5,7 @@ mod health;
 mod limits;
 mod log;
 mod registry;
+mod secrets;
 mod settings;
 
 use coffer_access::policy::AccountNumber;

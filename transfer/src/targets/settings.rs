@@ -13,7 +13,9 @@ use coffer_control_plane::targets::{
 use coffer_mgmt_api::{Hidden, TargetKind, UpdateTarget};
 use coffer_types::BucketName;
 
-use super::{HIDDEN_PATH, InvalidTarget, limits, outbound, publisher, registry, shown_url};
+use super::{
+    HIDDEN_PATH, InvalidTarget, limits, outbound, publisher, registry, secrets, shown_url,
+};
 
 const DEFAULT_REGION: &str = "us-east-1";
 const DEFAULT_SASL: &str = "plain";
@@ -34,7 +36,13 @@ pub fn blank(kind: TargetKind) -> Target {
 }
 
 /// The target with these changes, if it is valid then.
-pub fn changed(mut target: Target, change: &UpdateTarget) -> Result<Target, InvalidTarget> {
+pub fn changed(old: &Target, change: &UpdateTarget) -> Result<Target, InvalidTarget> {
+    let new = apply(old.clone(), change)?;
+    secrets::check_not_redirected(old, &new, change)?;
+    Ok(new)
+}
+
+fn apply(mut target: Target, change: &UpdateTarget) -> Result<Target, InvalidTarget> {
     let change = &mut change.clone();
     // A client that sends back the URL as it was shown keeps the hidden path.
     let url = change.url.take().filter(|url| *url != shown_url(&target));
