@@ -7,6 +7,7 @@ use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::{ClockHistory, CommandActor};
+use coffer_storage_engine::replica::LEVEL;
 use futures::future::BoxFuture;
 use zeroize::Zeroizing;
 
@@ -46,6 +47,11 @@ pub trait DocumentStore: Send + Sync + 'static {
     /// The engine, if it is a member of a cluster.
     fn cluster_member(&self) -> Option<Engine> {
         self.engine().filter(Engine::is_member)
+    }
+
+    /// The newest level that all nodes can read.
+    fn level(&self) -> u32 {
+        self.engine().and_then(|engine| engine.topology()).map_or(LEVEL, |topology| topology.level)
     }
 
     /// The same store, whose log names `asker` with each change.

@@ -49,7 +49,7 @@ pub use directory::{Access, PolicyAlert};
 pub use documents::DocumentStore;
 pub use error::{AccessError, RulesError};
 pub use lookup::Lookup;
-pub use model::account::{AccessKey, Account, KeyOrigin, KeyTerms};
+pub use model::account::{AccessKey, Account, KeyLineage, KeyOrigin, KeyTerms};
 pub use model::backup_state::{BackupKey, LastBackup, Remote};
 pub use model::client::{Client, Sent, TlsVersion, network};
 pub use model::connections::{

@@ -41,6 +41,12 @@ pub struct AccessKey {
     pub user: Option<UserName>,
     /// Where it comes from.
     pub source: KeySource,
+    /// The key that signed the request which created it, unless that is a root or configured key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<AccessKeyId>,
+    /// The key with which it is disabled, expires and is deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends_with: Option<AccessKeyId>,
     /// What it is for.
     pub about: String,
     /// When it was created.

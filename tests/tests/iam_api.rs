@@ -57,6 +57,11 @@ fn a_key_is_created_with_a_given_id_and_secret() {
 }
 
 #[test]
+fn keys_end_with_the_key_that_created_them() {
+    iam_script("key_lineage.py").passes(4, LIMIT);
+}
+
+#[test]
 fn an_export_loses_no_deny() {
     iam_script("exports.py").passes(3, LIMIT);
 }

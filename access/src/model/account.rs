@@ -60,7 +60,24 @@ pub struct AccessKey {
     pub changed: Timestamp,
     /// What can be changed about it.
     pub terms: KeyTerms,
+    /// The keys that it depends on.
+    pub lineage: KeyLineage,
     pub used: LastUse,
+}
+
+/// Where an access key came from, if the request that created it was signed with another one. Both
+/// fields name existing keys. Their order is on disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyLineage {
+    /// That key; once it is deleted, its own creator.
+    pub creator: Option<AccessKeyId>,
+    /// The key that it cannot outlast.
+    pub ends_with: Option<AccessKeyId>,
+}
+
+impl KeyLineage {
+    /// The first cluster level that can read it.
+    pub const LEVEL: u32 = 11;
 }
 
 /// What can be changed about an access key.
@@ -86,8 +103,8 @@ impl AccessKey {
     /// A new key of the account itself. A start makes such keys, and does not know the time yet.
     pub fn new(id: AccessKeyId, secret: Secret, account: Arc<Account>, origin: KeyOrigin) -> Self {
         let (created, changed) = Default::default();
-        let (terms, used) = Default::default();
-        Self { id, secret, account, origin, user: None, created, changed, terms, used }
+        let (terms, lineage, used) = Default::default();
+        Self { id, secret, account, origin, user: None, created, changed, terms, lineage, used }
     }
 
     /// Whether it gets in at this time.

@@ -1,7 +1,9 @@
 //! `access_key`. Version 1: id: text · secret: text · account: 32 bytes · origin: enum. Version 2
 //! adds: user: optional id · created: milliseconds since 1970 · used: day since 1970. Version 3
 //! adds: changed: milliseconds since 1970 · active: bool · about: text · ends: optional milliseconds
-//! since 1970 · policy: optional text.
+//! since 1970 · policy: optional text. Version 4 adds: creator: optional id · ends with: optional id.
+//!
+//! A key without either is written as version 3, which the previous release can read.
 
 use std::sync::Arc;
 
@@ -10,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
-use crate::model::account::{AccessKey, Account, KeyOrigin, KeyTerms, LastUse};
+use crate::model::account::{AccessKey, Account, KeyLineage, KeyOrigin, KeyTerms, LastUse};
 use crate::model::secret::Secret;
 use crate::policy::WrittenPolicy;
 
@@ -44,6 +46,9 @@ pub struct AccessKeyV3 {
     about: Box<str>,
     ends: Option<Timestamp>,
     policy: Option<Box<str>>,
+    /// Version 4 stores it after the other fields.
+    #[serde(skip)]
+    lineage: KeyLineage,
 }
 
 /// Encodes an access key.
@@ -63,22 +68,37 @@ pub fn encode_access_key(key: &AccessKey) -> Zeroizing<Vec<u8>> {
         about,
         ends,
         policy: policy.map(|policy| policy.text().into()),
+        lineage: key.lineage,
     };
-    super::encode(3, &record)
+    if record.lineage == KeyLineage::default() {
+        super::encode(3, &record)
+    } else {
+        super::encode(4, &(&record, record.lineage))
+    }
+}
+
+/// A stored access key as the previous release can read it.
+pub fn access_key_without_lineage(bytes: &[u8]) -> Result<Zeroizing<Vec<u8>>, RecordError> {
+    Ok(super::encode(3, &decode_access_key(bytes)?))
 }
 
 /// Decodes an access key. What its version does not say is not known: it is `None` or 0.
 pub fn decode_access_key(bytes: &[u8]) -> Result<AccessKeyV3, RecordError> {
-    let second = match super::versioned(bytes, 3)? {
+    let second = match super::versioned(bytes, 4)? {
         (1, record) => {
             let (user, created, used) = Default::default();
             AccessKeyV2 { first: super::parse(record)?, user, created, used }
         }
         (2, record) => super::parse(record)?,
-        (_, record) => return super::parse(record),
+        (3, record) => return super::parse(record),
+        (_, record) => {
+            let (third, lineage): (AccessKeyV3, KeyLineage) = super::parse(record)?;
+            return Ok(AccessKeyV3 { lineage, ..third });
+        }
     };
     let (changed, about, ends, policy) = (second.created, "".into(), None, None);
-    Ok(AccessKeyV3 { second, changed, active: true, about, ends, policy })
+    let lineage = KeyLineage::default();
+    Ok(AccessKeyV3 { second, changed, active: true, about, ends, policy, lineage })
 }
 
 impl AccessKeyV3 {
@@ -94,7 +114,7 @@ impl AccessKeyV3 {
 
     /// The key, with the account that its id names.
     pub fn of(self, account: Arc<Account>) -> Result<AccessKey, RecordError> {
-        let Self { second, changed, active, about, ends, policy } = self;
+        let Self { second, changed, active, about, ends, policy, lineage } = self;
         let AccessKeyV2 { first, user, created, used } = second;
         let policy = policy.map(|text| WrittenPolicy::parse(&text)).transpose()?.map(Arc::new);
         Ok(AccessKey {
@@ -106,6 +126,7 @@ impl AccessKeyV3 {
             created,
             changed,
             terms: KeyTerms { active, about, ends, policy },
+            lineage,
             used: LastUse::stored(used),
         })
     }
@@ -132,6 +153,7 @@ mod tests {
             created: Timestamp::from_millis(300),
             changed: Timestamp::from_millis(301),
             terms: KeyTerms { active: false, about: "CI".into(), ends, policy: Some(policy) },
+            lineage: KeyLineage::default(),
             used: LastUse::stored(5),
         }
     }
@@ -154,6 +176,13 @@ mod tests {
         assert_eq!(decoded(&golden), key());
         assert_eq!(decoded(&golden).used.day(), 5);
         assert!(!decoded(&golden).used.is_unsaved());
+
+        let [creator, ends_with] = ["CFA", "CFB"].map(|id| AccessKeyId::parse(id).ok());
+        let created = AccessKey { lineage: KeyLineage { creator, ends_with }, ..key() };
+        let fourth = [&[4][..], &golden[1..], b"\x01\x03CFA\x01\x03CFB"].concat();
+        assert_eq!(*encode_access_key(&created), fourth);
+        assert_eq!(decoded(&fourth), created);
+        assert_eq!(*access_key_without_lineage(&fourth).expect("decodes"), golden);
     }
 
     #[test]

@@ -7,7 +7,7 @@
 //! | kind, name | newest version | sealed |
 //! |---|---|---|
 //! | `account`, its canonical id | 1 | no |
-//! | `access_key`, its id | 3 | yes |
+//! | `access_key`, its id | 3, or 4 for a key that another key created | yes |
 //! | `retired_root_key`, its access key id | 1 | yes |
 //! | `user`, its id | 5 | yes |
 //! | `group`, the canonical id of its account, `/` and its name | 1 | no |
@@ -69,7 +69,7 @@ use zeroize::Zeroizing;
 
 use crate::policy::PolicyError;
 
-pub use self::access_key::{decode_access_key, encode_access_key};
+pub use self::access_key::{access_key_without_lineage, decode_access_key, encode_access_key};
 pub use self::account::{decode_account, encode_account};
 pub use self::backup::{decode_last, decode_remote, encode_last, encode_remote};
 pub use self::bucket_rules::{bucket_of, decode_rules, deleted_default, encode_rules, name_of};

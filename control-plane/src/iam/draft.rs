@@ -47,8 +47,8 @@ impl Draft {
         self.puts.push(put);
     }
 
-    /// Keeps only the last write of each document, for a change that removes and adds the same name.
-    pub(super) fn keep_last_writes(&mut self) {
+    /// Keeps only the last write of each document, for a change that writes one several times.
+    fn keep_last_writes(&mut self) {
         let mut seen = BTreeSet::new();
         self.puts.reverse();
         self.puts.retain(|put| seen.insert((put.kind, put.name.clone())));
@@ -103,11 +103,16 @@ impl Draft {
         key
     }
 
+    /// Removes a key, with its tokens, its sessions and the keys that end with it.
     pub(super) fn remove_key(&mut self, key: &AccessKey) {
         self.remove_tokens(|token| token.source.who == Who::Key(key.id));
         self.puts.push(documents::remove(ACCESS_KEY, key.id));
-        Arc::make_mut(&mut self.directory.keys).remove(key.id.as_str());
         self.end_sessions(&Who::Key(key.id), None);
+        if let Some(current) = self.key(key.id) {
+            // The creator is still there while its dependents hand their own keys over to it.
+            self.remove_dependents(&current);
+            Arc::make_mut(&mut self.directory.keys).remove(key.id.as_str());
+        }
     }
 
     /// Removes the sessions and links of somebody, except one session.
@@ -258,9 +263,10 @@ impl Inner {
         &self,
         asker: CommandActor,
         mut entry: Entry,
-        draft: Draft,
+        mut draft: Draft,
         target: Target<'_>,
     ) -> Result<(), IamError> {
+        draft.keep_last_writes();
         let Draft { mut directory, puts, grants, is_urgent } = draft;
         if grants {
             directory.grant();
@@ -291,10 +297,11 @@ impl Inner {
     /// administrator, who has a local password.
     pub(super) async fn commit_user(
         &self,
-        draft: Draft,
+        mut draft: Draft,
         user: &User,
         mut entry: Entry,
     ) -> Result<(), DocumentError> {
+        draft.keep_last_writes();
         let Draft { mut directory, puts, is_urgent, .. } = draft;
         directory.grant();
         let target = Target::User(&user.name);
@@ -307,6 +314,20 @@ impl Inner {
             entry.log();
         }
         self.access.replace(directory);
+        Ok(())
+    }
+
+    /// Commits a change to keys that the configuration asks for.
+    pub(super) async fn commit_declared(
+        &self,
+        mut draft: Draft,
+        entry: &Entry,
+    ) -> Result<(), DocumentError> {
+        draft.keep_last_writes();
+        let store = if draft.is_urgent { self.store.urgent() } else { Arc::clone(&self.store) };
+        store.commit(draft.puts, entry).await?;
+        entry.log();
+        self.access.replace(draft.directory);
         Ok(())
     }
 

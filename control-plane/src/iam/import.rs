@@ -159,7 +159,6 @@ impl Iam {
                 if let Some(record) = record {
                     draft.put_document(record);
                 }
-                draft.keep_last_writes();
                 iam.commit(&create, draft, Target::Import(&summary)).await?;
             }
             Ok(outcome)

@@ -13,7 +13,7 @@ use coffer_access::{
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 use futures::future::BoxFuture;
 
-use super::draft::{Draft, check_seen, next};
+use super::draft::{Draft, check_seen};
 use super::target::Target;
 use super::{Iam, IamError, Inner, Missing, user};
 
@@ -215,16 +215,27 @@ impl Inner {
             self.check_may_choose_ids(&create)?;
             self.check_given_key(&draft.directory, given, user.as_ref())?;
         }
+        let mut replaced = Vec::new();
         for id in &replaces {
             let old = key_of(&draft.directory, account, *id);
             self.also(&create, action::DeleteAccessKey, &old)?;
             let key = Arc::clone(find(&draft.directory, &old)?);
             self.check_outliving(&create, action::DeleteAccessKey, &old, &key)?;
             check_limits_kept(&key.terms, &terms)?;
-            draft.remove_key(&key);
+            draft.take_over(create.principal(), key.id);
+            replaced.push(key);
         }
+        let mut lineage = self.lineage_of_new(&draft, &create, &replaces)?;
+        let signer = lineage.creator.and_then(|id| draft.key(id));
+        for key in &replaced {
+            draft.remove_key(key);
+        }
+        // A key that has replaced its creator takes its place.
+        let creators = [lineage.creator, signer.and_then(|key| key.lineage.creator)];
+        lineage.creator = creators.into_iter().flatten().find(|id| draft.key(*id).is_some());
         let credentials = given.unwrap_or_else(|| Credentials::generate(&*self.world.rand));
         let key = self.add_key_with(&mut draft, account, user, terms, credentials)?;
+        draft.put_key(AccessKey { lineage, ..AccessKey::clone(&key) });
         self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
         Ok(Credentials { access_key: key.id.to_string(), secret: key.secret.clone() })
     }
@@ -286,11 +297,10 @@ impl Inner {
         if key.terms.active && !terms.active {
             draft.use_reserve();
         }
-        let changed = next(key.changed, self.now());
-        let key = draft.put_key(AccessKey { changed, terms, ..key });
-        if !key.works(self.now()) {
-            draft.end_sessions(&Who::Key(key.id), None);
+        if !terms.active || outlives(&key.terms, &terms) {
+            draft.take_over(change.principal(), key.id);
         }
+        let key = draft.update_key(AccessKey { terms, ..key }, self.now());
         self.commit(&change, draft, Target::Key(key.id, &[])).await?;
         Ok(KeyInfo::of(&self.access.snapshot(), &key))
     }
@@ -305,6 +315,7 @@ impl Inner {
         if outliving == Outliving::NeedsAllow {
             self.check_outliving(&delete, action::DeleteAccessKey, delete.input(), &key)?;
         }
+        draft.take_over(delete.principal(), key.id);
         draft.remove_key(&key);
         draft.use_reserve();
         self.commit(&delete, draft, Target::Key(key.id, &[])).await
@@ -331,7 +342,7 @@ pub(super) fn is_outlived_by(caller: &Principal, key: &AccessKey) -> bool {
     matches!(caller, Principal::Holder(own) if own.id != key.id && outlives(&key.terms, &own.terms))
 }
 
-fn outlives(this: &KeyTerms, that: &KeyTerms) -> bool {
+pub(super) fn outlives(this: &KeyTerms, that: &KeyTerms) -> bool {
     that.ends.is_some_and(|that| this.ends.is_none_or(|this| this > that))
 }
 

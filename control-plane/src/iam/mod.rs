@@ -26,6 +26,7 @@ mod import;
 mod key;
 mod key_permissions;
 mod last_use;
+mod lineage;
 mod link;
 pub(crate) mod lost_key;
 mod mailed_codes;

@@ -3,12 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_access::model::identity::Who;
 use coffer_access::{AccessKey, Authorized, KeyOf, KeyTerms, action};
 use coffer_types::Timestamp;
 use futures::future::BoxFuture;
 
-use super::draft::next;
 use super::key::{check_within, find};
 use super::target::Target;
 use super::{Iam, IamError, Inner};
@@ -56,15 +54,15 @@ impl Inner {
         // A key that was deactivated after a leak stays so, and its replacement works.
         let terms = KeyTerms { active: true, ..old.terms.clone() };
         check_within(rotate.principal(), old.user.as_ref(), &terms)?;
+        draft.take_over(rotate.principal(), old.id);
+        let lineage = self.lineage_of_new(&draft, &rotate, &[old.id])?;
         let new = self.add_key(&mut draft, old.account.id, old.user.clone(), terms)?;
+        let new = draft.put_key(AccessKey { lineage, ..AccessKey::clone(&new) });
 
         let deadline = now.plus(overlap);
         let old_expires_at = old.terms.ends.map_or(deadline, |ends| ends.min(deadline));
         let terms = KeyTerms { ends: Some(old_expires_at), ..old.terms.clone() };
-        let old = draft.put_key(AccessKey { changed: next(old.changed, now), terms, ..old });
-        if !old.works(now) {
-            draft.end_sessions(&Who::Key(old.id), None);
-        }
+        let old = draft.update_key(AccessKey { terms, ..old }, now);
         self.commit(&rotate, draft, Target::Rotation { new: &new.id, old: &old.id }).await?;
         Ok(Rotation { new, old_expires_at })
     }

@@ -2,7 +2,7 @@
 
 use coffer_access::directory::Directory;
 use coffer_access::model::entry::{REPLACES, properties};
-use coffer_access::{BearerToken, Entity, Properties, Role, RoleName};
+use coffer_access::{AccessKey, BearerToken, Entity, Properties, Role, RoleName};
 use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, Timestamp, UserName};
 
 use super::generated_name;
@@ -89,18 +89,24 @@ impl Target<'_> {
             }
             Self::Key(id, replaces) => {
                 let key = directory.keys.get(id.as_str())?;
-                let user = key.user.as_ref().and_then(|id| directory.users.get(id));
-                properties([
-                    ("user", listed(user.map(|user| &user.name))),
-                    ("active", key.terms.active.to_string()),
-                    ("about", key.terms.about.to_string()),
-                    ("ends", listed(key.terms.ends.map(date))),
-                    ("policy", listed(key.terms.policy.as_ref().map(|policy| policy.text()))),
-                    (REPLACES, listed(replaces)),
-                ])
+                key_state(directory, key, replaces)
             }
         })
     }
+}
+
+fn key_state(directory: &Directory, key: &AccessKey, replaces: &[AccessKeyId]) -> Properties {
+    let user = key.user.as_ref().and_then(|id| directory.users.get(id));
+    let dependents = directory.keys.values().filter(|it| it.lineage.ends_with == Some(key.id));
+    properties([
+        ("user", listed(user.map(|user| &user.name))),
+        ("active", key.terms.active.to_string()),
+        ("about", key.terms.about.to_string()),
+        ("ends", listed(key.terms.ends.map(date))),
+        ("policy", listed(key.terms.policy.as_ref().map(|policy| policy.text()))),
+        ("dependentKeys", listed(dependents.map(|it| it.id))),
+        (REPLACES, listed(replaces)),
+    ])
 }
 
 fn entity_state(directory: &Directory, account: AccountId, entity: &Entity) -> Option<Properties> {

@@ -200,6 +200,7 @@ impl Sites {
         Report {
             replaced_root_key: shared.filter(|it| Some(it) != root_key.as_ref()),
             root_key,
+            level: DocumentStore::level(&self.engine),
             store: self.store_id(),
             role: site.role,
             epoch: site.epoch,

@@ -63,6 +63,9 @@ pub struct Report {
     pub root_key: Option<Fingerprint>,
     /// An earlier root key of its own, which the other site may still have.
     pub replaced_root_key: Option<Fingerprint>,
+    /// The newest level that all its nodes can read; 0 if its release does not say.
+    #[serde(default)]
+    pub level: u32,
 }
 
 /// Identifies an access key together with its secret.

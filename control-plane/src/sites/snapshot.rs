@@ -9,7 +9,7 @@ use coffer_access::record::{
     POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY, ROLE, SIGNING_KEY, USER,
 };
 use coffer_access::setting::reports::{Inventories, Logging, Route};
-use coffer_access::{BucketRules, SettingField};
+use coffer_access::{BucketRules, KeyLineage, SettingField};
 use coffer_storage_engine::attributes::LockConfiguration;
 use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, Compression, ListBuckets, Versioning,
@@ -119,11 +119,18 @@ impl Sites {
     /// Reads all of them.
     pub fn snapshot(&self, site: &Site) -> Result<Snapshot> {
         let mut root_key = None;
+        let peer_level = self.observed().peer.as_ref().map(|peer| peer.level);
+        let omits_lineage = peer_level.is_some_and(|level| level < KeyLineage::LEVEL);
         let (view, mut sections) = (self.engine.document_view(), Sections::new());
         for kind in kinds().filter(|kind| *kind != BUCKET_RULES) {
             let mut section = Section::new();
             for document in view.documents(kind)? {
-                section.insert(document.name, to_text(&document.bytes));
+                let bytes = if kind == ACCESS_KEY && omits_lineage {
+                    record::access_key_without_lineage(&document.bytes)?
+                } else {
+                    document.bytes
+                };
+                section.insert(document.name, to_text(&bytes));
             }
             if kind == ACCESS_KEY {
                 root_key = self.share_root_key(&mut section, site.since)?;

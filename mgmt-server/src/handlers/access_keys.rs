@@ -166,6 +166,8 @@ fn shown<E: Endpoint>(api: &Api, asked: &ApiRequest<E>, info: KeyInfo) -> Access
             KeyOrigin::Bootstrap => KeySource::Settings,
             KeyOrigin::Made => KeySource::Made,
         },
+        created_by: key.lineage.creator,
+        ends_with: key.lineage.ends_with,
         about: about.into(),
         created: key.created,
         changed: key.changed,

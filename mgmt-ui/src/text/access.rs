@@ -196,7 +196,9 @@ texts! {
     from_the_start = "Root key";
     from_the_settings = "From settings file";
     key_goes = "Applications that use this key lose access immediately, and share links that were \
-        created with it stop working.";
+        created with it stop working. Keys that end with it are deleted too.";
+    key_created_by(id) = "Created by {id}";
+    key_ends_with(id) = "Ends with {id}";
     key_policy_why = "With an empty policy, the key has all permissions of its owner.";
     such_as_backups = "For example: nightly backups.";
     empty_for_yours = "Leave empty to create a key for yourself.";

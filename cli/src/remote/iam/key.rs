@@ -15,13 +15,13 @@ use serde_json::json;
 
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
-use super::{enabled_or_disabled, last_used, statements};
+use super::{last_used, statements};
 use crate::output::warn;
 use crate::prompt::{Confirmation, is_standard_stream, read_secret};
 use crate::remote::call_error::CallError;
 use crate::remote::dry_run;
 use crate::remote::session::{Run, Session, warn_all};
-use crate::table::{details, optional, table};
+use crate::table::{details, joined, optional, table};
 use crate::terminal::lines;
 use crate::values::{expiry, now};
 
@@ -70,9 +70,9 @@ pub(crate) enum KeyCommand {
     },
     /// Enable an access key
     Enable(KeyArg),
-    /// Disable an access key
+    /// Disable an access key and the keys that end with it, and name the other keys that it created
     Disable(KeyArg),
-    /// Delete an access key
+    /// Delete an access key and the keys that end with it
     #[command(arg = dry_run::flag())]
     Delete {
         #[command(flatten)]
@@ -150,16 +150,22 @@ impl Run for KeyCommand {
                 }
                 printer.print(&rotated.key, &rotated, &sentence)
             }
-            Self::Enable(KeyArg { id }) => set_active(session, id, true),
-            Self::Disable(KeyArg { id }) => set_active(session, id, false),
+            Self::Enable(KeyArg { id }) => {
+                let key = set_active(session, find(session, id)?, true)?;
+                session.report(&key, &format!("Enabled access key {id}."))
+            }
+            Self::Disable(KeyArg { id }) => disable(session, id),
             Self::Delete { key: KeyArg { id }, .. } if session.is_dry_run() => {
                 let owner = optional(find(session, id)?.user.map(|it| format!(" of user {it}")));
-                session.would_delete(format!("access key {id}{owner}"))
+                let dependents = and_dependents(session, id);
+                session.would_delete(format!("access key {id}{owner}{dependents}"))
             }
             Self::Delete { key: KeyArg { id }, confirmation } => {
-                confirmation.ask(&format!("Delete access key {id}?"))?;
+                let dependents = and_dependents(session, id);
+                confirmation.ask(&format!("Delete access key {id}{dependents}?"))?;
                 session.call(&id, &DeleteAccessKey {})?;
-                session.report_deleted("access key", id.as_str())
+                let sentence = format!("Deleted access key {id}{dependents}.");
+                session.report(&json!({ "deleted": id }), &sentence)
             }
         }
     }
@@ -249,9 +255,65 @@ fn unchanged(key: AccessKey) -> ChangeAccessKey {
     ChangeAccessKey { active, about, ends, policy, seen: Some(changed) }
 }
 
-fn set_active(session: &Session, id: AccessKeyId, active: bool) -> Result<(), Failure> {
-    let key = session.call(&id, &ChangeAccessKey { active, ..unchanged(find(session, id)?) })?;
-    session.report(&key, &format!("{} access key {id}.", enabled_or_disabled(active)))
+fn set_active(session: &Session, key: AccessKey, active: bool) -> Result<AccessKey, Failure> {
+    let id = key.id;
+    Ok(session.call(&id, &ChangeAccessKey { active, ..unchanged(key) })?)
+}
+
+/// After a leak, the operator has to know about every key that came from the leaked one.
+fn disable(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
+    let before = all_keys(session, None)?;
+    let key = set_active(session, find(session, id)?, false)?;
+    // The caller may just have disabled its own key.
+    let keys = all_keys(session, None).unwrap_or(before);
+    let disabled = descendants(&keys, id, |key| [key.ends_with, None]);
+    let mut active = descendants(&keys, id, |key| [key.ends_with, key.created_by]);
+    active.retain(|id| {
+        let works = |key: &AccessKey| key.active && key.ends.is_none_or(|ends| ends > now());
+        !disabled.contains(id) && keys.iter().any(|key| key.id == *id && works(key))
+    });
+    let mut result = json!(key);
+    (result["alsoDisabled"], result["stillActive"]) = (json!(disabled), json!(active));
+    let mut sentences = vec![format!("Disabled access key {id}.")];
+    if !disabled.is_empty() {
+        sentences.push(format!("Also disabled the keys that end with it: {}.", joined(&disabled)));
+    }
+    if !active.is_empty() {
+        sentences.push(format!(
+            "These keys replaced it, or it created them with an Allow, and they still work: {}. \
+             After a leak, disable them too.",
+            joined(&active)
+        ));
+    }
+    session.print(&result, || sentences.join("\n") + "\n")
+}
+
+/// The keys that lead to `ancestor` through any number of `parents`.
+fn descendants(
+    keys: &[AccessKey],
+    ancestor: AccessKeyId,
+    parents: fn(&AccessKey) -> [Option<AccessKeyId>; 2],
+) -> Vec<AccessKeyId> {
+    let mut found = vec![ancestor];
+    while let Some(key) = keys.iter().find(|key| {
+        parents(key).iter().flatten().any(|id| found.contains(id)) && !found.contains(&key.id)
+    }) {
+        found.push(key.id);
+    }
+    found.split_off(1)
+}
+
+/// Continues a sentence about deleting a key.
+fn and_dependents(session: &Session, id: AccessKeyId) -> String {
+    // Deleting a key does not need the permission to list keys.
+    let mut keys = all_keys(session, None).unwrap_or_default();
+    // The key that signs the request replaces its creator, and keeps its own dependents.
+    keys.retain(|key| key.id.as_str() != session.client().key().access_key);
+    let dependents = descendants(&keys, id, |key| [key.ends_with, None]);
+    if dependents.is_empty() {
+        return String::new();
+    }
+    format!(" and the keys that end with it ({})", joined(&dependents))
 }
 
 const COLUMNS: [&str; 7] =
@@ -291,6 +353,9 @@ fn list(session: &Session, user: Option<UserName>) -> Result<(), Failure> {
 fn show(session: &Session, key: &AccessKey) -> Result<(), Failure> {
     warn_all(&key.warnings);
     let fields = COLUMNS.into_iter().zip(row(key)).chain([("Created", date_time(key.created))]);
+    let lineage = [("Created by", key.created_by), ("Ends with", key.ends_with)];
+    let fields =
+        fields.chain(lineage.into_iter().filter_map(|(name, id)| Some((name, id?.to_string()))));
     let custom = key.policy.as_ref().filter(|policy| grants_from_policy(policy).is_none());
     let document = optional(custom.map(|policy| format!("\n{}\n", lines(policy.trim_end()))));
     session.print(key, || details(fields) + &document)

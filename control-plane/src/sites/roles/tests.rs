@@ -34,6 +34,7 @@ fn site(role: SiteRole, epoch: u64, serial: u64) -> Site {
 fn report(role: SiteRole, epoch: u64, serial: u64) -> Report {
     let (drained_for, progress, error, root_key, replaced_root_key) = Default::default();
     Report {
+        level: 0,
         store: "b".into(),
         role,
         epoch,

@@ -67,7 +67,7 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         Some(None) => parts::cell("wrap dim wider", text::custom_policy().into_any()),
         Some(Some(grants)) => parts::datum("wrap dim wider", policy::summary(&grants)),
     };
-    let (id, about, ends) = (key.id.to_string(), key.about.clone(), ends::when(key.ends, now));
+    let (id, about, ends) = (key.id.to_string(), description(&key), ends::when(key.ends, now));
     let user = key.user.as_ref().map_or_else(text::the_account, ToString::to_string);
     // After a rotation, only the expiry tells the old key from the new one.
     let expiry = (key.ends.is_some() && !has_ended).then(|| text::key_expires(&ends));
@@ -88,6 +88,14 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         parts::cell("", state),
         parts::cell("acts dim iam-actions", end),
     ])
+}
+
+/// What a key is for, and the key that it came from.
+fn description(key: &AccessKey) -> String {
+    let lineage =
+        key.ends_with.map(text::key_ends_with).or_else(|| key.created_by.map(text::key_created_by));
+    let about = Some(key.about.clone()).filter(|about| !about.is_empty());
+    about.into_iter().chain(lineage).collect::<Vec<_>>().join(" · ")
 }
 
 fn buttons(key: AccessKey, has_ended: bool, acts: Acts) -> AnyView {

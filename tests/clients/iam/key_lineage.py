@@ -1,0 +1,71 @@
+"""Access keys that were created with other access keys."""
+
+import json
+import unittest
+
+from fixture import IamCase, Key, client, new_key
+
+
+class Lineage(IamCase):
+    def setUp(self):
+        super().setUp()
+        self.first = self.store.user(self.name, "readonly")
+
+    def created(self, by, **request):
+        key = self.store.manage("POST", "access-keys", request, by).expect(201).json()
+        return Key(key["accessKey"], key["secretKey"])
+
+    def rotated(self, old, by, seconds=3600):
+        path = f"access-keys/{old.access}/rotate"
+        key = self.store.manage("POST", path, {"overlapSeconds": seconds}, by).expect(200, 201)
+        return Key(key.json()["accessKey"], key.json()["secretKey"])
+
+    def working(self, *keys):
+        return [self.store.manage("GET", "me", key=key).status == 200 for key in keys]
+
+    def test_keys_end_with_their_creator_unless_they_replaced_it(self):
+        child = new_key(client(self.store, key=self.first), self.name)
+        grandchild = self.created(child)
+        renewed = self.created(child)
+        renewed = self.created(renewed, replaces=[renewed.access])
+        sibling = self.store.key(user=self.name)
+        dependents = [child, grandchild, renewed, self.rotated(grandchild, grandchild)]
+        dependents.append(self.rotated(sibling, self.first))
+        successor = self.rotated(self.first, self.first)
+        self.restart()
+        result = json.loads(self.store.coffer("key", "disable", self.first.access, "--json"))
+        self.assertCountEqual(result["alsoDisabled"], [key.access for key in dependents])
+        self.assertEqual(result["stillActive"], [successor.access])
+        self.assertEqual(self.working(*dependents, sibling, successor), [False] * 5 + [True] * 2)
+
+        # An administrator who enables one vouches for it.
+        self.store.coffer("key", "enable", renewed.access)
+        output = self.store.coffer("key", "delete", self.first.access, "--yes")
+        self.assertIn(grandchild.access, output)
+        listed = self.store.coffer("key", "list", "--user", self.name)
+        self.assertEqual([key.access in listed for key in dependents], [0, 0, 1, 0, 0])
+        self.assertEqual(self.working(renewed, successor), [True, True])
+
+    def test_they_expire_with_it(self):
+        grandchild = self.created(self.created(self.first))
+        self.store.coffer("key", "rotate", self.first.access, "--overlap", "0s", "--json")
+        self.assertEqual(self.working(grandchild), [False])
+
+    def test_a_key_that_ends_its_creator_replaces_it(self):
+        new, other = self.created(self.first), self.created(self.first)
+        iam = client(self.store, key=new)
+        iam.update_access_key(AccessKeyId=self.first.access, Status="Inactive")
+        iam.delete_access_key(AccessKeyId=self.first.access)
+        self.assertEqual(self.working(new, other), [True, False])
+
+    def test_keys_that_an_allow_created_are_named(self):
+        boss = self.store.user(f"{self.name}-boss", "administrator")
+        issued = self.created(boss, user=self.name)
+        latest = self.created(issued, replaces=[issued.access])
+        output = self.store.coffer("key", "disable", boss.access)
+        self.assertIn(f"still work: {latest.access}.", output)
+        self.assertEqual(self.working(boss, latest), [False, True])
+
+
+if __name__ == "__main__":
+    unittest.main()
