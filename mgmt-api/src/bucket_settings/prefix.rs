@@ -14,6 +14,8 @@ pub enum PrefixMistake {
     Wildcard,
     /// `^logs`, `[0-9]` or `{a,b}`.
     Pattern,
+    /// Several paths with commas between them.
+    List,
     /// It starts with `/`.
     LeadingSlash,
     /// `//`, which is what `a/$FOLDER/` becomes if the variable is not set.
@@ -32,6 +34,7 @@ impl PrefixMistake {
             (has_variable(prefix), Self::Variable),
             (prefix.contains(['*', '?']), Self::Wildcard),
             (is_pattern(prefix), Self::Pattern),
+            (split_paths(prefix).len() > 1, Self::List),
             (prefix.starts_with('/'), Self::LeadingSlash),
             (prefix.contains("//"), Self::EmptyFolder),
             (prefix.split_inclusive('/').any(|it| matches!(it, "./" | "../")), Self::RelativePath),
@@ -64,12 +67,33 @@ impl fmt::Display for PrefixMistake {
             Self::Variable => "it has a variable that was not replaced",
             Self::Wildcard => "wildcards are not supported",
             Self::Pattern => "regular expressions and lists in braces are not supported",
+            Self::List => "it has a comma, but a prefix is not a list: give each path separately",
             Self::LeadingSlash => "it starts with /, which keys rarely do",
             Self::EmptyFolder => "it has //, where a folder name seems to be missing",
             Self::RelativePath => "./ and ../ have no special meaning in a key",
             Self::Whitespace => "it starts or ends with a space, or has a control character",
         })
     }
+}
+
+/// The paths in a list with commas. A comma as in `Smith, John` or `May 5, 2026` belongs to its name.
+pub fn split_paths(text: &str) -> Vec<&str> {
+    if is_pattern(text) {
+        return vec![text];
+    }
+    let (mut paths, mut start) = (Vec::new(), 0);
+    for (at, _) in text.match_indices(',') {
+        let (before, after) = (&text[start..at], &text[at + 1..]);
+        let is_in_name = !before.ends_with('/')
+            && after.starts_with(' ')
+            && after.trim_start().starts_with(|c: char| !c.is_ascii_lowercase());
+        if !is_in_name {
+            paths.push(before);
+            start = at + 1 + after.len() - after.trim_start().len();
+        }
+    }
+    paths.push(&text[start..]);
+    paths
 }
 
 /// Names may have brackets and braces, so only a range or a list in them counts.
@@ -99,7 +123,9 @@ mod tests {
 
     #[test]
     fn mistakes_are_told_from_unusual_names() {
-        let cases: [(_, &[&str]); 8] = [
+        let cases: [(_, &[&str]); 10] = [
+            (None, &["Smith, John/", "May 5, 2026/"]),
+            (Some(PrefixMistake::List), &["a,photos/b/", "a, photos/", "a/, B/", "1,2", "a,"]),
             (None, &["", "logs/", "2026-", "a b/c/", "logs/.", ".git/", "5$/", "50%/", "é/{id}/"]),
             (Some(PrefixMistake::Variable), &["${T}/", "a/$T/", "$(T)", "{{ t }}/", "a/%T%/"]),
             (Some(PrefixMistake::Wildcard), &["*", "logs/*", "202?/"]),

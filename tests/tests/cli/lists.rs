@@ -188,6 +188,31 @@ fn concurrent_additions_all_succeed_and_stay() {
 }
 
 #[test]
+fn commas_separate_the_paths_of_grants() {
+    let site = Site::start();
+    let root = site.root();
+    root.run("bucket create docs");
+    let paths = || {
+        let grants = root.json("user show one")["grants"].clone();
+        let path = |it: &serde_json::Value| format!("{}/{}", it["bucket"], it["prefix"]);
+        grants
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(path)
+            .collect::<Vec<_>>()
+            .join(" ")
+            .replace('"', "")
+    };
+    site.write("grants", "read logs/a, photos/b\nread logs/Smith, John");
+    root.run("user create one --grants-file grants --write logs/c,docs");
+    assert_eq!(paths(), "docs/ logs/Smith, John/ logs/a/ logs/c/ photos/b/");
+    root.fails("user grant one --read logs/red,green", 2, "there is no bucket green");
+    root.run("user revoke one logs,docs");
+    assert_eq!(paths(), "photos/b/");
+}
+
+#[test]
 fn a_list_file_that_is_empty_or_invalid_changes_nothing() {
     let site = Site::start();
     let root = site.root();

@@ -2,27 +2,30 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::str::FromStr;
 
 use clap::{ArgGroup, Args};
 use coffer_cli_common::failure::Failure;
-use coffer_mgmt_api::{BucketGrant, GetBucket, policy_from_grants};
+use coffer_mgmt_api::{BucketGrant, GetBucket, policy_from_grants, split_paths};
+use coffer_types::BucketName;
 
-use crate::output::warn;
+use crate::output::{note, warn};
 use crate::prompt::read_input;
 use crate::remote::lists;
 use crate::remote::session::Session;
 use crate::table::joined;
-use crate::values::ObjectPath;
+use crate::terminal::escape;
+use crate::values::{InvalidValue, ObjectPath};
 
 #[derive(Args)]
 #[command(group = ArgGroup::new("paths").args(["read", "write", "grants_file"]).multiple(true))]
 pub(crate) struct GrantArgs {
-    /// Allow listing, downloading and sharing in this bucket or folder; repeatable
+    /// Allow listing, downloading and sharing in this bucket or folder; repeatable, or a list with commas
     #[arg(long, value_name = "BUCKET[/PREFIX]")]
-    read: Vec<ObjectPath>,
-    /// Allow listing, downloading, uploading, deleting and sharing there; repeatable
+    read: Vec<PathList>,
+    /// Allow listing, downloading, uploading, deleting and sharing there; repeatable, or a list with commas
     #[arg(long, value_name = "BUCKET[/PREFIX]")]
-    write: Vec<ObjectPath>,
+    write: Vec<PathList>,
     /// File with `read BUCKET[/PREFIX]` or `write BUCKET[/PREFIX]` on each line; - reads standard
     /// input
     #[arg(long, value_name = "FILE")]
@@ -32,9 +35,21 @@ pub(crate) struct GrantArgs {
     no_share: bool,
 }
 
+/// Buckets or folders, with commas between them.
+#[derive(Clone)]
+pub(super) struct PathList(pub(super) Vec<ObjectPath>);
+
+impl FromStr for PathList {
+    type Err = InvalidValue;
+
+    fn from_str(text: &str) -> Result<Self, InvalidValue> {
+        split_paths(text).into_iter().map(str::parse).collect::<Result<_, _>>().map(Self)
+    }
+}
+
 /// One `--read` or `--write`.
 struct Access {
-    path: ObjectPath,
+    paths: PathList,
     writes: bool,
 }
 
@@ -50,32 +65,61 @@ impl Access {
             return Err(FORM.to_owned());
         }
         Ok(Self {
-            path: path.trim().parse::<ObjectPath>().map_err(|error| error.to_string())?,
+            paths: path.trim().parse::<PathList>().map_err(|error| error.to_string())?,
             writes,
         })
     }
 
     /// A prefix is always a folder: `photos/2026` must not include `photos/2026-private/`.
-    fn grant(&self) -> Result<BucketGrant, Failure> {
-        let path = &self.path;
+    fn grant(&self, path: &ObjectPath) -> Result<BucketGrant, Failure> {
         path.reject_empty_key()?;
         let make = if self.writes { BucketGrant::read_write } else { BucketGrant::read_only };
         let grant = make(path.bucket.clone(), path.as_folder().key);
         grant.prefix_error().map_or(Ok(grant), |error| Err(Failure::usage(error)))
     }
+
+    /// `logs/red,green` may mean two folders, so a whole bucket after a folder has to exist.
+    fn check_unambiguous(&self, session: &Session) -> Result<(), Failure> {
+        for (previous, path) in self.paths.0.iter().zip(&self.paths.0[1..]) {
+            let bucket = &path.bucket;
+            if !previous.key.is_empty() && path.key.is_empty() && is_missing(session, bucket) {
+                return Err(Failure::usage(format!(
+                    "there is no bucket {bucket}: write each entry of the list as BUCKET[/PREFIX], \
+                     such as {}/{bucket}",
+                    previous.bucket
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_missing(session: &Session, bucket: &BucketName) -> bool {
+    session.call(bucket, &GetBucket {}).is_err_and(|error| error.no_bucket())
 }
 
 impl GrantArgs {
     /// Call it once: the file may be standard input.
     pub(super) fn grants(&self, session: &Session) -> Result<Vec<BucketGrant>, Failure> {
-        let given = |writes| move |path: &ObjectPath| Access { path: path.clone(), writes };
+        let given = |writes| move |paths: &PathList| Access { paths: paths.clone(), writes };
         let all = self.read.iter().map(given(false)).chain(self.write.iter().map(given(true)));
         let all = all.chain(lists::read(self.grants_file.as_deref(), Access::parse)?);
-        let grants = all.map(|it| Ok(BucketGrant { share: !self.no_share, ..it.grant()? }));
-        let grants = grants.collect::<Result<Vec<_>, Failure>>()?;
+        let mut grants = Vec::new();
+        for access in all {
+            access.check_unambiguous(session)?;
+            let paths = &access.paths.0;
+            for path in paths {
+                grants.push(BucketGrant { share: !self.no_share, ..access.grant(path)? });
+            }
+            // The comma could also have been meant as part of the folder's name.
+            if paths.len() > 1 && !paths[0].key.is_empty() {
+                let listed = describe(&grants[grants.len() - paths.len()..]);
+                note(&format!("The list has {} grants: {}", paths.len(), escape(&listed)));
+            }
+        }
         // A grant may name a future bucket, but a typo is more likely.
         for bucket in grants.iter().map(|grant| &grant.bucket).collect::<BTreeSet<_>>() {
-            if session.call(bucket, &GetBucket {}).is_err_and(|error| error.no_bucket()) {
+            if is_missing(session, bucket) {
                 warn(&format!("bucket {bucket} does not exist yet"));
             }
         }

@@ -10,7 +10,7 @@ use coffer_mgmt_api::{
 use coffer_types::{GroupName, PolicyName, UserName};
 use serde_json::json;
 
-use super::grants::{GrantArgs, describe};
+use super::grants::{GrantArgs, PathList, describe};
 use super::new_key::KeyPrinter;
 use super::statements::dropped_grants;
 use super::transfer::{ImportArgs, export};
@@ -69,9 +69,9 @@ pub(crate) enum UserCommand {
     Revoke {
         #[command(flatten)]
         user: UserArg,
-        /// Bucket or folder
+        /// Bucket or folder, or a list with commas
         #[arg(value_name = "BUCKET[/PREFIX]")]
-        path: ObjectPath,
+        path: String,
     },
     /// Print all users, groups and policies as JSON, without passwords and access keys
     Export,
@@ -152,7 +152,7 @@ impl Run for UserCommand {
                 })
             }
             Self::Revoke { user: UserArg { name }, path } => {
-                change_grants(session, &name, |grants| revoke(grants, &path))
+                change_grants(session, &name, |grants| revoke_listed(grants, &path))
             }
         }
     }
@@ -303,6 +303,18 @@ fn change_grants(
     lists::report_dropped("grant", Some(dropped), None);
     show(session, &changed)
 })
+}
+
+/// A stored grant can have a comma in its prefix, so the text is first tried as one path.
+fn revoke_listed(grants: &mut Vec<BucketGrant>, text: &str) -> Result<(), Failure> {
+    let is_granted = |path: &ObjectPath| {
+        grants.iter().any(|it| it.bucket == path.bucket && it.prefix.starts_with(&path.key))
+    };
+    let paths = match text.parse().ok().filter(is_granted) {
+        Some(path) => vec![path],
+        None => text.parse::<PathList>().map_err(|error| Failure::usage(error.to_string()))?.0,
+    };
+    paths.iter().try_for_each(|path| revoke(grants, path))
 }
 
 fn revoke(grants: &mut Vec<BucketGrant>, path: &ObjectPath) -> Result<(), Failure> {

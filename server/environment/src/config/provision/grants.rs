@@ -51,6 +51,10 @@ pub(super) fn parse(
     };
     match error {
         None => Ok(grant),
+        // A folder can really have a comma, and its grant is no wider than it seems.
+        Some(error @ GrantError::Folder(PrefixMistake::List)) => {
+            Err(Rejection { error, earlier: None })
+        }
         // No release has accepted an asterisk.
         Some(error) => Err(Rejection { error, earlier: (!folder.contains('*')).then_some(grant) }),
     }
