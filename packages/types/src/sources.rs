@@ -119,6 +119,19 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl Sources {
+    /// The claim that covers a package, if there is one. Some formats put a marker before the name of
+    /// the organization, and a claim need not repeat it.
+    pub fn claim_of(&self, name: &str) -> Option<&str> {
+        let unmarked = ["@", "datasets/", "spaces/"].iter().find_map(|it| name.strip_prefix(it));
+        // `com.acme.` covers the Maven group `com.acme` as well as those below it.
+        let group = name.split_once(':').map(|(group, _)| group);
+        self.claims.iter().map(String::as_str).find(|claim| {
+            name.starts_with(claim)
+                || unmarked.is_some_and(|it| it.starts_with(claim))
+                || group.is_some_and(|it| claim.strip_suffix('.') == Some(it))
+        })
+    }
+
     /// The initial [`Self::list_seconds`] of a cache.
     pub const LIST_SECONDS: u32 = 300;
     /// The most segments of one of the [`Self::old_paths`].

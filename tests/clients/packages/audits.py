@@ -89,9 +89,9 @@ class Audits(AuditCase):
         company, public, ours = self.audited("inner"), self.audited("pad"), Npm(self.store)
         for name in ["ours", "merged"]:
             ours.published(name, "1.0.0")
-        flags = ["--claims", "@acme/", "--merge-upstream", "merged"]
+        flags = ["--claims", "@acme/,corp", "--merge-upstream", "merged"]
         both = group(ours, company.cache(), public.cache(), flags=flags)
-        names = ["ours", "merged", "@acme/unpublished", "inner", "pad", "not a name"]
+        names = ["ours", "merged", "@acme/unpublished", "@corp/lib", "inner", "pad", "not a name"]
         self.assertEqual(self.audit(both, *names).expect(200).json(), {"pad": [FLAW]})
         self.assertEqual(
             (company.audits, public.audits), ([{"inner": ["1.0.0"]}], [{"pad": ["1.0.0"]}])

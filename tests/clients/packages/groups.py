@@ -244,7 +244,9 @@ class Groups(OriginCase):
         self.assertIn("no minimum age", said(cache, "--min-age-exempt", "b"))
         self.assertIn("write @acme/", said(group(cache), "--claims", "@acme"))
         maven = group(Maven(self.store))
-        self.assertIn("also claim com.acme:", said(maven, "--claims", "com.acme.*"))
+        self.assertNotIn("warning", said(maven, "--claims", "com.acme.*"))
+        status = self.store.registry("status", maven.name, "--package", "com.acme:app")
+        self.assertIn("claim", status)
         self.assertNotIn("warning", said(maven, "--claims", "com.acme:,com.acme."))
         self.assertIn("usual names", said(Debian(self.store), "--architectures", "aarch64"))
 

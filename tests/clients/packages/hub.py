@@ -493,7 +493,7 @@ class Grouped(HubCase):
         empty, hub = MockHub(self), MockHub(self)
         hosted, caches = Repository(self.store), [self.cache(empty), self.cache(hub)]
         members = ",".join(it.name for it in [hosted, *caches])
-        group = Repository(self.store, "--members", members, "--claims", "team/,datasets/team/")
+        group = Repository(self.store, "--members", members, "--claims", "team/")
         public = hub.commit(MODEL, FILES)
         self.assert_serves_files(group, public)
         self.assertIn("no longer serves", group.create().expect(200).headers["X-HF-Warning"])

@@ -143,10 +143,8 @@ impl Layout<'_> {
                 Reason::Assigned { member: member.to_owned() },
             )
         };
-        if let Some(prefix) =
-            self.sources.claims.iter().find(|it| !is_merged && name.starts_with(*it))
-        {
-            return (Vec::new(), Reason::Claimed { prefix: prefix.clone() });
+        if let Some(prefix) = self.sources.claim_of(name).filter(|_| !is_merged) {
+            return (Vec::new(), Reason::Claimed { prefix: prefix.to_owned() });
         }
         let assigned = self.assigned(name, "");
         if let Some(hosted) = assigned.filter(|it| position(&self.hosted, it).is_some()) {

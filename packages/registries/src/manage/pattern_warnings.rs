@@ -233,14 +233,8 @@ fn claim_doubt(repository: &Repository, text: &str) -> Option<String> {
     let prefix = patterns::claim(repository.format, text).ok()?;
     let claims = &repository.terms.sources.claims;
     if let Some(stem) = text.trim_end_matches('*').strip_suffix('.') {
-        // In Maven, this is how subgroups are claimed. The group itself needs a claim of its own.
-        let group = format!("{stem}:");
-        let has_groups = format_of(repository.format).package(&format!("{group}a")).is_ok();
-        if has_groups && !claims.iter().any(|it| group.starts_with(it)) {
-            return Some(format!(
-                "covers the groups below {stem}, but not {stem} itself: also claim {group}"
-            ));
-        }
+        // In Maven, this is how a group is claimed with those below it.
+        let has_groups = format_of(repository.format).package(&format!("{stem}:a")).is_ok();
         if !has_groups && text.ends_with('*') {
             return Some(format!(
                 "covers only names that begin with \"{prefix}\": a claim is no regular expression"

@@ -297,7 +297,7 @@ fn check_assignments(caller: &RepositoryCaller, sources: &Sources) -> Result<(),
             "which is not a member"
         } else if !patterns.insert(pattern) {
             "and also to another member"
-        } else if is_cache && sources.claims.iter().any(|it| pattern.starts_with(it)) {
+        } else if is_cache && sources.claim_of(pattern).is_some() {
             "but the group claims that name, and so never requests it upstream"
         } else {
             continue;

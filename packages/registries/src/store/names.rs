@@ -105,7 +105,7 @@ impl RepositoryCaller {
             let sources = &group.terms.sources;
             sources.members.contains(&self.repository.name)
                 && !sources.merge_upstream.iter().any(|it| it == package)
-                && !sources.claims.iter().any(|it| package.starts_with(it))
+                && sources.claim_of(package).is_none()
                 && sources.members.iter().any(is_held)
         });
         if let Some(group) = hiding.as_ref().map(|it| it.name.as_str()) {
