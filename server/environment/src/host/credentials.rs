@@ -21,8 +21,38 @@ use coffer_access::Credentials;
 pub use coffer_cli_common::credentials_file::{CredentialsError, path, read, read_file};
 use zeroize::Zeroizing;
 
+use crate::config::Settings;
+use crate::host::store_key_file;
+
 /// The file's name while it is written.
 const TEMPORARY: &str = "credentials.tmp";
+
+/// What the settings mean for the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exposure {
+    /// The store key is not wrapped, so the drives are not expected to be free of secrets.
+    Accepted,
+    /// The file defeats a wrapped store key, and the root key is configured off the drives.
+    Avoidable,
+    /// The file defeats a wrapped store key, but may be the only copy of the root key.
+    OnlyCopy,
+}
+
+impl Exposure {
+    /// For these settings.
+    pub fn of(settings: &Settings) -> Self {
+        let is_on_a_drive = |file: &PathBuf| store_key_file::is_on_a_drive(file, &settings.drives);
+        if settings.key_service.as_ref().is_none_or(|service| service.store_key.is_none()) {
+            Self::Accepted
+        } else if settings.root.is_none()
+            || settings.root_key_file.as_ref().is_some_and(is_on_a_drive)
+        {
+            Self::OnlyCopy
+        } else {
+            Self::Avoidable
+        }
+    }
+}
 
 /// Whether others than the owner may read the file.
 fn is_exposed(path: &Path) -> bool {
@@ -86,7 +116,7 @@ pub(crate) fn synchronize(
 }
 
 /// Removes a drive's credentials file; returns whether there was one.
-fn remove(drive: &Path) -> Result<bool, CredentialsError> {
+pub(super) fn remove(drive: &Path) -> Result<bool, CredentialsError> {
     let path = path(drive);
     match fs::remove_file(&path) {
         Ok(()) => Ok(true),

@@ -14,7 +14,7 @@ use coffer_storage_engine::jobs::{JobSpec, Step};
 use coffer_storage_engine::{Engine, StartPhase, StartProgress};
 
 use crate::host::address_file::{Endpoints, Published};
-use crate::host::credentials;
+use crate::host::credentials::{self, CredentialsError, Exposure};
 use crate::jobs::{StopSignal, spawn_blocking};
 use coffer_cli_common::failure::Failure;
 
@@ -78,6 +78,8 @@ pub struct DriveFiles {
     pub root_key: Credentials,
     /// A key that is configured is not written.
     pub configured: Option<Credentials>,
+    /// Whether a file that has the configured key is removed too.
+    pub exposure: Exposure,
 }
 
 type Written = BTreeMap<PathBuf, Option<Published>>;
@@ -131,6 +133,13 @@ impl DriveFiles {
         }
     }
 
+    fn synchronize(&self, drive: &Path, key: &Credentials) -> Result<(), CredentialsError> {
+        if self.exposure == Exposure::Avoidable && self.configured.as_ref() == Some(key) {
+            return credentials::remove(drive).map(drop);
+        }
+        credentials::synchronize(drive, key, self.configured.is_some())
+    }
+
     /// Rewrites the credentials files after a rotation.
     fn follow_root_key(&mut self) {
         // Finding the root key takes a scan of all keys, and this runs every second.
@@ -143,7 +152,7 @@ impl DriveFiles {
         }
         let Some(key) = self.access.root_key() else { return };
         for drive in self.engine.drive_folders() {
-            if let Err(error) = credentials::synchronize(&drive, &key, self.configured.is_some()) {
+            if let Err(error) = self.synchronize(&drive, &key) {
                 tracing::warn!(%error, "a drive lacks the new root key until the next start");
             }
         }
@@ -161,7 +170,7 @@ impl DriveFiles {
                 continue;
             }
             let published = written.entry(drive.clone()).or_default();
-            match credentials::synchronize(drive, &self.root_key, self.configured.is_some()) {
+            match self.synchronize(drive, &self.root_key) {
                 Err(error) if drives.len() == 1 => return Err(Failure::from_error(&error)),
                 Err(error) => tracing::warn!(%error, "a drive lacks the credentials file"),
                 Ok(()) => {}

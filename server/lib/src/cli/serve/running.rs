@@ -7,6 +7,7 @@ use std::sync::Arc;
 use coffer_alerts::{DELIVERY_JOB, LIST_JOB, Notifier};
 use coffer_environment::config::Settings;
 use coffer_environment::failure::Failure;
+use coffer_environment::host::credentials::Exposure;
 use coffer_environment::host::drive_files::DriveFiles;
 use coffer_environment::host::shutdown::StopRequest;
 use coffer_environment::host::stdio::StreamWriter;
@@ -59,6 +60,7 @@ impl Running {
             root_key: store.root_key.clone(),
             access: Arc::clone(&store.access),
             configured: settings.root.clone(),
+            exposure: Exposure::of(settings),
         };
         let remove_files = files.keep()?.boxed();
         stop.enable_graceful_stop();
