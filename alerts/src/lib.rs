@@ -98,8 +98,8 @@ pub struct Services {
     pub reports: Reports,
     /// For upstreams.
     pub registries: Registries,
-    /// Alerts about the configuration, which last until a restart.
-    pub configuration: Vec<Alert>,
+    /// Returns the alerts about this node's configuration.
+    pub configuration: Box<dyn Fn() -> Vec<Alert> + Send + Sync>,
     /// `None` without a relay.
     pub mailer: Option<Arc<Mailer>>,
     /// The URL of this node's console, for links in messages.
@@ -135,6 +135,11 @@ pub struct AlertService {
 }
 
 impl AlertService {
+    /// The alerts about this node's configuration.
+    pub fn configuration(&self) -> Vec<Alert> {
+        (self.services.configuration)()
+    }
+
     /// Sends nothing by itself; a [`Notifier`] does.
     pub fn new(services: Services) -> Self {
         Self {

@@ -29,7 +29,7 @@ impl AlertService {
     pub(crate) fn of_features(&self, settings: &AlertSettings) -> Vec<Alert> {
         // An index that cannot be read raises its own alert.
         let destinations = self.read_destinations().unwrap_or_default();
-        let mut alerts = self.services.configuration.clone();
+        let mut alerts = self.configuration();
         alerts.extend(destinations.iter().filter_map(|it| it.alert(settings.lag_seconds)));
         alerts.extend(self.services.engine.job_statuses().iter().filter_map(jobs::alert));
         alerts.extend(self.of_recipients(settings));

@@ -1,11 +1,12 @@
 //! Creates the buckets, users and access keys that the configuration declares, each only once.
 //!
-//! Each gets a marker that outlives it, so that what was deleted does not come back. A marker is an
-//! empty `settings` document, which every release can store. A key is committed with its marker.
+//! Each gets a marker that outlives it, so that what was deleted does not come back. A marker is a
+//! `settings` document, which every release can store. A key is committed with its marker.
 //! Buckets and users are created by ordinary calls as root and marked afterwards; after a crash in
 //! between, the next run finds them and adds the marker.
 
 mod grants;
+mod secrets;
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use std::sync::Arc;
 use coffer_access::policy::WrittenPolicy;
 use coffer_access::record::{self, SETTINGS};
 use coffer_access::{
-    ActionDenied, ApiHeaders, Attached, Client, DocumentStore, Grant, KeyOrigin, NewBucket,
+    Access, ActionDenied, ApiHeaders, Attached, Client, DocumentStore, Grant, KeyOrigin, NewBucket,
     NewUser, Principal, RulesError, Secret, Sent, Store, User, action, documents,
 };
 use coffer_storage_engine::ErrorKind;
@@ -79,7 +80,8 @@ enum ProvisionError {
     #[error("its user has permissions that are not declared: declare those too, or only the name")]
     UndeclaredRights,
     #[error(
-        "it exists with another secret, which stays valid: declare a new key ID, and delete this key"
+        "it exists with another secret than the declared one, and that stays valid: declare a new \
+         secret, or delete the key"
     )]
     OtherSecret,
     #[error(
@@ -141,9 +143,15 @@ impl Item<'_> {
 }
 
 impl Provision {
-    /// Whether everything has been created, even if it was deleted since.
-    pub fn is_applied(&self, store: &dyn DocumentStore) -> bool {
+    /// Whether everything has been created, even if it was deleted since, and no secret waits
+    /// to be replaced.
+    pub fn is_applied(&self, store: &dyn DocumentStore, access: &Access) -> bool {
+        let is_current = |key: &ProvisionedKey| {
+            let stored = access.key(key.id.as_str());
+            stored.is_none_or(|stored| key.replaces(&stored, store).is_ok_and(|it| !it))
+        };
         self.items().iter().all(|item| item.is_marked(store).unwrap_or(false))
+            && self.keys.iter().all(is_current)
             && self.users.iter().all(|user| grants::is_settled(user, store))
     }
 
@@ -201,7 +209,13 @@ impl Run<'_> {
     async fn ensure(&self, item: Item<'_>) -> Result<(), ProvisionError> {
         let ChangeQueue { store, access, .. } = self.changes;
         let was_provisioned = item.is_marked(&**store)?;
-        if !was_provisioned {
+        // A standby gets its keys from the primary. It only marks the declared ones, so that a key
+        // which was deleted there is not created after a promotion.
+        let is_standby = access.is_standby();
+        if is_standby && !matches!(item, Item::Key(_)) {
+            return Ok(());
+        }
+        if !was_provisioned && !is_standby {
             match item {
                 Item::Bucket(name) => self.create_bucket(name).await?,
                 Item::User(user) => self.create_user(user).await?,
@@ -212,16 +226,11 @@ impl Run<'_> {
         if !item.is_marked(&**store)? {
             store.urgent().put_document(item.marker()).await?;
         }
-        if let Item::User(user) = item {
-            self.settle_grants(user, was_provisioned).await?;
+        match item {
+            Item::Bucket(_) => Ok(()),
+            Item::User(user) => self.settle_grants(user, was_provisioned).await,
+            Item::Key(key) => self.settle_secret(key).await,
         }
-        // An operator who has replaced a leaked secret must learn that the old one still works.
-        if let Item::Key(key) = item
-            && access.key(key.id.as_str()).is_some_and(|stored| stored.secret != key.secret)
-        {
-            return Err(ProvisionError::OtherSecret);
-        }
-        Ok(())
     }
 
     async fn create_bucket(&self, name: &BucketName) -> Result<(), ProvisionError> {
@@ -266,8 +275,10 @@ impl Run<'_> {
         if self.exceeds_declaration(&user) {
             return Err(ProvisionError::UndeclaredRights);
         }
-        let marker = Item::Key(wanted).marker();
-        Ok(self.iam.ensure_user_key(&user, wanted.id, &wanted.secret, marker).await?)
+        Ok(self
+            .iam
+            .ensure_user_key(&user, wanted.id, &wanted.secret, |it| wanted.marker(it))
+            .await?)
     }
 
     /// A key that is meant to be limited must not go to an administrator of the same name.

@@ -9,7 +9,7 @@ const LIMIT: Duration = Duration::from_mins(5);
 
 #[test]
 fn provisioning() {
-    iam_script("provisioning.py").arg("OneNode").passes(4, LIMIT);
+    iam_script("provisioning.py").arg("OneNode").passes(5, LIMIT);
 }
 
 #[test]
@@ -19,7 +19,7 @@ fn provisioning_in_a_cluster() {
 
 #[test]
 fn variables_and_probes() {
-    iam_script("minio_deployment.py").passes(2, LIMIT);
+    iam_script("minio_deployment.py").passes(3, LIMIT);
 }
 
 #[test]

@@ -78,7 +78,7 @@ kinds! {
     Certificate = "certificate", Warning, "check the DNS records, the firewall and the ACME settings";
     /// Stored policies allow more than they show, or cannot do what they say.
     Policies = "policies", Warning, "review these policies: see docs/identity/policies.md";
-    /// A grant in the configuration was not created.
+    /// A grant or a secret in the configuration is not in effect.
     Provisioning = "provisioning", Warning,
         "correct the setting, run `coffer config check`, and restart the server";
     /// The audit file cannot be written, or is behind.

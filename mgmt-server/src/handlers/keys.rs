@@ -1,7 +1,7 @@
 //! `/api/v1/kms/keys`: the encryption keys of the caller's account.
 
 use coffer_access::{IamOf, action};
-use coffer_mgmt_api::At;
+use coffer_mgmt_api::{AlertKind, At};
 use coffer_mgmt_api::{
     CancelKmsKeyDeletion, CreateKmsKey, DeleteKmsKey, DisableKmsKey, EnableKmsKey, ExternalKey,
     GetKmsKeyUsage, KeyServiceState, KeyServiceStatus, KmsKey, KmsKeyName, KmsKeyState,
@@ -17,7 +17,12 @@ impl Handled for ListKmsKeys {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKeys>, Failure> {
         let list = asked.may(action::ListEncryptionKeys, IamOf(asked.account()?))?;
         let keys = api.store.encryption_keys(&list)?.into_iter().map(shown).collect();
-        let service = api.store.key_service(&list)?.map(shown_service);
+        let mut service = api.store.key_service(&list)?.map(shown_service);
+        if let Some(service) = &mut service {
+            let alerts = api.alerts.configuration().into_iter();
+            let own = alerts.filter(|alert| alert.known_kind() == Some(AlertKind::KeyService));
+            service.problems.extend(own.map(|alert| alert.message));
+        }
         Ok(Reply::new(KmsKeys { keys, service }))
     }
 }

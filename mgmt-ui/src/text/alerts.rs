@@ -14,7 +14,7 @@ texts! {
     alerts_target = "A target is failing.";
     alerts_repository = "A repository has a problem.";
     alerts_report = "A report cannot be written.";
-    alerts_provisioning = "A configured grant was not created.";
+    alerts_provisioning = "A declared grant or secret is not in effect.";
     alerts_unsent = "Alerts cannot be sent.";
     alerts_other = "Alert.";
 

@@ -155,7 +155,8 @@ class StoreKey(VaultCase):
         self.assertIn("Vault is sealed", offline(node, "store", "check", *node.drives, code=1))
         node.launch()
         wait("the log says why", lambda: "waiting for the key service" in node.log())
-        self.assertIn(b"waiting for the key service", node.ask("GET", "/-/health", key=None).body)
+        health = node.signed(Request("GET", "/healthz"), None, port=node.management)
+        self.assertIn(b"waiting for the key service", health.body)
         self.vault.unseal()
         node.wait_ready()
         data.check(node)
@@ -194,6 +195,16 @@ class StoreKey(VaultCase):
 
     def test_the_status_names_what_needs_attention_and_no_more(self):
         node = self.wrapped_node()
+        configured, credentials = node.environment, Path(node.drives[0], "credentials")
+        node.kill()
+        node.environment = {k: v for k, v in configured.items() if "_ROOT_" not in k}
+        node.start()
+        self.assertIn("`credentials`", node.coffer("kms", "status", code=1))
+        self.assertIn(ROOT.secret, credentials.read_text())
+        node.kill()
+        node.environment = configured
+        node.start()
+        self.assertFalse(credentials.exists())
         leftover = shutil.copy(self.recovery, Path(node.drives[0], "store.key.0123"))
         wait("the file is named", lambda: str(leftover) in str(service(node)["problems"]))
         os.remove(leftover)
@@ -246,7 +257,7 @@ class NamedKeys(VaultCase):
         node.start()
         get(node).expect(503)
         get(node, "/data/plain").expect(200)
-        self.assertIn("key_service", node.ask("GET", "/-/health", key=None).json()["failing_checks"])
+        self.assertIn("key_service", node.ask("GET", "/-/health").json()["failing_checks"])
         node.manage("POST", "kms/keys", {"name": "new", "serviceKey": self.key}).expect(503)
         self.vault.unseal()
         self.assertEqual(becomes(node, 200).body, b"salaries")

@@ -3,7 +3,7 @@
 import unittest
 from pathlib import Path
 
-from fixture import ROOT, Cluster, Key, client, code_of, run
+from fixture import ROOT, Cluster, Key, client, code_of, new_key, run
 
 # isort: split
 from store import COFFER, Store
@@ -61,6 +61,35 @@ class OneNode(Provisioning):
         self.revoke(self.store)
         self.restart(VARIABLES)
         self.check_revoked(self.store)
+
+    def test_a_changed_secret_replaces_the_old_one(self):
+        def declare(secret):
+            keys = [Key(key.access, f"{secret}-{key.access}") for key in (APP, SPARE, CI)]
+            entries = f"app={keys[0].token},app={keys[1].token},ci={keys[2].token}"
+            self.restart(VARIABLES | {"COFFER_PROVISION_KEYS": entries})
+            return keys
+
+        def working(*keys):
+            return [listing(self.store, key) is None for key in keys]
+
+        created = new_key(client(self.store, key=APP), "app")
+        self.store.coffer("key", "disable", SPARE.access)
+        self.store.coffer("key", "delete", CI.access, "--yes")
+        app, spare, ci = declare("s3cr3t-2")
+        self.assertEqual(working(app, APP, created, spare, SPARE, ci, CI), [True] + [False] * 6)
+
+        # An unchanged declaration must not override a secret that was set by hand.
+        self.store.coffer("key", "delete", APP.access, "--yes")
+        by_hand = {"user": "app", "accessKey": APP.access, "secretKey": APP.secret}
+        self.store.manage("POST", "access-keys", by_hand).expect(201)
+        for _ in range(2):
+            declare("s3cr3t-2")
+            self.assertIn("another secret", self.store.new_log())
+            self.assertEqual(working(APP, app), [True, False])
+        self.assertIn(b"key app-key: ", self.store.manage("GET", "alerts").expect(200).body)
+        self.store.new_log()
+        self.assertEqual(working(declare("s3cr3t-3")[0], APP), [True, False])
+        self.assertNotIn(b"key app-key: ", self.store.manage("GET", "alerts").expect(200).body)
 
     def test_files_add_a_key_but_change_no_existing_user(self):
         self.store.user("anna", "readonly")
@@ -128,14 +157,14 @@ class OneNode(Provisioning):
         self.assertEqual(self.grants("only"), ["write:photos/a/"])
 
     def test_conflicts_are_logged_and_retried(self):
-        keys = f"app={APP.access}:other-s3cr3t,app={ROOT.access}:other-s3cr3t,late={NEW.token}"
+        keys = f"app={CI.access}:other-s3cr3t,app={ROOT.access}:other-s3cr3t,late={NEW.token}"
         variables = {"COFFER_PROVISION_USERS": "app,late=missing", "COFFER_PROVISION_KEYS": keys}
         self.restart(variables)
         log = self.store.new_log()
-        for item in ["user/late", *(f"key/{key.access}" for key in (APP, ROOT, NEW))]:
+        for item in ["user/late", *(f"key/{key.access}" for key in (CI, ROOT, NEW))]:
             self.assertIn(f"cannot provision {item}: ", log)
         self.assertNotIn("s3cr3t", log)
-        self.assertEqual([listing(self.store, key) for key in (APP, ROOT)], [None, None])
+        self.assertEqual([listing(self.store, key) for key in (CI, ROOT)], [None, None])
         self.restart(
             {
                 "COFFER_PROVISION_USERS": "late=readonly",
@@ -180,13 +209,20 @@ class ThreeNodes(Provisioning):
             follower = cluster.followers()[0]
             follower.ask("GET", "/minio/health/cluster?maintenance=true", key=None).expect(200)
             self.revoke(follower)
-            for node in cluster.nodes:
-                node.kill()
-                node.environment["COFFER_PROVISION_KEYS"] += f",app={NEW.token}"
-            cluster.start()
-            for node in cluster.nodes:
-                self.assertIsNone(listing(node, NEW))
-                self.check_revoked(node)
+            renewed = Key(NEW.access, "s3cr3t-renewed")
+            for key in (NEW, renewed):
+                for node in cluster.nodes:
+                    node.kill()
+                    keys = f"{VARIABLES['COFFER_PROVISION_KEYS']},app={key.token}"
+                    node.environment["COFFER_PROVISION_KEYS"] = keys
+                cluster.start()
+                for node in cluster.nodes:
+                    self.assertIsNone(listing(node, key))
+                    self.check_revoked(node)
+            self.assertEqual(listing(follower, NEW), "SignatureDoesNotMatch")
+            created = new_key(client(follower, key=renewed), "app")
+            follower.coffer("key", "disable", renewed.access)
+            self.assertEqual(listing(follower, created), "InvalidAccessKeyId")
 
 
 if __name__ == "__main__":

@@ -216,7 +216,8 @@ impl ClusterAccounts {
         self.access.refresh().is_ok()
             && root.into_iter().all(works)
             && (self.access.is_standby()
-                || (accounts.into_iter().all(works) && self.settings.provision.is_applied(engine)))
+                || (accounts.into_iter().all(works)
+                    && self.settings.provision.is_applied(engine, &self.access)))
     }
 
     /// A node that is away never agrees, so a key that the operator has replaced keeps working.

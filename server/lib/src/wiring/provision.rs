@@ -27,9 +27,6 @@ impl Provisioner {
     }
 
     pub(super) async fn apply(&self, provision: &Provision) -> Vec<ProvisionFailure> {
-        if self.store.access.is_standby() {
-            return Vec::new();
-        }
         provision.apply(&self.changes, &self.iam, &self.buckets, &self.store).await
     }
 }
