@@ -171,7 +171,7 @@ fn hosted_formats() {
 
 #[test]
 fn cleanup() {
-    package_script("cleanup.py").passes(5, LIMIT);
+    package_script("cleanup.py").passes(6, LIMIT);
 }
 
 #[test]

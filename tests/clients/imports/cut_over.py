@@ -7,7 +7,6 @@ import unittest
 from buckets import TwoStores
 from migration import (
     Key,
-    confirmed,
     counts,
     findings,
     imported,
@@ -19,6 +18,9 @@ from migration import (
     wait,
 )
 from relay import replaced
+
+# isort: split
+from terminal import confirmed
 
 TENANT = Key("TENANTACCESSKEY", "the-secret-of-the-second-account")
 WIN = ["--source-wins", "--yes", "--verify"]

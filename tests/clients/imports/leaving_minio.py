@@ -21,7 +21,6 @@ from migration import (
     ROOT,
     Key,
     add_target,
-    confirmed,
     described,
     findings,
     free_port,
@@ -37,6 +36,7 @@ from other_stores import OtherStore
 
 # isort: split
 from store import COFFER, Request
+from terminal import confirmed
 
 GUIDES = Path(__file__).resolve().parents[3] / "docs/start"
 USERS = ["app", "reader", "scoped", "member", "leaver", "paused", "rotated"]

@@ -3,8 +3,6 @@
 import datetime
 import json
 import os
-import pty
-import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -17,7 +15,7 @@ from nodes import Cluster, s3_client, wait
 
 # isort: split
 from ports import free_port
-from store import COFFER, ROOT, Case, Key, Store, run
+from store import ROOT, Case, Key, Store, run
 
 __all__ = ["ROOT", "Case", "Cluster", "Key", "Store", "free_port", "run", "s3_client", "wait"]
 
@@ -48,33 +46,6 @@ def imported(store, *arguments, code=0, **options):
     """Runs `coffer import`, and returns its report."""
     output = store.coffer("import", *arguments, "--json", code=code, **options)
     return json.JSONDecoder().raw_decode(output)[0]["report"]
-
-
-def confirmed(store, line, meanwhile=lambda: None, code=0):
-    """Runs a command in a terminal, and calls `meanwhile` before it answers the question."""
-    keyboard, terminal = pty.openpty()
-    environment = {
-        "COFFER_ENDPOINT": f"http://127.0.0.1:{store.management}",
-        "COFFER_ACCESS_KEY": ROOT.access,
-        "COFFER_SECRET_KEY": ROOT.secret,
-    }
-    streams = {"stdin": terminal, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-    with subprocess.Popen([COFFER, *line.split()], env=environment, **streams) as process:
-        try:
-            output = b""
-            while b"[y/N]" not in output:
-                piece = process.stdout.read1()
-                assert piece, output
-                output += piece
-            meanwhile()
-            os.write(keyboard, b"y\n")
-            output += process.communicate(timeout=120)[0]
-        finally:
-            process.kill()
-            os.close(keyboard)
-            os.close(terminal)
-    assert process.returncode == code, output.decode()
-    return output.decode()
 
 
 def counts(report):

@@ -7,6 +7,7 @@ from more_formats import CACHEABLE, Debian, Helm, Maven
 from relayed import OriginCase, for_each, health, status
 from repositories import bypass
 from store import BUCKET, until
+from terminal import confirmed
 
 
 def clean(repository, delete=False, **rules):
@@ -30,6 +31,22 @@ class Cleanup(OriginCase):
         self.assertEqual(repository.versions(package), versions[1:])
         self.store.registry("restore", repository.name, package, preview[0]["version"])
         self.assertEqual(repository.versions(package), versions)
+
+    def test_a_confirmation_does_not_cover_what_was_published_meanwhile(self):
+        npm, unpublished = Npm(self.store), ["1.3.0", "1.2.0", "1.1.0", "1.0.0"]
+
+        def publish():
+            npm.published("tool", unpublished.pop())
+
+        publish()
+        publish()
+        commands = [f"cleanup {npm.name} --keep-last 1 --run", f"delete {npm.name} --objects delete"]
+        for command in commands:
+            output = confirmed(self.store, f"registry {command}", publish, code=1)
+            self.assertIn("nothing was changed", output)
+        self.assertEqual(len(npm.versions("tool")), 4)
+        for command in commands:
+            confirmed(self.store, f"registry {command}")
 
     def test_tagged_versions_and_the_newest_of_each_suite_stay(self):
         npm, debian = Npm(self.store), Debian(self.store)
