@@ -262,7 +262,7 @@ impl Mover {
         let is_readable = shards.spare.is_some() || is_readable(&self.store, extent).await?;
         let mut contents = Content::of(&self.store.view(extent.group), extent.id)?;
         if !is_readable {
-            Content::find_survivors(&mut contents, &self.store, extent, &shards.whole).await;
+            Content::find_survivors(&mut contents, &self.store, extent, &shards.whole, true).await;
         }
         if contents.is_empty() {
             return Ok(());

@@ -52,17 +52,18 @@ impl Content {
 
     /// Finds the members of an unreadable pack that can still be read. If the pack has damaged shards
     /// and not only absent ones, a member may lie beside the damage, which only a read can tell.
+    /// That is tried if the caller knows that the drives `respond`.
     pub(crate) async fn find_survivors(
         contents: &mut [Self],
         store: &Store,
         pack: &Extent,
         whole: &[(Slot, u16)],
+        respond: bool,
     ) {
         for member in contents.iter_mut().filter(|it| it.id != pack.id) {
             let run = ExtentRun { extent: member.id, offset: 0, len: member.len };
             member.survives = member.lies_on(pack, whole)
-                || (store.extents().has_all_drives()
-                    && store.extents().read_small(pack.group, run, false).await.is_ok());
+                || (respond && store.extents().read_small(pack.group, run, false).await.is_ok());
         }
     }
 

@@ -72,7 +72,8 @@ impl Count {
         };
         let mut contents = Content::of(&store.view(extent.group), extent.id)?;
         if readable != Some(true) {
-            Content::find_survivors(&mut contents, store, extent, &shards.whole).await;
+            let respond = out_of_reach <= extent.layout.geometry.parity.into();
+            Content::find_survivors(&mut contents, store, extent, &shards.whole, respond).await;
         }
         if contents.is_empty() {
             return Ok(());
