@@ -23,7 +23,7 @@ fn run(programs: &[&str], classes: &[(&str, &str, usize)]) {
 #[test]
 fn in_minio() {
     let classes = [
-        ("objects.py", "Objects", 3),
+        ("objects.py", "Objects", 4),
         ("management.py", "Management", 5),
         ("faults.py", "Faults", 3),
         ("backups.py", "Backups", 3),

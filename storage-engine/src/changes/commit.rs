@@ -2,6 +2,7 @@
 
 use coffer_types::{ObjectKey, UploadId};
 
+use super::copy::read_from_tier;
 use super::{Change, CommitError, Reference, Staged};
 use crate::bucket::BucketRef;
 use crate::extents::Written;
@@ -41,6 +42,9 @@ pub(crate) async fn commit(
     bucket: &BucketRef,
     mut changes: Vec<Change>,
 ) -> Result<(), CommitError> {
+    for (number, change) in changes.iter_mut().enumerate() {
+        read_from_tier(store, bucket, change).await.map_err(|why| refused(number, why))?;
+    }
     spill(store, &mut changes).await?;
     let (target, mut plan) = (find::target(store, bucket)?, Plan::default());
     for (number, change) in changes.into_iter().enumerate() {

@@ -2,15 +2,19 @@
 
 use std::pin::pin;
 
-use coffer_types::{ChecksumValue, GroupId, ObjectKey};
+use coffer_types::{ChecksumValue, GroupId, ObjectKey, VersionSeq};
 
 use super::{Change, Staged, stage};
 use crate::bucket::BucketRef;
 use crate::keys::{self, Span};
 use crate::metadata::command::SourceVersion;
+use crate::metadata::query;
+use crate::metadata::tier::has_pieces;
 use crate::object::copy::source::{Source, from_source};
 use crate::object::copy::{CopySource, NewMetadata};
-use crate::object::{ChecksumKind, ObjectError, WriteCondition, find};
+use crate::object::{
+    ChecksumKind, ETag, ObjectError, ReadCondition, ReadOptions, WriteCondition, find,
+};
 use crate::store::Store;
 
 /// A copy that has no key yet. It has the metadata of its source, and is encrypted as a new body of
@@ -69,6 +73,45 @@ pub(crate) async fn stage_copy(
         CopiedBytes::Rewritten(staged.map_err(from_source)?)
     };
     Ok(StagedCopy { metadata, bytes })
+}
+
+/// Bytes in a tier are never shared, so a [`Change::Copy`] of them becomes a put.
+pub(super) async fn read_from_tier(
+    store: &Store,
+    bucket: &BucketRef,
+    change: &mut Change,
+) -> Result<(), ObjectError> {
+    let Change::Copy { key, from, etag, metadata, condition } = change else { return Ok(()) };
+    let Some(version) = tiered_version(store, bucket, from, etag.as_ref())? else { return Ok(()) };
+    let from = CopySource {
+        bucket: bucket.clone(),
+        key: from.clone(),
+        version: None,
+        condition: ReadCondition::default(),
+        options: ReadOptions { expected: Some(version), ..ReadOptions::default() },
+    };
+    // Few commits come here, and all would carry this future.
+    let mut copy = Box::pin(stage_copy(store, &from, bucket)).await?;
+    copy.metadata = metadata.take().unwrap_or(copy.metadata);
+    *change = copy.into_change(key.clone(), condition.clone());
+    Ok(())
+}
+
+/// The current version of a key, if it is in a tier and has the entity tag.
+fn tiered_version(
+    store: &Store,
+    bucket: &BucketRef,
+    key: &ObjectKey,
+    etag: Option<&ETag>,
+) -> Result<Option<VersionSeq>, ObjectError> {
+    let target = find::target(store, bucket)?;
+    let Ok(find::Found { seq, row, .. }) = find::version(&target, key, None) else {
+        return Ok(None);
+    };
+    let is_tiered = row.class != 0
+        && etag.is_none_or(|etag| *etag == row.etag.to_etag())
+        && has_pieces(&target.view, &query::stored_runs(&target.view, target.bucket, &row)?)?;
+    Ok(is_tiered.then_some(seq))
 }
 
 impl StagedCopy {

@@ -29,9 +29,9 @@ pub(crate) use staged::stage;
 pub enum Change {
     /// Puts what was staged.
     Put { key: ObjectKey, body: Staged, metadata: NewMetadata, condition: WriteCondition },
-    /// Copies the current version of `from` by reference, without reading it. It has to have the
-    /// entity tag, if one is given. Without `metadata`, the copy gets that of its source. It is
-    /// encrypted as its source is.
+    /// Copies the current version of `from` by reference, and encrypted as it is. It has to have the
+    /// entity tag, if one is given. Without `metadata`, the copy gets that of its source. A version
+    /// in a tier is read instead, and stored like a new body.
     Copy {
         key: ObjectKey,
         from: ObjectKey,

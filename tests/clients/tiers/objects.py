@@ -114,6 +114,18 @@ class Objects(TierCase):
         node.stop()
         node.coffer("store", "check", *node.drives)
 
+    def test_a_tiered_package_is_unpublished_and_restored(self):
+        node, _ = self.store_with_tier()
+        node.coffer("registry", "create", "tools", "--format", "files")
+        path, body = "/r/tools/tool/1.0.0/tool.bin", os.urandom(MIB)
+        node.ask("PUT", path, body).expect(201)
+        node.coffer("bucket", "lifecycle", "add", "packages", "--transition", f"{CLASS}=0", "--yes")
+        for verb, status in ("unpublish", 404), ("restore", 200):
+            await_tier(node, versions=1, queued=0)
+            node.coffer("registry", verb, "tools", "tool", "1.0.0")
+            response = node.ask("GET", path).expect(status)
+        self.assertTrue(response.body == body)
+
     def test_a_restore_brings_a_version_back_for_some_days(self):
         relay = self.relay()
         node, s3 = self.store_with_tier(relay.url)
