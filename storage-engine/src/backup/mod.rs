@@ -34,6 +34,7 @@ mod snapshot;
 mod store_keys;
 mod table_copy;
 mod tiers;
+mod unfinished;
 mod unreadable;
 mod verify;
 mod writer;

@@ -14,6 +14,7 @@ use futures::stream::{FuturesOrdered, StreamExt};
 use tokio::sync::Semaphore;
 
 use super::saved::{Contents, History, SavedBucket, SavedVersion};
+use super::unfinished::Unfinished;
 use super::{Backup, BackupError, Progress, Stage};
 use crate::bucket::{BucketInfo, Versioning};
 use crate::encryption::DataKey;
@@ -105,8 +106,7 @@ pub(crate) async fn restore_objects(
         bytes += keys.drain(..).map(|(_, versions)| size(&versions)).sum::<u64>();
     }
     progress.begin(Stage::Bytes, bytes);
-    let position = backup.manifest.groups[usize::from(from.info.group.0)].index;
-    let original = if into.id == from.info.id { position } else { 0 };
+    let unfinished = Unfinished::begin(store, into, prefix).await?;
     let mut done = RestoredObjects::default();
     for (at, chunk) in chunks.iter().enumerate() {
         backup.histories(from, (chunk, &stem), &mut keys).await?;
@@ -114,10 +114,14 @@ pub(crate) async fn restore_objects(
         let open = keys.pop_if(|_| at + 1 < chunks.len());
         let contents = Contents::of(store, backup, from, &keys).await?;
         let memory = Semaphore::new(store.limits().pack_max);
-        Restorer { store, into, original, contents, foreign, memory, progress }
+        Restorer { store, into, unfinished: &unfinished, contents, foreign, memory, progress }
             .all(&keys, &mut done)
             .await?;
         keys = open.into_iter().collect();
+    }
+    // Otherwise another backup may have the versions that this one could not give.
+    if done.damaged == 0 {
+        unfinished.finish(store, prefix).await?;
     }
     Ok(done)
 }
@@ -161,7 +165,7 @@ fn mark(version: &VersionRow) -> (Timestamp, String) {
 
 /// The versions to add, if a key has those that are `present`. Both lists have the newest first.
 /// Only if a restore `may_have_begun` does a history get the rest of its versions: otherwise
-/// somebody has removed them, to make an older one current.
+/// they would hide a version that was made current on purpose.
 fn missing<'v>(
     saved: &'v [SavedVersion],
     present: &[VersionRow],
@@ -184,8 +188,7 @@ fn missing<'v>(
 struct Restorer<'a> {
     store: &'a Store,
     into: &'a BucketInfo,
-    /// Versions up to this position were in that bucket at the backup.
-    original: u64,
+    unfinished: &'a Unfinished,
     contents: Contents<'a>,
     /// `None` if the keys of the backup cannot be opened.
     foreign: Option<&'a ForeignKeys>,
@@ -226,7 +229,8 @@ impl Restorer<'_> {
             Versioning::Enabled => all,
             _ => &all[..usize::from(!all[0].row.delete_marker)],
         };
-        let missing = missing(saved, &present, after.is_none_or(|newest| newest.0 > self.original));
+        let may_have_begun = after.is_none_or(|it| self.unfinished.may_have_written(key, it));
+        let missing = missing(saved, &present, may_have_begun);
         let (missing, mut fate) =
             missing.map_or_else(|fate| (&[][..], fate), |it| (it, Fate::Restored));
         self.progress.advance(size(all) - size(missing));
