@@ -84,6 +84,12 @@ impl Transfer<'_> {
         let (ready, skipped, failure) = self.move_all(units, reserved_at, nonce).await;
         self.skipped = skipped.or(self.skipped.take());
         if !ready.is_empty() {
+            // A backup would have to retain the local bytes, and is aborted if those are too many.
+            while reserved_at.is_some()
+                && store.hold().as_ref().is_some_and(|hold| hold.released().is_none())
+            {
+                store.sleep(store.limits().look_every).await;
+            }
             let (swaps, written): (Vec<_>, Vec<_>) =
                 ready.into_iter().map(|it| (it.swap, it.written)).unzip();
             let _epochs: Vec<_> = written.into_iter().flatten().map(Written::hand_over).collect();
