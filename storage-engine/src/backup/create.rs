@@ -21,6 +21,7 @@ use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::metadata::{MetadataError, query};
 use crate::model::all_groups;
+use crate::tier;
 
 /// How to make a backup.
 #[derive(Default)]
@@ -54,6 +55,10 @@ pub struct Made {
     pub not_pruned: Option<BackupError>,
     /// How many of the extents that it lacks are on drives that are away, and not known to be damaged.
     pub unavailable: u64,
+    /// Why it lacks data in a tier, or does not know whether that data is still there.
+    pub tier_problem: Option<String>,
+    /// Files of earlier backups that it has found damaged, and does not use.
+    pub damaged_files: u64,
     /// Old backups that were kept only because the store made them on another volume.
     pub protected: usize,
     /// See [`Target::is_versioned`](crate::ports::Target::is_versioned).
@@ -65,6 +70,7 @@ struct Copied {
     /// Without its writer, its notes and the sealed key.
     manifest: Manifest,
     unavailable: u64,
+    tier_problem: Option<String>,
     /// The manifest of the backup that it builds on.
     previous: Option<Blob>,
 }
@@ -123,31 +129,22 @@ impl Snapshot {
             last_with_key: last_with_replaced_key(repository, &listed, &keys).await?,
         };
         writer.look().await?;
-        if let Some(last) = &last {
-            writer.sample(last).await?;
-        }
+        let damaged_files = match &last {
+            Some(last) => writer.check(last).await?,
+            None => 0,
+        };
         // So that a lower `keep` makes room in a full target. If it fails, so does the later one.
         if options.keep > 0 && listed.len() > options.keep {
             let _ = self.prune(writer, &listed, retention, false).await;
             writer.look().await?;
             listed.truncate(options.keep);
         }
-        let Copied { mut manifest, unavailable, previous } =
+        let Copied { mut manifest, unavailable, tier_problem, previous } =
             self.copy(writer, last.as_ref(), options.includes_tiers, progress).await?;
         self.confirm_term().await?;
-        let sealed = options
-            .passphrase
-            .map(|passphrase| passphrase::seal(&self.store, &self.key, &passphrase));
-        let had_key = last.as_ref().is_some_and(|last| last.sealed_key.is_some());
-        manifest.sealed_key =
-            sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
+        self.seal_key(&mut manifest, options.passphrase, last);
         if manifest.sealed_key.is_some() {
             retention.last_with_key = None;
-        } else if had_key {
-            tracing::warn!(
-                "the store key has changed, so backups to this target no longer include it: run \
-                 `coffer backup create` once with --passphrase-file"
-            );
         }
         manifest.summary.notes = options.notes;
         manifest.writer = writer.lineage.advance(link).await?;
@@ -164,10 +161,31 @@ impl Snapshot {
             last_with_key: retention.last_with_key,
             summary: manifest.summary,
             unavailable,
+            tier_problem,
+            damaged_files,
             protected: *pruned.as_ref().unwrap_or(&0),
             not_pruned: pruned.err(),
             is_versioned: repository.target.is_versioned(),
         })
+    }
+
+    /// Includes the store key under a new passphrase, or as the last backup has it.
+    fn seal_key(
+        &self,
+        manifest: &mut Manifest,
+        passphrase: Option<Zeroizing<String>>,
+        last: Option<Manifest>,
+    ) {
+        let sealed = passphrase.map(|it| passphrase::seal(&self.store, &self.key, &it));
+        let had_key = last.as_ref().is_some_and(|last| last.sealed_key.is_some());
+        manifest.sealed_key =
+            sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
+        if had_key && manifest.sealed_key.is_none() {
+            tracing::warn!(
+                "the store key has changed, so backups to this target no longer include it: run \
+                 `coffer backup create` once with --passphrase-file"
+            );
+        }
     }
 
     /// Copies rows and extents.
@@ -181,7 +199,7 @@ impl Snapshot {
         progress.begin(Stage::Rows, 0);
         let mut summary = self.summary()?;
         summary.tiered = self.tiered(includes_tiers)?;
-        summary.lacking += self.damaged_in_tiers(summary.tiered)?;
+        let pieces = self.tier_counts()?;
         let new_bytes = self.bytes_since(last, summary.tiered)?;
         let previous = last.map(|last| Blob::of(&last.encode()));
         let mut groups = Vec::new();
@@ -198,9 +216,20 @@ impl Snapshot {
                 summary.lacking += chunk.packed.as_ref().map_or(0, |packed| packed.lacking);
             }
         }
-        let unavailable = packer.unavailable;
+        let Packer { unavailable, mut tier_problem, .. } = packer;
         // If the hold has ended by now, nothing is missed.
         let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
+        if summary.tiered.left_out() > 0 {
+            // A backup that refers to lost pieces must not replace one that has their bytes.
+            summary.lacking += match tier::check::count_damaged(&self.store).await {
+                Ok(damaged) => damaged.max(pieces.damaged),
+                Err(problem) => {
+                    tier_problem = Some(problem);
+                    pieces.pieces
+                }
+            };
+            writer.lock().await?;
+        }
         summary.written = writer.written;
         let identity = self.store.identity();
         // The backup of a cluster is that of a store without peers.
@@ -209,7 +238,7 @@ impl Snapshot {
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };
-        Ok(Copied { manifest, unavailable, previous })
+        Ok(Copied { manifest, unavailable, tier_problem, previous })
     }
 
     async fn copy_rows(

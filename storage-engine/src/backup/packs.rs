@@ -11,7 +11,7 @@ use coffer_types::{ExtentId, GroupId};
 use futures::TryStreamExt;
 
 use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
-use super::tiers::{is_tiered, unavailable};
+use super::tiers::is_tiered;
 use super::writer::Writer;
 use super::{BackupError, Progress, Snapshot, chunks};
 use crate::extents::{self, Opened};
@@ -33,6 +33,9 @@ const REST: u32 = 3;
 /// A pack that takes longer has waited for its target, not for the drive.
 const REST_MAX: Duration = Duration::from_secs(2);
 
+/// After so many failures in a row, the other pieces are left out: each could wait for a timeout.
+const FAILED_PIECES_MAX: u32 = 3;
+
 /// For each extent of a chunk: its pack, and its offset there.
 type Found = Vec<Option<(Blob, u64)>>;
 
@@ -48,6 +51,10 @@ pub(super) struct Packer<'a, 'w> {
     /// Extents that were left out because drives are away.
     pub(super) unavailable: u64,
     pub(super) includes_tiers: bool,
+    /// Why pieces were left out, although they are not known to be damaged.
+    pub(super) tier_problem: Option<String>,
+    /// Reads of pieces that have failed in a row.
+    failed_pieces: u32,
     buffer: BytesMut,
 }
 
@@ -77,6 +84,8 @@ impl<'a, 'w> Packer<'a, 'w> {
             unfinished_bytes,
             unavailable: 0,
             includes_tiers: false,
+            tier_problem: None,
+            failed_pieces: 0,
             buffer,
         })
     }
@@ -232,6 +241,7 @@ impl<'a, 'w> Packer<'a, 'w> {
             Some(extents::Place::InPack(member)) => {
                 extents::Extent::get(&view, group, member.pack).ok().flatten()
             }
+            Some(extents::Place::InTier(_)) => return false,
             None => None,
         };
         let slots = row.map_or_else(|| members.roster.slots().collect(), |row| row.layout.drives);
@@ -264,8 +274,20 @@ impl<'a, 'w> Packer<'a, 'w> {
     /// Reads an extent into the buffer. Returns whether it is whole.
     async fn append(&mut self, group: GroupId, extent: Extent) -> Result<bool, BackupError> {
         let start = self.buffer.len();
+        let is_piece = PieceId::matches(extent.id) && {
+            let place = extents::Place::get(&self.snapshot.store.view(group), group, extent.id)?;
+            matches!(place, Some(extents::Place::InTier(_)))
+        };
+        if is_piece && self.failed_pieces >= FAILED_PIECES_MAX {
+            return Ok(false);
+        }
         match self.read(group, ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
-            Ok(()) => Ok(crc64(&self.buffer[start..]) == extent.crc64),
+            Ok(()) => {
+                if is_piece {
+                    self.failed_pieces = 0;
+                }
+                Ok(crc64(&self.buffer[start..]) == extent.crc64)
+            }
             // Without the hold, an extent that is gone was only deleted.
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
                 self.snapshot.held(|_| false)
@@ -273,10 +295,14 @@ impl<'a, 'w> Packer<'a, 'w> {
             Err(ReadError::NotNow { .. }) if self.is_lost_with_replaced_node(extent) => {
                 self.snapshot.held(|_| false)
             }
-            Err(ReadError::Tier(error)) if error.problem.is_damage() => {
+            // An outage of a tier must not cost the backup of everything else.
+            Err(ReadError::Tier(error)) => {
+                if !error.problem.is_damage() {
+                    self.failed_pieces += 1;
+                    self.tier_problem = Some(format!("{}: {}", error.tier, error.problem));
+                }
                 self.snapshot.held(|_| false)
             }
-            Err(ReadError::Tier(error)) => Err(unavailable(&error.tier, &error.problem)),
             Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,
             Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,
         }

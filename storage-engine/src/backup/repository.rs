@@ -1,5 +1,6 @@
 //! Reading a target: its backups, and files that are verified by their names.
 
+use std::collections::BTreeSet;
 use std::io::ErrorKind::{NotFound, UnexpectedEof};
 use std::ops::Range;
 use std::sync::Arc;
@@ -59,12 +60,16 @@ pub struct Description {
     pub key_id: StoreKeyId,
     /// That key, if it is included under a passphrase.
     pub sealed_key: Option<SealedKey>,
+    /// Whether a verification, or a later backup, has found one of its files missing or damaged.
+    pub is_damaged: bool,
 }
 
 impl Description {
-    fn of(manifest: Manifest) -> Self {
+    fn of(manifest: Manifest, damaged: &BTreeSet<[u8; 32]>) -> Self {
+        let is_damaged =
+            manifest.chunks().flat_map(files_of).any(|it| damaged.contains(&it.1.hash));
         let (key_id, sealed_key) = (StoreKeyId(manifest.key), SealedKey::of(&manifest));
-        Self { summary: manifest.summary, key_id, sealed_key }
+        Self { summary: manifest.summary, key_id, sealed_key, is_damaged }
     }
 }
 
@@ -150,11 +155,11 @@ impl Repository {
     /// Each backup by its number, or why it cannot be read; the newest first.
     pub fn list(&self) -> BoxFuture<'_, Result<Vec<NumberedDescription>, BackupError>> {
         Box::pin(async move {
-            let mut all = Vec::new();
+            let (mut all, damaged) = (Vec::new(), self.damaged().await?);
             for listed in self.listed().await? {
                 match self.manifest(listed).await {
                     Err(error @ BackupError::Target(_)) => return Err(error),
-                    read => all.push((listed.number, read.map(Description::of))),
+                    read => all.push((listed.number, read.map(|it| Description::of(it, &damaged)))),
                 }
             }
             Ok(all)
@@ -228,6 +233,11 @@ impl Repository {
     pub(super) async fn blobs(&self, folder: &str) -> Result<Vec<Blob>, BackupError> {
         let names = self.target.list(folder).await?;
         Ok(names.iter().filter_map(|(name, len)| Blob::named(name, *len)).collect())
+    }
+
+    /// The hashes of the files that were found damaged.
+    pub(super) async fn damaged(&self) -> Result<BTreeSet<[u8; 32]>, BackupError> {
+        Ok(self.blobs(DAMAGED).await?.iter().map(|blob| blob.hash).collect())
     }
 
     pub(super) async fn read(&self, file: File) -> Result<Bytes, BackupError> {

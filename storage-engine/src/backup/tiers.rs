@@ -28,7 +28,7 @@ pub(super) fn is_tiered(key: &[u8], row: &[u8]) -> bool {
     key.starts_with(&PieceId::PREFIX) && ExtentRow::decode(row).is_ok_and(|it| it.piece().is_some())
 }
 
-pub(super) fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
+fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
     BackupError::Store(format!(
         "the tier {tier} cannot be read ({problem}): try again when it works"
     ))
@@ -40,12 +40,7 @@ impl Snapshot {
         Ok(Tiered { bytes, is_included: is_included && bytes > 0 })
     }
 
-    /// The damaged pieces that a backup refers to. It lacks them, so it must not replace one that has them.
-    pub(super) fn damaged_in_tiers(&self, tiered: Tiered) -> Result<u64, BackupError> {
-        Ok(if tiered.left_out() == 0 { 0 } else { self.tier_counts()?.damaged })
-    }
-
-    fn tier_counts(&self) -> Result<TierCounts, BackupError> {
+    pub(super) fn tier_counts(&self) -> Result<TierCounts, BackupError> {
         let mut counts = TierCounts::default();
         for group in self.store.data_groups() {
             for class in TIER_CLASSES {

@@ -6,6 +6,7 @@
 //! One that was frozen may have lost its lock, so it looks for it before each step that can do harm.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -25,8 +26,11 @@ const FORMAT: &str = "Backups of a Coffer store, format 1. `coffer restore` read
 /// A lock that was not renewed for so long has lost its writer.
 const STALE: Duration = Duration::from_mins(15);
 const RENEW: Duration = Duration::from_mins(1);
-/// Bytes of earlier metadata that each backup reads again.
-const SAMPLE: u64 = 4 << 20;
+/// Each file of the newest backup is read again within this time, however often backups are made.
+const CHECK_PERIOD: Duration = Duration::from_hours(30 * 24);
+/// Each backup also reads this many bytes of metadata and of packs, so small targets are checked at once.
+const SAMPLE_OF_METADATA: u64 = 4 << 20;
+const SAMPLE_OF_PACKS: u64 = 64 << 20;
 
 /// The one writer of a target.
 pub(super) struct Writer<'a> {
@@ -139,7 +143,7 @@ impl<'a> Writer<'a> {
 
     /// Finds out which files are there.
     pub(super) async fn look(&mut self) -> Result<(), BackupError> {
-        self.damaged = self.repository.blobs(DAMAGED).await?.iter().map(|blob| blob.hash).collect();
+        self.damaged = self.repository.damaged().await?;
         self.present.clear();
         for folder in [ROWS, PLACES, PACKS] {
             let blobs = self.repository.blobs(folder).await?.into_iter();
@@ -149,25 +153,28 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    /// Reads some of the metadata of a backup again, from a random file on. A damaged pack costs its
-    /// objects, but a damaged chunk would spoil every later backup.
-    pub(super) async fn sample(&mut self, last: &Manifest) -> Result<(), BackupError> {
-        let mut files: Vec<_> = last.chunks().flat_map(files_of).collect();
-        files.retain(|file| file.0 != PACKS && self.has(*file));
-        files.sort_unstable();
-        files.dedup();
+    /// Reads some files of the last backup again, because the next one would share their damage.
+    /// Returns how many are damaged.
+    pub(super) async fn check(&mut self, last: &Manifest) -> Result<u64, BackupError> {
+        let files = last.chunks().flat_map(files_of).filter(|file| self.has(*file));
+        let mut files = Vec::from_iter(files.collect::<BTreeSet<_>>());
         let first = self.store.rand().next_u64().checked_rem(files.len() as u64).unwrap_or(0);
         files.rotate_left(first.try_into().expect("an index"));
-        let mut bytes = 0;
-        while bytes < SAMPLE
-            && let Some(file) = files.pop()
-        {
-            bytes += file.1.len;
+        let since = last.summary.time..self.store.world().clock.wall();
+        let (mut metadata, mut packs, mut damaged) = (SAMPLE_OF_METADATA, SAMPLE_OF_PACKS, 0);
+        for file in files.into_iter().rev() {
+            let sample = if file.0 == PACKS { &mut packs } else { &mut metadata };
+            if *sample == 0 && !is_due(file.1, &since) {
+                continue;
+            }
+            *sample = sample.saturating_sub(file.1.len);
+            self.lock().await?;
             if if_whole(self.repository.read(file).await)?.is_none() {
                 self.distrust(file).await?;
+                damaged += 1;
             }
         }
-        Ok(())
+        Ok(damaged)
     }
 
     pub(super) fn has(&self, file: File) -> bool {
@@ -214,6 +221,14 @@ impl<'a> Writer<'a> {
     }
 }
 
+/// Whether a file's turn has come during this time. Its hash gives it a fixed moment in each period.
+fn is_due(blob: Blob, time: &Range<Timestamp>) -> bool {
+    let period = CHECK_PERIOD.as_secs();
+    let moment = u64::from_be_bytes(*blob.hash.first_chunk().expect("it is longer")) % period;
+    let turns_until = |end: Timestamp| (end.as_secs() + moment) / period;
+    turns_until(time.start) < turns_until(time.end)
+}
+
 /// Makes sure that the target is this store's. A marker that is lost or damaged is written again if
 /// a manifest names the store.
 async fn claim(repository: &Repository, store: &Store, may_begin: bool) -> Result<(), BackupError> {
@@ -238,4 +253,22 @@ async fn claim(repository: &Repository, store: &Store, may_begin: bool) -> Resul
     repository.target.put(MARKER, ours.into()).await?;
     // Otherwise a verification by another user would make this folder, and own it.
     Ok(repository.target.put(&format!("{DAMAGED}/none"), Bytes::new()).await?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_file_is_due_once_in_a_period_at_any_interval() {
+        let hour = |hours: u64| Timestamp::from_millis((500_000 + hours) * 3_600_000);
+        for interval in [1, 24, 720] {
+            for blob in (0..50).map(|byte| Blob::of(&[byte])) {
+                let starts = (0..720).step_by(interval.try_into().expect("it is small"));
+                let due =
+                    starts.filter(|start| is_due(blob, &(hour(*start)..hour(start + interval))));
+                assert_eq!(due.count(), 1);
+            }
+        }
+    }
 }

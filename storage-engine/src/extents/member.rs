@@ -8,61 +8,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use coffer_types::{ExtentId, GroupId};
+use coffer_types::GroupId;
 use futures::FutureExt;
 use futures::future::join_all;
 
 use super::code::Decoder;
 use super::read::SLOW_AFTER;
-use super::{Extent, Extents, Pieces};
+use super::{Extent, Extents, Pieces, Place};
 use crate::format::crc64;
 use crate::format::geometry::{GRAIN, UnitRange};
-use crate::index::IndexView;
-use crate::metadata::rows::{DeletedMemberRow, ExtentRow, ExtentRun, Member};
-use crate::metadata::{MetadataError, query};
+use crate::metadata::rows::{ExtentRun, Member};
 use crate::planted::PlantedBug;
 use crate::ports::{ReadError, ShardRange};
 use crate::remote::{DriveInfo, first};
-
-/// Where the bytes of an extent are.
-pub(crate) enum Place {
-    Shards(Extent),
-    InPack(Member),
-}
-
-impl Place {
-    /// `None` if the extent has no row, unless it is a deleted member that awaits collection.
-    pub(crate) fn get(
-        view: &IndexView,
-        group: GroupId,
-        id: ExtentId,
-    ) -> Result<Option<Self>, MetadataError> {
-        let Some(row) = query::get::<ExtentRow>(view, &id.to_bytes())? else {
-            let deleted = query::get::<DeletedMemberRow>(view, &DeletedMemberRow::key(id))?;
-            return Ok(deleted.map(|row| Self::InPack(row.member)));
-        };
-        Ok(match row.member() {
-            Some(member) => Some(Self::InPack(member)),
-            None => Extent::with_row(group, id, row)?.map(Self::Shards),
-        })
-    }
-
-    /// The pack, if it is in one.
-    pub(crate) fn pack(&self) -> Option<ExtentId> {
-        match self {
-            Self::Shards(_) => None,
-            Self::InPack(member) => Some(member.pack),
-        }
-    }
-
-    /// The checksum of the whole extent.
-    pub(crate) fn crc64(&self) -> u64 {
-        match self {
-            Self::Shards(extent) => extent.crc64,
-            Self::InPack(member) => member.crc64,
-        }
-    }
-}
 
 /// Why a shard was not read.
 enum Unread {
@@ -93,6 +51,10 @@ impl Extents {
                 }
                 Some(Place::Shards(extent)) => {
                     self.read_whole(group, run, Some(extent), is_for_client).await
+                }
+                // `open` reads those.
+                Some(Place::InTier(_)) => {
+                    Err(ReadError::Absent { extent: run.extent, offset: run.offset })
                 }
                 None => self.read_whole(group, run, None, is_for_client).await,
             };

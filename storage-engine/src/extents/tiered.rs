@@ -11,7 +11,7 @@ use coffer_types::{ExtentId, GroupId};
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::oneshot;
 
-use super::{Extents, Opened, RunReader};
+use super::{Extents, Opened, Place, RunReader};
 use crate::format::Crc64;
 use crate::metadata::MetadataError;
 use crate::metadata::rows::ExtentRun;
@@ -121,8 +121,11 @@ impl Extents {
         run: ExtentRun,
     ) -> Result<RunReader, ReadError> {
         let index = |error: MetadataError| ReadError::Index(crate::error::chain(&error));
-        let Some(piece) = StoredPiece::find(&self.view(group), run.extent).map_err(index)? else {
-            return Ok(self.reader_for_client(group, run));
+        let piece = match Place::get(&self.view(group), group, run.extent).map_err(index)? {
+            Some(Place::InTier(piece)) => piece,
+            Some(Place::Shards(_) | Place::InPack(_)) | None => {
+                return Ok(self.reader_for_client(group, run));
+            }
         };
         let tier =
             StoredTier::get(&self.view(GroupId::SYSTEM), piece.piece.class).map_err(index)?;

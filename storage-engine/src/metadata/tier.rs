@@ -184,11 +184,13 @@ impl StoredPiece {
         Ok(source.row::<ExtentRow>(&id.to_bytes())?.and_then(|row| Self::of(id, &row)))
     }
 
-    /// Also finds one that was deleted, and not yet removed.
-    pub(crate) fn find(source: &impl Source, id: ExtentId) -> Result<Option<Self>, MetadataError> {
-        let live = Self::live(source, id)?;
-        if live.is_some() || !PieceId::matches(id) {
-            return Ok(live);
+    /// One that was deleted, and not yet removed. A restore may have given its id to a local extent.
+    pub(crate) fn deleted(
+        source: &impl Source,
+        id: ExtentId,
+    ) -> Result<Option<Self>, MetadataError> {
+        if !PieceId::matches(id) {
+            return Ok(None);
         }
         for class in TIER_CLASSES {
             if let Some(DeletedPieceRow { piece, len, .. }) =

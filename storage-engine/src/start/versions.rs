@@ -18,7 +18,6 @@ use crate::format::{Crc64, crc64};
 use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{self, ExtentRun, Row, VersionRow};
-use crate::metadata::tier::StoredPiece;
 use crate::metadata::{MetadataError, cluster, query};
 use crate::model::topology::{DrivePhase, Topology};
 
@@ -154,12 +153,12 @@ fn check_run(
     run: &ExtentRun,
     report: &mut CheckReport,
 ) -> Result<(), String> {
-    if StoredPiece::live(view, run.extent).map_err(|error| chain(&error))?.is_some() {
-        report.tiered_bytes += run.len;
-        return Ok(());
-    }
     let row = match Place::get(view, group, run.extent).map_err(|error| chain(&error))? {
         Some(Place::InPack(member)) => return check_member(drives, (group, view), member, report),
+        Some(Place::InTier(_)) => {
+            report.tiered_bytes += run.len;
+            return Ok(());
+        }
         Some(Place::Shards(extent)) => Some(extent),
         None => None,
     };

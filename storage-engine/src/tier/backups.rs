@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{document, put_documents};
 use crate::documents::{self, DocumentError, PutDocument};
-use crate::format::backup::{Manifest, WriterId};
+use crate::format::backup::{Manifest, Summary, WriterId};
 use crate::metadata::tier::{decode_document, encode_document};
 use crate::model::PieceId;
 use crate::store::Store;
@@ -45,7 +45,8 @@ impl Pin {
 
     /// `None` if the backup can be restored without any tier.
     pub(crate) fn needed_by(manifest: &Manifest) -> Option<Self> {
-        (manifest.summary.tiered.left_out() > 0).then(|| Self::of(manifest))
+        let Summary { tiered, lacking, .. } = manifest.summary;
+        (tiered.left_out() > 0 || (tiered.bytes > 0 && lacking > 0)).then(|| Self::of(manifest))
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {

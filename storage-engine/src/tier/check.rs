@@ -111,7 +111,11 @@ pub(crate) async fn scrub(store: &Store) -> Result<u64, MetadataError> {
     }
     for StoredTier { tier, .. } in StoredTier::all(&store.view(GroupId::SYSTEM))? {
         for group in store.data_groups() {
-            if let Err(error) = scrub_group(store, &tier, group, &mut damaged).await {
+            let checked = async {
+                check_group(store, &tier, group, &mut damaged).await?;
+                Ok::<_, WorkError>(propose(store, group, tier.class, TierCommand::Checked).await?)
+            };
+            if let Err(error) = checked.await {
                 let (tier, error) = (&tier.name, chain(&error));
                 tracing::warn!(tier, error, "the scrub could not check a tier");
                 break;
@@ -121,7 +125,25 @@ pub(crate) async fn scrub(store: &Store) -> Result<u64, MetadataError> {
     Ok(damaged)
 }
 
-async fn scrub_group(
+/// The same for a backup, which fails with the name and the problem of a tier that cannot be checked.
+pub(crate) async fn count_damaged(store: &Store) -> Result<u64, String> {
+    let mut damaged = 0;
+    let tiers = StoredTier::all(&store.view(GroupId::SYSTEM)).map_err(|error| chain(&error))?;
+    for StoredTier { tier, .. } in tiers {
+        let checked = async {
+            if status::counts(store, tier.class)?.pieces > 0 {
+                for group in store.data_groups() {
+                    check_group(store, &tier, group, &mut damaged).await?;
+                }
+            }
+            Ok::<_, WorkError>(())
+        };
+        checked.await.map_err(|error| format!("{}: {}", tier.name, chain(&error)))?;
+    }
+    Ok(damaged)
+}
+
+async fn check_group(
     store: &Store,
     tier: &Tier,
     group: GroupId,
@@ -149,7 +171,6 @@ async fn scrub_group(
         }
         jobs::progress();
         if after.is_none() {
-            propose(store, group, tier.class, TierCommand::Checked).await?;
             return Ok(());
         }
         store.world().runtime.pause().await;

@@ -12,6 +12,7 @@ use coffer_storage_engine::bucket::BucketInfo;
 
 /// Problems and keys that a message names.
 const NAMED: usize = 10;
+const CORRUPT: &str = "Corrupt: one of its files is missing or damaged";
 const LACKS: &str = "Incomplete: the store could not read some objects";
 
 /// What the notes of a backup about settings begin with; the others are about users.
@@ -97,6 +98,8 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
         last_with_key,
         not_pruned,
         unavailable,
+        tier_problem,
+        damaged_files,
         protected,
         is_versioned,
     } = made;
@@ -111,6 +114,11 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
              drives that `coffer status` lists, then back up again."
                 .to_owned(),
         );
+    } else if let Some(problem) = tier_problem {
+        text.push(format!(
+            "It is incomplete, because the data in a tier could not be checked or read ({problem}): \
+             see `coffer tier list`, then back up again."
+        ));
     } else if summary.lacking > 0 {
         text.push(
             "It is missing objects that are corrupt in the store: `coffer object unreadable` lists \
@@ -126,6 +134,12 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
     let state = if text.len() == 1 { JobState::Done } else { JobState::Damaged };
+    if *damaged_files > 0 {
+        text.push(format!(
+            "Corrupt files of earlier backups, which this one does not depend on: {damaged_files}. \
+             Check the target's disk, and run `coffer backup verify`."
+        ));
+    }
     if *protected > 0 {
         text.push(format!(
             "Backups kept from before the store moved to this volume: {protected}. If no other \
@@ -261,13 +275,14 @@ pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError
         description.as_ref().ok()?.sealed_key.as_ref().map(|_| *number)
     });
     let shown = |(number, description): (u64, Result<Description, BackupError>)| match description {
-        Ok(Description { summary, sealed_key, .. }) => {
+        Ok(Description { summary, sealed_key, is_damaged, .. }) => {
             let Summary { time, objects, bytes, written, lacking, tiered, .. } = summary;
             // Each backup takes the key over from the one before, unless the store has another.
             let lacks_key = last_with_key.filter(|last| *last < number).map(|last| {
                 format!("Lacks the new store key: the passphrase opens nothing after backup {last}")
             });
-            let problem = (lacking > 0).then(|| LACKS.to_owned()).or(lacks_key);
+            let damage = is_damaged.then_some(CORRUPT).or((lacking > 0).then_some(LACKS));
+            let problem = damage.map(str::to_owned).or(lacks_key);
             let has_store_key = Some(sealed_key.is_some());
             let Tiered { bytes: tiered_bytes, is_included: includes_tiers } = tiered;
             Backup {

@@ -325,12 +325,16 @@ impl Packer {
     /// `None` if it was deleted, or cannot be read. Damage is the rebalancer's to repair and report.
     async fn read(&self, candidate: Candidate) -> Result<Option<write::Member>, MetadataError> {
         let (Candidate { id, len }, store, group) = (candidate, &self.store, self.group);
-        let Some(place) = Place::get(&store.view(group), group, id)? else { return Ok(None) };
+        let (from, checksum) = match Place::get(&store.view(group), group, id)? {
+            Some(Place::Shards(extent)) => (None, Some(extent.crc64)),
+            // The read verifies a member with this checksum, but a copy only with its own.
+            Some(Place::InPack(member)) => (Some(member.pack), None),
+            Some(Place::InTier(_)) | None => return Ok(None),
+        };
         let run = ExtentRun { extent: id, offset: 0, len };
         let bytes = store.extents().read_small(group, run, false).await.ok();
-        // The read has verified a member with this checksum already, but a copy only with its own.
-        let bytes = bytes.filter(|bytes| place.pack().is_some() || crc64(bytes) == place.crc64());
+        let bytes = bytes.filter(|bytes| checksum.is_none_or(|it| it == crc64(bytes)));
         // Copied, because they may be in a much larger buffer.
-        Ok(bytes.map(|bytes| write::Member { id, from: place.pack(), bytes: bytes.to_vec() }))
+        Ok(bytes.map(|bytes| write::Member { id, from, bytes: bytes.to_vec() }))
     }
 }
