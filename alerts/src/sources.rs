@@ -1,11 +1,14 @@
 //! The alerts of the features above the engine. Those about drives, space and the process come from
 //! the server's health report.
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use coffer_control_plane::reports::Route;
 use coffer_mgmt_api::{Alert, AlertKind, AlertSettings};
 use coffer_package_registries::{ProblemKind, RepositoryProblem};
+use coffer_storage_engine::backup::Paused;
+use coffer_storage_engine::tier::TierStatus;
 use coffer_transfer::FailingTarget;
 use coffer_transfer::targets::SAVE_TEST_TIMEOUT;
 use coffer_types::TargetName;
@@ -37,8 +40,7 @@ impl AlertService {
         alerts.extend(failing.filter(|it| !self.has_outage(&it.name)).map(of_target));
         alerts.extend(self.services.registries.problems().into_iter().map(of_repository));
         alerts.extend(self.services.sites.alerts(settings.lag_seconds));
-        let tiers = self.services.engine.tiers().unwrap_or_default();
-        alerts.extend(tiers.iter().filter_map(coffer_transfer::tiers::alert));
+        alerts.extend(self.of_engine());
         alerts.extend(self.of_reports());
         alerts.extend(self.of_access());
         alerts
@@ -63,6 +65,26 @@ impl AlertService {
             }
             _ => {}
         }
+    }
+
+    fn of_engine(&self) -> Vec<Alert> {
+        let engine = &self.services.engine;
+        let unknown = |kind, what: &str, error: &dyn Display| {
+            Alert::new(kind, format!("the state of {what} cannot be read: {error}"))
+        };
+        let (tiers, mut alerts) = match engine.tiers() {
+            Ok(tiers) => (tiers, Vec::new()),
+            Err(error) => (Vec::new(), vec![unknown(AlertKind::Tier, "the tiers", &error)]),
+        };
+        alerts.extend(tiers.iter().filter_map(coffer_transfer::tiers::alert));
+        if let Err(error) = engine.key_service_status() {
+            alerts.push(unknown(AlertKind::KeyService, "the key service", &error));
+        }
+        match engine.paused() {
+            Ok(paused) => alerts.extend(of_paused(&paused, &tiers)),
+            Err(error) => alerts.push(unknown(AlertKind::Paused, "the jobs", &error)),
+        }
+        alerts
     }
 
     fn of_reports(&self) -> Vec<Alert> {
@@ -104,6 +126,24 @@ impl AlertService {
         }
         last.alerts.clone()
     }
+}
+
+fn of_paused(paused: &[Paused], tiers: &[TierStatus]) -> Option<Alert> {
+    let name = |part: &Paused| {
+        match *part {
+        Paused::Jobs => Some(
+            "lifecycle rules, notifications, the delivery of alerts, imports, the upkeep of repositories"
+                .to_owned(),
+        ),
+        Paused::Tier(class) => {
+            let status = tiers.iter().find(|it| it.tier.class == class)?;
+            Some(format!("moves to and deletions from the tier {}", status.tier.name))
+        }
+    }
+    };
+    let names = paused.iter().filter_map(name).collect::<Vec<_>>().join(", ");
+    let message = format!("the store was restored from a backup, so these are paused: {names}");
+    (!names.is_empty()).then(|| Alert::new(AlertKind::Paused, message))
 }
 
 fn of_target(FailingTarget { name, since, error }: FailingTarget) -> Alert {

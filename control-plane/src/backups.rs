@@ -1,20 +1,20 @@
 //! What backups have to do with accounts: their entries in the audit, the sealed key for S3, the
 //! list of people that stays readable without the store key, and whose a restored bucket is.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::sync::Arc;
 
 use coffer_access::action::{self, Action};
 use coffer_access::directory::each;
-use coffer_access::model::entry::properties;
-use coffer_access::policy::Principal;
+use coffer_access::model::entry::{Properties, properties};
+use coffer_access::policy::{AccountNumber, Principal};
 use coffer_access::record::{
     self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, SETTINGS,
 };
 use coffer_access::{
-    Access, AccessError, ActionDenied, Authorized, BucketRules, DocumentStore, Entry, KeyOrigin,
-    LastBackup, Remote, Server, Store, documents,
+    Access, AccessError, ActionDenied, Authorized, BucketPolicy, BucketRules, DocumentStore, Entry,
+    KeyOrigin, LastBackup, Remote, Server, Store, documents,
 };
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::backup::{Backup, BackupError};
@@ -36,6 +36,7 @@ pub fn last_backups(engine: &Engine) -> Result<BTreeMap<String, LastBackup>, Acc
     for (target, last) in &mut all {
         let document = engine.document(SETTINGS, &key_document(target))?;
         last.key = document.and_then(|document| last.decode_key(&document.bytes));
+        last.is_on_own_disk = engine.document(SETTINGS, &own_disk_document(target))?.is_some();
     }
     Ok(all)
 }
@@ -50,12 +51,35 @@ pub fn store_last_backup<'a>(
         let mut puts = vec![documents::write(BACKUP, target, record::encode_last(last))];
         let write_key = |bytes| documents::write(SETTINGS, key_document(target), bytes);
         puts.extend(last.encode_key().map(write_key));
+        puts.push(if last.is_on_own_disk {
+            let empty = record::encode_settings(&Properties::default());
+            documents::write(SETTINGS, own_disk_document(target), empty)
+        } else {
+            documents::remove(SETTINGS, own_disk_document(target))
+        });
         engine.put_documents(&puts).await.map(drop)
     })
 }
 
 fn key_document(target: &str) -> String {
     format!("backup-key/{target}")
+}
+
+fn own_disk_document(target: &str) -> String {
+    format!("backup-on-own-disk/{target}")
+}
+
+/// The policy of the bucket that a restore has used, beside that of the saved one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestoredPolicy {
+    /// The saved bucket had none.
+    None,
+    /// It has the saved one.
+    Saved,
+    /// It lacks the saved one.
+    Other,
+    /// It is a copy that only the root account and the restoring user may access.
+    Closed,
 }
 
 /// The records around backups.
@@ -74,6 +98,19 @@ impl BackupBook {
     /// Writes to the audit who begins or stops a job.
     pub async fn audit<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
         Store::new(self.engine.clone(), Arc::clone(&self.access)).audit_job(proof, job).await;
+    }
+
+    /// Resumes what a restored store has paused.
+    pub fn resume<'a>(
+        &'a self,
+        resume: &'a Authorized<action::RestoreBucket, Server>,
+    ) -> BoxFuture<'a, Result<(), DocumentError>> {
+        Box::pin(async move {
+            let after = properties([("paused", false.to_string())]);
+            let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, resume) };
+            let engine = self.engine.asked_by(resume.asker());
+            engine.audited(record::encode_entry(&entry)).resume().await
+        })
     }
 
     /// The target that a `target://` location names.
@@ -145,15 +182,14 @@ impl BackupBook {
     }
 
     /// The bucket that objects of `saved` come back into. One that is created under its own name,
-    /// which its policy names, gets all its rules before any object; under another name, only those
-    /// that give nobody access. A bucket that exists keeps its own. If `saved` had a policy, this
-    /// also returns whether that is in effect.
+    /// which its policy names, gets all its rules before any object; under another name it is
+    /// [closed](closing_policy). A bucket that exists keeps its own.
     pub fn bucket_for<'a>(
         &'a self,
         restore: &'a Authorized<action::RestoreBucket, Server>,
         (backup, saved): (&'a Backup, &'a BucketInfo),
         (name, prefix): (BucketName, &'a str),
-    ) -> BoxFuture<'a, Result<(BucketInfo, Option<bool>), BackupError>> {
+    ) -> BoxFuture<'a, Result<(BucketInfo, RestoredPolicy), BackupError>> {
         Box::pin(async move {
             self.spare_repositories(&name, prefix).await?;
             let entry = self.access.entry(AuditTopic::Buckets, restore);
@@ -191,8 +227,13 @@ impl BackupBook {
                      under another name"
                 )));
             }
+            let is_closed =
+                is_new && !is_returning && (name != saved.name || rules.policy.is_some());
             if is_new {
-                let first = if is_returning { rules.clone() } else { rules.without_access() };
+                let mut first = if is_returning { rules.clone() } else { rules.without_access() };
+                if is_closed {
+                    first.policy = Some(closing_policy(restore, &bucket)?);
+                }
                 let by = (restore.asker(), entry);
                 self.bucket_settings
                     .initialize_rules((&bucket).into(), first, by)
@@ -200,18 +241,16 @@ impl BackupBook {
                     .map_err(refused)?;
                 bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
             }
-            // Clients that wrote to the old bucket may have written to the new one by now.
-            let is_fresh =
-                is_new || engine.bucket_stats(&name).map_err(refused)? == BucketStats::default();
-            if is_fresh && saved.versioning != Versioning::Off {
-                bucket.versioning = Versioning::Enabled;
-                engine
-                    .set_versioning(&(&bucket).into(), bucket.versioning)
-                    .await
-                    .map_err(refused)?;
+            if saved.versioning != Versioning::Off {
+                enable_versioning(&engine, &mut bucket, is_new).await.map_err(refused)?;
             }
-            let now = self.access.rules_of(bucket.id).policy_tag();
-            Ok((bucket, rules.policy_tag().map(|then| Some(then) == now)))
+            let policy = match rules.policy_tag() {
+                _ if is_closed => RestoredPolicy::Closed,
+                None => RestoredPolicy::None,
+                tag if tag == self.access.rules_of(bucket.id).policy_tag() => RestoredPolicy::Saved,
+                Some(_) => RestoredPolicy::Other,
+            };
+            Ok((bucket, policy))
         })
     }
 
@@ -237,7 +276,7 @@ impl BackupBook {
     /// A policy knows users by their names, and a name may be somebody else's by now.
     fn check_no_heir(&self, rules: &BucketRules, saved: Timestamp) -> Result<(), BackupError> {
         for role in self.access.snapshot().roles.values().filter(|role| role.created > saved) {
-            let number = coffer_access::policy::AccountNumber::of(role.account.as_bytes());
+            let number = AccountNumber::of(role.account.as_bytes());
             if rules
                 .bucket_shared_with(&Principal::Role(number, role.name.as_str().into()))
                 .is_some()
@@ -261,6 +300,46 @@ impl BackupBook {
         }
         Ok(())
     }
+}
+
+/// Enables it in a bucket that is new or empty. Clients that wrote to the old bucket may have written
+/// to a new one by now.
+async fn enable_versioning(
+    engine: &Engine,
+    bucket: &mut BucketInfo,
+    is_new: bool,
+) -> Result<(), BucketError> {
+    if is_new || engine.bucket_stats(&bucket.name)? == BucketStats::default() {
+        bucket.versioning = Versioning::Enabled;
+        engine.set_versioning(&(&*bucket).into(), bucket.versioning).await?;
+    }
+    Ok(())
+}
+
+/// Denies everything to all but the bucket's account and the restoring caller. Policies of buckets and
+/// of users name buckets, so none that protects the original would protect a copy.
+fn closing_policy(
+    restore: &Authorized<action::RestoreBucket, Server>,
+    bucket: &BucketInfo,
+) -> Result<Arc<BucketPolicy>, BackupError> {
+    let (caller, name) = (restore.principal(), &bucket.name);
+    let root = |account| format!("arn:aws:iam::{account}:root");
+    let mut exempt = BTreeSet::from([root(AccountNumber::of(bucket.owner.as_bytes()))]);
+    exempt.extend(match caller.user() {
+        Some(user) => Some(format!("arn:aws:iam::{}:user/{}", user.account.number(), user.name)),
+        None => caller.account().map(|account| root(account.number())),
+    });
+    let policy = serde_json::json!({
+        "Version": "2012-10-17",
+        "Statement": [{
+            "Sid": "RestoredCopy",
+            "Effect": "Deny",
+            "NotPrincipal": {"AWS": exempt},
+            "Action": "s3:*",
+            "Resource": [format!("arn:aws:s3:::{name}"), format!("arn:aws:s3:::{name}/*")],
+        }],
+    });
+    BucketPolicy::parse(&format!("{policy:#}"), &bucket.into()).map(Arc::new).map_err(refused)
 }
 
 /// The rules that a bucket had in a backup.

@@ -32,6 +32,9 @@ pub struct BackupState {
     /// A sentence with advice, if the last backup does not include the current store key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_warning: Option<String>,
+    /// Whether the store was restored, and waits to be resumed. Absent if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paused: bool,
 }
 
 /// A backup, a verification or a restore.
@@ -189,6 +192,13 @@ pub struct RestoreBucket {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelBackupJob {}
+
+/// Resumes what a restored store has paused: everything that sends or deletes by itself, except the
+/// rules of replication, which are enabled one by one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ResumeRestoredStore {}
 
 /// Sets the endpoint and key of `s3://` targets. They are stored encrypted, and only the URL is
 /// returned.

@@ -173,6 +173,7 @@ pub trait BackupService: Send + Sync + 'static {
         allowed: Authorized<action::RestoreBucket, Server>,
         restore: RestoreBucket,
     ) -> Result<BackupJob, BackupRequestError>;
+    fn resume(&self, allowed: Authorized<action::RestoreBucket, Server>) -> BackupFuture<'_, ()>;
     fn cancel(&self, allowed: Authorized<action::CancelBackupJob, Server>) -> BoxFuture<'_, ()>;
     fn set_remote(
         &self,

@@ -33,7 +33,8 @@ use crate::attributes::{ChangeAttributes, FoundAttributes, LockConfiguration, Up
 use crate::audit::{AuditCursor, AuditEntry, AuditStream, Retention, StoredEntry, Trail};
 use crate::background::{index_check, scrub, unreadable};
 use crate::backup::{
-    self, Backup, BackupError, Progress, Replaced, RestoreObjects, RestoredObjects, Snapshot,
+    self, Backup, BackupError, Paused, Progress, Replaced, RestoreObjects, RestoredObjects,
+    Snapshot,
 };
 use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
@@ -259,6 +260,16 @@ impl Engine {
         progress: &'a Progress,
     ) -> BoxFuture<'a, Result<RestoredObjects, BackupError>> {
         Box::pin(backup::restore_objects(&self.store, restore, progress))
+    }
+
+    /// What is paused because this store was restored from a backup.
+    pub fn paused(&self) -> Result<Vec<Paused>, MetadataError> {
+        self.store.paused()
+    }
+
+    /// Resumes all of that.
+    pub fn resume(&self) -> BoxFuture<'_, Result<(), DocumentError>> {
+        Box::pin(backup::resume(&self.store))
     }
 
     /// A page of the versions that are known to be unreadable. The first cursor is empty. In a

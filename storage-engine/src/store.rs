@@ -8,6 +8,7 @@ mod jobs;
 pub(crate) mod key_service;
 pub(crate) mod lifecycle;
 pub(crate) mod maintenance;
+pub(crate) mod paused;
 pub(crate) mod store_keys;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

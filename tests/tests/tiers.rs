@@ -26,7 +26,7 @@ fn in_minio() {
         ("objects.py", "Objects", 4),
         ("management.py", "Management", 5),
         ("faults.py", "Faults", 3),
-        ("backups.py", "Backups", 3),
+        ("backups.py", "Backups", 6),
         ("recovery.py", "Recovery", 5),
     ];
     run(&["minio", "mc"], &classes);

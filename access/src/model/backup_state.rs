@@ -30,6 +30,8 @@ pub struct LastBackup {
     pub good: Option<Timestamp>,
     /// Whether a later one was begun and not made.
     pub unfinished: bool,
+    /// Whether the target was on a disk of the store, and would fail with it.
+    pub is_on_own_disk: bool,
     /// The store key of the last one; `None` if an earlier release made it.
     pub key: Option<BackupKey>,
 }

@@ -1,7 +1,7 @@
 //! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool,
 //! which the first records lack.
 //! The store key of that backup is in a `settings` document, with the
-//! properties `made`, `key` and `included`.
+//! properties `made`, `key` and `included`. Another, empty one says that the target is on the store's disk.
 //! `backup_remote`, version 1: url · region · access key · secret: text. Version 2 appends
 //! session token: text, optional · virtual host: bool.
 
@@ -20,7 +20,7 @@ pub fn encode_last(last: LastBackup) -> Zeroizing<Vec<u8>> {
 pub fn decode_last(bytes: &[u8]) -> Result<LastBackup, RecordError> {
     let short = |_| super::decode(bytes).map(|(made, good)| (made, good, false));
     let (made, good, unfinished) = super::decode(bytes).or_else(short)?;
-    Ok(LastBackup { made, good, unfinished, key: None })
+    Ok(LastBackup { made, good, unfinished, is_on_own_disk: false, key: None })
 }
 
 impl LastBackup {

@@ -9,7 +9,7 @@ use coffer_cli_common::passphrase;
 use coffer_cli_common::units::{bytes, date_time};
 use coffer_mgmt_api::{
     Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, JobState,
-    ListBackups, VerifyBackups,
+    ListBackups, ResumeRestoredStore, VerifyBackups,
 };
 
 use super::backup_job::JobArgs;
@@ -46,6 +46,8 @@ pub(crate) enum BackupCommand {
     Status(JobArgs),
     /// Cancel the running backup, verification or restore; Ctrl-C only stops waiting for it
     Cancel(JobArgs),
+    /// Resume the lifecycle rules, notifications, tiers and other jobs of a restored store
+    Resume(JobArgs),
 }
 
 #[derive(Args)]
@@ -94,6 +96,7 @@ pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
             print(&if job.json { json(&state) } else { status(state) })
         }
         BackupCommand::Cancel(job) => job.call(&CancelBackupJob {}),
+        BackupCommand::Resume(job) => job.call(&ResumeRestoredStore {}),
     }
 }
 

@@ -15,6 +15,7 @@ use super::needs_full;
 use crate::values::time;
 
 #[derive(Args)]
+#[allow(clippy::struct_excessive_bools)] // they are flags
 pub(crate) struct RestoreArgs {
     /// Backup location: a directory, or s3://bucket/prefix
     #[arg(value_parser = Location::from_argument)]
@@ -49,13 +50,16 @@ pub(crate) struct RestoreArgs {
     /// Restore the readable part of a corrupt backup; `coffer store check` then lists what is missing
     #[arg(long)]
     pub(super) accept_loss: bool,
+    /// Leave the data of tiers there, although the backup includes it; needs less space
+    #[arg(long, conflicts_with = "bucket")]
+    pub(super) leave_in_tiers: bool,
     /// Restore only this bucket, into the running server; existing objects are not overwritten
     #[arg(long, value_name = "NAME", value_parser = crate::values::bucket, conflicts_with_all = ["drive", "store_key_file", "external_key_file", "without_store_key", "accept_loss"])]
     pub(crate) bucket: Option<BucketName>,
     /// Restore only keys with this prefix
     #[arg(long, conflicts_with = "drive")]
     prefix: Option<String>,
-    /// Restore into a bucket with this name [default: the original name]
+    /// Restore into a bucket with this name; a new one is closed to other users [default: the original name]
     #[arg(long = "as", value_name = "NAME", value_parser = crate::values::bucket, conflicts_with = "drive")]
     into: Option<BucketName>,
     /// Only repair the bucket's versions that `coffer object unreadable` lists; they keep their IDs

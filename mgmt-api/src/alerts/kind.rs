@@ -90,6 +90,8 @@ kinds! {
         "correct it with `coffer target set` or `coffer alert set`, then run `coffer alert test`";
     /// The last backup failed, is corrupt or is overdue.
     Backup = "backup", Warning, "see docs/operations/backup.md";
+    /// The store was restored from a backup, and does not yet send or delete anything by itself.
+    Paused = "paused", Warning, "unless this is a rehearsal, check the rules and run `coffer backup resume`";
     /// The last backup lacks the store key.
     BackupKey = "backupKey", Warning,
         "set backup.passphrase_file or pass --passphrase-file, and make another backup";
@@ -101,7 +103,7 @@ kinds! {
     NotEncrypted = "notEncrypted", Info, "set up TLS";
     /// There is no backup.
     NoBackup = "noBackup", Info, "run `coffer backup create TARGET`";
-    /// There is one drive and no backup.
+    /// There is one drive, and no backup on another disk.
     OneCopy = "oneCopy", Info, "run `coffer backup create TARGET`";
     /// Access keys have not been used for 90 days.
     KeysUnused = "keysUnused", Info, "disable or delete those that are no longer needed";

@@ -10,9 +10,10 @@ use crate::{
     GetOverview, GetScrub, GetSiteStatus, ListAlerts, ListAuditEntries, ListBackgroundJobs,
     ListBackupBuckets, ListBackups, ListDrives, ListMetrics, ListNodes, ListSettings,
     ListUnreadableObjects, Metrics, Needs, NodeDrain, Nodes, Overview, PairSite, ParityChange,
-    PromoteSite, ReadmitNode, RemoveNode, RestoreBucket, RunSpeedTest, Scrub, SetAlertSettings,
-    SetBackupRemote, SetPace, SetParity, Settings, SilenceAlert, SiteStatus, SpeedTest, TestAlerts,
-    Trace, TraceRequests, UnpairSite, UnreadableObjects, UnsilenceAlert, VerifyBackups,
+    PromoteSite, ReadmitNode, RemoveNode, RestoreBucket, ResumeRestoredStore, RunSpeedTest, Scrub,
+    SetAlertSettings, SetBackupRemote, SetPace, SetParity, Settings, SilenceAlert, SiteStatus,
+    SpeedTest, TestAlerts, Trace, TraceRequests, UnpairSite, UnreadableObjects, UnsilenceAlert,
+    VerifyBackups,
 };
 
 endpoints! {
@@ -82,6 +83,8 @@ endpoints! {
         Needs::Action("coffer:VerifyBackups"), "Start verifying the backups in a target";
     RestoreBucket: Post "/api/v1/backups/restore", () => 202 BackupJob,
         Needs::Action("coffer:RestoreBucket"), "Start restoring a bucket from a backup";
+    ResumeRestoredStore: Post "/api/v1/backups/resume", () => 204 (),
+        Needs::Action("coffer:RestoreBucket"), "Resume what a restored store has paused";
     CancelBackupJob: Delete "/api/v1/backups/job", () => 204 (),
         Needs::Action("coffer:CancelBackupJob"), "Cancel a backup, verification or restore";
     SetBackupRemote: Put "/api/v1/backups/remote", () => 204 (),

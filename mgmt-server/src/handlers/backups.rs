@@ -3,7 +3,8 @@
 use coffer_access::{Server, action};
 use coffer_mgmt_api::{
     BackupBuckets, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
-    ListBackupBuckets, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
+    ListBackupBuckets, ListBackups, RestoreBucket, ResumeRestoredStore, SetBackupRemote,
+    VerifyBackups,
 };
 
 use crate::api::Api;
@@ -53,6 +54,13 @@ impl Handled for RestoreBucket {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<BackupJob>, Failure> {
         let allowed = asked.may(action::RestoreBucket, Server)?;
         Ok(Reply::new(api.backups.restore(allowed, asked.what)?))
+    }
+}
+
+impl Handled for ResumeRestoredStore {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<()>, Failure> {
+        api.backups.resume(asked.may(action::RestoreBucket, Server)?).await?;
+        Ok(Reply::new(()))
     }
 }
 

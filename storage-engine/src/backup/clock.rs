@@ -10,11 +10,11 @@ use crate::metadata::clock::{ClockRecord, newest_times};
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::state_machine::StateMachines;
 
-/// Records in restored indexes what both times were when the backup was `taken`.
+/// Records in restored indexes what both times were when the backup was `taken`. Returns the log time.
 pub(super) fn record_times(
     states: &mut StateMachines,
     taken: Timestamp,
-) -> Result<(), MetadataError> {
+) -> Result<Timestamp, MetadataError> {
     let views: Vec<_> = states.views().map(|(_, view)| view).collect();
     // A jump would have caused a newer record, so both times have advanced alike since these.
     let log = newest_times(&views)?.map_or(taken, |known| {
@@ -30,5 +30,5 @@ pub(super) fn record_times(
         transaction.put(DocumentRow::TABLE, &ClockRecord::key(), &row.encode());
         transaction.commit(position);
     }
-    Ok(())
+    Ok(log)
 }

@@ -3,7 +3,7 @@
 //! The drive indexes are the only record of progress: an extent whose shards they all have, whole,
 //! is neither downloaded nor written again when an interrupted restore is resumed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
@@ -46,13 +46,17 @@ pub(super) struct Filling<'a> {
 }
 
 impl Filling<'_> {
-    /// Makes the extents of one chunk durable.
-    pub(super) async fn chunk(&mut self, packed: &Packed) -> Result<Layouts, BackupError> {
+    /// Makes the extents of one chunk durable, except those that are `left_out`.
+    pub(super) async fn chunk(
+        &mut self,
+        packed: &Packed,
+        left_out: &BTreeSet<ExtentId>,
+    ) -> Result<Layouts, BackupError> {
         let places = self.repository.places((PLACES, packed.places)).await?;
         let mut layouts = Layouts::new();
         for (pack, extents) in &places.packs {
             let mut wanted = Vec::with_capacity(extents.len());
-            for &(extent, offset) in extents {
+            for &(extent, offset) in extents.iter().filter(|it| !left_out.contains(&it.0.id)) {
                 match self.adopt(extent.id)? {
                     Some(layout) => drop(layouts.insert(extent.id, layout)),
                     None => wanted.push((extent, offset)),

@@ -51,7 +51,9 @@ pub use self::snapshot::Snapshot;
 pub use self::unreadable::Replaced;
 pub use self::verify::Verified;
 pub use crate::format::backup::{Summary, Tiered};
+pub use crate::store::paused::Paused;
 
 pub(crate) use self::objects::restore_objects;
+pub(crate) use self::pause::resume;
 pub(crate) use self::settings::restore_settings;
 pub(crate) use self::unreadable::replace_unreadable;

@@ -1,14 +1,49 @@
-//! Disables the replication rules of a restored store. Their destinations may have newer data than
-//! the backup, and the restore may be only a rehearsal beside the running original.
+//! Pauses what a restored store would send or delete, and resumes it. Replication rules are disabled
+//! one by one, because their destinations may have newer data than the backup.
 
-use coffer_types::Timestamp;
+use coffer_types::{GroupId, Timestamp};
 
+use crate::documents::{DocumentError, PutDocument, access};
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{self, DAMAGED, state_key};
 use crate::metadata::lifecycle::Source;
-use crate::metadata::rows::Row;
+use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::state_machine::StateMachines;
+use crate::metadata::tier::StoredTier;
 use crate::model::FeedState;
+use crate::store::Store;
+use crate::store::paused::Paused;
+
+/// Writes this into the restored indexes, so that no start can precede it.
+pub(super) fn pause_jobs(states: &mut StateMachines) -> Result<(), MetadataError> {
+    for group in states.groups_mut().filter(|group| group.id == GroupId::SYSTEM) {
+        let tiers = StoredTier::all(&group.index.view())?;
+        let position = group.writer.position();
+        let row = DocumentRow { revision: position.index, sealed: false, bytes: Vec::new() };
+        let mut transaction = group.writer.begin();
+        for part in tiers.iter().map(|it| Paused::Tier(it.tier.class)).chain([Paused::Jobs]) {
+            transaction.put(DocumentRow::TABLE, &part.key(), &row.encode());
+        }
+        transaction.commit(position);
+    }
+    Ok(())
+}
+
+/// Resumes all that is paused.
+pub(crate) async fn resume(store: &Store) -> Result<(), DocumentError> {
+    let removal = |part: Paused| PutDocument {
+        kind: Paused::KIND,
+        name: part.name(),
+        expected_revision: None,
+        bytes: None,
+        secret: false,
+    };
+    let removals: Vec<_> = store.paused()?.into_iter().map(removal).collect();
+    if !removals.is_empty() {
+        access::put(&store.urgent(), &removals).await?;
+    }
+    Ok(())
+}
 
 /// Changes the rules in restored indexes, whose backup was `taken` at this time.
 pub(super) fn pause_replication(

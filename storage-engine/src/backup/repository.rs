@@ -111,6 +111,8 @@ pub struct Backup {
     pub(super) repository: Repository,
     /// Opens its secrets, after [`Self::unlock`].
     pub(super) unlocked: Option<StoreKey>,
+    /// See [`Self::leave_data_in_tiers`].
+    pub(super) leaves_tiered: bool,
 }
 
 impl Backup {
@@ -182,6 +184,7 @@ impl Repository {
                         manifest,
                         repository: self.clone(),
                         unlocked: None,
+                        leaves_tiered: false,
                     });
                 }
             }

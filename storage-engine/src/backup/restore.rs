@@ -15,6 +15,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use coffer_types::Timestamp;
 use futures::future::BoxFuture;
 
 use super::fill::{Filling, Layouts, free_space};
@@ -27,7 +28,7 @@ use crate::drive::layout::Restoring;
 use crate::drive::placement;
 use crate::drive::shards::ShardIndex;
 use crate::extents::Layout;
-use crate::format::backup::{Blob, Chunk};
+use crate::format::backup::{Blob, Chunk, Summary};
 use crate::format::geometry::COPY;
 use crate::format::identity::Identity;
 use crate::index::{IndexWriter, Position, TableId, dump};
@@ -48,7 +49,7 @@ struct Attempt<'a> {
     progress: &'a Progress,
     /// In the order of `config.drives`.
     drives: &'a [Restoring],
-    /// The name of the manifest.
+    /// The name of the manifest, and what is left out.
     backup: &'a str,
     parity: u8,
     is_resumed: bool,
@@ -84,12 +85,13 @@ impl Backup {
                 Reverse(fs.space(drive.root()).ok().and_then(|space| space.total.checked_ilog2()))
             });
             config.drives = drives.iter().map(|drive| PathBuf::from(drive.root())).collect();
+            let mode = if self.leaves_tiered { " without tiers" } else { "" };
             let fresh = Attempt {
                 config: &config,
                 world,
                 progress,
                 drives: &drives,
-                backup: &Blob::of(&self.manifest.encode()).name(),
+                backup: &(Blob::of(&self.manifest.encode()).name() + mode),
                 parity: placement::parity(drives.len(), config.protection.parity),
                 is_resumed: false,
             };
@@ -189,8 +191,9 @@ impl Backup {
         loaded: &mut Loaded,
     ) -> Result<u64, BackupError> {
         let index_bytes = self.restore_rows(loaded, attempt.progress).await?;
-        super::clock::record_times(&mut loaded.states, self.manifest.summary.time)?;
+        let log_time = super::clock::record_times(&mut loaded.states, self.manifest.summary.time)?;
         super::tiers::pin_origin(&mut loaded.states, &self.manifest)?;
+        super::pause::pause_jobs(&mut loaded.states)?;
         super::pause::pause_replication(&mut loaded.states, self.manifest.summary.time)?;
         let Loaded { limits, members, states, identity, .. } = loaded;
         let packed = self.manifest.chunks().flat_map(|chunk| &chunk.packed);
@@ -199,12 +202,9 @@ impl Backup {
 
         let parity = identity.roster.parity;
         // Packs with the same bytes are one file, but each of their extents needs its space.
-        let most = self
-            .manifest
-            .summary
-            .bytes
-            .saturating_sub(self.manifest.summary.tiered.left_out())
-            .max(bytes);
+        let Summary { bytes: all, tiered, .. } = self.manifest.summary;
+        let skipped = self.bytes_left_in_tiers() - tiered.left_out();
+        let most = all.saturating_sub(tiered.left_out()).max(bytes).saturating_sub(skipped);
         let mut plan = Plan::new(limits, parity, &free_space(members, limits)?, most);
         let dump_bytes = self.row_bytes() + self.delta_bytes();
         for slot in 0..=usize::from(parity) {
@@ -226,7 +226,8 @@ impl Backup {
             is_resumed: attempt.is_resumed,
             lacking: self.manifest.summary.lacking,
         };
-        let filled = self.restore_extents(states.groups_mut().collect(), &mut filling).await;
+        let filled =
+            self.restore_extents(states.groups_mut().collect(), &mut filling, log_time).await;
         for bulk in bulks {
             bulk.close().await;
         }
@@ -302,12 +303,13 @@ impl Backup {
         &self,
         groups: Vec<&mut Group>,
         filling: &mut Filling<'_>,
+        log_time: Timestamp,
     ) -> Result<(), BackupError> {
         for (group, rows) in groups.into_iter().zip(&self.manifest.groups) {
             for chunk in &rows.chunks {
                 let Some(packed) = &chunk.packed else { continue };
-                let layouts = filling.chunk(packed).await?;
-                self.set_layouts(group, chunk, layouts, &filling.plan).await?;
+                let layouts = filling.chunk(packed, &self.left_in_tiers(chunk).await?).await?;
+                self.set_layouts(group, chunk, layouts, &filling.plan, log_time).await?;
                 checkpoint_if_due(group, filling.limits)?;
             }
             checkpoint(&mut group.writer)?;
@@ -322,6 +324,7 @@ impl Backup {
         chunk: &Chunk,
         mut written: Layouts,
         plan: &Plan<'_>,
+        log_time: Timestamp,
     ) -> Result<(), BackupError> {
         let table = self.repository.table(chunk).await?;
         let position = group.index.view().position();
@@ -333,7 +336,7 @@ impl Backup {
                 if !written.contains_key(&extent.id) {
                     continue;
                 }
-                make_local(&mut transaction, key, &mut saved)?;
+                make_local(&mut transaction, key, &mut saved, (position.index, log_time))?;
             }
             // An extent that the backup lacks needs a valid layout, too.
             let Layout { geometry, drives } =

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use coffer_types::{ExtentId, GroupId};
+use coffer_types::{ExtentId, GroupId, Timestamp};
 
 use super::prune::{self, Retention};
 use super::repository::{Listed, PLACES};
@@ -18,7 +18,9 @@ use crate::metadata::lifecycle::Source;
 use crate::metadata::rows::{DocumentRow, ExtentRow, ExtentRun, Packing, Row};
 use crate::metadata::state_machine::StateMachines;
 use crate::metadata::tables::{document_key, parse_extent_key};
-use crate::metadata::tier::{DamagedRow, StoredPiece, StoredTier, TIER, TierRow, decode_document};
+use crate::metadata::tier::{
+    DamagedRow, DeletedPieceRow, StoredPiece, StoredTier, TIER, TierRow, decode_document,
+};
 use crate::model::{PieceId, TIER_CLASSES, Tier, TierCounts, TierProblem};
 use crate::store::Store;
 use crate::tier::backups::{self, Pin, TargetContents};
@@ -80,6 +82,32 @@ impl Snapshot {
     }
 }
 
+impl Backup {
+    /// Makes a restore of the whole store refer to the data in tiers, even if the backup includes it.
+    pub fn leave_data_in_tiers(&mut self) {
+        self.leaves_tiered = true;
+    }
+
+    /// The bytes in tiers that such a restore does not write to the drives.
+    pub fn bytes_left_in_tiers(&self) -> u64 {
+        let tiered = self.manifest.summary.tiered;
+        if self.leaves_tiered { tiered.bytes } else { tiered.left_out() }
+    }
+
+    /// The extents of a chunk that the backup may include, and that the restore leaves out.
+    pub(super) async fn left_in_tiers(
+        &self,
+        chunk: &Chunk,
+    ) -> Result<BTreeSet<ExtentId>, BackupError> {
+        if !self.leaves_tiered {
+            return Ok(BTreeSet::new());
+        }
+        let table = self.repository.table(chunk).await?;
+        let tiered = table.rows().filter(|(key, row)| is_tiered(key, row));
+        Ok(tiered.map(|(key, _)| parse_extent_key(key)).collect::<Result<_, _>>()?)
+    }
+}
+
 /// Pins the backup that a store was restored from, whose own pin is newer than its rows. Later backups
 /// of the original may refer to the same pieces.
 pub(super) fn pin_origin(
@@ -101,12 +129,13 @@ pub(super) fn pin_origin(
     Ok(())
 }
 
-/// Takes a piece whose bytes were restored to the drives out of its tier. The file stays there: it
-/// belongs to the original.
+/// Takes a piece whose bytes were restored to the drives out of its tier. Its file counts as deleted
+/// at this position and log time, so it stays while a backup or another copy of the store may need it.
 pub(super) fn make_local(
     transaction: &mut Transaction<'_>,
     id: &[u8],
     row: &mut ExtentRow,
+    (position, time): (u64, Timestamp),
 ) -> Result<(), MetadataError> {
     let Packing::Tiered(piece) = std::mem::take(&mut row.packing) else { return Ok(()) };
     let mut state = TierRow::read(transaction, piece.class)?;
@@ -115,7 +144,12 @@ pub(super) fn make_local(
         transaction.remove(DamagedRow::TABLE, &DamagedRow::key(id));
         state.counts.damaged = state.counts.damaged.saturating_sub(1);
     }
+    state.counts.deleted_pieces += 1;
+    state.counts.deleted_bytes += row.len;
     transaction.put(TierRow::TABLE, &TierRow::key(piece.class), &state.encode());
+    let key = DeletedPieceRow::key(piece.class, id);
+    let deleted = DeletedPieceRow { piece: *piece, len: row.len, position, time };
+    transaction.put(DeletedPieceRow::TABLE, &key, &deleted.encode());
     Ok(())
 }
 

@@ -18,6 +18,7 @@ use crate::model::{
 };
 use crate::object::find;
 use crate::store::Store;
+use crate::store::paused::Paused;
 
 const LISTEN_SECONDS: u32 = 120;
 /// How long [`BucketFeed::listen`] lasts.
@@ -68,6 +69,11 @@ impl BucketFeed {
         };
         let (id, group) = read::place(store, &bucket)?;
         Ok(Self { store: store.clone(), bucket, id, group, shows_standby: false })
+    }
+
+    /// Returns at once, unless the store was restored from a backup and has not been resumed.
+    pub fn until_resumed(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.store.until_resumed(Paused::Jobs))
     }
 
     pub(crate) fn all(store: &Store) -> Result<Vec<Self>, MetadataError> {

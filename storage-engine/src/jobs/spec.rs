@@ -38,6 +38,7 @@ pub struct JobSpec {
     pub(super) stall_after: Duration,
     pub(super) is_event_driven: bool,
     pub(crate) is_blocking: bool,
+    pub(crate) is_paused_after_restore: bool,
 }
 
 impl JobSpec {
@@ -52,6 +53,7 @@ impl JobSpec {
             stall_after: STALL_AFTER,
             is_event_driven: false,
             is_blocking: false,
+            is_paused_after_restore: false,
         }
     }
 
@@ -85,6 +87,11 @@ impl JobSpec {
     /// once it has run for a moment; any other job has to finish a step.
     pub fn event_driven(self) -> Self {
         Self { is_event_driven: true, ..self }
+    }
+
+    /// For a job that sends or deletes by itself. In a restored store it waits for an operator.
+    pub fn paused_after_restore(self) -> Self {
+        Self { is_paused_after_restore: true, ..self }
     }
 
     /// For a job that blocks, and is therefore spawned on a thread of its own.

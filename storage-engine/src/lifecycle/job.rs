@@ -33,7 +33,7 @@ const ROUNDS: usize = 32;
 pub(crate) fn start(store: &Store, protected: ProtectedPrefixes) {
     if store.lifecycle().protected.set(protected).is_ok() && !store.drives().set().is_read_only() {
         let body = |store| Job { store, memories: BTreeMap::new(), failure: None }.run();
-        store.spawn_job(JobSpec::leader("lifecycle"), body);
+        store.spawn_job(JobSpec::leader("lifecycle").paused_after_restore(), body);
     }
 }
 

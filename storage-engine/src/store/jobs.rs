@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 use super::Store;
+use super::paused::Paused;
 use crate::jobs::{self, Body, JobScope, JobSpec, JobStatus, NodeCondition};
 use crate::peers::LeaderTerm;
 use crate::ports::Task;
@@ -12,6 +13,7 @@ use crate::ports::Task;
 impl Store {
     /// Runs a job in its scope until the future is dropped.
     pub(crate) fn run_job<'a>(&self, spec: JobSpec, body: Body<'a>) -> BoxFuture<'a, ()> {
+        let body = if spec.is_paused_after_restore { self.once_resumed(body) } else { body };
         let (store, scope) = (self.clone(), spec.scope);
         let job = self.tasks().runner().register(spec, Arc::new(move || store.is_impaired()));
         if scope == JobScope::EveryNode {
@@ -21,7 +23,18 @@ impl Store {
         Box::pin(async move { store.while_leading(|| job.supervise(&body)).await })
     }
 
-    /// The same for a body that gets the store.
+    fn once_resumed<'a>(&self, body: Body<'a>) -> Body<'a> {
+        let (store, body) = (self.clone(), Arc::new(body));
+        jobs::boxed(move || {
+            let (store, body) = (store.clone(), Arc::clone(&body));
+            async move {
+                store.until_resumed(Paused::Jobs).await;
+                body().await;
+            }
+        })
+    }
+
+    /// Like [`Self::run_job`], for a body that gets the store.
     pub(crate) fn job<F: Future<Output = ()> + Send + 'static>(
         &self,
         spec: JobSpec,

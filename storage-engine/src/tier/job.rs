@@ -29,6 +29,7 @@ use crate::model::Tier;
 use crate::ports::TierStore;
 use crate::remote::first;
 use crate::store::Store;
+use crate::store::paused::Paused;
 
 /// A scan waits while so many versions are queued, because it may run on a full drive.
 const QUEUED_MAX: u64 = 10_000;
@@ -143,6 +144,10 @@ impl Worker<'_> {
         Ok(stored.map(|stored| stored.tier).filter(|tier| tier.id == self.id))
     }
 
+    fn part(&self) -> Paused {
+        Paused::Tier(self.class)
+    }
+
     fn current_tier(&self) -> Result<Tier, MetadataError> {
         self.tier()?.ok_or(MetadataError::Unavailable)
     }
@@ -189,7 +194,7 @@ impl Worker<'_> {
             };
             let link = store.extents().tiers();
             link.observed().entry(self.class).or_default().other_copies = other_copies;
-            if registration.is_alone(store) {
+            if registration.is_alone(store) && matches!(store.is_paused(self.part()), Ok(false)) {
                 let removed = remover.remove_until(store, &tier, next).await;
                 self.note("removals", |it| &mut it.removal_error, removed.as_ref().err());
             }
@@ -201,6 +206,9 @@ impl Worker<'_> {
         let store = self.store;
         let (look_every, mut is_cautious) = (store.limits().look_every, false);
         let mut backoff = Backoff::new(look_every, heartbeat(store));
+        if direction == Direction::Out {
+            store.until_resumed(self.part()).await;
+        }
         loop {
             // The location may be a wrong one, which must not get any pieces.
             if direction == Direction::Out && !self.is_reachable.load(Ordering::Relaxed) {

@@ -14,6 +14,7 @@ use crate::model::{TIER_CLASSES, Tier, TierLocation, TierProblem};
 use crate::object::find;
 use crate::ports::TierStore;
 use crate::store::Store;
+use crate::store::paused::Paused;
 
 /// A tier to create. [`Tier`] explains the fields.
 #[derive(Clone, Debug)]
@@ -204,7 +205,19 @@ pub(crate) async fn change(store: &Store, class: u8, change: TierChange) -> Resu
         }
         copies::claim(store, &tier).await.map_err(failed("claiming the tier"))?;
     }
-    replace(store, revision, tier).await.map(drop)
+    replace(store, revision, tier).await?;
+    if change.confirm || change.claim {
+        resume(store, class).await?;
+    }
+    Ok(())
+}
+
+async fn resume(store: &Store, class: u8) -> Result<(), TierError> {
+    let part = Paused::Tier(class);
+    if store.is_paused(part)? {
+        put_documents(&store.unaudited(), &[document(Paused::KIND, part.name(), None)]).await?;
+    }
+    Ok(())
 }
 
 /// Deletes an empty tier. With `force`, pieces that await their removal stay where they are.
@@ -231,6 +244,7 @@ pub(crate) async fn delete(store: &Store, class: u8, force: bool) -> Result<(), 
         }
     }
     put_documents(store, &[write(class, revision, None)]).await?;
+    resume(store, class).await?;
     if let Err(error) = copies::leave(&unaudited, &tier).await {
         tracing::info!(tier = tier.name, %error, "the marker files of a deleted tier stay");
     }

@@ -7,7 +7,7 @@ import time
 import unittest
 from typing import ClassVar
 
-from delivery import Relay, control, migration, replicate, settled, status_when, tag
+from delivery import Hook, Relay, control, migration, notify, replicate, settled, status_when, tag
 from migration import add_target, counts, s3_client, set_versioning, versions
 
 KIND = "replication"
@@ -193,12 +193,35 @@ class BetweenCofferStores(Stores):
         self.store.coffer("backup", "create", f"{self.store.folder}/backup")
         self.store.announced.append("lifecycle")
         self.restore_store()
+        self.store.coffer("backup", "resume")
         self.s3.create_bucket(Bucket="unpaused")
         self.s3.put_object(Bucket="unpaused", Key="old", Body=b"1")
         for bucket in "deep", "unpaused":
             self.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=rules)
         migration.wait("other buckets expire", lambda: not self.current(self.s3, "unpaused"))
         self.assertEqual(list(self.current(self.s3, "deep")), KEYS)
+
+    def test_a_restored_store_sends_and_deletes_nothing_until_it_is_resumed(self):
+        hook = Hook(self, self.store)
+        self.s3.create_bucket(Bucket="local")
+        notify(self.s3, "local", hook.rule())
+        expiration = {"Date": datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC)}
+        rules = {"Rules": [{"Status": "Enabled", "Filter": {}, "Expiration": expiration}]}
+        self.s3.put_bucket_lifecycle_configuration(Bucket="local", LifecycleConfiguration=rules)
+        self.store.coffer("backup", "create", f"{self.store.folder}/backup")
+        self.store.announced.append("lifecycle")
+        self.restore_store()
+        self.s3.put_object(Bucket="local", Key="rehearsed", Body=b"1")
+        self.store.kill()
+        self.store.start()
+        migration.wait("an alert says so", lambda: "backup resume" in self.store.coffer("alert", "list"))
+        time.sleep(3)
+        self.assertEqual((hook.objects(), list(self.current(self.s3, "local"))), ([], ["rehearsed"]))
+
+        self.store.coffer("backup", "resume")
+        migration.wait("the event is sent", hook.objects)
+        migration.wait("the object expires", lambda: not self.current(self.s3, "local"))
+        migration.wait("the alert ends", lambda: "backup resume" not in self.store.coffer("alert", "list"))
 
     def test_a_restored_bucket_leaves_later_tags_and_acls(self):
         for s3, bucket in (self.s3, "flat"), (self.far, "copy-of-flat"):

@@ -1,23 +1,28 @@
 """Backups of a store with a tier, and two copies of such a store."""
 
+import time
 import unittest
 
 from tier_fixture import (
     CLASS,
     DAMAGED,
+    MIB,
+    OUTAGE,
     TierCase,
     alerts,
     await_tier,
+    held,
     metric,
     put,
     read,
+    spoil,
     tier,
     tiers,
     wait,
 )
 
 # isort: split
-from migration import in_days
+from migration import add_target, in_days
 
 
 def last_backup(node, target):
@@ -95,6 +100,62 @@ class Backups(TierCase):
         await_tier(restored, versions=2)
         self.assert_reads(restored.s3(), bodies)
 
+    def test_a_restore_leaves_the_data_in_the_tier_or_removes_its_files_later(self):
+        node, s3 = self.store_with_tier()
+        bodies = {"kept": put(s3, "kept"), "local": put(s3, "local", StorageClass="STANDARD")}
+        await_tier(node, versions=1)
+        node.coffer("backup", "create", self.target, "--include-tiers")
+        node.kill()
+        referring = self.restore_store(node, "--leave-in-tiers")
+        self.assertEqual(tier(referring)["versions"], 1)
+        self.assert_reads(referring.s3(), bodies)
+        referring.kill()
+
+        restored, files = self.restore_store(node), self.files()
+        await_tier(restored, versions=0, deletedFiles=1)
+        restored.coffer("tier", "claim", CLASS)
+        restored.coffer("tier", "release-backups", "--before", f"{in_days(2):%F}")
+        wait("the original's file is removed", lambda: not files & self.files())
+        self.assert_reads(restored.s3(), bodies)
+
+    def test_a_backup_is_complete_only_if_the_tier_has_its_files(self):
+        relay = self.relay()
+        node, s3 = self.store_with_tier(relay.url, COFFER_BACKUP_TARGET=self.target, COFFER_BACKUP_KEEP="1")
+        node.announced.extend([*OUTAGE, DAMAGED, "It is incomplete", "is missing objects"])
+        put(s3, "tiered")
+        local = {"local": put(s3, "local", StorageClass="STANDARD")}
+        await_tier(node, versions=1)
+        node.coffer("backup", "create")
+
+        spoil(relay, "", lambda response: response._replace(status=403))
+        for flags in [], ["--include-tiers"]:
+            self.assertIn(CLASS, node.coffer("backup", "create", *flags, code=3))
+        node.coffer("restore", self.target, "--bucket", "data", "--prefix", "local", "--as", "back")
+        self.assert_reads(s3, local, Bucket="back")
+        relay.faults.clear()
+
+        # Neither a read nor a scrub has noticed this.
+        self.minio.s3.delete_object(Bucket=self.remote, Key=self.files().pop())
+        node.coffer("backup", "create", code=3)
+        listed = node.cli_json("backup", "list")["backups"]
+        self.assertEqual([it["number"] for it in listed], [4, 1])
+
+    def test_moves_wait_for_a_running_backup(self):
+        node, s3 = self.store_with_tier(COFFER_BACKUP_HOLD_MAX="1MiB")
+        relay = self.relay()
+        bodies = {str(n): put(s3, str(n), 3 * MIB, StorageClass="STANDARD") for n in range(3)}
+        add_target(node, "far", relay.url, "--bucket", f"{self.remote}/backups", key=self.minio.key)
+        with held(relay, "PUT .*/rows/"):
+            node.manage("POST", "backups", {"target": "target://far"}).expect(202)
+            wait("the backup runs", lambda: any("/rows/" in it for it in relay.seen))
+            node.coffer("bucket", "lifecycle", "add", "data", "--transition", f"{CLASS}=0", "--yes")
+            wait("an upload is done", self.files)
+            time.sleep(3)
+        await_tier(node, versions=3)
+        [job] = node.cli_json("backup", "status")["jobs"]
+        self.assertEqual(job["state"], "done", job)
+        self.assert_reads(s3, bodies)
+
     def test_an_older_backup_runs_beside_its_original(self):
         relay = self.relay()
         original, s3 = self.store_with_tier(relay.url)
@@ -105,6 +166,7 @@ class Backups(TierCase):
         newer = put(s3, "newer")
 
         copy = self.restore_store(original)
+        copy.coffer("backup", "resume")
         copy_s3 = copy.s3()
         put(copy_s3, "own")
         for node, versions in (original, 2), (copy, 3):

@@ -71,8 +71,10 @@ fn damage_is_found_and_the_next_backup_mends_it() {
 
     site.run("backup verify b", 3, "Corrupt backups: [1]");
     assert_eq!(site.server.figure("coffer_backup_exists"), 0);
+    site.run("backup list b", 0, "Corrupt");
     site.run("backup create b", 0, "");
     site.run("backup verify b", 0, "intact (2)");
+    assert!(!site.run("backup list b", 0, "Complete").contains("Corrupt"));
     // What is missing needs no verification to be noticed.
     fs::remove_dir_all(site.at("b/packs")).expect("ours");
     fs::remove_file(site.at("b/coffer-backup")).expect("ours");
@@ -331,4 +333,25 @@ fn a_way_to_s3_that_fails_does_not_replace_one_that_works() {
     fs::write(far.at("far.key"), "MISTYPED:mistyped").expect("ours");
     site.run(&format!("backup create s3://far {flags}"), 1, "InvalidAccessKeyId");
     site.run("backup create", 0, "Backup 2");
+}
+
+#[test]
+fn a_backup_replaces_the_rotten_files_of_earlier_ones() {
+    let site = Site::new().with_photos();
+    site.run("backup create b", 0, "");
+    flip(&site.largest("b/packs"));
+    site.run("backup create b", 0, "Corrupt files of earlier backups");
+    site.run("restore b --bucket photos --as again", 0, "");
+    assert_eq!(site.photos_in("again"), site.photos_in("photos"));
+}
+
+#[test]
+fn a_backup_on_the_only_disk_is_no_second_copy() {
+    let (mut site, far) = (Site::new(), Site::new());
+    site.run("backup create b", 0, "");
+    site.server.stop();
+    site.serve("data");
+    site.run("api GET /api/v1/overview", 0, "its backups are on the same disk");
+    site.run(&format!("backup create s3://far {}", far.as_remote()), 0, "");
+    until(|| !site.run("api GET /api/v1/overview", 0, "").contains("oneCopy"));
 }

@@ -3,7 +3,11 @@
 use std::thread;
 use std::time::Duration;
 
+use coffer_tests::{Keys, manage};
+use serde_json::json;
+
 use crate::backup::Site;
+use crate::backup::whole::{reader, status_at};
 
 #[test]
 fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
@@ -90,4 +94,41 @@ fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
     site.server.create_bucket("plain");
     site.ok("PUT", "/plain/its-own", b"");
     site.run("restore b --bucket photos --as plain", 0, "Versions not restored: 2");
+}
+
+#[test]
+fn a_newer_backup_does_not_hide_what_was_rescued_from_an_older_one() {
+    let site = Site::new().with_photos();
+    let photos = site.photos_in("photos");
+    site.run("backup create b", 0, "");
+    site.ok("PUT", "/photos/a/small", b"bad");
+    site.ok("DELETE", "/photos/parts", b"");
+    site.run("backup create b", 0, "");
+    site.run("restore b --number 1 --bucket photos --as rescue", 0, "");
+    site.run("restore b --bucket photos --as rescue", 0, "because they changed since: 2");
+    assert_eq!(site.photos_in("rescue"), photos);
+
+    // The same holds in the bucket itself.
+    site.run("bucket empty photos --yes", 0, "");
+    site.run("restore b --number 1 --bucket photos", 0, "");
+    site.run("restore b --bucket photos", 0, "because they changed since: 2");
+    assert_eq!(site.photos_in("photos"), photos);
+}
+
+#[test]
+fn a_copy_is_closed_to_all_but_the_restoring_user_and_root() {
+    let mut site = Site::new().with_photos();
+    let (root, anna) = (site.server.keys.clone(), reader(&site));
+    let operator = json!({ "name": "operator", "policies": ["admin"] }).to_string();
+    assert_eq!(manage(&site.server, &root, "POST", "/api/v1/users", &operator).status, 201);
+    let operator = Keys::made(&site.server, &json!({ "user": "operator" }));
+    site.run("backup create b", 0, "");
+    site.server.keys = operator.clone();
+    site.run("restore b --bucket photos --as copy", 0, "Only you and the root account");
+    site.server.keys = root.clone();
+    let reads = |keys| status_at(&site, keys, "GET", "/copy/a/small");
+    assert_eq!([&root, &operator, &anna].map(reads), [200, 200, 403]);
+    assert_eq!(status_at(&site, &anna, "GET", "/copy"), 403);
+    site.ok("DELETE", "/copy?policy=", b"");
+    assert_eq!(reads(&anna), 200);
 }

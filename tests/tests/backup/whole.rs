@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::backup::{Site, until};
 
 /// The key of a user who may only read.
-fn reader(site: &Site) -> Keys {
+pub(super) fn reader(site: &Site) -> Keys {
     let anna = json!({ "name": "anna", "policies": ["readonly"] }).to_string();
     let made = manage(&site.server, &site.server.keys, "POST", "/api/v1/users", &anna);
     assert_eq!(made.status, 201, "{}", made.text());
@@ -17,9 +17,13 @@ fn reader(site: &Site) -> Keys {
 }
 
 fn status_for(site: &Site, keys: &Keys, method: &str) -> u16 {
+    status_at(site, keys, method, "/photos/a/small")
+}
+
+pub(super) fn status_at(site: &Site, keys: &Keys, method: &str, path: &str) -> u16 {
     let (mut connection, signer) =
         (site.server.connect(), Signer::new(keys, &site.server.s3.to_string()));
-    connection.send(&signer.head(&Request::new(method, "/photos/a/small"))).expect("it is taken");
+    connection.send(&signer.head(&Request::new(method, path))).expect("it is taken");
     connection.receive().expect("an answer").status
 }
 

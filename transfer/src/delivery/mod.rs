@@ -202,6 +202,10 @@ async fn deliver(
     target: Result<Target, String>,
     activity: Arc<Activity>,
 ) {
+    // A restore disables the rules of replication instead, because each needs a review.
+    if reader.reader.destination.bucket.is_none() {
+        reader.feed.until_resumed().await;
+    }
     // After a panic, the stored position is ahead of the one that the job began with.
     let is_same = |now: &FeedReader| {
         now.reader.id == reader.reader.id && now.reader.generation == reader.reader.generation

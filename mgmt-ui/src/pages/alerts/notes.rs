@@ -77,6 +77,7 @@ fn title(alert: &Alert) -> String {
         Kind::Clock => text::clock_alert(),
         Kind::AlertDelivery => text::alerts_unsent(),
         Kind::Backup | Kind::BackupKey | Kind::NoBackup => text::backup_needs_you(),
+        Kind::Paused => text::restore_paused(),
         Kind::WritesSlowed => text::writes_slowed(),
         Kind::NotEncrypted => text::not_encrypted(),
         Kind::OneCopy => text::one_copy(),
@@ -95,7 +96,7 @@ fn cause(alert: &Alert) -> AnyView {
         Some(Kind::KeysUnused) => text::keys_unused_why(),
         Some(Kind::WritesSlowed) => text::writes_slowed_why(),
         // These have a button, or say what to do by themselves.
-        Some(Kind::NoBackup | Kind::WritesRefused) => return stated(&alert.message),
+        Some(Kind::NoBackup | Kind::Paused | Kind::WritesRefused) => return stated(&alert.message),
         _ => {
             let more = parts::folded_messages(&alert.details).filter(|_| page_of(alert).is_some());
             return (stated(&alert.sentence()), more).into_any();
@@ -117,6 +118,7 @@ fn page_of(alert: &Alert) -> Option<(String, String)> {
         Kind::Backup | Kind::BackupKey | Kind::NoBackup | Kind::OneCopy => {
             (text::back_up(), backups::PATH)
         }
+        Kind::Paused => (text::backups(), backups::PATH),
         Kind::Site => (text::site(), site::PATH),
         Kind::Target => (text::targets(), targets::PATH),
         Kind::Tier => (text::tiers(), tiers::PATH),

@@ -4,7 +4,7 @@ mod forms;
 
 use coffer_mgmt_api::{
     Backup, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
-    JobState, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
+    JobState, ListBackups, RestoreBucket, ResumeRestoredStore, SetBackupRemote, VerifyBackups,
 };
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -85,7 +85,7 @@ fn actions(target: Option<String>, page: Page) -> Vec<AnyView> {
 }
 
 fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView {
-    let BackupState { target, last: written, next, remote, jobs, .. } = state;
+    let BackupState { target, last: written, next, remote, jobs, paused, .. } = state;
     let now = browser::now();
     let last = listed.and_then(|listed| listed.backups.iter().find_map(|backup| backup.time));
     let is_idle = jobs.iter().all(|job| job.state != JobState::Running);
@@ -122,8 +122,22 @@ fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView 
         parts::figure(text::target(), target, remote.unwrap_or_default()),
     ]);
     let newest = jobs.into_iter().next().filter(|job| job.state != JobState::Done);
-    (figures, vanished, newest.map(|job| parts::within("card", running_or_failed(job, page))))
+    let paused = paused.then(|| parts::within("card", pause_note(page)));
+    (
+        figures,
+        paused,
+        vanished,
+        newest.map(|job| parts::within("card", running_or_failed(job, page))),
+    )
         .into_any()
+}
+
+fn pause_note(page: Page) -> AnyView {
+    let resume = page.session.may::<ResumeRestoredStore>().then(|| {
+        page.send_action(text::restore_resume(), Question::of(&(), &ResumeRestoredStore {}))
+    });
+    let why = text::restore_paused_why().into_any();
+    parts::note(Mood::Plain, text::restore_paused(), why, resume.into_any())
 }
 
 fn running_or_failed(job: BackupJob, page: Page) -> AnyView {

@@ -24,10 +24,11 @@ impl Registries {
     pub fn keep_up(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let store = &self.shared.store;
+            let deleting = |name| JobSpec::leader(name).paused_after_restore();
             futures::future::join_all([
-                store.run_job(JobSpec::leader("package-expiry"), || self.expire()),
+                store.run_job(deleting("package-expiry"), || self.expire()),
                 tasks::supervise(&self.shared).boxed(),
-                store.run_job(JobSpec::leader("package-cleanup"), || self.clean_up_periodically()),
+                store.run_job(deleting("package-cleanup"), || self.clean_up_periodically()),
                 store.run_job(JobSpec::leader("package-advisories"), || self.watch_advisories()),
                 search::keep_up(&self.shared).boxed(),
                 usage::flush_periodically(&self.shared).boxed(),

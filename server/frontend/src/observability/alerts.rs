@@ -102,6 +102,13 @@ fn of_backups(backup: &BackupHealth, drives: Option<&Drives>) -> Vec<Alert> {
         // The status cannot be read, so the number of drives is unknown.
         None => none("no backup yet"),
     });
+    let missing = missing.or_else(|| {
+        let message = "one drive, and its backups are on the same disk";
+        (!backup.is_elsewhere && drives?.parity == 0).then(|| Alert {
+            advice: "run `coffer backup create TARGET` with a target on another disk".to_owned(),
+            ..Alert::new(AlertKind::OneCopy, message.to_owned())
+        })
+    });
     let failing = backup.problem.clone().map(|why| Alert::new(AlertKind::Backup, why));
     failing.into_iter().chain(missing).chain(backup.missing_key.clone()).collect()
 }

@@ -248,6 +248,9 @@ pub struct BackupHealth {
     /// The moment that the last good backup shows; `None` if there is none.
     #[serde(skip)]
     pub good: Option<Timestamp>,
+    /// Whether a good backup is somewhere else than on a disk of the store.
+    #[serde(skip)]
+    pub is_elsewhere: bool,
     /// How long ago that was.
     pub age_seconds: Option<u64>,
     /// Whether the last backup has failed, is damaged, or is overdue.

@@ -126,6 +126,8 @@ impl BackupService for Backups {
             remote: self.0.book.remote().ok().flatten().map(|remote| remote.url),
             jobs: self.0.jobs.shown(),
             key_warning: self.missing_key().map(|missing| missing.to_string()),
+            // The jobs wait while this cannot be read.
+            paused: !self.0.engine.paused().is_ok_and(|parts| parts.is_empty()),
         }
     }
 
@@ -246,12 +248,22 @@ impl BackupService for Backups {
             }
             let backup = &backup;
             let from = &backup.bucket(&bucket).await?;
-            let (into, has_policy) =
+            let (into, policy) =
                 &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
             let done = service.engine.restore_objects(restore, progress).await?;
-            let settings = messages::restored_settings(&from.info, into, *has_policy);
+            let settings = messages::restored_settings(&from.info, into, *policy);
             Ok(messages::restored(backup.number, backup.summary(), &done, settings))
+        })
+    }
+
+    fn resume(
+        &self,
+        allowed: Authorized<action::RestoreBucket, Server>,
+    ) -> BoxFuture<'_, Result<(), BackupRequestError>> {
+        Box::pin(async move {
+            let resumed = self.0.book.resume(&allowed).await;
+            resumed.map_err(|error| BackupRequestError::Unavailable(error.to_string()))
         })
     }
 

@@ -1,6 +1,7 @@
 //! Progress and results in words, the same for the console and the command line.
 
 use coffer_cli_common::speed::ByteRate;
+use coffer_control_plane::RestoredPolicy;
 use coffer_environment::config::Location;
 use coffer_environment::units::{bytes, utc};
 use coffer_mgmt_api::{Backup, Backups, JobState};
@@ -192,13 +193,20 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
 pub(super) fn restored_settings(
     saved: &BucketInfo,
     into: &BucketInfo,
-    has_policy: Option<bool>,
+    policy: RestoredPolicy,
 ) -> Vec<String> {
-    let mut text = Vec::new();
-    text.extend(has_policy.map(|has| {
-        let how = if has { "in effect" } else { "not in effect: check who can access the bucket" };
-        format!("The bucket policy of the backup is {how}.")
-    }));
+    let saved_policy = |how| format!("The bucket policy of the backup is {how}.");
+    let mut text = Vec::from_iter(match policy {
+        RestoredPolicy::None => None,
+        RestoredPolicy::Saved => Some(saved_policy("in effect")),
+        RestoredPolicy::Other => {
+            Some(saved_policy("not in effect: check who can access the bucket"))
+        }
+        RestoredPolicy::Closed => Some(format!(
+            "Only you and the root account can access {}, until you change its bucket policy.",
+            into.name
+        )),
+    });
     let retains = |bucket: &BucketInfo| bucket.lock.is_some_and(|lock| lock.default.is_some());
     for (setting, is_missing) in [
         ("default encryption", saved.encryption.is_some() && into.encryption.is_none()),

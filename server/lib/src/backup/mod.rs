@@ -13,6 +13,7 @@ pub(crate) mod passphrase;
 mod s3;
 mod service;
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use coffer_cli_common::key_file::{self, TargetKey};
@@ -20,6 +21,8 @@ use coffer_environment::config::Location;
 use coffer_environment::failure::Failure;
 use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{BackupError, FolderTarget, Repository};
+use coffer_storage_engine::drive::OsFileSystem;
+use coffer_storage_engine::ports::FileSystem;
 
 pub(crate) use self::s3::{BRIEF_RETRY, S3Access, TargetError};
 pub(crate) use self::service::Backups;
@@ -43,4 +46,11 @@ pub(crate) fn repository(
 /// A backup error as the failure of a command.
 pub(crate) fn failure(error: impl Into<BackupError>) -> Failure {
     Failure::failed(error.into().to_string())
+}
+
+/// Whether a target is on the same disk as one of these drives.
+pub(crate) fn is_on_disk_of(target: &Location, drives: &[PathBuf]) -> bool {
+    let Location::Directory(path) = target else { return false };
+    let disk = |path: &Path| OsFileSystem.device(path).map(|device| device.disk);
+    disk(path).is_some_and(|own| drives.iter().any(|drive| disk(drive) == Some(own)))
 }

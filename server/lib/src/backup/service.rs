@@ -164,10 +164,18 @@ impl Backups {
         let damaged =
             damaged.map(|(target, _)| format!("the last backup to {target} is incomplete"));
         let problem = history.failure.clone().or(damaged).or(overdue);
+        let is_elsewhere = history.last.values().any(|it| it.good.is_some() && !it.is_on_own_disk);
         // The key is looked up in the history too.
         drop(history);
         let missing_key = self.missing_key().map(MissingKey::into_alert);
-        BackupHealth { good, age_seconds, failing: problem.is_some(), problem, missing_key }
+        BackupHealth {
+            good,
+            is_elsewhere,
+            age_seconds,
+            failing: problem.is_some(),
+            problem,
+            missing_key,
+        }
     }
 }
 
@@ -285,7 +293,9 @@ impl Service {
         let is_complete = made.summary.lacking == 0 && made.last_with_key.is_none();
         let good = is_complete.then_some(time).or_else(|| self.last(target)?.good);
         let key = key_id.map(|id| BackupKey { id, is_included: made.has_key });
-        self.note(target, LastBackup { made: time, good, unfinished: false, key }).await;
+        let is_on_own_disk = super::is_on_disk_of(target, &self.engine.drive_folders());
+        let last = LastBackup { made: time, good, unfinished: false, is_on_own_disk, key };
+        self.note(target, last).await;
         Ok(messages::made(&made, target))
     }
 

@@ -8,9 +8,10 @@ use coffer_control_plane::store_last_backup;
 use coffer_environment::config::{Location, Settings};
 use coffer_environment::failure::Failure;
 use coffer_environment::host::shell::quoted;
+use coffer_environment::units::bytes;
 use coffer_mgmt_api::JobState;
 use coffer_runtime::{SystemClock, system_world};
-use coffer_storage_engine::backup::{Backup, Progress, Repository, Which};
+use coffer_storage_engine::backup::{Backup, BackupError, Progress, Repository, Which};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::{Engine, EngineConfig};
@@ -33,6 +34,8 @@ pub struct StoreRestore {
     pub key: KeyOptions,
     /// Restore the readable part of a corrupt backup.
     pub accept_loss: bool,
+    /// Refer to the data in tiers, even if the backup includes it.
+    pub leave_in_tiers: bool,
     /// Shows a message before the result.
     pub note: fn(&str),
 }
@@ -49,7 +52,10 @@ impl StoreRestore {
     pub fn run(&self, source: LocalTarget<'_>, settings: Settings) -> Result<JobOutcome, Failure> {
         let location = source.location;
         source.run(settings.backup.s3_retry, async |repository, progress| {
-            let backup = repository.find(self.which).await.map_err(failure)?;
+            let mut backup = repository.find(self.which).await.map_err(failure)?;
+            if self.leave_in_tiers {
+                backup.leave_data_in_tiers();
+            }
             Box::pin(self.restore_store(&repository, &backup, location, settings, progress)).await
         })
     }
@@ -79,12 +85,13 @@ impl StoreRestore {
         let lacking = backup
             .restore_drives(accepting, writes_key, &system_world(), progress)
             .await
-            .map_err(failure)?;
+            .map_err(|error| restore_failure(backup, error))?;
         let made = backup.summary().time;
         let last = LastBackup {
             made,
             good: (lacking == 0).then_some(made),
             unfinished: false,
+            is_on_own_disk: crate::backup::is_on_disk_of(source, &self.drives),
             key: Some(BackupKey { id: backup.key_id(), is_included: backup.has_key() }),
         };
         let wrapper = key_service.filter(|_| key.place == KeyPlace::Wrapped);
@@ -134,6 +141,17 @@ impl StoreRestore {
     }
 }
 
+fn restore_failure(backup: &Backup, error: BackupError) -> Failure {
+    let from_tiers = backup.summary().tiered.bytes - backup.bytes_left_in_tiers();
+    if from_tiers == 0 || !matches!(error, BackupError::DriveFull(_)) {
+        return failure(error);
+    }
+    Failure::failed(format!(
+        "{error}. If the tiers are intact, --leave-in-tiers needs {} less",
+        bytes(from_tiers)
+    ))
+}
+
 /// A restored store has no measured time to check the clock against, so a wrong clock moves the end
 /// of every retention and every expiration.
 fn clock_warning(made: Timestamp, now: Timestamp) -> Option<&'static str> {
@@ -178,7 +196,7 @@ fn describe_restore(
             false,
         );
     }
-    if summary.tiered.bytes > 0 && !summary.tiered.is_included {
+    if backup.bytes_left_in_tiers() > 0 {
         lines.push(
             "The data in tiers was not checked: run `coffer scrub` after the start.".to_owned(),
         );
@@ -200,8 +218,8 @@ fn describe_restore(
         KeyPlace::Unchanged => format!("Start the server with: coffer serve {drive}"),
     });
     lines.push(
-        "If it replaces the original store, run `coffer backup create --take-over` to continue its \
-         backups."
+        "Its lifecycle rules, notifications and tiers are paused. If it replaces the original store, \
+         run `coffer backup resume`, and `coffer backup create --take-over` to continue its backups."
             .to_owned(),
     );
     if lacking == 0 {

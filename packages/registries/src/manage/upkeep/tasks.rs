@@ -34,7 +34,8 @@ impl Drop for Task {
 
 /// Keeps a task running for each repository with work. Dropping the future ends them all.
 pub(super) async fn supervise(shared: &Arc<Shared>) {
-    shared.store.run_job(JobSpec::leader("repository-list"), || follow_list(shared)).await;
+    let spec = JobSpec::leader("repository-list").paused_after_restore();
+    shared.store.run_job(spec, || follow_list(shared)).await;
 }
 
 async fn follow_list(shared: &Arc<Shared>) {

@@ -84,7 +84,8 @@ impl Running {
         spawn_late_jobs(settings, &store, &mut jobs);
         jobs.spawn(engine.run_job(JobSpec::every_node(LIST_JOB), check_alerts));
         let send_alerts = move || Notifier::run(Arc::clone(&alerts));
-        jobs.spawn(engine.run_job(JobSpec::every_node(DELIVERY_JOB), send_alerts));
+        let delivery = JobSpec::every_node(DELIVERY_JOB).paused_after_restore();
+        jobs.spawn(engine.run_job(delivery, send_alerts));
         Ok(Self { store, jobs, maintenance, audit_file, remove_files })
     }
 
@@ -164,7 +165,7 @@ fn spawn_late_jobs(settings: &Settings, store: &OpenStore, jobs: &mut JoinSet<()
     jobs.spawn(engine.run_job(spec.event_driven(), follow));
     let imports = store.imports.clone();
     let resume = move || resume_imports(imports.clone());
-    jobs.spawn(engine.run_job(JobSpec::leader("import-resumption"), resume));
+    jobs.spawn(engine.run_job(JobSpec::leader("import-resumption").paused_after_restore(), resume));
     let (own, copy) = (engine.clone(), settings.clone());
     let rotate = move || StoreKeyJob::new(own.clone(), &copy).run();
     jobs.spawn(engine.run_job(JobSpec::every_node("store-key-rotation"), rotate));
