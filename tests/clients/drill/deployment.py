@@ -18,9 +18,8 @@ BACKUPS_KEPT = 2
 SETTINGS = {
     "COFFER_LIFECYCLE_DAY": "1 s",
     "COFFER_S3_ALLOW_INSECURE_CUSTOMER_KEYS": "true",
-    # Small enough for the drill's few backups and bytes to reach them.
+    # Small enough for the drill's few backups to be pruned.
     "COFFER_BACKUP_KEEP": str(BACKUPS_KEPT),
-    "COFFER_BACKUP_HOLD_MAX": "256 KiB",
 }
 COMMAND_TIMEOUT = 180
 

@@ -58,7 +58,7 @@ class OtherStore:
         self.tier_relay.faults.clear()
 
     def stall_backups(self):
-        """Holds a backup up at its first chunk of rows, which comes after its snapshot."""
+        """Holds a backup up as it locks the target, which is right after its snapshot."""
 
         def stall(response):
             self.backup_stalls.set()
@@ -67,7 +67,7 @@ class OtherStore:
 
         self.backup_stalls.clear()
         self.backup_resumes.clear()
-        self.backup_relay.spoil("^PUT .*/rows/", stall, ALWAYS)
+        self.backup_relay.spoil("^PUT .*/locks/", stall, ALWAYS)
 
     def resume_backups(self):
         self.backup_relay.faults.clear()

@@ -10,7 +10,8 @@ from collections import defaultdict, namedtuple
 
 from deployment import SHAPES
 
-Setup = namedtuple("Setup", "shape backup_target")
+# `hold_max` is the setting `backup.hold_max`.
+Setup = namedtuple("Setup", "shape backup_target hold_max", defaults=["10 GiB"])
 Operation = namedtuple("Operation", "run group weight after where killable choices")
 
 OPERATIONS = {}
@@ -72,6 +73,8 @@ def generate(seed, count, names, shape=None):
         if OPERATIONS[name].killable and "kill" in names and choices.random() < KILL_SHARE:
             step["kill"] = [choices.choice(VICTIMS), choices.choice(KILL_DELAYS_MS)]
         steps.append(step)
+    if any(step["op"] == "start_slow_backup" for step in steps):
+        setup = setup._replace(hold_max="1 MiB")
     return setup, steps
 
 

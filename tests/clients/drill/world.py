@@ -8,7 +8,7 @@ import threading
 from pathlib import Path
 
 from checks import Comparison
-from deployment import SHAPES, Deployment
+from deployment import SETTINGS, SHAPES, Deployment
 from model import Model
 from other_store import OtherStore
 from outcomes import Failure, Interrupted, Skipped, Unavailable
@@ -35,11 +35,12 @@ class World:
         # The sources of the objects that were last seen to be packed, in order.
         self.packed = []
 
-        self.store = self.deploy(SHAPES[setup.shape], lambda: self.root)
+        self.store = self.deploy()
         self.store.start()
 
-    def deploy(self, shape, root):
-        store = Deployment(shape, root)
+    def deploy(self):
+        settings = SETTINGS | {"COFFER_BACKUP_HOLD_MAX": self.setup.hold_max}
+        store = Deployment(SHAPES[self.setup.shape], lambda: self.root, settings)
         self.cleanup.callback(store.close)
         return store
 
@@ -77,11 +78,11 @@ class World:
         applied = [self.perform(earlier) for earlier in OPERATIONS[name].after]
         return any(applied)
 
-    def perform(self, name):
-        """Runs an operation with its default arguments, and returns whether anything applied."""
+    def perform(self, name, **chosen):
+        """Runs an operation as part of another, and returns whether anything applied."""
         has_prepared = self.prepare(name)
         try:
-            OPERATIONS[name].run(self, **arguments({"op": name}))
+            OPERATIONS[name].run(self, **arguments({"op": name, **chosen}))
         except Skipped:
             return has_prepared
         return True

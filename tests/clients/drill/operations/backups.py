@@ -12,7 +12,8 @@ from other_store import BACKUP_BUCKET
 from outcomes import Skipped, eventually, require
 from steps import operation
 
-from .tiers import await_moves
+from .objects import BUCKETS, SIZES
+from .tiers import await_moves, move_by_rule
 
 
 @dataclass
@@ -129,13 +130,22 @@ def backup(world, include_tiers, times):
     after=("finish_backup", "end_outages", "repair"),
     where=lambda setup: setup.backup_target == "s3",
     include_tiers=(False, True),
+    moves=(False, True),
 )
-def start_slow_backup(world, include_tiers):
-    """The following steps run between its snapshot and its copy of the data."""
+def start_slow_backup(world, include_tiers, moves):
+    """The following steps run between its snapshot and its copy of the data.
+
+    It has more new data to copy than `backup.hold_max`. With `moves`, a rule then applies to that.
+    """
+    world.perform("put", size=max(SIZES))
     world.other.stall_backups()
     begin(world, include_tiers)
     command = world.running_backup.command
     eventually("a backup begins", lambda: world.other.backup_stalls.is_set() or command.poll())
+    if moves:
+        move_by_rule(world, BUCKETS[0], any_size=False)
+        # A later delete would excuse an abort.
+        finish_backup(world)
 
 
 @operation(0.5, where=lambda setup: setup.backup_target == "s3")

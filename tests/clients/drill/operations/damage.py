@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import os
 import shutil
+import time
 from pathlib import Path
 
 import checks
@@ -159,12 +160,15 @@ def repair(world):
     for stored in model.stored():
         stored.doubtful = False
     world.needs_repair = False
-    eventually(
-        "a repaired store passes a scrub",
-        lambda: store.attempt("scrub").code == 0,
-        lambda: store.attempt("scrub").output,
-        20,
-    )
+    results = []
+
+    def passes():
+        # A rebuild that the damage has held up starts again only after a pause.
+        time.sleep(min(len(results), 5))
+        results.append(store.attempt("scrub"))
+        return results[-1].code == 0
+
+    eventually("a repaired store passes a scrub", passes, lambda: results[-1].output, limit=120)
 
 
 def give_up(world, lost):

@@ -124,7 +124,7 @@ def recover(world):
         raise Skipped
     lost = world.model
     world.store.kill(world.store.up())
-    world.store = store = world.deploy(world.store.shape, lambda: world.root)
+    world.store = store = world.deploy()
     result = restore_store(world, backup, store)
     require(result.code == 0, RESTORES, result.output)
     world.model = model = backup.model.copy()
@@ -137,8 +137,9 @@ def recover(world):
         world.foreign_files |= world.other.tier_files() - backup.tier_files
     store.start()
     check_restored(store, model)
-    # A binary that pauses nothing rejects this as unknown, and later steps show if it fails.
-    store.attempt("backup", "resume")
+    # The last release pauses nothing, and exits with 2 because it lacks this command.
+    result = store.attempt("backup", "resume")
+    require(result.code in (0, 2), "a valid command succeeds", result.output)
     world.needs_repair = bool(model.doubtful())
     if model.has_tier:
         # The original may have lost or deleted the tier since.
