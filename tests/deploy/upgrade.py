@@ -32,6 +32,9 @@ class Machine:
         for directory in (*self.drives, root / "bin", root / "etc", root / "target/release"):
             directory.mkdir(parents=True)
         shutil.copy(PREVIOUS, root / "bin/coffer")
+        # The procedure stops if both binaries are the same.
+        with open(root / "bin/coffer", "ab") as binary:
+            binary.write(b"\0")
         (root / "target/release/coffer").symlink_to(COFFER)
         (root / "etc/coffer.toml").write_text(
             f'segment_size = "4 MiB"\ns3.listen = "{self.s3}"\nmanagement.listen = "{management}"\n{settings}'
@@ -89,6 +92,8 @@ class Rollback(Case):
         self.on_all(machines, COPY)
         self.start_all(machines, NEW_BINARY)
         self.assertEqual(first.curl("bucket/new", "-T ../body") + first.curl("bucket/old", "-X DELETE"), "")
+        # Repeating the first block must not replace the copies.
+        self.assertIn("installed already", first.type(COPY, code=1))
 
         self.on_all(machines, PUT_BACK)
         self.start_all(machines, OLD_BINARY)

@@ -119,4 +119,15 @@ fn a_file_that_is_not_unicode_text_is_rejected_with_the_cause() {
             assert!(output.text.contains(cause), "{flag}: {}", output.text);
         }
     }
+    // A running server reads these only when it needs them.
+    let vault = ("COFFER_KEY_SERVICE_URL", "http://127.0.0.1:1");
+    for (variable, other) in
+        [("COFFER_KEY_SERVICE_SECRET_FILE", Some(vault)), ("COFFER_BACKUP_S3_KEY_FILE", None)]
+    {
+        let mut command = coffer();
+        command.args(["config", "check"]).env(variable, &unmarked).envs(other);
+        let output = run_for_output(command.current_dir(folder.path()), TIMEOUT);
+        assert_eq!(output.code, Some(3), "{variable}: {}", output.text);
+        assert!(output.text.contains("without a byte order mark"), "{variable}: {}", output.text);
+    }
 }

@@ -169,7 +169,7 @@ impl KeyServiceClient {
     }
 }
 
-fn read_secret(file: &Path) -> Result<Zeroizing<String>, String> {
+pub(crate) fn read_secret(file: &Path) -> Result<Zeroizing<String>, String> {
     let text = read_text(file)
         .map_err(|error| format!("key_service.secret_file: {}", error.describe(file)))?;
     let secret = text.trim();

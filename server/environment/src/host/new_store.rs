@@ -98,10 +98,11 @@ pub fn any_is_in_a_cluster(drives: &[PathBuf]) -> bool {
     identities.flatten().any(|identity| identity.incompatible & CLUSTER != 0)
 }
 
-/// Whether one of these drives has an older format than this version writes.
-pub fn any_has_an_older_format(drives: &[PathBuf]) -> bool {
+/// Whether one of these drives has an older format than this version writes; `None` if none of them
+/// shows a store.
+pub fn any_has_an_older_format(drives: &[PathBuf]) -> Option<bool> {
     let identities = in_parallel(drives.to_vec(), |drive| read_identity(&drive));
-    identities.flatten().any(|identity| !identity.has_marks(FORMAT_6))
+    identities.flatten().map(|identity| !identity.has_marks(FORMAT_6)).max()
 }
 
 /// A directory that cannot be read, or does not respond, is left for the engine to judge.

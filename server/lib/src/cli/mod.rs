@@ -13,7 +13,8 @@ pub mod serve;
 
 use std::path::{Path, PathBuf};
 
-use coffer_environment::config::{self, DEFAULT_DRIVE, Flags, Loaded};
+use coffer_cli_common::key_file::TargetKey;
+use coffer_environment::config::{self, DEFAULT_DRIVE, Flags, Loaded, Settings};
 use coffer_environment::failure::Failure;
 use coffer_environment::host::stdio::StreamWriter;
 use coffer_environment::host::{cluster_key, new_store};
@@ -74,6 +75,7 @@ pub fn config_check(flags: &Flags) -> Result<String, Failure> {
         crate::acme::authority(acme).map_err(|error| Failure::found(error.to_string()))?;
     }
     KeyServiceClient::of(&loaded.settings).map_err(|error| Failure::found(error.to_string()))?;
+    check_secret_files(&loaded.settings).map_err(Failure::found)?;
     if let Some(cluster) = &loaded.settings.cluster {
         cluster_key::read(&cluster.key_file).map_err(|error| Failure::found(error.to_string()))?;
     }
@@ -99,12 +101,31 @@ pub fn config_check(flags: &Flags) -> Result<String, Failure> {
     Ok(lines.join("\n") + "\n")
 }
 
+/// Checks the files that are read for each use. Another program may create them later.
+fn check_secret_files(settings: &Settings) -> Result<(), String> {
+    let of_key_service = settings.key_service.as_ref().map(|it| &it.secret_file);
+    if let Some(file) = of_key_service.filter(|file| file.exists()) {
+        crate::key_service::read_secret(file)?;
+    }
+    if let Some(file) = settings.backup.s3_key_file.as_ref().filter(|file| file.exists()) {
+        TargetKey::read(file).map_err(|error| format!("backup.s3_key_file: {error}"))?;
+    }
+    Ok(())
+}
+
 fn upgrade_warning(drives: &[PathBuf]) -> Option<String> {
-    if !new_store::any_has_an_older_format(drives) {
+    let Some(is_older) = new_store::any_has_an_older_format(drives) else {
+        return Some(
+            "note: no store can be read on these drives. If you are about to upgrade one, which may \
+             be irreversible, name its drives and check again as a user who may read them"
+                .to_owned(),
+        );
+    };
+    if !is_older {
         return None;
     }
     let when = if new_store::any_is_in_a_cluster(drives) {
-        "once all nodes run it"
+        "once all nodes run it, or at its first start if the cluster is older than the previous release"
     } else {
         "at its first start"
     };

@@ -83,7 +83,8 @@ pub(super) fn advice(node: &Node, members: &[NodeStatus]) -> Vec<String> {
     if !older.is_empty() {
         let older = older.join(", ");
         advice.push(format!(
-            "an older version runs on {older}: upgrade all nodes to finish the upgrade"
+            "an older version runs on {older}: upgrade or remove those nodes to finish the upgrade, which \
+             cannot be undone"
         ));
     }
     if engine.rebuild_fits() == Some(false) {
