@@ -144,7 +144,7 @@ impl ServerCertVerifier for Trust {
         end_entity: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
+        _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         match &self.0 {
@@ -155,7 +155,7 @@ impl ServerCertVerifier for Trust {
             Verifier::Unnamed(_) => Ok(ServerCertVerified::assertion()),
             Verifier::Deferred(loaded) => loaded
                 .get_or_init(|| Self::system().unwrap_or_else(|_| Self::nobody()))
-                .verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now),
+                .verify_server_cert(end_entity, intermediates, server_name, &[], now),
         }
     }
 
