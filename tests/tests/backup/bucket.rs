@@ -119,7 +119,7 @@ fn a_newer_backup_does_not_hide_what_was_rescued_from_an_older_one() {
 fn a_copy_is_closed_to_all_but_the_restoring_user_and_root() {
     let mut site = Site::new().with_photos();
     let (root, anna) = (site.server.keys.clone(), reader(&site));
-    let operator = json!({ "name": "operator", "policies": ["admin"] }).to_string();
+    let operator = json!({ "name": "operator", "policies": ["administrator"] }).to_string();
     assert_eq!(manage(&site.server, &root, "POST", "/api/v1/users", &operator).status, 201);
     let operator = Keys::made(&site.server, &json!({ "user": "operator" }));
     site.run("backup create b", 0, "");

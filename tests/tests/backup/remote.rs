@@ -9,18 +9,20 @@ use coffer_tests::run_for_output;
 
 use crate::backup::{PATIENCE, Site};
 
-/// A proxy that responds to one request with an empty listing. Returns its URL, and that request.
+/// A proxy that responds with an empty listing. Returns its URL, and the requests.
 fn proxy() -> (String, mpsc::Receiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}", listener.local_addr().expect("a port"));
-    let (sender, heads) = mpsc::sync_channel(1);
+    let (sender, heads) = mpsc::sync_channel(8);
     thread::spawn(move || {
-        let (mut stream, _) = listener.accept().expect("a client");
-        let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-        let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
-        sender.send(head.join("\n")).expect("the test waits");
-        let body = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
-        write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len())
+        for mut stream in listener.incoming().map_while(Result::ok) {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+            sender.send(head.join("\n")).expect("the test waits");
+            let body = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
+            let headers = format!("connection: close\r\ncontent-length: {}", body.len());
+            write!(stream, "HTTP/1.1 200 OK\r\n{headers}\r\n\r\n{body}").expect("it waits");
+        }
     });
     (url, heads)
 }
