@@ -261,7 +261,17 @@ class Checks(migration.Case):
         self.s3.create_bucket(Bucket="reports")
         self.store.manage("PUT", f"{at}/logging", to).expect(204)
         inventory = to | {"id": "daily", "prefix": "a/,b/", "disabled": True}
-        self.store.manage("PUT", f"{at}/inventory", inventory).expect(204)
+        self.store.manage("PUT", f"{at}/inventory", inventory).expect(400)
+        destination = {"Bucket": "arn:aws:s3:::reports", "Format": "CSV", "Prefix": "out/"}
+        inventory = {
+            "Id": "daily",
+            "IsEnabled": False,
+            "Filter": {"Prefix": "a/,b/"},
+            "IncludedObjectVersions": "Current",
+            "Schedule": {"Frequency": "Daily"},
+            "Destination": {"S3BucketDestination": destination},
+        }
+        self.s3.put_bucket_inventory_configuration(Bucket=self.bucket, Id="daily", InventoryConfiguration=inventory)
         listed = self.run_line("target deliveries")
         self.assertRegex(listed, f"{self.bucket} +access log .* reports/out/ +Enabled")
         self.assertRegex(listed, f"{self.bucket} +inventory +daily +reports/out/ +Paused")

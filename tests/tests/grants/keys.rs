@@ -84,8 +84,11 @@ fn a_limited_or_expiring_key_creates_no_wider_one() {
         let change = json!({"active": active, "about": "", "ends": null, "policy": null});
         fixture.api(caller, "PUT", &format!("{KEYS}/{}", unlimited.access), &change)
     };
+    // The keys that `unlimited` has created end with it.
+    let issued = keys(&fixture.ok("POST", KEYS, &json!({"user": "member", "ends": EXPIRY})));
     assert_eq!(switch(&unlimited, false).status, 200);
-    assert_problem(&switch(&expiring, true), 409, "wider-key");
+    assert_eq!(switch(&expiring, true).status, 401);
+    assert_problem(&switch(&issued, true), 409, "wider-key");
 }
 
 #[test]
