@@ -18,7 +18,7 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use coffer_tests::{Launch, Request, Server, coffer, pattern, run_for_output};
+use coffer_tests::{Launch, Request, Server, coffer, manage, pattern, run_for_output};
 use tempfile::TempDir;
 
 use self::expected::Expected;
@@ -110,6 +110,9 @@ impl Sample {
     fn serve(&self) -> Server {
         let mut server = self.launch_all().start();
         self.announce(&mut server);
+        // A restored store would not go on with the backlogs of its sample.
+        let resumed = manage(&server, &server.keys, "POST", "/api/v1/backups/resume", "{}");
+        assert_eq!(resumed.status, 204, "{}", resumed.text());
         if let Some(tier) = &self.tier {
             tier.connect(&server);
         }
