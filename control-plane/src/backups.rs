@@ -232,7 +232,7 @@ impl BackupBook {
             if is_new {
                 let mut first = if is_returning { rules.clone() } else { rules.without_access() };
                 if is_closed {
-                    first.policy = Some(closing_policy(restore, &bucket)?);
+                    first.policy = Some(closing_policy(&self.access, restore, &bucket)?);
                 }
                 let by = (restore.asker(), entry);
                 self.bucket_settings
@@ -319,13 +319,15 @@ async fn enable_versioning(
 /// Denies everything to all but the bucket's account and the restoring caller. Policies of buckets and
 /// of users name buckets, so none that protects the original would protect a copy.
 fn closing_policy(
+    access: &Access,
     restore: &Authorized<action::RestoreBucket, Server>,
     bucket: &BucketInfo,
 ) -> Result<Arc<BucketPolicy>, BackupError> {
     let (caller, name) = (restore.principal(), &bucket.name);
     let root = |account| format!("arn:aws:iam::{account}:root");
     let mut exempt = BTreeSet::from([root(AccountNumber::of(bucket.owner.as_bytes()))]);
-    exempt.extend(match caller.user() {
+    let directory = access.snapshot();
+    exempt.extend(match caller.user_id().and_then(|id| directory.users.get(id)) {
         Some(user) => Some(format!("arn:aws:iam::{}:user/{}", user.account.number(), user.name)),
         None => caller.account().map(|account| root(account.number())),
     });

@@ -111,7 +111,7 @@ impl Sample {
         let mut server = self.launch_all().start();
         self.announce(&mut server);
         // A restored store would not go on with the backlogs of its sample.
-        let resumed = manage(&server, &server.keys, "POST", "/api/v1/backups/resume", "{}");
+        let resumed = manage(&server, &server.keys, "POST", "/api/v1/backups/resume", "");
         assert_eq!(resumed.status, 204, "{}", resumed.text());
         if let Some(tier) = &self.tier {
             tier.connect(&server);
