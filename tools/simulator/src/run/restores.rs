@@ -121,6 +121,7 @@ async fn restore_buckets(
     expected: &Picture,
 ) -> Result<(), Failure> {
     let backup = &find(number, &ports).await?;
+    let (has_copies, runtime) = (config.drives.len() > 1, std::sync::Arc::clone(&ports.runtime));
     let (engine, _) = Engine::open(config, ports).await.map_err(failed)?;
     for (bucket, _) in expected {
         let name = BucketName::parse(&format!("{}-again", bucket.name)).map_err(failed)?;
@@ -146,6 +147,10 @@ async fn restore_buckets(
         if done.newer > 0 || contents(&engine, into).await? != contents(&engine, bucket).await? {
             return Err(failed(format!("TORN: {name} is not as in backup {number}: {done:?}")));
         }
+    }
+    // A write that a power cut has interrupted can lack a copy, until the rebalancer has had its turn.
+    if has_copies {
+        runtime.sleep(Duration::from_secs(8)).await;
     }
     engine.close().await.map_err(failed)
 }
