@@ -1,5 +1,5 @@
 //! Sets `BUILD_COFFER_VERSION` to the version and, if it is known, the commit. This is done in the
-//! top crate, so that a new commit compiles no library again.
+//! top crate, so that a new commit compiles no library again. It also chooses how test builds link.
 //!
 //! A build without git can name the commit in `BUILD_COFFER_COMMIT`. Neither name begins with
 //! `COFFER_`, because the program takes such variables for settings.
@@ -24,6 +24,13 @@ fn main() -> Result<(), String> {
     };
     let commit = commit.map(|commit| format!(" ({commit})")).unwrap_or_default();
     println!("cargo::rustc-env=BUILD_COFFER_VERSION={}{commit}", env!("CARGO_PKG_VERSION"));
+
+    // Tests start the unoptimised binary thousands of times, and relocating it takes half of each
+    // start. The builds that users run have no debug assertions, and keep their random addresses.
+    let is_for_tests = env::var_os("CARGO_CFG_DEBUG_ASSERTIONS").is_some();
+    if is_for_tests && env::var("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu")) {
+        println!("cargo::rustc-link-arg-bins=-no-pie");
+    }
     Ok(())
 }
 
