@@ -59,10 +59,11 @@ prerequisites:
 	@missing=$$(for program in curl $(PYTHON) micromamba; do hash $$program 2>/dev/null || echo $$program; done); \
 	[[ -z $$missing ]] || { echo 'Install' $$missing '(see README.md), and run make again.' >&2; exit 1; }
 
-# conda-forge has no Chromium, so only root can install it. Only root's tests use iproute2.
-APT_PACKAGES := chromium fonts-dejavu-core iproute2
+# conda-forge has no Chromium, so only root can install it. Its headless shell needs a quarter less CPU
+# time for the console's tests. Only root's tests use iproute2.
+APT_PACKAGES := chromium chromium-headless-shell fonts-dejavu-core iproute2
 browser:
-	@if ((EUID == 0)) && hash apt-get 2>/dev/null && ! hash chromium ip 2>/dev/null; then \
+	@if ((EUID == 0)) && hash apt-get 2>/dev/null && ! hash chromium chromium-headless-shell ip 2>/dev/null; then \
 	  echo 'installing $(APT_PACKAGES)'; apt-get update -qq; \
 	  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $(APT_PACKAGES) >/dev/null; \
 	elif ! hash chromium 2>/dev/null; then \
