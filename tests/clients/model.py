@@ -24,7 +24,7 @@ from s3_model import Bucket, Refused, Version, extent
 
 SEED = os.environ.get("MODEL_SEED", "20061")
 ROUNDS = 8
-REQUESTS = 700
+REQUESTS = int(os.environ.get("MODEL_REQUESTS", "700"))
 BURST_MAX = 2_000
 SIZES = (0, 1, 17, 900, 4_096, 65_535, 65_536, 65_537, 200_000, 1_100_000)
 WEIGHTS = (8, 4, 10, 10, 6, 2, 2, 2, 2, 1)

@@ -9,17 +9,27 @@ use std::time::Duration;
 
 use coffer_tests::{Launch, client_script, offline};
 
-/// If there are fewer answers, the script has lost some.
-const REQUESTS_MIN: usize = 6_000;
+/// The script restarts the server after each round.
+const ROUNDS: usize = 8;
 /// How many times the script has to request a kill.
 const KILLS: u64 = 4;
 
 #[test]
 fn every_answer_is_the_models_across_restarts() {
+    compare(200);
+}
+
+#[test]
+fn long_histories() {
+    compare(700);
+}
+
+fn compare(requests_per_round: usize) {
     let folder = tempfile::tempdir().expect("a folder");
     let launch = Launch::on(&folder.path().join("drive"));
     let mut server = launch.start();
-    let mut talk = client_script("model.py", &server).talk();
+    let script = client_script("model.py", &server);
+    let mut talk = script.text("MODEL_REQUESTS", &requests_per_round.to_string()).talk();
     let mut kills = 0;
     let mut requests = 0;
     while let Some(line) = talk.line() {
@@ -45,7 +55,8 @@ fn every_answer_is_the_models_across_restarts() {
         talk.say(&server.endpoint());
     }
     talk.ends();
-    assert!(requests >= REQUESTS_MIN && kills == KILLS, "{requests} requests, {kills} kills");
+    let is_complete = requests > ROUNDS * requests_per_round && kills == KILLS;
+    assert!(is_complete, "{requests} requests, {kills} kills");
     server.stop();
     let check = offline("check", &launch.drive);
     assert_eq!(check.code, Some(0), "coffer store check:\n{}", check.text);
