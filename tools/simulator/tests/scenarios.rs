@@ -137,7 +137,7 @@ fn a_restart_rebuilds_the_drive_index_of_a_read_only_store() {
 
 #[test]
 fn writers_wait_for_the_garbage_that_they_have_just_made() {
-    for seed in [83, 126] {
+    for seed in [83, 126, 167] {
         assert_eq!(play(Scenario::Overwrites, seed).failure, None, "seed {seed}");
     }
 }

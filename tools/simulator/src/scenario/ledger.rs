@@ -89,6 +89,11 @@ impl Ledger {
         present.map(|(key, _)| key).filter(|key| key.starts_with(prefix)).cloned().collect()
     }
 
+    /// The size of the largest object that a key may hold.
+    pub(super) fn size(&self, key: &str) -> u64 {
+        self.keys[key].allowed.iter().flatten().map(|blob| blob.size).max().unwrap_or(0)
+    }
+
     /// The bytes of all objects that exist for certain.
     pub(super) fn bytes(&self) -> u64 {
         let size = |value: &Value| value.map_or(0, |blob| blob.size);

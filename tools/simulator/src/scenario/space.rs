@@ -66,15 +66,21 @@ pub(super) fn overwrites(rig: &mut Rig) -> Checked {
     };
     create(rig, drives, VolumeOptions { overwrite, ..Site::plain(capacity) })?;
     rig.step(async |store| store.fill("large/", u64::MAX, new_blob).await)?;
+    // Compaction fills these short segments less densely than uploads do, so it can keep up only
+    // with this much. Random sizes alone could by chance add up to more.
+    let bytes_max = site.ledger.borrow().bytes() / 100 * 65;
     rig.uninterrupted(async |store| store.delete_most("large/", 60).await)?;
     rig.uninterrupted(async |store| {
         store.sleep(Duration::from_secs(20)).await;
         let (keys, written) = (site.ledger.borrow().present("large/"), Cell::new(0));
         let client = async |own: &[String]| -> Checked {
             while written.get() < capacity {
-                let blob = new_blob(&site);
+                let (mut blob, key) = (new_blob(&site), site.pick(own));
+                if site.ledger.borrow().bytes() > bytes_max {
+                    blob.size = blob.size.min(site.ledger.borrow().size(&key));
+                }
                 written.set(written.get() + blob.size);
-                let outcome = store.put(&site.pick(own), blob).await?;
+                let outcome = store.put(&key, blob).await?;
                 if outcome != Outcome::Acknowledged {
                     return wrong(format!("an overwrite gets {outcome:?}: {}", store.describe()));
                 }
