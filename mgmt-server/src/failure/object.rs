@@ -78,6 +78,7 @@ impl From<ObjectError> for Failure {
             ObjectError::Tier(tier) if !tier.problem.is_damage() => {
                 Self::unavailable(tier.to_string())
             }
+            ObjectError::OutOfReach(_) => Self::unavailable(error.to_string()),
             ObjectError::Corrupt
             | ObjectError::Missing
             | ObjectError::Unreadable(_)

@@ -249,11 +249,15 @@ impl From<ObjectError> for Failure {
                 return failure.with(hyper::header::CONTENT_RANGE, format!("bytes */{size}"));
             }
             ObjectError::Tier(ref tier) if !tier.problem.is_damage() => Kind::Unavailable,
+            ObjectError::OutOfReach(_) => {
+                let message = "the stored bytes are out of reach for now: see `coffer status`";
+                return Self::new(Kind::Unavailable, message);
+            }
             ObjectError::Corrupt
             | ObjectError::Missing
             | ObjectError::Unreadable(_)
             | ObjectError::Tier(_) => {
-                let message = "the stored bytes are damaged or out of reach: see `coffer status`";
+                let message = "the stored bytes are damaged or missing: see `coffer status`";
                 return Self::new(Kind::Internal, message).caused_by(error);
             }
             ObjectError::NoSuchKey { .. } | ObjectError::NoSuchUpload => Kind::NotFound,

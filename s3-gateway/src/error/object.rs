@@ -65,6 +65,9 @@ impl From<ObjectError> for Failure {
             ObjectError::Tier(error) if !error.problem.is_damage() => {
                 Self::new(Code::ServiceUnavailable, format!("The object cannot be read: {error}."))
             }
+            error @ ObjectError::OutOfReach(_) => {
+                Self::new(Code::ServiceUnavailable, format!("The object cannot be read: {error}."))
+            }
             error @ (ObjectError::Corrupt
             | ObjectError::Missing
             | ObjectError::Unreadable(_)

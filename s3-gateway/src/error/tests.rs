@@ -71,8 +71,9 @@ fn uploads_in_parts_have_their_codes() {
     let algorithm = ChecksumAlgorithm::Sha256;
     let checksum = UploadChecksum { algorithm, kind: ChecksumKind::Composite };
     let etag = ETag::new("abc");
-    let cases: [(ObjectError, &str, u16); 10] = [
+    let cases: [(ObjectError, &str, u16); 11] = [
         (ObjectError::NoSuchUpload, "NoSuchUpload", 404),
+        (ObjectError::OutOfReach("a node is away".to_owned()), "ServiceUnavailable", 503),
         (ObjectError::InvalidPart { number }, "InvalidPart", 400),
         (ObjectError::InvalidPartOrder, "InvalidPartOrder", 400),
         (ObjectError::NoParts, "MalformedXML", 400),

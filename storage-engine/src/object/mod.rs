@@ -104,6 +104,9 @@ pub enum ObjectError {
     /// The drive could not read the bytes.
     #[error("stored bytes of this object cannot be read: {0}")]
     Unreadable(String),
+    /// The bytes are out of reach, for example on nodes that do not respond. Nothing shows damage.
+    #[error("stored bytes of this object cannot be read for now: {0}")]
+    OutOfReach(String),
     /// The key has no open upload of this id: it never had, or it was completed or aborted.
     #[error("there is no such upload")]
     NoSuchUpload,
@@ -231,7 +234,7 @@ impl ObjectError {
             Self::Source(error) => error.kind(),
             Self::Corrupt | Self::Missing => ErrorKind::Corrupt,
             Self::Tier(error) if error.problem.is_damage() => ErrorKind::Corrupt,
-            Self::Unreadable(_) | Self::Tier(_) => ErrorKind::Unavailable,
+            Self::Unreadable(_) | Self::OutOfReach(_) | Self::Tier(_) => ErrorKind::Unavailable,
             Self::Metadata(error) => error.kind(),
         }
     }
@@ -243,9 +246,8 @@ impl From<ReadError> for ObjectError {
             ReadError::Absent { .. } => Self::Missing,
             ReadError::Corrupt { .. } => Self::Corrupt,
             ReadError::Tier(error) => Self::Tier(error),
-            ReadError::Io { why, .. } | ReadError::NotNow { why, .. } | ReadError::Index(why) => {
-                Self::Unreadable(why)
-            }
+            ReadError::Io { why, .. } | ReadError::Index(why) => Self::Unreadable(why),
+            ReadError::NotNow { why, .. } => Self::OutOfReach(why),
         }
     }
 }

@@ -33,7 +33,7 @@ fn only_damage_is_listed_and_each_object_once() {
     let damage = || crate::status::read(&store).expect("read").damage;
     world.disk.set_crowded(true);
     let refused = read();
-    assert!(matches!(refused, Err(ObjectError::Unreadable(_))), "{refused:?}");
+    assert!(matches!(refused, Err(ObjectError::OutOfReach(_))), "{refused:?}");
     assert_eq!(damage(), [""; 0]);
     world.disk.set_crowded(false);
     read().expect("the bytes are there");

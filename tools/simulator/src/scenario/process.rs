@@ -378,9 +378,12 @@ impl Process {
             Err(ObjectError::NoSuchKey { .. }) if entry.allowed.contains(&None) => {
                 return Ok(false);
             }
-            Err(ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_))
-                if entry.may_be_unreadable =>
-            {
+            Err(
+                ObjectError::Corrupt
+                | ObjectError::Missing
+                | ObjectError::Unreadable(_)
+                | ObjectError::OutOfReach(_),
+            ) if entry.may_be_unreadable => {
                 return Ok(true);
             }
             Err(error) => describe(&error),
