@@ -412,8 +412,13 @@ impl Engine {
     ) -> BoxFuture<'a, Result<PutDone, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_object");
-            object::put::put(&self.store, put, body).await
+            self.counted(object::put::put(&self.store, put, body).await)
         })
+    }
+
+    fn counted<T>(&self, upload: Result<T, ObjectError>) -> Result<T, ObjectError> {
+        self.store.count_upload(upload.as_ref().err().map(ObjectError::kind));
+        upload
     }
 
     /// Receives a body for a commit to this bucket, before its key is known.
@@ -436,7 +441,7 @@ impl Engine {
     ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
-            changes::stage(&self.store, bucket, length, encryption, body).await
+            self.counted(changes::stage(&self.store, bucket, length, encryption, body).await)
         })
     }
 
@@ -564,7 +569,7 @@ impl Engine {
     ) -> BoxFuture<'a, Result<PartDone, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.put_part");
-            multipart::part::put(&self.store, put, body).await
+            self.counted(multipart::part::put(&self.store, put, body).await)
         })
     }
 

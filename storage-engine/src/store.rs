@@ -9,6 +9,7 @@ pub(crate) mod key_service;
 pub(crate) mod lifecycle;
 pub(crate) mod maintenance;
 pub(crate) mod paused;
+pub(crate) mod rejections;
 pub(crate) mod store_keys;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -81,6 +82,7 @@ pub(crate) struct Shared {
     pub(crate) failed_reads: FailedReads,
     pub(crate) lifecycle: lifecycle::LifecycleState,
     pub(crate) maintenance: maintenance::MaintenanceState,
+    pub(crate) rejections: rejections::Rejections,
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
     pub(crate) next_bucket: AtomicU64,

@@ -83,6 +83,7 @@ use crate::replica::ClusterLinks;
 use crate::store::key_service::ExternalState;
 use crate::store::lifecycle::LifecycleState;
 use crate::store::maintenance::MaintenanceState;
+use crate::store::rejections::Rejections;
 use crate::store::store_keys::{self, CachedStoreKeys};
 use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
@@ -587,6 +588,7 @@ async fn serve(
         hold: Mutex::default(),
         baselines: Mutex::default(),
         maintenance: MaintenanceState::default(),
+        rejections: Rejections::default(),
         md5_pool: Md5Pool::new(Arc::clone(&world.runtime)),
         world,
         limits,

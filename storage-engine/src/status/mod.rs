@@ -100,7 +100,13 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
         Some(format!("some writes are delayed or rejected for now: {why}"))
     };
-    status.write_refusal = failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store));
+    let recent = || {
+        let text = "most of the latest uploads were rejected because a drive is full: delete \
+                    something or add space";
+        store.rejects_most_uploads().then(|| text.to_owned())
+    };
+    status.write_refusal =
+        failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store)).or_else(recent);
     if !store.drives().is_many() {
         status.damage = store.drives().first().shards().gone();
     }

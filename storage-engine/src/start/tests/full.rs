@@ -10,6 +10,7 @@ use coffer_types::{GroupId, WriterEpoch};
 
 use super::{LEN, OBJECTS, churn, config, create_bucket, delete, opened, put, read, try_put};
 use crate::drive::testing::{TestWorld, engine_config, small_limits};
+use crate::error::ErrorKind;
 use crate::limits::Limits;
 use crate::metadata::command::Command;
 use crate::start::{close, open};
@@ -67,6 +68,29 @@ fn a_drive_that_is_full_for_large_objects_alone_says_so_until_space_is_back() {
     world.runtime.run_for(Duration::from_secs(10));
     assert_eq!(refusal(), None);
     put(&world, &store, 1);
+}
+
+#[test]
+fn a_store_says_for_a_while_that_it_has_rejected_most_uploads() {
+    let world = TestWorld::new();
+    let store = opened(&world);
+    let is_reported = || crate::status::read(&store).expect("read").write_refusal.is_some();
+    let count = |error, uploads| (0..uploads).for_each(|_| store.count_upload(error));
+    count(Some(ErrorKind::Full), 2);
+    count(Some(ErrorKind::Invalid), 5);
+    assert!(!is_reported());
+    count(Some(ErrorKind::Full), 100);
+    count(None, 1);
+    assert!(is_reported());
+    count(None, 9);
+    assert!(!is_reported());
+
+    count(Some(ErrorKind::Full), 3);
+    assert!(is_reported());
+    world.runtime.run_for(Duration::from_secs(31));
+    assert!(!is_reported());
+    count(Some(ErrorKind::Full), 1);
+    assert!(!is_reported());
 }
 
 /// Each start that writes takes a segment for the log. However soon the next one follows, the drive
