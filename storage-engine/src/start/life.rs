@@ -260,15 +260,39 @@ async fn open(
 /// Lets go of a drive that has failed or left. Its lock and its files are released when it answers.
 fn close(store: &Store, slot: Slot) {
     let Some(drive) = store.drives().get(slot) else { return };
+    // One that has failed may hang.
+    let is_departing = !store.drives().members().roster.has(slot) && !drive.pool().has_failed();
     drive.pool().health().fail("it is no member");
     presence::note_failure(store, &drive);
     store.drives().remove(slot);
+    let left = is_departing.then(|| store.clone());
     let close = async move {
+        // While its files are open, so that it cannot be unmounted before.
+        if let Some(store) = left {
+            remove_secrets(&store, &drive);
+        }
         drive.close().await;
         // What it has not written is found again by a scan.
         let _ = drive.shards().close();
     };
     store.world().runtime.spawn_writer("drives", Box::pin(close));
+}
+
+/// Blocks. If the store key is configured, a key file on the drive may be the configured one.
+fn remove_secrets(store: &Store, drive: &LocalDrive) {
+    let root = drive.paths().root();
+    let folder = MemberFolder { world: store.world(), root, limits: store.limits() };
+    // Its replacement may be mounted there by now.
+    if !matches!(folder.content(), Ok(Content::Drive(found)) if found.drive == drive.pool().drive()) {
+        return;
+    }
+    let serving = store.drives().serving();
+    let staying: Vec<_> = serving.iter().map(|it| it.paths().root().to_owned()).collect();
+    let keys = if store.local().keeps_key { folder.hand_over_keys(&staying) } else { Ok(()) };
+    if let Err(error) = keys.and(folder.remove_credentials()) {
+        let drive = root.display();
+        tracing::warn!(%drive, %error, "a drive that has left may still hold keys: erase it");
+    }
 }
 
 /// Closes the drives that have left, and those that have failed unless they have something to

@@ -243,10 +243,15 @@ fn an_empty_mount_point_becomes_no_store_if_anything_shows_an_earlier_one() {
 fn erasing_a_drained_first_drive_creates_no_new_store() {
     let mut site = Site::on("a");
     assert_eq!(site.ask("PUT", "key", b"precious").status, 200);
-    site.shell("mkdir b");
+    site.run("store-key rotate --yes", 0, "");
+    site.shell("until test -f a/store.key.????????*; do sleep 0.1; done; mkdir b");
     site.run("drive add b", 0, "");
     site.until_healthy(2);
+    site.shell("cp a/store.key.????????* replaced.key; touch a/credentials");
     site.run("drive drain a", 0, "The drive was drained");
+    site.shell("while ls a | grep -E 'store.key|credentials'; do sleep 0.1; done");
+    // Older backups need the replaced key, which only the first drive had.
+    site.shell("cmp replaced.key b/store.key.????????*");
     site.server.stop();
     site.shell("rm -r a && mkdir a");
     refuses(&site, "a", "/b had a drive there");

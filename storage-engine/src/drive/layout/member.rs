@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 use super::identity::{Found, Search};
-use super::{DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, replace_file};
+use super::{CREDENTIALS, DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, replace_file};
 use crate::drive::DriveRefused;
 use crate::format::identity::Identity;
 use crate::format::store_key::{StoreKey, StoreKeyId};
@@ -147,6 +147,37 @@ impl MemberFolder<'_> {
     pub(crate) fn plaintext_keys(&self) -> Vec<PathBuf> {
         let names = self.world.file_system.list_dir(self.root).unwrap_or_default().into_iter();
         names.filter(|name| name.starts_with(STORE_KEY)).map(|name| self.root.join(name)).collect()
+    }
+
+    /// Removes the store keys from a drive that has left. Each is first secured on the drives that stay,
+    /// because older backups may need a replaced key that only this drive has.
+    pub(crate) fn hand_over_keys(&self, staying: &[PathBuf]) -> io::Result<()> {
+        let fs = &*self.world.file_system;
+        for path in self.plaintext_keys() {
+            if let Ok(key) = StoreKey::parse(&Zeroizing::new(super::read_small(fs, &path)?)) {
+                if staying.is_empty() {
+                    return Err(io::Error::other("no other drive is in service"));
+                }
+                for root in staying {
+                    let other = MemberFolder { root, ..*self };
+                    if other.key(key.id()).is_err() && other.replaced_key(key.id()).is_none() {
+                        replace_file(fs, root, &format!("{STORE_KEY}.{}", key.id()), &key.encode())?;
+                    }
+                }
+            }
+            fs.remove_file(&path)?;
+        }
+        fs.sync_dir(self.root)
+    }
+
+    /// Removes the copy of the root key, which the store itself has too.
+    pub(crate) fn remove_credentials(&self) -> io::Result<()> {
+        let (fs, path) = (&*self.world.file_system, self.root.join(CREDENTIALS));
+        if fs.exists(&path)? {
+            fs.remove_file(&path)?;
+            fs.sync_dir(self.root)?;
+        }
+        Ok(())
     }
 
     /// Makes sure that it durably has this wrapped key.
