@@ -99,8 +99,18 @@ pub fn remove_copies(key: &StoreKey, file: Option<&Path>, drives: &[PathBuf]) {
             "store_key_file is on a drive, so a stolen drive can be decrypted: move it elsewhere"
         );
     }
+    let credentials = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
+    let may_be_last = file.is_some_and(|file| is_transient(file, credentials.as_deref()));
     for copy in drives.iter().flat_map(|drive| key_files(drive)) {
         let path = copy.display();
+        if may_be_last {
+            tracing::warn!(
+                file = %path,
+                "a drive has a store key, which stays because store_key_file may be fed from it: \
+                 make sure that you have the key elsewhere, then delete this file"
+            );
+            continue;
+        }
         let remove = || file.map_or(Ok(()), flush).and_then(|()| erase(&copy));
         match holds(&copy, key).and_then(|is_same| is_same.then(remove).transpose()) {
             Ok(Some(())) => tracing::info!(
@@ -118,6 +128,11 @@ pub fn remove_copies(key: &StoreKey, file: Option<&Path>, drives: &[PathBuf]) {
             ),
         }
     }
+}
+
+/// Whether a file is a pipe or one of systemd's credentials, which do not show where the key is kept.
+fn is_transient(file: &Path, credentials: Option<&Path>) -> bool {
+    !file.is_file() || credentials.is_some_and(|directory| file.starts_with(directory))
 }
 
 /// Deletes a file, and overwrites its bytes unless it has another name. The name goes first, so that
@@ -184,10 +199,20 @@ mod tests {
         fs::create_dir(&offline).expect("created");
         fs::write(DrivePaths::new(&offline).id(), "").expect("written");
         save(&offline.join(PREFIX), &key(1)).expect("saved");
-        for file in [own, inside, soft, hard, offline.join(PREFIX)] {
+        let not_a_file = PathBuf::from("/dev/null");
+        for file in [own, inside, soft, hard, offline.join(PREFIX), not_a_file] {
             remove_copies(&key(1), Some(&file), &drives);
             assert!(drives.iter().all(|drive| drive.join(PREFIX).exists()), "{}", file.display());
         }
+    }
+
+    #[test]
+    fn a_systemd_credential_is_no_lasting_copy() {
+        let root = tempfile::tempdir().expect("a directory");
+        let file = root.path().join("key");
+        save(&file, &key(1)).expect("saved");
+        assert!(is_transient(&file, Some(root.path())));
+        assert!(!is_transient(&file, Some(Path::new("/run/credentials/coffer.service"))));
     }
 
     #[test]
