@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::AuditEntry;
-use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind, PutDocument};
 use coffer_storage_engine::engine::{ClockHistory, CommandActor};
 use coffer_storage_engine::replica::LEVEL;
 use futures::future::BoxFuture;
@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 
 use crate::lookup::Lookup;
 use crate::model::entry::Entry;
-use crate::record::{self, SEALED};
+use crate::record;
 
 /// A shared handle to a [`DocumentStore`].
 pub type Documents = Arc<dyn DocumentStore>;
@@ -63,10 +63,10 @@ pub trait DocumentStore: Send + Sync + 'static {
     fn audited(&self, entry: AuditEntry) -> Documents;
 
     /// All documents of a kind, by name.
-    fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
+    fn documents(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError>;
 
     /// One document.
-    fn document(&self, kind: &str, name: &str) -> Result<Option<Document>, DocumentError> {
+    fn document(&self, kind: DocumentKind, name: &str) -> Result<Option<Document>, DocumentError> {
         Ok(self.documents(kind)?.into_iter().find(|document| document.name == name))
     }
 
@@ -125,11 +125,11 @@ impl DocumentStore for Engine {
         Arc::new(Self::audited(self, entry))
     }
 
-    fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn documents(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         Self::documents(self, kind)
     }
 
-    fn document(&self, kind: &str, name: &str) -> Result<Option<Document>, DocumentError> {
+    fn document(&self, kind: DocumentKind, name: &str) -> Result<Option<Document>, DocumentError> {
         Self::document(self, kind, name)
     }
 
@@ -139,17 +139,11 @@ impl DocumentStore for Engine {
 }
 
 /// Writes a document, whatever was there before. What holds a secret is sealed.
-pub fn write(kind: &'static str, name: impl Display, bytes: Zeroizing<Vec<u8>>) -> PutDocument {
+pub fn write(kind: DocumentKind, name: impl Display, bytes: Zeroizing<Vec<u8>>) -> PutDocument {
     PutDocument { bytes: Some(bytes), ..remove(kind, name) }
 }
 
 /// Removes a document, if there is one.
-pub fn remove(kind: &'static str, name: impl Display) -> PutDocument {
-    PutDocument {
-        kind,
-        name: name.to_string(),
-        expected_revision: None,
-        bytes: None,
-        secret: SEALED.contains(&kind),
-    }
+pub fn remove(kind: DocumentKind, name: impl Display) -> PutDocument {
+    PutDocument { kind, name: name.to_string(), expected_revision: None, bytes: None }
 }

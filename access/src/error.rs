@@ -1,7 +1,7 @@
 //! Errors that several modules return.
 
 use coffer_storage_engine::bucket::BucketError;
-use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::documents::{DocumentError, DocumentKind};
 use coffer_types::{BucketName, RepositoryName};
 
 use crate::acl::AclError;
@@ -37,7 +37,7 @@ pub enum AccessError {
     #[error("the stored {kind} {name:?} cannot be read")]
     Record {
         /// Its kind.
-        kind: &'static str,
+        kind: DocumentKind,
         /// Its name.
         name: String,
         /// Why.
@@ -47,7 +47,7 @@ pub enum AccessError {
     #[error("the stored {kind} {name:?} belongs to the account {account}, which does not exist")]
     Orphan {
         /// The kind of its document.
-        kind: &'static str,
+        kind: DocumentKind,
         /// Its id.
         name: String,
         /// The account it names.

@@ -148,7 +148,7 @@ pub fn save_head<'a>(
 }
 
 fn decode(stored: &Document) -> Result<ChainHead, MetadataError> {
-    decode_head(&stored.bytes).map_err(|_| MetadataError::Row { table: AUDIT_HEAD })
+    decode_head(&stored.bytes).map_err(|_| MetadataError::Row { table: AUDIT_HEAD.name() })
 }
 
 impl Audit {

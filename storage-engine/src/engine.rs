@@ -41,7 +41,7 @@ use crate::bucket::{
     ListBuckets, SweepProgress, Versioning,
 };
 use crate::changes::{self, Change, CommitError, Staged, StagedCopy};
-use crate::documents::{Document, DocumentError, PutDocument};
+use crate::documents::{Document, DocumentError, DocumentKind, PutDocument};
 use crate::keys::EncryptionRequest;
 use crate::metadata::MetadataError;
 use crate::model::BucketEncryption;
@@ -644,17 +644,21 @@ impl Engine {
     }
 
     /// A document, if there is one.
-    pub fn document(&self, kind: &str, name: &str) -> Result<Option<Document>, DocumentError> {
+    pub fn document(
+        &self,
+        kind: DocumentKind,
+        name: &str,
+    ) -> Result<Option<Document>, DocumentError> {
         documents::access::get(&self.store, kind, name)
     }
 
     /// All documents of a kind, by name.
-    pub fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    pub fn documents(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         documents::access::list(&self.store, kind)
     }
 
     /// The names of the documents of a kind that another store key has sealed.
-    pub fn unreadable_documents(&self, kind: &str) -> Result<Vec<String>, DocumentError> {
+    pub fn unreadable_documents(&self, kind: DocumentKind) -> Result<Vec<String>, DocumentError> {
         documents::access::unreadable(&self.store, kind)
     }
 

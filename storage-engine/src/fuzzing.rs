@@ -25,11 +25,17 @@ use crate::metadata::rows::{
 use crate::metadata::tables;
 use crate::metadata::tier::{DeletedPieceRow, HeldRow, TierRow};
 use crate::model::FrameIndex;
+use crate::model::kinds::DocumentKind;
 use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
 pub const ROW_KINDS: u8 = 37;
+
+/// A kind of document that the product does not have.
+pub const fn document_kind(name: &'static str, is_sealed: bool) -> DocumentKind {
+    DocumentKind::unlisted(name, is_sealed)
+}
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::documents::{Document, DocumentError};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind};
 use coffer_types::{AccountId, SessionId, UserId};
 
 pub(super) use self::patch::Patch;
@@ -32,22 +32,22 @@ use crate::record::{
 /// A store, or a view of one.
 pub trait DocumentSource {
     /// All documents of a kind, by name.
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError>;
 
     /// What has changed since the directory was read; `None` if all documents have to be read.
-    fn read_changes(&self, _kind: &str) -> Result<Option<Patch>, DocumentError> {
+    fn read_changes(&self, _kind: DocumentKind) -> Result<Option<Patch>, DocumentError> {
         Ok(None)
     }
 }
 
 impl DocumentSource for &dyn DocumentStore {
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         self.documents(kind)
     }
 }
 
 impl DocumentSource for Engine {
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         self.documents(kind)
     }
 }
@@ -64,11 +64,11 @@ impl Directory {
     pub(super) fn update(
         &mut self,
         store: &impl DocumentSource,
-        has_changed: impl Fn(&str) -> bool,
+        has_changed: impl Fn(DocumentKind) -> bool,
     ) -> Result<bool, AccessError> {
         let mut is_updated = false;
-        let mut is_stale = |kinds: &[&str]| {
-            let is_stale = kinds.iter().any(|kind| has_changed(kind));
+        let mut is_stale = |kinds: &[DocumentKind]| {
+            let is_stale = kinds.iter().any(|kind| has_changed(*kind));
             is_updated |= is_stale;
             is_stale
         };
@@ -130,7 +130,7 @@ impl Directory {
     fn update_temporary(
         &mut self,
         store: &impl DocumentSource,
-        mut is_stale: impl FnMut(&[&str]) -> bool,
+        mut is_stale: impl FnMut(&[DocumentKind]) -> bool,
     ) -> Result<(), AccessError> {
         if is_stale(&[ROLE]) {
             self.roles = patched(store, ROLE, &self.roles, scoped_name, |document| {
@@ -160,7 +160,7 @@ impl Directory {
     fn update_operator_settings(
         &mut self,
         store: &impl DocumentSource,
-        mut is_stale: impl FnMut(&[&str]) -> bool,
+        mut is_stale: impl FnMut(&[DocumentKind]) -> bool,
     ) -> Result<(), AccessError> {
         if is_stale(&[RATE_LIMITS]) {
             self.rate_limits = read_rate_limits(store)?;
@@ -306,7 +306,7 @@ fn read_connections(
 /// Decodes all documents of a kind.
 pub fn each<T, All: FromIterator<T>>(
     store: &impl DocumentSource,
-    kind: &'static str,
+    kind: DocumentKind,
     decode: impl Fn(&Document) -> Result<T, RecordError>,
 ) -> Result<All, AccessError> {
     let documents = store.read_kind(kind)?;
@@ -315,7 +315,7 @@ pub fn each<T, All: FromIterator<T>>(
 
 fn owner(
     accounts: &BTreeMap<AccountId, Arc<Account>>,
-    kind: &'static str,
+    kind: DocumentKind,
     name: &str,
     account: AccountId,
 ) -> Result<Arc<Account>, AccessError> {

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::documents::{Document, DocumentError, DocumentView};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind, DocumentView};
 use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::Timestamp;
 
@@ -115,7 +115,7 @@ impl fmt::Debug for Replicated {
 }
 
 impl DocumentSource for DocumentView {
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         self.documents(kind)
     }
 }
@@ -127,11 +127,11 @@ struct ChangesSince<'a> {
 }
 
 impl DocumentSource for ChangesSince<'_> {
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         self.view.documents(kind)
     }
 
-    fn read_changes(&self, kind: &str) -> Result<Option<Patch>, DocumentError> {
+    fn read_changes(&self, kind: DocumentKind) -> Result<Option<Patch>, DocumentError> {
         // Every user and key holds its account.
         if self.view.changed_since(ACCOUNT, self.position) {
             return Ok(None);
@@ -139,7 +139,11 @@ impl DocumentSource for ChangesSince<'_> {
         let Some(names) = self.view.names_changed_since(kind, self.position) else {
             return Ok(None);
         };
-        tracing::debug!(kind, count = names.len(), "reloading only changed documents");
+        tracing::debug!(
+            kind = kind.name(),
+            count = names.len(),
+            "reloading only changed documents"
+        );
         let mut patch = Patch::default();
         for name in names {
             match self.view.document(kind, &name)? {

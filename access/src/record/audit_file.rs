@@ -12,10 +12,7 @@ use zeroize::Zeroizing;
 
 use super::RecordError;
 
-/// Document kind of the heads of audit files.
-pub const AUDIT_HEAD: &str = "audit_head";
-/// Document kind of the buckets whose object writes are audited.
-pub const AUDITED_BUCKETS: &str = "audited_buckets";
+pub use coffer_storage_engine::documents::kinds::{AUDIT_HEAD, AUDITED_BUCKETS};
 
 /// The last durable line of one node's audit file. The order of the fields is on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

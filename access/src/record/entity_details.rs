@@ -13,9 +13,6 @@ use super::RecordError;
 use crate::model::identity::{Entity, EntityDetails, EntityOf, InlinePolicies, Labels};
 use crate::policy::WrittenPolicy;
 
-/// The document kind.
-pub const ENTITY_DETAILS: &str = "entity_details";
-
 #[derive(Serialize, Deserialize)]
 struct DetailsV1 {
     account: AccountId,

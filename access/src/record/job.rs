@@ -12,8 +12,7 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::model::job_state::{ObjectFailure, Origin, Progress};
 
-/// Document kind of jobs.
-pub const JOB: &str = "job";
+pub use coffer_storage_engine::documents::kinds::JOB;
 
 /// A stored job.
 #[derive(Deserialize)]

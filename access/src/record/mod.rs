@@ -2,37 +2,39 @@
 //!
 //! One version byte, then postcard of the record of that version (integers as varints, text as
 //! varint length and UTF-8, arrays bare, enums as varint index, options as 0, or 1 and the value).
-//! Only the newest version is written, and old ones stay readable.
+//! Only the newest version is written, and old ones stay readable. The engine's table of kinds says
+//! which are sealed.
 //!
-//! | kind, name | newest version | sealed |
-//! |---|---|---|
-//! | `account`, its canonical id | 1 | no |
-//! | `access_key`, its id | 3, or 4 for a key that another key created | yes |
-//! | `retired_root_key`, its access key id | 1 | yes |
-//! | `user`, its id | 5 | yes |
-//! | `group`, the canonical id of its account, `/` and its name | 1 | no |
-//! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
-//! | `policy_history`, named like its policy | 2 | no |
-//! | `entity_details`, the canonical id of its account, `/`, its kind, `/` and its name | 1 | no |
-//! | `rate_limits`, `all` | 1 | no |
-//! | `role`, the canonical id of its account, `/` and its name | 2 | no |
-//! | `bearer_token`, its id | 1 | yes |
-//! | `signing_key`, its id | 1 | yes |
-//! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
-//! | `bucket_rules`, the bucket's id | 3 | no |
-//! | `report_status`, the report's serial number in hexadecimal | 1 | no |
-//! | `repository`, its name | 5 | no |
-//! | `repository_connections`, the repository's name | 1 | yes |
-//! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
-//! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
-//! | `settings`, `last-start`, `provisioned/` and a bucket, user or key, or `alerts/` and a name | 1 | no |
-//! | `audit_head`, the node's ID | 1 | no |
-//! | `audited_buckets`, `all` | 1 | no |
-//! | `backup`, its target | 1 | no |
-//! | `backup_remote`, `s3` | 2 | yes |
-//! | `site`, `pair` | 1 | yes |
-//! | `job`, its ID in hexadecimal | 2, or 3 for a job that resumes | no |
-//! | `target`, its name | 4 | yes |
+//! | kind, name | newest version |
+//! |---|---|
+//! | `account`, its canonical id | 1 |
+//! | `access_key`, its id | 3, or 4 for a key that another key created |
+//! | `retired_root_key`, its access key id | 1 |
+//! | `user`, its id | 5 |
+//! | `group`, the canonical id of its account, `/` and its name | 1 |
+//! | `policy`, the canonical id of its account, `/` and its name | 1 |
+//! | `policy_history`, named like its policy | 2 |
+//! | `entity_details`, the canonical id of its account, `/`, its kind, `/` and its name | 1 |
+//! | `rate_limits`, `all` | 1 |
+//! | `role`, the canonical id of its account, `/` and its name | 2 |
+//! | `bearer_token`, its id | 1 |
+//! | `signing_key`, its id | 1 |
+//! | `session`, half of the SHA-256 of the cookie's secret | 1 |
+//! | `bucket_rules`, the bucket's id | 3 |
+//! | `report_status`, the report's serial number in hexadecimal | 1 |
+//! | `repository`, its name | 5 |
+//! | `repository_connections`, the repository's name | 1 |
+//! | `signin_link`, half of the SHA-256 of the link's secret | 1 |
+//! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 |
+//! | `settings`, `last-start`, `provisioned/` and a bucket, user or key, or `alerts/` and a name | 1 |
+//! | `audit_head`, the node's ID | 1 |
+//! | `audited_buckets`, `all` | 1 |
+//! | `backup`, its target | 1 |
+//! | `backup_remote`, `s3` | 2 |
+//! | `site`, `pair` | 1 |
+//! | `job`, its ID in hexadecimal | 2, or 3 for a job that resumes |
+//! | `target`, its name | 4 |
+//! | `import-state`, a bucket's name, or a name with a colon | defined by imports |
 
 mod access_key;
 mod account;
@@ -74,14 +76,14 @@ pub use self::account::{decode_account, encode_account};
 pub use self::backup::{decode_last, decode_remote, encode_last, encode_remote};
 pub use self::bucket_rules::{bucket_of, decode_rules, deleted_default, encode_rules, name_of};
 pub use self::connections::{decode_connections, encode_connections};
-pub use self::entity_details::{ENTITY_DETAILS, decode_details, encode_details};
+pub use self::entity_details::{decode_details, encode_details};
 pub use self::entry::{decode_entry, encode_entry, trail};
 pub use self::group::{decode_group, encode_group};
 pub use self::link::{decode_link, encode_link};
 pub(crate) use self::object_access::{access_of, encode_access};
 pub use self::policy::{decode_policy, encode_policy};
 pub use self::policy_history::{decode_history, encode_history};
-pub use self::rate_limits::{RATE_LIMITS, decode_rate_limits, encode_rate_limits};
+pub use self::rate_limits::{decode_rate_limits, encode_rate_limits};
 pub use self::repository::{decode_repository, encode_repository};
 pub use self::role::{decode_role, encode_role};
 pub use self::session::{decode_session, encode_session};
@@ -89,67 +91,17 @@ pub use self::settings::{decode_settings, encode_settings};
 pub use self::token::{decode_signing_key, decode_token, encode_signing_key, encode_token};
 pub use self::user::{decode_user, encode_user};
 
-/// Document kind of accounts.
-pub const ACCOUNT: &str = "account";
-/// Document kind of access keys.
-pub const ACCESS_KEY: &str = "access_key";
-/// Document kind of users.
-pub const USER: &str = "user";
-/// Document kind of groups of users.
-pub const GROUP: &str = "group";
-/// Document kind of policies for users and groups.
-pub const POLICY: &str = "policy";
-/// Document kind of the earlier versions of those policies.
-pub const POLICY_HISTORY: &str = "policy_history";
-/// Document kind of roles.
-pub const ROLE: &str = "role";
-/// Document kind of bearer tokens.
-pub const BEARER_TOKEN: &str = "bearer_token";
-/// Document kind of the keys that sign tokens.
-pub const SIGNING_KEY: &str = "signing_key";
-/// Document kind of sessions.
-pub const SESSION: &str = "session";
-/// Document kind of links that sign in.
-pub const LINK: &str = "signin_link";
-/// Document kind of the time of the last restore. The contents are JSON.
-pub const RESTORE: &str = "restore";
-/// Document kind of the settings that the server last started with.
-pub const SETTINGS: &str = "settings";
-/// Document kind of the last backup to each target.
-pub const BACKUP: &str = "backup";
-/// Document kind of the endpoint and the key for backups to S3.
-pub const BACKUP_REMOTE: &str = "backup_remote";
+pub use coffer_storage_engine::documents::kinds::{
+    ACCESS_KEY, ACCOUNT, ACME, BACKUP, BACKUP_REMOTE, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS,
+    DELETED_DEFAULT, ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY,
+    RESTORE, ROLE, SESSION, SETTINGS, SIGNING_KEY, USER,
+};
 
-/// Document kind of repositories of packages.
-pub const REPOSITORY: &str = "repository";
-/// Document kind of the credentials and permissions with which repositories reach other servers.
-pub const CONNECTIONS: &str = "repository_connections";
-/// Document kind of what buckets say about access.
-pub const BUCKET_RULES: &str = "bucket_rules";
-/// Document kind of settings that every bucket is created with and that were deleted from one. Only
-/// earlier releases wrote these documents. They are empty; each is named by the id of the bucket, `/` and the setting.
-pub const DELETED_DEFAULT: &str = "deleted-default";
-/// In the names of those: the setting that blocks public access.
+/// The setting that blocks public access, in the name of a [`DELETED_DEFAULT`]. Earlier releases wrote
+/// those empty documents, named by a bucket's id, `/` and a default setting that was deleted from it.
 pub const PUBLIC_ACCESS: &str = "publicAccessBlock";
-/// In the names of those: the object ownership.
+/// The same for the object ownership.
 pub const OWNERSHIP: &str = "ownershipControls";
-/// The ACME account and certificate of the server.
-pub const ACME: &str = "acme";
-
-/// The kinds that hold secrets.
-pub const SEALED: &[&str] = &[
-    ACCESS_KEY,
-    ACME,
-    USER,
-    BACKUP_REMOTE,
-    CONNECTIONS,
-    retired_root_key::RETIRED_ROOT_KEY,
-    target::TARGET,
-    share::SHARE,
-    site::SITE,
-    BEARER_TOKEN,
-    SIGNING_KEY,
-];
 
 /// The name of the document of something that has a name within its account.
 pub fn name_in(account: AccountId, name: &impl Display) -> String {

@@ -6,9 +6,6 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::model::rate::RateRules;
 
-/// The document kind.
-pub const RATE_LIMITS: &str = "rate_limits";
-
 pub fn encode_rate_limits(rules: &RateRules) -> Zeroizing<Vec<u8>> {
     super::encode(1, rules)
 }

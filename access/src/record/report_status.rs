@@ -7,8 +7,7 @@ use zeroize::Zeroizing;
 
 use super::RecordError;
 
-/// Document kind of the status of access logs and inventories.
-pub const REPORT_STATUS: &str = "report_status";
+pub use coffer_storage_engine::documents::kinds::REPORT_STATUS;
 
 /// The status of an access log or an inventory. An access log has only `error`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,7 @@ use zeroize::Zeroizing;
 
 use super::RecordError;
 
-/// Document kind of the root keys that a rotation has replaced.
-pub const RETIRED_ROOT_KEY: &str = "retired_root_key";
+pub use coffer_storage_engine::documents::kinds::RETIRED_ROOT_KEY;
 
 pub fn encode(digests: &[[u8; 32]]) -> Zeroizing<Vec<u8>> {
     super::encode(1, &digests)

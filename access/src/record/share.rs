@@ -18,10 +18,7 @@ use crate::model::identity::Who;
 use crate::model::secret::Secret;
 use crate::model::share_state::{Creator, Limits, Scope, Share, Usage};
 
-/// Document kind of share links.
-pub const SHARE: &str = "share";
-/// Document kind that orders the creation of an account's shares.
-pub const SHARE_GUARD: &str = "share_guard";
+pub use coffer_storage_engine::documents::kinds::{SHARE, SHARE_GUARD};
 
 #[derive(Serialize, Deserialize)]
 struct ShareV1 {

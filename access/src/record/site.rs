@@ -1,5 +1,8 @@
 //! `site`, named `pair`, encrypted, version 1: the fields of [`Site`], with the other site as the
 //! bytes of a `target` record, which has versions of its own.
+//!
+//! `site-bucket` is what a site remembers about a bucket, by its name, and `site-progress` what the other
+//! site has. Both are JSON.
 
 use coffer_types::{AccessKeyId, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -9,14 +12,10 @@ use super::RecordError;
 use super::target::{decode_target, encode_target};
 use crate::model::site::{Site, SiteRole};
 
-/// Document kind of the record of a pair.
-pub const SITE: &str = "site";
-/// The name of the only such document.
+pub use coffer_storage_engine::documents::kinds::{SITE, SITE_BUCKET, SITE_PROGRESS};
+
+/// The name of the only [`SITE`].
 pub const PAIR: &str = "pair";
-/// Document kind of what a site remembers about a bucket, by its name. The contents are JSON.
-pub const SITE_BUCKET: &str = "site-bucket";
-/// Document kind of the time up to which the standby has everything. The contents are JSON.
-pub const SITE_PROGRESS: &str = "site-progress";
 
 #[derive(Serialize, Deserialize)]
 struct SiteV1<'a> {

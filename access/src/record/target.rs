@@ -18,11 +18,7 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::model::target::Target;
 
-/// Document kind of targets.
-pub const TARGET: &str = "target";
-/// Document kind of what imports remember: about a bucket by its name, and otherwise under a name with
-/// a colon. They define the contents.
-pub const IMPORT_STATE: &str = "import-state";
+pub use coffer_storage_engine::documents::kinds::{IMPORT_STATE, TARGET};
 
 pub fn encode_target(target: &Target) -> Zeroizing<Vec<u8>> {
     super::encode(4, &(target, target.limits))

@@ -7,7 +7,7 @@
 use coffer_access::model::identity::Session;
 use coffer_access::record::{self, ACCESS_KEY, SESSION, USER};
 use coffer_access::{AccessError, AccessKey, RecordError, User, documents};
-use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind, PutDocument};
 use zeroize::Zeroizing;
 
 use super::Inner;
@@ -55,7 +55,7 @@ impl Inner {
 
     fn merge(
         &self,
-        kind: &'static str,
+        kind: DocumentKind,
         name: &str,
         merge: impl FnOnce(&Document) -> Merged,
     ) -> Result<Option<PutDocument>, AccessError> {

@@ -3,9 +3,10 @@
 
 use coffer_access::documents::remove;
 use coffer_access::model::entry::properties;
-use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, LINK, SEALED, SESSION, USER};
+use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, LINK, SESSION, USER};
 use coffer_access::{AccessError, DocumentStore, Entry};
 use coffer_storage_engine::Engine;
+use coffer_storage_engine::documents::DocumentKind;
 use coffer_storage_engine::engine::WriteFence;
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::AuditTopic;
@@ -30,7 +31,7 @@ pub struct Forgotten {
 pub fn forget_secrets(engine: &Engine) -> BoxFuture<'_, Result<Option<Forgotten>, AccessError>> {
     Box::pin(async move {
         let (engine, mut sealed) = (&engine.unfenced(), Vec::new());
-        for kind in SEALED.iter().copied().chain([KEY_DOCUMENTS]) {
+        for kind in DocumentKind::ALL.iter().copied().filter(|kind| kind.is_sealed()) {
             sealed.extend(engine.unreadable_documents(kind)?.iter().map(|name| remove(kind, name)));
         }
         if sealed.is_empty() {

@@ -13,7 +13,7 @@ use coffer_types::{BucketName, UserId};
 
 use super::buckets::BucketNote;
 use super::protocol::{Report, Section, Sections, digest, from_text};
-use super::snapshot::{BUCKET, BUCKETS, BucketCopy, DOCUMENTS, SETTINGS, is_for_standby, takes};
+use super::snapshot::{BUCKET, BUCKETS, BucketCopy, SETTINGS, copied, is_for_standby, takes};
 use super::{Result, Site, SiteError, Sites};
 
 /// The bytes of the documents of one command, unless a single one is larger.
@@ -48,8 +48,8 @@ impl Sites {
             let result = match name.as_str() {
                 BUCKETS => self.remove_other_buckets(&site, section).await,
                 _ if name.starts_with(BUCKET) => self.apply_bucket(name, section).await,
-                ACCESS_KEY => key_problem.take().map_or(Ok(()), Err),
-                kind if kind == KEY_DOCUMENTS || DOCUMENTS.contains(&kind) => Ok(()),
+                kind if kind == ACCESS_KEY.name() => key_problem.take().map_or(Ok(()), Err),
+                kind if copied().chain([KEY_DOCUMENTS]).any(|it| it.name() == kind) => Ok(()),
                 _ => Err(SiteError::Malformed),
             };
             match result {
@@ -73,9 +73,7 @@ impl Sites {
         // The primary does not know the tiers of this site, and may delete a target that they need.
         let tiers = self.engine.tiers().map_err(ObjectError::from)?;
         let has_tier = |target: &str| tiers.iter().any(|it| it.tier.location.target == target);
-        for (kind, theirs) in
-            DOCUMENTS.iter().filter_map(|kind| Some((*kind, sections.get(*kind)?)))
-        {
+        for (kind, theirs) in copied().filter_map(|kind| Some((kind, sections.get(kind.name())?))) {
             let mut theirs = theirs.clone();
             if kind == ACCESS_KEY {
                 let notes;
@@ -96,7 +94,7 @@ impl Sites {
             }
         }
         self.put_identity(removals.into_iter().chain(writes).chain(last).collect()).await?;
-        if let Some(keys) = sections.get(KEY_DOCUMENTS) {
+        if let Some(keys) = sections.get(KEY_DOCUMENTS.name()) {
             let keys: Vec<_> = keys.values().map(|text| from_text(text)).collect::<Result<_>>()?;
             self.engine.urgent().follow_keys(&keys).await?;
         }

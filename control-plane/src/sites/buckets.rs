@@ -122,7 +122,7 @@ impl Sites {
         applied: &'a Digests,
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
-            if snapshot.has_arrived(ACCESS_KEY, applied) {
+            if snapshot.has_arrived(ACCESS_KEY.name(), applied) {
                 self.note_shared(snapshot.root_key.as_ref()).await?;
             }
             let replaced =

@@ -318,7 +318,7 @@ impl Sites {
             for name in own.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
                 let change = match (own.get(name), theirs.get(name)) {
                     _ if site.kept.iter().any(|kept| kept.as_str() == name) => continue,
-                    _ if kind == ACCESS_KEY && is_root_key(name) => continue,
+                    _ if kind == ACCESS_KEY.name() && is_root_key(name) => continue,
                     (Some(own), Some(theirs)) if own == theirs => continue,
                     (Some(_), Some(_)) => "settingReplaced",
                     (Some(_), None) => "settingRemoved",

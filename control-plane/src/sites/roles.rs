@@ -63,7 +63,7 @@ pub(super) fn puts(site: &Site, revision: u64) -> Vec<PutDocument> {
              {other}, or run `coffer site unpair` here"
         )),
     };
-    let kinds = snapshot::kinds().map(str::to_owned).collect();
+    let kinds = snapshot::kinds().map(|kind| kind.name().to_owned()).collect();
     let fence = reason.map(|reason| WriteFence { reason, kinds }.encode().into());
     let record = documents::write(SITE, PAIR, encode_site(site));
     vec![

@@ -2,19 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use coffer_access::record::audit_file::AUDITED_BUCKETS;
-use coffer_access::record::target::TARGET;
-use coffer_access::record::{
-    self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS, ENTITY_DETAILS, GROUP,
-    POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY, ROLE, SIGNING_KEY, USER,
-};
+use coffer_access::record::{self, ACCESS_KEY, BUCKET_RULES};
 use coffer_access::setting::reports::{Inventories, Logging, Route};
 use coffer_access::{BucketRules, KeyLineage, SettingField};
 use coffer_storage_engine::attributes::LockConfiguration;
 use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, Compression, ListBuckets, Versioning,
 };
-use coffer_storage_engine::keys::{BucketEncryption, KEY_DOCUMENTS};
+use coffer_storage_engine::documents::kinds::{DocumentKind, Standby};
+use coffer_storage_engine::keys::BucketEncryption;
 use coffer_storage_engine::lifecycle::LifecycleRules;
 use coffer_types::{AccountId, BucketId, BucketName, WriterEpoch};
 use serde::{Deserialize, Serialize};
@@ -23,24 +19,6 @@ use super::buckets::Waiting;
 use super::protocol::{self, Digests, Fingerprint, Section, Sections, to_text};
 use super::{Result, Site, SiteError, SiteRole, Sites};
 
-/// The kinds of document that are copied as they are. A kind comes after those that it refers to.
-pub(super) const DOCUMENTS: [&str; 15] = [
-    ACCOUNT,
-    POLICY,
-    POLICY_HISTORY,
-    GROUP,
-    ROLE,
-    ENTITY_DETAILS,
-    USER,
-    ACCESS_KEY,
-    SIGNING_KEY,
-    BEARER_TOKEN,
-    RATE_LIMITS,
-    AUDITED_BUCKETS,
-    TARGET,
-    CONNECTIONS,
-    REPOSITORY,
-];
 /// The section with the token of each bucket.
 pub(super) const BUCKETS: &str = "buckets";
 /// Begins the name of a bucket's section, which has the one item [`SETTINGS`].
@@ -48,14 +26,19 @@ pub(super) const BUCKET: &str = "bucket/";
 pub(super) const SETTINGS: &str = "settings";
 
 /// All kinds of document that only the primary may change.
-pub(super) fn kinds() -> impl Iterator<Item = &'static str> {
-    DOCUMENTS.into_iter().chain([KEY_DOCUMENTS, BUCKET_RULES])
+pub(super) fn kinds() -> impl Iterator<Item = DocumentKind> {
+    DocumentKind::ALL.iter().copied().filter(|kind| kind.standby() != Standby::Local)
+}
+
+/// Those that are copied as they are.
+pub(super) fn copied() -> impl Iterator<Item = DocumentKind> {
+    kinds().filter(|kind| kind.standby() == Standby::Copied)
 }
 
 /// Whether a site accepts a section. One that still sets aside what only it has needs its buckets and
 /// encryption keys for that, but it serves reads, so revocations must not wait.
 pub(super) fn takes(role: SiteRole, section: &str) -> bool {
-    role.receives() || (role == SiteRole::Rejoining && DOCUMENTS.contains(&section))
+    role.receives() || (role == SiteRole::Rejoining && copied().any(|kind| kind.name() == section))
 }
 
 /// Whether the primary chose these sections for a standby, so that they include every bucket that
@@ -135,7 +118,7 @@ impl Sites {
             if kind == ACCESS_KEY {
                 root_key = self.share_root_key(&mut section, site.since)?;
             }
-            sections.insert(kind.to_owned(), section);
+            sections.insert(kind.name().to_owned(), section);
         }
         drop(view);
         let (mut tokens, mut buckets) = (Section::new(), Vec::new());
@@ -226,14 +209,14 @@ mod tests {
     /// Otherwise replicas would arrive in a bucket that the next message replaces.
     #[test]
     fn sections_for_a_rejoining_site_do_not_end_its_divergence() {
-        let names = [USER, KEY_DOCUMENTS, BUCKETS, "bucket/again"];
+        let names = ["user", "encryption-key", BUCKETS, "bucket/again"];
         let sections: Sections = names.map(|name| (name.to_owned(), Section::new())).into();
         let digests = sections.iter().map(|(name, it)| (name.clone(), protocol::digest(it)));
         let digests = digests.collect();
         let snapshot = Snapshot { sections, buckets: Vec::new(), root_key: None, digests };
 
         let early = snapshot.missing(&Digests::new(), SiteRole::Rejoining);
-        assert!(early.contains_key(USER) && !is_for_standby(&early));
+        assert!(early.contains_key("user") && !is_for_standby(&early));
         assert!(is_for_standby(&snapshot.missing(&Digests::new(), SiteRole::Standby)));
 
         // One bucket has failed, and is sent again by itself.

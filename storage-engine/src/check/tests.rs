@@ -15,6 +15,7 @@ use crate::metadata::command::Command;
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::tables::document_key;
 use crate::model::all_groups;
+use crate::model::kinds::DocumentKind;
 use crate::ports::SmallShard;
 use crate::start::{self, Load};
 use crate::store::Store;
@@ -66,7 +67,10 @@ fn assert_whole(store: &Store, extents: &[ExtentId]) {
     let drive = store.drives().first();
     let shards = drive.shards();
     for (number, extent) in (0..).zip(extents) {
-        let row = view.get(DocumentRow::TABLE, &document_key("kind", &name(number)));
+        let row = view.get(
+            DocumentRow::TABLE,
+            &document_key(DocumentKind::unlisted("kind", false), &name(number)),
+        );
         assert!(row.expect("reads").is_some(), "document {number}");
         let place = shards.get(ShardKey::whole(*extent, 0)).expect("reads");
         assert!(place.is_some(), "the shard of document {number}");

@@ -3,7 +3,7 @@
 use coffer_types::GroupId;
 use zeroize::Zeroizing;
 
-use super::{Document, DocumentError, PutDocument};
+use super::{Document, DocumentError, DocumentKind, PutDocument};
 use crate::encryption::Sealer;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
@@ -16,7 +16,7 @@ use crate::store::Store;
 /// One document.
 pub(crate) fn get(
     store: &Store,
-    kind: &str,
+    kind: DocumentKind,
     name: &str,
 ) -> Result<Option<Document>, DocumentError> {
     let row = query::get(&store.view(GroupId::SYSTEM), &document_key(kind, name))?;
@@ -24,13 +24,13 @@ pub(crate) fn get(
 }
 
 /// All documents of a kind, by name.
-pub(crate) fn list(store: &Store, kind: &str) -> Result<Vec<Document>, DocumentError> {
+pub(crate) fn list(store: &Store, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
     let rows = rows(&store.view(GroupId::SYSTEM), kind)?;
     rows.into_iter().map(|(name, row)| open(store, kind, name, row)).collect()
 }
 
 /// The names of the documents of a kind that another store key has sealed.
-pub(crate) fn unreadable(store: &Store, kind: &str) -> Result<Vec<String>, DocumentError> {
+pub(crate) fn unreadable(store: &Store, kind: DocumentKind) -> Result<Vec<String>, DocumentError> {
     let rows = rows(&store.view(GroupId::SYSTEM), kind)?;
     let mut names = Vec::new();
     for (name, row) in rows {
@@ -45,7 +45,7 @@ pub(crate) fn unreadable(store: &Store, kind: &str) -> Result<Vec<String>, Docum
 
 pub(super) fn rows(
     system: &IndexView,
-    kind: &str,
+    kind: DocumentKind,
 ) -> Result<Vec<(String, DocumentRow)>, MetadataError> {
     let prefix = document_key(kind, "");
     let mut rows = query::with_prefix(system, DocumentRow::TABLE, &prefix);
@@ -58,7 +58,7 @@ pub(super) fn rows(
 
 pub(super) fn open(
     store: &Store,
-    kind: &str,
+    kind: DocumentKind,
     name: String,
     row: DocumentRow,
 ) -> Result<Document, DocumentError> {
@@ -114,17 +114,11 @@ fn can_fit(store: &Store, command: &Command) -> bool {
 fn sealed(store: &Store, put: &PutDocument) -> DocumentWrite {
     let key = document_key(put.kind, &put.name);
     let bytes = put.bytes.as_ref().map(|bytes| {
-        if put.secret {
+        if put.kind.is_sealed() {
             store.last_keys().sealer.seal(&key, bytes, store.rand())
         } else {
             bytes.to_vec()
         }
     });
-    DocumentWrite {
-        kind: put.kind.to_owned(),
-        name: put.name.clone(),
-        expected_revision: put.expected_revision,
-        sealed: put.secret,
-        bytes,
-    }
+    DocumentWrite::new(put.kind, &put.name, put.expected_revision, bytes)
 }

@@ -7,7 +7,9 @@ mod view;
 
 use crate::error::ErrorKind;
 use crate::metadata::MetadataError;
+use crate::metadata::tables::document_key;
 
+pub use crate::model::kinds::{self, DocumentKind};
 pub use view::DocumentView;
 
 /// A stored document.
@@ -23,16 +25,20 @@ pub struct Document {
 
 /// What to write.
 pub struct PutDocument {
-    /// Its kind, such as `account`.
-    pub kind: &'static str,
+    /// Its kind, which decides whether it is sealed.
+    pub kind: DocumentKind,
     /// Its name within the kind.
     pub name: String,
     /// The revision it must have now; 0 for a new one, `None` for any.
     pub expected_revision: Option<u64>,
     /// Its new bytes; `None` removes it.
     pub bytes: Option<zeroize::Zeroizing<Vec<u8>>>,
-    /// Whether the bytes are sealed by the store key.
-    pub secret: bool,
+}
+
+/// Whether a restore keeps the document whose row has this key.
+pub(crate) fn is_restored(key: &[u8]) -> bool {
+    let mut dropped = DocumentKind::ALL.iter().filter(|kind| !kind.is_restored());
+    !dropped.any(|kind| key.starts_with(&document_key(*kind, "")))
 }
 
 /// Why a document call failed.

@@ -100,9 +100,4 @@ impl Engine {
     pub fn document_changes(&self) -> u64 {
         self.store.document_changes()
     }
-
-    /// The same for one kind of document.
-    pub fn document_kind_changed_at(&self, kind: &str) -> u64 {
-        self.store.document_kind_changed_at(kind)
-    }
 }

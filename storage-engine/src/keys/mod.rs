@@ -41,6 +41,7 @@ pub(crate) use self::seal::BodySealer;
 pub use self::store_key::{StoreKeyError, StoreKeyStatus};
 use crate::drive::buffers::Buffers;
 use crate::encryption::frames::STORED_FRAME_LEN;
+pub use crate::model::kinds::KEY_DOCUMENTS;
 pub use crate::model::{
     BucketEncryption, CustomerKey, DefaultEncryption, EncryptionInfo, EncryptionRequest,
     InvalidKeyName, KeyName, KeyState,
@@ -50,8 +51,6 @@ pub use crate::store::key_service::{KeyServiceConfig, StoreKeyWrapping};
 
 /// The waiting periods, in days, that a deletion may have.
 pub const DELETION_DAYS: RangeInclusive<u32> = 7..=30;
-/// The kind of the documents that hold keys. They are sealed with the store key.
-pub const KEY_DOCUMENTS: &str = "encryption-key";
 /// Frames that are encrypted or decrypted into one buffer: as many as a drive reads at once.
 const BUFFER_FRAMES: usize = 4;
 

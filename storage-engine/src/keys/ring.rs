@@ -14,9 +14,9 @@ use crate::metadata::command::{Command, DocumentWrite, Write};
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::tables::document_key;
 use crate::metadata::{MetadataError, query};
+use crate::model::kinds::KEYRING;
 use crate::store::Store;
 
-const REVISION_KIND: &str = "encryption-keyring";
 const REVISION_NAME: &str = "revision";
 
 /// How often to try a change while other keys keep changing.
@@ -29,7 +29,7 @@ pub(super) fn load(store: &Store) -> Result<Arc<KeySet>, MetadataError> {
     if cached.position == position {
         return Ok(Arc::clone(&cached.keys));
     }
-    let row = query::get::<DocumentRow>(&view, &document_key(REVISION_KIND, REVISION_NAME))?;
+    let row = query::get::<DocumentRow>(&view, &document_key(KEYRING, REVISION_NAME))?;
     let revision = row.map_or(0, |row| row.revision);
     let keys = if cached.keys.revision == revision {
         Arc::clone(&cached.keys)
@@ -69,12 +69,12 @@ pub(super) fn put(store: &Store, seen: &KeySet, record: &KeyRecord) -> Command {
     let bytes = store.last_keys().sealer.seal(&row_key, &record.encode(), store.rand());
     // A new key must not replace one that cannot be read at the moment.
     let is_new = seen.named(record.owner, record.name.as_str()).is_none();
-    command(seen, name, is_new.then_some(0), Some(bytes))
+    command(seen, &name, is_new.then_some(0), Some(bytes))
 }
 
 /// The command that removes a key, on the same condition.
 pub(super) fn remove(seen: &KeySet, record: &KeyRecord) -> Command {
-    command(seen, document_name(record), None, None)
+    command(seen, &document_name(record), None, None)
 }
 
 fn document_name(record: &KeyRecord) -> String {
@@ -83,18 +83,12 @@ fn document_name(record: &KeyRecord) -> String {
 
 fn command(
     seen: &KeySet,
-    name: String,
+    name: &str,
     expected_revision: Option<u64>,
     bytes: Option<Vec<u8>>,
 ) -> Command {
-    let revision = DocumentWrite {
-        kind: REVISION_KIND.to_owned(),
-        name: REVISION_NAME.to_owned(),
-        expected_revision: Some(seen.revision),
-        sealed: false,
-        bytes: Some(Vec::new()),
-    };
-    let kind = KEY_DOCUMENTS.to_owned();
-    let key = DocumentWrite { kind, name, expected_revision, sealed: true, bytes };
+    let revision =
+        DocumentWrite::new(KEYRING, REVISION_NAME, Some(seen.revision), Some(Vec::new()));
+    let key = DocumentWrite::new(KEY_DOCUMENTS, name, expected_revision, bytes);
     Command::WriteBatch(vec![Write::Document(revision), Write::Document(key)])
 }

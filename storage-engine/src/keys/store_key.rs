@@ -26,10 +26,10 @@ use crate::metadata::command::{Command, DocumentWrite, Outcome, Write};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::{MetadataError, query};
+use crate::model::kinds::STORE_KEY_NODE;
 use crate::store::Store;
 use crate::store::store_keys::{HANDOVER, HISTORY, KIND, Rotation};
 
-const CONFIRMATIONS: &str = "store-key-node";
 /// Bounds the history, which is one document.
 const ROTATIONS_MAX: usize = 1_000;
 
@@ -141,7 +141,7 @@ fn confirmation(key: StoreKeyId) -> Vec<u8> {
 }
 
 fn stored_confirmation(store: &Store, node: NodeId) -> Result<Option<DocumentRow>, MetadataError> {
-    let row_key = document_key(CONFIRMATIONS, &node.to_string());
+    let row_key = document_key(STORE_KEY_NODE, &node.to_string());
     query::get::<DocumentRow>(&store.view(GroupId::SYSTEM), &row_key)
 }
 
@@ -156,11 +156,10 @@ async fn confirm(store: &Store, key: StoreKeyId) -> Result<(), MetadataError> {
     if stored.as_ref().is_some_and(|row| row.bytes == confirmation(key)) {
         return Ok(());
     }
-    let write = DocumentWrite {
-        // Followers may only write with a condition.
-        expected_revision: Some(stored.map_or(0, |row| row.revision)),
-        ..document(CONFIRMATIONS, &node.to_string(), Some(confirmation(key)))
-    };
+    // Followers may only write with a condition.
+    let revision = Some(stored.map_or(0, |row| row.revision));
+    let write =
+        DocumentWrite::new(STORE_KEY_NODE, &node.to_string(), revision, Some(confirmation(key)));
     store.propose(GroupId::SYSTEM, Command::WriteBatch(vec![Write::Document(write)])).await?;
     tracing::debug!(%key, "confirmed the store key for the next start");
     Ok(())
@@ -297,21 +296,10 @@ async fn write_to_drives(store: &Store) -> Result<StoreKeyId, StoreKeyError> {
 
 /// Stores both documents. Returns false if the history no longer has the revision of `rotation`.
 async fn commit(store: &Store, rotation: Rotation) -> Result<bool, MetadataError> {
-    let history = DocumentWrite {
-        expected_revision: Some(rotation.revision),
-        ..document(KIND, HISTORY, Some(rotation.history.encode()))
-    };
-    let writes = [history, document(KIND, HANDOVER, rotation.handover)].map(Write::Document);
+    let history =
+        DocumentWrite::new(KIND, HISTORY, Some(rotation.revision), Some(rotation.history.encode()));
+    let handover = DocumentWrite::new(KIND, HANDOVER, None, rotation.handover);
+    let writes = [history, handover].map(Write::Document);
     let outcome = store.commit(GroupId::SYSTEM, Command::WriteBatch(writes.into())).await?;
     Ok(matches!(outcome, Outcome::Batch { .. }))
-}
-
-fn document(kind: &str, name: &str, bytes: Option<Vec<u8>>) -> DocumentWrite {
-    DocumentWrite {
-        kind: kind.to_owned(),
-        name: name.to_owned(),
-        expected_revision: None,
-        sealed: false,
-        bytes,
-    }
 }

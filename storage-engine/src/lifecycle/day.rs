@@ -10,9 +10,9 @@ use coffer_types::GroupId;
 use crate::documents::{self, DocumentError, PutDocument};
 use crate::metadata::query;
 use crate::model::Day;
+use crate::model::kinds::LIFECYCLE;
 use crate::store::Store;
 
-const KIND: &str = "lifecycle";
 const NAME: &str = "day";
 
 /// Why the length of a day is rejected.
@@ -71,7 +71,7 @@ async fn record_if_unused(store: &Store, day: Day) -> Result<(), DocumentError> 
 }
 
 fn recorded(store: &Store) -> Result<Option<Day>, DocumentError> {
-    let document = documents::access::get(store, KIND, NAME)?;
+    let document = documents::access::get(store, LIFECYCLE, NAME)?;
     let millis =
         document.and_then(|it| it.bytes.as_slice().try_into().ok()).map(u64::from_be_bytes);
     Ok(millis.map(Duration::from_millis).and_then(Day::new))
@@ -79,11 +79,10 @@ fn recorded(store: &Store) -> Result<Option<Day>, DocumentError> {
 
 async fn record(store: &Store, day: Day) -> Result<(), DocumentError> {
     let put = PutDocument {
-        kind: KIND,
+        kind: LIFECYCLE,
         name: NAME.to_owned(),
         expected_revision: Some(0),
         bytes: Some(day.as_millis().to_be_bytes().to_vec().into()),
-        secret: false,
     };
     documents::access::put(store, &[put]).await.map(drop)
 }

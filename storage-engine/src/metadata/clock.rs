@@ -15,8 +15,8 @@ use super::{MetadataError, query};
 use crate::format::command_header::LogTimes;
 use crate::index::IndexView;
 use crate::model::ClockJump;
+use crate::model::kinds::CLOCK;
 
-const KIND: &str = "clock";
 const NAME: &str = "history";
 const VERSION: u8 = 1;
 
@@ -34,7 +34,7 @@ pub(crate) struct ClockRecord {
 
 impl ClockRecord {
     pub(crate) fn key() -> Vec<u8> {
-        document_key(KIND, NAME)
+        document_key(CLOCK, NAME)
     }
 
     /// An empty record if none is stored.
@@ -70,13 +70,7 @@ impl ClockRecord {
 
     /// Stores the record, unless another has been stored since it was read.
     pub(crate) fn write(&self) -> DocumentWrite {
-        DocumentWrite {
-            kind: KIND.to_owned(),
-            name: NAME.to_owned(),
-            expected_revision: Some(self.revision),
-            sealed: false,
-            bytes: Some(self.encode()),
-        }
+        DocumentWrite::new(CLOCK, NAME, Some(self.revision), Some(self.encode()))
     }
 }
 

@@ -35,6 +35,7 @@ use coffer_types::{AccountId, BucketId, ExtentId, ObjectKey, PartNumber, UploadI
 
 use super::MetadataError;
 use crate::index::TableId;
+use crate::model::kinds::DocumentKind;
 use crate::model::{Trail, VersionId, VersionName};
 
 /// Declares the tables in the order of their ids.
@@ -237,7 +238,12 @@ pub(crate) fn parse_gc_key(row: &[u8]) -> Option<(u64, ExtentId)> {
 }
 
 /// Key of `documents`.
-pub(crate) fn document_key(kind: &str, name: &str) -> Vec<u8> {
+pub(crate) fn document_key(kind: DocumentKind, name: &str) -> Vec<u8> {
+    logged_document_key(kind.name(), name)
+}
+
+/// The same for a kind in the log, which another release may have written.
+pub(super) fn logged_document_key(kind: &str, name: &str) -> Vec<u8> {
     [kind.as_bytes(), &[0], name.as_bytes()].concat()
 }
 

@@ -14,6 +14,7 @@ mod compression;
 mod encryption;
 mod foreign_id;
 mod group;
+pub mod kinds;
 mod lifecycle;
 mod listing;
 mod lock;

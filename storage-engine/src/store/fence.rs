@@ -17,6 +17,7 @@ use crate::metadata::command::{FeedCommand, LifecycleCommand, Write};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::{Command, MetadataError, query};
+use crate::model::kinds::{self, DocumentKind};
 use crate::ports::SmallShard;
 
 const VERSION: u8 = 1;
@@ -32,7 +33,7 @@ pub struct WriteFence {
 
 impl WriteFence {
     /// The kind of its document.
-    pub const KIND: &str = "site-fence";
+    pub const KIND: DocumentKind = kinds::SITE_FENCE;
     /// The name of its document.
     pub const NAME: &str = "writes";
 

@@ -10,6 +10,7 @@ use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::{MetadataError, query};
 use crate::model::TIER_CLASSES;
+use crate::model::kinds::{self, DocumentKind};
 
 /// A part of the store that can be paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ pub enum Paused {
 }
 
 impl Paused {
-    pub(crate) const KIND: &str = "restore-pause";
+    pub(crate) const KIND: DocumentKind = kinds::RESTORE_PAUSE;
 
     pub(crate) fn name(self) -> String {
         match self {

@@ -11,10 +11,11 @@ use crate::index::IndexView;
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::{MetadataError, query};
+use crate::model::kinds::{self, DocumentKind};
 use crate::sync::lock;
 
 /// The kind of the documents [`HISTORY`] and [`HANDOVER`].
-pub(crate) const KIND: &str = "store-key";
+pub(crate) const KIND: DocumentKind = kinds::STORE_KEY;
 pub(crate) const HISTORY: &str = "history";
 pub(crate) const HANDOVER: &str = "handover";
 

@@ -20,7 +20,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use coffer_simulator::{DiskFaults, SimWorld};
 use coffer_storage_engine::bucket::{CreateBucket, Versioning};
-use coffer_storage_engine::documents::PutDocument;
+use coffer_storage_engine::documents::{DocumentKind, PutDocument, kinds};
+use coffer_storage_engine::fuzzing::document_kind;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
@@ -38,8 +39,8 @@ use zeroize::Zeroizing;
 const DRIVE: &str = "/drive";
 const OWNER: AccountId = AccountId::from_bytes([0x11; 32]);
 const BUCKETS: [&str; 4] = ["plain", "versioned", "suspended", "empty"];
-const SECRET: (&str, &str) = ("access-key", "KEY1");
-const OPEN: (&str, &str) = ("account", "team-a");
+const SECRET: (DocumentKind, &str) = (document_kind("access-key", true), "KEY1");
+const OPEN: (DocumentKind, &str) = (kinds::ACCOUNT, "team-a");
 
 #[test]
 fn every_golden_drive_opens_and_is_whole() {
@@ -294,10 +295,10 @@ async fn fill(engine: &Engine) {
     versioning(engine, "suspended", Versioning::Suspended).await;
     put(engine, "suspended", "key-2", 1_234, 60).await;
     delete(engine, "suspended", "key-3").await;
-    for ((kind, name), secret) in [(SECRET, true), (OPEN, false)] {
+    for (kind, name) in [SECRET, OPEN] {
         let bytes = Some(Zeroizing::new(format!("what {name} is").into_bytes()));
         let name = name.to_owned();
-        let put = PutDocument { kind, name, expected_revision: Some(0), bytes, secret };
+        let put = PutDocument { kind, name, expected_revision: Some(0), bytes };
         engine.put_document(put).await.expect("written");
     }
 }

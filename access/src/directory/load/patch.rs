@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use coffer_storage_engine::documents::Document;
+use coffer_storage_engine::documents::{Document, DocumentKind};
 
 use super::DocumentSource;
 use crate::AccessError;
@@ -22,11 +22,17 @@ pub struct Patch {
 
 impl Patch {
     /// The changes if they are known, or else all documents.
-    pub(super) fn read(store: &impl DocumentSource, kind: &str) -> Result<Self, AccessError> {
+    pub(super) fn read(
+        store: &impl DocumentSource,
+        kind: DocumentKind,
+    ) -> Result<Self, AccessError> {
         store.read_changes(kind)?.map_or_else(|| Self::complete(store, kind), Ok)
     }
 
-    pub(super) fn complete(store: &impl DocumentSource, kind: &str) -> Result<Self, AccessError> {
+    pub(super) fn complete(
+        store: &impl DocumentSource,
+        kind: DocumentKind,
+    ) -> Result<Self, AccessError> {
         Ok(Self { written: store.read_kind(kind)?, removed: Vec::new(), is_complete: true })
     }
 
@@ -56,7 +62,7 @@ impl Patch {
 /// Reads the patch of a kind, and applies it.
 pub(super) fn patched<K: Ord + Clone, V: Clone>(
     store: &impl DocumentSource,
-    kind: &'static str,
+    kind: DocumentKind,
     known: &BTreeMap<K, V>,
     name_of: impl Fn(&K) -> String,
     decode: impl Fn(&Document) -> Result<(K, V), RecordError>,
@@ -67,7 +73,7 @@ pub(super) fn patched<K: Ord + Clone, V: Clone>(
 
 /// Names the document in a decoding error.
 pub(super) fn invalid(
-    kind: &'static str,
+    kind: DocumentKind,
     document: &Document,
 ) -> impl Fn(RecordError) -> AccessError {
     move |source| AccessError::Record { kind, name: document.name.clone(), source }

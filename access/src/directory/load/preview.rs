@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind, PutDocument};
 
 use super::DocumentSource;
 use crate::AccessError;
@@ -16,7 +16,7 @@ struct Preview<'a> {
 }
 
 impl DocumentSource for Preview<'_> {
-    fn read_kind(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn read_kind(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         let stored = self.engine.documents(kind)?.into_iter().map(|it| (it.name, Some(it.bytes)));
         let puts = self.puts.iter().filter(|put| put.kind == kind);
         let all: std::collections::BTreeMap<_, _> =

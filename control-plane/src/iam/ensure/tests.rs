@@ -6,26 +6,26 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use coffer_access::documents::Documents;
 use coffer_storage_engine::audit::AuditEntry;
-use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
+use coffer_storage_engine::documents::{Document, DocumentError, DocumentKind, PutDocument};
 use coffer_storage_engine::engine::CommandActor;
 use futures::future::BoxFuture;
 
 use super::*;
 
-/// Revision, bytes, and whether they are sealed.
-type Stored = (u64, Vec<u8>, bool);
+/// Revision and bytes.
+type Stored = (u64, Vec<u8>);
 
 /// Documents in memory; fails after a given number of writes, as a crash would.
 #[derive(Clone, Default)]
 pub(crate) struct Memory {
-    documents: Arc<Mutex<BTreeMap<(String, String), Stored>>>,
+    documents: Arc<Mutex<BTreeMap<(DocumentKind, String), Stored>>>,
     writes_left: Arc<Mutex<Option<u32>>>,
 }
 
 impl Memory {
-    pub(crate) fn names(&self, kind: &str) -> Vec<String> {
+    pub(crate) fn names(&self, kind: DocumentKind) -> Vec<String> {
         let documents = self.documents.lock().expect("not poisoned");
-        documents.keys().filter(|(k, _)| k == kind).map(|(_, name)| name.clone()).collect()
+        documents.keys().filter(|(k, _)| *k == kind).map(|(_, name)| name.clone()).collect()
     }
 
     pub(crate) fn fail_after(&self, writes: Option<u32>) {
@@ -46,13 +46,11 @@ impl DocumentStore for Memory {
         Arc::new(self.clone())
     }
 
-    fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    fn documents(&self, kind: DocumentKind) -> Result<Vec<Document>, DocumentError> {
         let documents = self.documents.lock().expect("not poisoned");
-        let of_kind = documents.iter().filter(|((k, _), _)| k == kind);
-        let document = |((_, name), (revision, bytes, _)): (&(String, String), &Stored)| Document {
-            name: name.clone(),
-            revision: *revision,
-            bytes: bytes.clone().into(),
+        let of_kind = documents.iter().filter(|((k, _), _)| *k == kind);
+        let document = |((_, name), (revision, bytes)): (&(DocumentKind, String), &Stored)| {
+            Document { name: name.clone(), revision: *revision, bytes: bytes.clone().into() }
         };
         Ok(of_kind.map(document).collect())
     }
@@ -66,12 +64,12 @@ impl DocumentStore for Memory {
             }
             let mut documents = self.documents.lock().expect("not poisoned");
             for put in puts {
-                let at = (put.kind.to_owned(), put.name);
+                let at = (put.kind, put.name);
                 let revision = documents.get(&at).map_or(0, |present| present.0) + 1;
                 match put.bytes {
                     None => drop(documents.remove(&at)),
                     Some(bytes) => {
-                        documents.insert(at, (revision, bytes.to_vec(), put.secret));
+                        documents.insert(at, (revision, bytes.to_vec()));
                     }
                 }
             }
@@ -117,8 +115,8 @@ async fn the_first_start_makes_a_root_and_the_next_one_keeps_it() {
     assert_eq!((kept.access_key, kept.secret), (first.access_key.clone(), first.secret));
     assert_eq!(kept.account, first.account);
     assert!(again.account(first.account).expect("there").root);
-    let sealed = store.documents.lock().expect("not poisoned");
-    assert!(sealed[&(ACCESS_KEY.to_owned(), first.access_key)].2, "the secret is sealed");
+    assert_eq!(store.names(ACCESS_KEY), [first.access_key]);
+    assert!(ACCESS_KEY.is_sealed());
 }
 
 #[tokio::test]

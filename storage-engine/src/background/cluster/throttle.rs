@@ -6,15 +6,15 @@
 use std::time::Duration;
 
 use crate::documents::{self, DocumentError, PutDocument};
+use crate::model::kinds::REBALANCER;
 use crate::store::Store;
 
-const KIND: &str = "rebalancer";
 const NAME: &str = "throttle";
 const VERSION: u8 = 1;
 
 /// In percent. Until one is set, that of this node's roster applies.
 pub(crate) fn percent(store: &Store) -> u8 {
-    let document = documents::access::get(store, KIND, NAME).ok().flatten();
+    let document = documents::access::get(store, REBALANCER, NAME).ok().flatten();
     document
         .and_then(|document| parse(&document.bytes))
         .unwrap_or_else(|| store.drives().members().pace())
@@ -28,13 +28,12 @@ pub(crate) fn pause_after(worked: Duration, percent: u8) -> Option<Duration> {
 /// Works on any node.
 pub(crate) async fn set(store: &Store, percent: u8) -> Result<(), DocumentError> {
     store.barrier().await?;
-    let current = documents::access::get(store, KIND, NAME)?;
+    let current = documents::access::get(store, REBALANCER, NAME)?;
     let put = PutDocument {
-        kind: KIND,
+        kind: REBALANCER,
         name: NAME.to_owned(),
         expected_revision: Some(current.map_or(0, |document| document.revision)),
         bytes: Some(vec![VERSION, percent].into()),
-        secret: false,
     };
     documents::access::put(store, &[put]).await.map(drop)
 }

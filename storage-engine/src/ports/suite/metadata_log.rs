@@ -15,6 +15,7 @@ use crate::metadata::query::{self, KeyView};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::{Applied, MetadataError, MetadataLog};
+use crate::model::kinds::DocumentKind;
 use crate::model::{CommandActor, TagRow, VersionName, WriteCondition};
 use crate::ports::{Drive, ShardRange, SmallShard};
 
@@ -69,7 +70,10 @@ fn document(name: &str, expected_revision: Option<u64>, bytes: Option<usize>) ->
 }
 
 fn has_document(bench: &dyn LogBench, name: &str) -> bool {
-    let row = query::get::<DocumentRow>(&bench.view(GroupId::SYSTEM), &document_key("suite", name));
+    let row = query::get::<DocumentRow>(
+        &bench.view(GroupId::SYSTEM),
+        &document_key(DocumentKind::unlisted("suite", false), name),
+    );
     row.expect("the tables read").is_some()
 }
 

@@ -16,6 +16,7 @@ use crate::error::ErrorKind;
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
 use crate::metadata::command::{NewExtent, PutVersion};
+use crate::model::kinds::{JOB, USER};
 use crate::model::{TagRow, WriteCondition};
 use crate::replica::{LEVEL, LeaderTerm, Liveness, PeerState, Rejection, TopologyChange};
 
@@ -113,8 +114,8 @@ fn a_write_without_a_condition_needs_the_current_term() {
     assert!(leader.run(LeaderTerm(2).scope(write())).is_err());
 
     let view = leader.engine.document_view();
-    assert!(view.changed_since("note", before));
-    assert!(!view.changed_since("other", before) && !view.changed_since("note", view.position()));
+    assert!(view.changed_since(JOB, before));
+    assert!(!view.changed_since(USER, before) && !view.changed_since(JOB, view.position()));
 }
 
 #[test]

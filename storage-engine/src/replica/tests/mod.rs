@@ -20,13 +20,14 @@ use crate::engine::OpenError;
 use crate::format::identity::{CLUSTER, Identity};
 use crate::metadata::Command;
 use crate::metadata::command::Order;
+use crate::model::kinds::JOB;
 use crate::model::topology::{PREVIOUS_LEVEL, Topology, TopologyChange};
 
 const YEAR_MILLIS: i64 = 365 * 24 * 3_600_000;
 
 fn document(name: &str, expected_revision: Option<u64>) -> PutDocument {
     let bytes = Some(vec![1].into());
-    PutDocument { kind: "note", name: name.to_owned(), expected_revision, bytes, secret: false }
+    PutDocument { kind: JOB, name: name.to_owned(), expected_revision, bytes }
 }
 
 fn bucket() -> CreateBucket {

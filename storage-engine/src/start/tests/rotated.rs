@@ -8,6 +8,7 @@ use crate::drive::testing::{Fate, TestWorld};
 use crate::engine::{EngineConfig, StoreKeySource};
 use crate::format::identity::{FORMAT_6, ROTATED_KEY};
 use crate::keys::{StoreKeyError, store_key};
+use crate::model::kinds::USER;
 use crate::start::{close, open};
 use crate::store::Store;
 
@@ -19,11 +20,10 @@ fn store_with_secrets(world: &TestWorld) -> Store {
     let store = opened(world);
     for number in 0..SECRETS {
         let put = PutDocument {
-            kind: "secret",
+            kind: USER,
             name: number.to_string(),
             expected_revision: None,
             bytes: Some(Zeroizing::new(vec![number; SECRET_LEN])),
-            secret: true,
         };
         world.runtime.run(documents::access::put(&store, &[put])).expect("written");
     }
@@ -32,7 +32,7 @@ fn store_with_secrets(world: &TestWorld) -> Store {
 
 fn assert_secrets(store: &Store) {
     for number in 0..SECRETS {
-        let found = documents::access::get(store, "secret", &number.to_string());
+        let found = documents::access::get(store, USER, &number.to_string());
         assert_eq!(*found.expect("opens").expect("exists").bytes, [number; SECRET_LEN]);
     }
 }

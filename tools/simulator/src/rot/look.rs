@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use coffer_storage_engine::bucket::{BucketStats, ListBuckets};
+use coffer_storage_engine::fuzzing::document_kind;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListEntry, ListObjects, ListVersions};
 use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions, VersionInfo};
@@ -260,7 +261,9 @@ fn documents(engine: &Engine, expected: &Expected, may: &MayDiffer) -> Result<()
         if may.documents.contains(&((*kind).to_owned(), (*name).to_owned())) {
             continue;
         }
-        let found = engine.document(kind, name).map_err(|error| error.to_string())?;
+        // Its row says whether a document is sealed.
+        let found =
+            engine.document(document_kind(kind, false), name).map_err(|error| error.to_string())?;
         if found.as_ref().map(|found| found.bytes.as_slice()) != state.bytes() {
             return Err(format!("LOST: the document {kind}/{name} is not what was written"));
         }

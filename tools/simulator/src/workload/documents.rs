@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use coffer_storage_engine::audit::{AuditEntry, Retention, Trail};
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
+use coffer_storage_engine::fuzzing::document_kind;
 use zeroize::Zeroizing;
 
 use super::bundles::BUNDLES;
@@ -66,11 +67,10 @@ impl Client {
             DocumentAction::Get => self.read_document((kind, name)),
             DocumentAction::Put { expected, bytes } => {
                 let put = |name| PutDocument {
-                    kind,
+                    kind: document_kind(kind, kind == SECRET),
                     name,
                     expected_revision: *expected,
                     bytes: bytes.clone().map(Zeroizing::new),
-                    secret: kind == SECRET,
                 };
                 let puts = [put(name.to_owned()), put(format!("{name}{TWIN}"))];
                 let entry = AuditEntry { trail: trail((kind, name)), bytes: noted(bytes.as_ref()) };
@@ -91,7 +91,7 @@ impl Client {
 
     /// Reads a document, its twin and its whole trail, as they are at one moment.
     fn read_document(&self, (kind, name): Name) -> Result<DocumentReply, DocumentError> {
-        let documents = self.engine.documents(kind)?;
+        let documents = self.engine.documents(document_kind(kind, kind == SECRET))?;
         let find = |name: &str| {
             let found = documents.iter().find(|document| document.name == name)?;
             Some((found.revision, found.bytes.to_vec()))

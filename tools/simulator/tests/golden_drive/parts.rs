@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketRef, CreateBucket, Versioning};
-use coffer_storage_engine::documents::PutDocument;
+use coffer_storage_engine::documents::{DocumentKind, PutDocument};
+use coffer_storage_engine::fuzzing::document_kind;
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteDone, CompleteUpload, CopyPart, ListParts, ListUploads, ListedPart,
     PutPart, UploadRef,
@@ -27,7 +28,7 @@ use super::{OWNER, Once, bytes, line, put, versioning, versions};
 
 const BUCKET: &str = "parts";
 /// The document that names the completed upload.
-const COMPLETED: (&str, &str) = ("upload", "completed");
+const COMPLETED: (DocumentKind, &str) = (document_kind("upload", false), "completed");
 /// The part sizes of the completed upload, and of the open one.
 const SIZES: [usize; 3] = [5_000, 1_500, 20_000];
 
@@ -135,7 +136,6 @@ pub(crate) async fn fill(engine: &Engine, runtime: &Arc<dyn Runtime>) {
         name: COMPLETED.1.to_owned(),
         expected_revision: None,
         bytes: Some(Zeroizing::new(bytes)),
-        secret: false,
     };
     engine.put_document(put_document).await.expect("written");
 

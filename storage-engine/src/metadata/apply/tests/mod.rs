@@ -28,6 +28,7 @@ use crate::metadata::command::{
 use crate::metadata::rows::{AttributesRow, BucketRow, DocumentRow};
 use crate::metadata::tables::{GC, TABLES, document_key, version_key};
 use crate::metadata::{invariants, query};
+use crate::model::kinds::DocumentKind;
 use crate::model::{
     AttributeChange, Attributes, ChecksumKind, PartLayout, TagCondition, TagRow, VersionName,
     WriteCondition,
@@ -382,7 +383,10 @@ fn a_batch_of_writes_is_made_whole_or_not_at_all() {
         })
     };
     let found = |machine: &Machine, name: &str| {
-        let row = query::get::<DocumentRow>(&machine.view(), &document_key("kind", name));
+        let row = query::get::<DocumentRow>(
+            &machine.view(),
+            &document_key(DocumentKind::unlisted("kind", false), name),
+        );
         row.expect("reads").map(|row| (row.revision, row.bytes))
     };
     let first = [write("a", Some(0), Some(b"1")), write("b", None, Some(b"2"))];
