@@ -122,7 +122,8 @@ kinds! {
     IMPORT_STATE      "import-state"            Plain   Local    Kept;
     SITE              "site"                    Sealed  Local    Kept;
     SITE_BUCKET       "site-bucket"             Plain   Local    Kept;
-    SITE_PROGRESS     "site-progress"           Plain   Local    Kept;
+    // It has the digest of a root key.
+    SITE_PROGRESS     "site-progress"           Sealed  Local    Kept;
     SITE_FENCE        "site-fence"              Plain   Local    Kept;
     BACKUP            "backup"                  Plain   Local    Kept;
     BACKUP_REMOTE     "backup_remote"           Sealed  Local    Kept;

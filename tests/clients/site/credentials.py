@@ -2,6 +2,7 @@
 
 import json
 import unittest
+from pathlib import Path
 
 from sites import ROOT, Key, Pair, Request, Site, migration, wait
 
@@ -21,6 +22,9 @@ class Credentials(Pair):
         self.create(second_root=ROOT)
         a, b = self.a, self.b
         self.pair()
+        # The digest of a root key would let whoever has a drive or a backup guess its secret.
+        log = b"".join(it.read_bytes() for it in Path(b.node.drives[0], "seg").iterdir())
+        self.assertEqual((b"shared-root-key" in log, b'"secret":' in log), (True, False))
         rotated = a.coffer("root-key", "rotate", "--overlap", "0s", "--yes", "--json")
         a.root = b.root = Key(*(json.loads(rotated)[it] for it in ("id", "secret")))
         self.assert_ended(ROOT)
