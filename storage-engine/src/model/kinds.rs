@@ -110,8 +110,9 @@ kinds! {
     BUCKET_RULES      "bucket_rules"            Plain   Adapted  Kept;
     DELETED_DEFAULT   "deleted-default"         Plain   Local    Kept;
     RETIRED_ROOT_KEY  "retired_root_key"        Sealed  Local    Kept;
-    SESSION           "session"                 Plain   Local    Kept;
-    LINK              "signin_link"             Plain   Local    Kept;
+    // They may have been ended or used since the backup.
+    SESSION           "session"                 Plain   Local    Dropped;
+    LINK              "signin_link"             Plain   Local    Dropped;
     SHARE             "share"                   Sealed  Local    Kept;
     SHARE_GUARD       "share_guard"             Plain   Local    Kept;
     SETTINGS          "settings"                Plain   Local    Kept;
