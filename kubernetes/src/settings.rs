@@ -1,7 +1,7 @@
 //! Versioning, object lock, quota and lifecycle rules. Only what differs is written.
 
 use coffer_mgmt_api::{
-    Bucket, BucketSettingName, DeleteBucketQuota, DeleteLifecycle, GetBucketQuota,
+    Bucket, BucketSettingName, BucketSettings, DeleteBucketQuota, DeleteLifecycle, GetBucketQuota,
     GetBucketSettings, LifecycleRule, SetBucketQuota, SetLifecycle, SetObjectLock, SetVersioning,
     Versioning,
 };
@@ -25,11 +25,29 @@ pub(crate) async fn apply(store: &Store, spec: &BucketSpec, bucket: &Bucket) -> 
             }));
         }
     }
+    // Without `..`, so that each new setting is either managed or named as left alone.
+    let BucketSettings {
+        object_lock,
+        lifecycle,
+        tags: _,
+        cors: _,
+        website: _,
+        ownership: _,
+        acl: _,
+        public_access_block: _,
+        encryption: _,
+        block_customer_keys: _,
+        logging: _,
+        inventory: _,
+        readable: _,
+        editable: _,
+        server: _,
+    } = settings;
     let is_versioned = bucket.versioning == Versioning::Enabled;
     if spec.versioning && !is_versioned {
         store.call(name, SetVersioning { enabled: true }).await?;
     }
-    if spec.object_lock != settings.object_lock {
+    if spec.object_lock != object_lock {
         let default_retention = spec.object_lock.ok_or(Error::ObjectLockEnabled)?.default_retention;
         store.call(name, SetObjectLock { default_retention }).await?;
     }
@@ -41,7 +59,7 @@ pub(crate) async fn apply(store: &Store, spec: &BucketSpec, bucket: &Bucket) -> 
         };
     }
     let rules = with_sorted_tags(spec.lifecycle.clone());
-    if rules != with_sorted_tags(settings.lifecycle) {
+    if rules != with_sorted_tags(lifecycle) {
         if rules.is_empty() {
             store.call(name, DeleteLifecycle {}).await?;
         } else {

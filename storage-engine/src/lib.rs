@@ -20,6 +20,7 @@ mod check;
 mod cluster_drives;
 mod commit;
 mod compression;
+pub mod configuration;
 pub mod consensus_log;
 mod damage;
 pub mod documents;

@@ -4,7 +4,8 @@ use coffer_access::model::identity::Who;
 use coffer_access::record::target::TARGET;
 use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, LINK, SESSION};
 use coffer_access::{DocumentStore, documents};
-use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket, Versioning};
+use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket};
+use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::documents::PutDocument;
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_storage_engine::object::ObjectError;
@@ -230,7 +231,6 @@ impl Sites {
 
     async fn apply_bucket(&self, name: &str, section: &Section) -> Result<()> {
         let (own, copy) = self.ensure_bucket(name, section).await?;
-        let (engine, bucket) = (&self.engine, BucketRef::from(&own));
         let mut rules = record::decode_rules(&from_text(&copy.rules)?)?;
         self.map_reports(&mut rules, own.id, |_, found| Some(found));
         if rules != *self.store.access.rules_of(own.id) {
@@ -242,30 +242,17 @@ impl Sites {
             )])
             .await?;
         }
-        // A former primary may have enabled versioning, which cannot be turned off again.
-        let versioning = match copy.versioning {
-            // Nor can its object lock, which needs versioning.
-            _ if own.lock.is_some() => own.versioning,
-            Versioning::Off if own.versioning != Versioning::Off => Versioning::Suspended,
-            wanted => wanted,
+        let BucketCopy { versioning, lock, encryption, compression, lifecycle, waiting, .. } = copy;
+        // The primary's quota waits for a promotion.
+        let wanted = BucketConfiguration {
+            versioning,
+            lock,
+            encryption,
+            lifecycle,
+            quota: None,
+            compression,
         };
-        if versioning != own.versioning {
-            engine.set_versioning(&bucket, versioning).await?;
-        }
-        if copy.lock.unwrap_or_default() != own.lock.unwrap_or_default()
-            || (copy.lock.is_some() && own.lock.is_none())
-        {
-            engine.set_object_lock(&bucket, copy.lock.unwrap_or_default()).await?;
-        }
-        if copy.encryption != own.encryption {
-            engine.set_default_encryption(&bucket, copy.encryption).await?;
-        }
-        if copy.compression != engine.compression(&bucket)?.setting {
-            engine.set_compression(&bucket, copy.compression).await?;
-        }
-        if copy.lifecycle != engine.lifecycle(&bucket)? {
-            engine.set_lifecycle(&bucket, copy.lifecycle).await?;
-        }
-        self.set_note(&own, &BucketNote { waiting: Some(copy.waiting), ..self.note(&own)? }).await
+        self.engine.configure(&BucketRef::from(&own), wanted).await?;
+        self.set_note(&own, &BucketNote { waiting: Some(waiting), ..self.note(&own)? }).await
     }
 }

@@ -9,6 +9,7 @@ use coffer_storage_engine::attributes::LockConfiguration;
 use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, Compression, ListBuckets, Versioning,
 };
+use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::documents::kinds::{DocumentKind, Standby};
 use coffer_storage_engine::keys::BucketEncryption;
 use coffer_storage_engine::lifecycle::LifecycleRules;
@@ -164,15 +165,18 @@ impl Sites {
         self.map_reports(&mut rules, none, |route, found| {
             (found == route.destination_id).then_some(none)
         });
+        // The quota is among the settings that wait.
+        let BucketConfiguration { versioning, lock, encryption, lifecycle, quota: _, compression } =
+            self.engine.configuration(&bucket.into())?;
         Ok(BucketCopy {
             token: note.token,
             owner: bucket.owner,
             location: bucket.location.clone(),
-            versioning: bucket.versioning,
-            lock: bucket.lock,
-            encryption: bucket.encryption.clone(),
-            compression: self.engine.compression(&bucket.into())?.setting,
-            lifecycle: self.engine.lifecycle(&bucket.into())?,
+            versioning,
+            lock,
+            encryption,
+            compression,
+            lifecycle,
             rules: to_text(&record::encode_rules(&bucket.name, &rules)),
             waiting: note.waiting.map_or_else(|| self.in_effect(bucket), Ok)?,
         })

@@ -3,42 +3,40 @@
 use coffer_types::{BucketName, GroupId};
 
 use super::{Backup, BackupError};
-use crate::bucket::{BucketInfo, BucketRef, compression, read, settings};
+use crate::bucket::{BucketInfo, BucketRef, read};
+use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
-use crate::lifecycle::rules;
 use crate::metadata::lifecycle::ConfigurationRow;
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::tables::{DOCUMENTS, document_key};
 use crate::store::Store;
 
-/// Gives a new bucket the lock, the default encryption and the compression of a saved one, and
-/// returns it as it is then. It gets the lifecycle rules only under the same name: a copy under
-/// another name is made to look at or to rescue objects, possibly from those very rules.
+/// Gives a new bucket the settings of a saved one, and returns it as it is then. It gets the lifecycle
+/// rules only under the same name: a copy under another name is made to look at or to rescue objects,
+/// possibly from those very rules.
 pub(crate) async fn restore_settings(
     store: &Store,
     backup: &Backup,
     from: &BucketName,
     into: &BucketInfo,
 ) -> Result<BucketInfo, BackupError> {
-    let (saved, bucket) = (backup.bucket(from).await?, BucketRef::from(into));
-    if let Some(lock) = saved.row.lock {
-        settings::set_lock(store, &bucket, lock).await.map_err(BackupError::store)?;
-    }
-    if let encryption @ Some(_) = saved.row.encryption {
-        settings::set_encryption(store, &bucket, encryption).await.map_err(BackupError::store)?;
-    }
-    if *from == into.name {
-        let row = backup
-            .row::<ConfigurationRow>(saved.info.group, &ConfigurationRow::key(saved.info.id))
-            .await?;
-        if let Some(row) = row {
-            rules::set(store, &bucket, Some(row.rules)).await.map_err(BackupError::store)?;
-        }
-    }
-    // Last, because a cluster with an older node rejects it.
-    if let setting @ Some(_) = saved.row.compression {
-        compression::set(store, &bucket, setting).await.map_err(BackupError::store)?;
-    }
+    let saved = backup.bucket(from).await?;
+    let key = ConfigurationRow::key(saved.info.id);
+    let rules = backup.row::<ConfigurationRow>(saved.info.group, &key).await?;
+    let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota: _, compression } =
+        BucketConfiguration::of(saved.row, rules.map(|row| row.rules));
+    let bucket = BucketRef::from(into);
+    let own = configuration::get(store, &bucket).map_err(BackupError::store)?;
+    let wanted = BucketConfiguration {
+        // The caller enables it, also in an empty bucket that it has not created.
+        versioning: own.versioning,
+        lock: lock.or(own.lock),
+        encryption: encryption.or(own.encryption),
+        lifecycle: lifecycle.filter(|_| *from == into.name).or(own.lifecycle),
+        quota: own.quota,
+        compression: compression.or(own.compression),
+    };
+    configuration::apply(store, &bucket, wanted).await.map_err(BackupError::store)?;
     read::get(store, &into.name).map_err(BackupError::store)
 }
 

@@ -5,7 +5,8 @@ use zeroize::Zeroizing;
 
 use super::Engine;
 use crate::attributes::{AttributeChange, ChangeAttributes, LegalHold};
-use crate::bucket::BucketRef;
+use crate::bucket::{BucketError, BucketRef};
+use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{KeyError, follow};
 use crate::metadata::MetadataError;
 use crate::object::delete::DeleteObject;
@@ -28,6 +29,20 @@ impl Engine {
     /// Fails if a fence would reject a change of an object.
     pub fn check_fence(&self) -> Result<(), MetadataError> {
         self.store.check_fence(&Changed::Data)
+    }
+
+    /// The settings of a bucket.
+    pub fn configuration(&self, bucket: &BucketRef) -> Result<BucketConfiguration, BucketError> {
+        configuration::get(&self.store, bucket)
+    }
+
+    /// Gives a bucket these settings, as far as its own can be undone.
+    pub fn configure<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        wanted: BucketConfiguration,
+    ) -> BoxFuture<'a, Result<(), BucketError>> {
+        Box::pin(configuration::apply(&self.store, bucket, wanted))
     }
 
     /// Makes the encryption keys those of another store's [`KEY_DOCUMENTS`](crate::keys::KEY_DOCUMENTS).

@@ -1,11 +1,12 @@
 //! The settings of a bucket that an import carries over.
 
-use coffer_access::PublicAccessBlock;
 use coffer_access::acl::{Acl, Ownership};
 use coffer_access::cors::Cors;
 use coffer_access::website::Website;
+use coffer_access::{BucketRules, PublicAccessBlock, SimpleSettings};
 use coffer_storage_engine::attributes::{DefaultRetention, Tags};
 use coffer_storage_engine::bucket::Versioning;
+use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::keys::BucketEncryption;
 use coffer_storage_engine::lifecycle::LifecycleRules;
 use serde::{Deserialize, Serialize};
@@ -26,6 +27,23 @@ pub(super) enum Setting {
     Lifecycle,
     Policy,
 }
+
+// A new setting of buckets does not compile until it has a `Setting`, or a reason to be left out.
+const _: fn(&BucketConfiguration, &BucketRules) = |configuration, rules| {
+    let BucketConfiguration {
+        versioning: _,
+        lock: _,
+        encryption: _,
+        lifecycle: _,
+        quota: _,
+        // S3 does not report it. MinIO has one setting for the server, about which a move advises.
+        compression: _,
+    } = configuration;
+    let BucketRules { policy: _, block: _, ownership: _, acl: _, predates_acls: _, simple: _ } =
+        rules;
+};
+// Tags, CORS and the website are carried over. `left_out` reports logging and inventories.
+const _: () = assert!(SimpleSettings::NAMES.len() == 5);
 
 /// The value of one.
 #[derive(Serialize)]

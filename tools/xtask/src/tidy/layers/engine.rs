@@ -37,6 +37,7 @@ const LAYERS: Layers = &[
         "bucket",
         "changes",
         "cluster_drives",
+        "configuration",
         "documents",
         "feed",
         "import",
