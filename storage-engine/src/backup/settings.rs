@@ -2,12 +2,14 @@
 
 use coffer_types::{BucketName, GroupId};
 
+use super::saved::SavedBucket;
 use super::{Backup, BackupError};
-use crate::bucket::{BucketInfo, BucketRef, read};
+use crate::bucket::{BucketInfo, BucketRef, quota, read};
 use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
 use crate::metadata::lifecycle::ConfigurationRow;
-use crate::metadata::rows::{DocumentRow, Row};
+use crate::metadata::quota::used;
+use crate::metadata::rows::{DocumentRow, Row, StatsRow};
 use crate::metadata::tables::{DOCUMENTS, document_key};
 use crate::store::Store;
 
@@ -23,7 +25,8 @@ pub(crate) async fn restore_settings(
     let saved = backup.bucket(from).await?;
     let key = ConfigurationRow::key(saved.info.id);
     let rules = backup.row::<ConfigurationRow>(saved.info.group, &key).await?;
-    let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota: _, compression } =
+    let size = backup.used_bytes(&saved.info).await?;
+    let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota, compression } =
         BucketConfiguration::of(saved.row, rules.map(|row| row.rules));
     let bucket = BucketRef::from(into);
     let own = configuration::get(store, &bucket).map_err(BackupError::store)?;
@@ -33,14 +36,39 @@ pub(crate) async fn restore_settings(
         lock: lock.or(own.lock),
         encryption: encryption.or(own.encryption),
         lifecycle: lifecycle.filter(|_| *from == into.name).or(own.lifecycle),
-        quota: own.quota,
+        // A bucket can hold more than its quota, and all of that must fit again.
+        quota: quota.map(|quota| quota.max(size)).or(own.quota),
         compression: compression.or(own.compression),
     };
     configuration::apply(store, &bucket, wanted).await.map_err(BackupError::store)?;
     read::get(store, &into.name).map_err(BackupError::store)
 }
 
+/// Lowers a quota that [`restore_settings`] has raised to make room for the objects.
+pub(super) async fn lower_quota(
+    store: &Store,
+    backup: &Backup,
+    from: &SavedBucket,
+    into: &BucketInfo,
+) -> Result<(), BackupError> {
+    let bucket = BucketRef::from(into);
+    let own = quota::get(store, &bucket).map_err(BackupError::store)?.quota;
+    if let Some((saved, own)) = from.row.quota.zip(own)
+        && own > saved
+        && own == backup.used_bytes(&from.info).await?
+    {
+        quota::set(store, &bucket, Some(saved)).await.map_err(BackupError::store)?;
+    }
+    Ok(())
+}
+
 impl Backup {
+    /// The bytes that counted against the quota of a bucket.
+    async fn used_bytes(&self, bucket: &BucketInfo) -> Result<u64, BackupError> {
+        let stats = self.row::<StatsRow>(bucket.group, &bucket.id.to_bytes()).await?;
+        Ok(used(&stats.unwrap_or_default()))
+    }
+
     /// Its encryption keys. `None` if it has another store key and was not unlocked.
     pub(super) async fn encryption_keys(
         &self,
