@@ -3,7 +3,7 @@
 //! Objects are watched untyped and parsed one at a time, so that one that cannot be parsed does not
 //! stop the watch for all namespaces. No decision depends on a status, which a user might forge.
 
-use coffer_mgmt_api::{LifecycleRule, ObjectLock};
+use coffer_mgmt_api::{CompressionMode, LifecycleRule, ObjectLock};
 use coffer_types::BucketName;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use serde::Deserialize;
@@ -91,6 +91,8 @@ pub(crate) type Binding = Object<BindingSpec>;
 pub(crate) struct BucketSpec {
     pub(crate) versioning: bool,
     pub(crate) quota: Option<Quantity>,
+    /// Without it, the bucket keeps the mode that it has.
+    pub(crate) compression: Option<CompressionMode>,
     pub(crate) object_lock: Option<ObjectLock>,
     #[serde(default)]
     pub(crate) lifecycle: Vec<LifecycleRule>,

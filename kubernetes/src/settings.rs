@@ -1,9 +1,9 @@
-//! Versioning, object lock, quota and lifecycle rules. Only what differs is written.
+//! Versioning, object lock, quota, compression and lifecycle rules. Only what differs is written.
 
 use coffer_mgmt_api::{
-    Bucket, BucketSettingName, BucketSettings, DeleteBucketQuota, DeleteLifecycle, GetBucketQuota,
-    GetBucketSettings, LifecycleRule, SetBucketQuota, SetLifecycle, SetObjectLock, SetVersioning,
-    Versioning,
+    Bucket, BucketSettingName, BucketSettings, DeleteBucketQuota, DeleteLifecycle,
+    GetBucketCompression, GetBucketQuota, GetBucketSettings, LifecycleRule, SetBucketCompression,
+    SetBucketQuota, SetLifecycle, SetObjectLock, SetVersioning, Versioning,
 };
 
 use crate::error::Error;
@@ -57,6 +57,11 @@ pub(crate) async fn apply(store: &Store, spec: &BucketSpec, bucket: &Bucket) -> 
             Some(bytes) => store.call(name, SetBucketQuota { bytes }).await?,
             None => store.call(name, DeleteBucketQuota {}).await?,
         };
+    }
+    if let Some(mode) = spec.compression
+        && mode != store.call(name, GetBucketCompression {}).await?.mode
+    {
+        store.call(name, SetBucketCompression { mode }).await?;
     }
     let rules = with_sorted_tags(spec.lifecycle.clone());
     if rules != with_sorted_tags(lifecycle) {

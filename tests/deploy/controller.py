@@ -32,6 +32,7 @@ class Buckets(ControllerCase):
         return {
             "versioning": self.store.manage("GET", f"buckets/{name}")["versioning"],
             "quota": self.store.manage("GET", f"buckets/{name}/quota")["bytes"],
+            "compression": self.store.manage("GET", f"buckets/{name}/compression")["mode"],
             "lock": found["objectLock"],
             "lifecycle": [rule.get("expireDays") for rule in found["lifecycle"]],
             "policy": policy or self.store.s3.get_bucket_policy(Bucket=name)["Policy"],
@@ -46,12 +47,13 @@ class Buckets(ControllerCase):
         applied = self.settings(name)
         lock = {"defaultRetention": {"mode": "governance", "days": 30}}
         expected = {"versioning": "enabled", "quota": 500 << 30, "lock": lock, "lifecycle": [90]}
-        self.assertEqual(applied, applied | expected)
+        self.assertEqual(applied, applied | expected | {"compression": "unencrypted"})
         delete = access.client().delete_object
         self.assertEqual(error_code(delete, Bucket=name, Key="final/1"), "AccessDenied")
         self.assertIsNone(error_code(delete, Bucket=name, Key="drafts/1"))
 
         self.store.manage("PUT", f"buckets/{name}/quota", {"bytes": 5})
+        self.store.manage("PUT", f"buckets/{name}/compression", {"mode": "off"})
         self.store.manage("DELETE", f"buckets/{name}/object-lock/retention")
         self.store.manage("PUT", f"buckets/{name}/lifecycle", {"rules": [{"expireDays": 1}]})
         self.store.s3.delete_bucket_policy(Bucket=name)
@@ -59,10 +61,11 @@ class Buckets(ControllerCase):
 
         bucket.edit(objectLock=None).becomes("ObjectLockEnabled")
         self.assertEqual(self.settings(name), applied)
-        bucket.edit(objectLock={}, quota=None, lifecycle=None, policy=None).becomes()
+        omitted = dict.fromkeys(["quota", "compression", "lifecycle", "policy"])
+        bucket.edit(objectLock={}, **omitted).becomes()
         cleared = self.settings(name)
         expected = {"quota": None, "lock": {"defaultRetention": None}, "lifecycle": []}
-        self.assertEqual(cleared, cleared | expected)
+        self.assertEqual(cleared, cleared | expected | {"compression": "unencrypted"})
         self.assertNotIn("Deny", cleared["policy"])
 
     def test_versioning_and_a_deleted_bucket_are_corrected(self):
@@ -82,7 +85,9 @@ class Buckets(ControllerCase):
         rules = [{"id": "z", "tags": tags, "largerThan": 5, "expireDays": 1, "enabled": False}]
         rules += [{"id": "a", "expireDeleteMarkers": True, "abortUploadsDays": 2}]
         rules += [{"id": "m", "smallerThan": 9, "noncurrentDays": 2, "keepNoncurrent": 3}]
-        bucket, access = self.ready_pair(versioning=True, quota=1000, lifecycle=rules)
+        bucket, access = self.ready_pair(
+            versioning=True, quota=1000, compression="off", lifecycle=rules
+        )
         failing = self.access("failing", bucketName="missing")
         failing.becomes("NotAllowed")
         self.binding().becomes()
