@@ -24,8 +24,10 @@ pub(crate) async fn restore_settings(
 ) -> Result<BucketInfo, BackupError> {
     let saved = backup.bucket(from).await?;
     let key = ConfigurationRow::key(saved.info.id);
-    let rules = backup.row::<ConfigurationRow>(saved.info.group, &key).await?;
-    let size = backup.used_bytes(&saved.info).await?;
+    // Only what is needed is read, so that damage elsewhere does not prevent the restore.
+    let rules: Option<ConfigurationRow> =
+        if *from == into.name { backup.row(saved.info.group, &key).await? } else { None };
+    let size = if saved.row.quota.is_some() { backup.used_bytes(&saved.info).await? } else { 0 };
     let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota, compression } =
         BucketConfiguration::of(saved.row, rules.map(|row| row.rules));
     let bucket = BucketRef::from(into);
@@ -35,7 +37,7 @@ pub(crate) async fn restore_settings(
         versioning: own.versioning,
         lock: lock.or(own.lock),
         encryption: encryption.or(own.encryption),
-        lifecycle: lifecycle.filter(|_| *from == into.name).or(own.lifecycle),
+        lifecycle: lifecycle.or(own.lifecycle),
         // A bucket can hold more than its quota, and all of that must fit again.
         quota: quota.map(|quota| quota.max(size)).or(own.quota),
         compression: compression.or(own.compression),
