@@ -13,6 +13,7 @@ mod rotated;
 mod scrubbed;
 mod shrunk;
 mod stale_roster;
+mod tiered;
 mod upgraded;
 
 use std::path::PathBuf;

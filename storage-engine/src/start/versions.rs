@@ -18,6 +18,7 @@ use crate::format::{Crc64, crc64};
 use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{self, ExtentRun, Row, VersionRow};
+use crate::metadata::tier::StoredPiece;
 use crate::metadata::{MetadataError, cluster, query};
 use crate::model::topology::{DrivePhase, Topology};
 
@@ -147,7 +148,7 @@ pub(crate) fn check_uploads(
 
 /// Reads all shards of a run's extent. Fails if too few of them are intact at some offset. Those
 /// on other members of the cluster count as intact.
-fn check_run(
+pub(super) fn check_run(
     drives: &DrivesBySlot<'_>,
     (group, view): (GroupId, &IndexView),
     run: &ExtentRun,
@@ -156,6 +157,9 @@ fn check_run(
     let row = match Place::get(view, group, run.extent).map_err(|error| chain(&error))? {
         Some(Place::InPack(member)) => return check_member(drives, (group, view), member, report),
         Some(Place::InTier(_)) => {
+            // A deleted piece can be read only until its file is removed.
+            let live = StoredPiece::live(view, run.extent).map_err(|error| chain(&error))?;
+            live.ok_or("its file in a tier is marked as deleted")?;
             report.tiered_bytes += run.len;
             return Ok(());
         }
