@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
-use futures::StreamExt;
 use futures::future::{BoxFuture, Either, join_all, select};
 use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
 
 use super::cluster::ClusterReader;
 use super::code::Decoder;
@@ -60,11 +60,9 @@ impl Extents {
         runs: &[ExtentRun],
     ) -> Result<Opened, ReadError> {
         self.note_request();
-        if runs.iter().any(|run| PieceId::matches(run.extent)) {
-            return Box::pin(self.open_tiered(group, runs)).await;
-        }
         if let &[run @ ExtentRun { extent, offset, len }] = runs
             && len <= BLOCK_LEN as u64
+            && !PieceId::matches(extent)
         {
             if self.is_one_drive() {
                 let read =
@@ -75,21 +73,47 @@ impl Extents {
             }
             return Box::pin(self.read_small(group, run, true)).await.map(Opened::Whole);
         }
+        let has_tiered = runs.iter().any(|run| PieceId::matches(run.extent));
+        let mut pieces = self.stream(group, runs, has_tiered);
+        if has_tiered {
+            // An outage of the tier must be an error of the request, and not a broken response.
+            let head = pieces.try_next().await?;
+            pieces = stream::iter(head.map(Ok)).chain(pieces).boxed();
+        }
+        Ok(Opened::Pieces(pieces))
+    }
+
+    /// Reads runs one after the other, wherever they are.
+    fn stream(self: &Arc<Self>, group: GroupId, runs: &[ExtentRun], has_tiered: bool) -> Stream {
         let leases: Vec<_> = runs.iter().map(|run| self.leases.hold(run.extent)).collect();
-        let (extents, runs) = (Arc::clone(self), Vec::from(runs));
-        let readers =
-            runs.into_iter().map(move |run| extents.reader_for_client(group, run)).peekable();
-        let pieces =
-            stream::try_unfold((Box::new(readers), leases), |(mut readers, leases)| async {
-                while let Some(reader) = readers.peek_mut() {
-                    if let Some(piece) = reader.next().await {
-                        return Ok(Some((piece?, (readers, leases))));
-                    }
-                    readers.next();
+        let extents = Arc::clone(self);
+        let readers = Vec::from(runs).into_iter().map(move |run| {
+            if PieceId::matches(run.extent) {
+                extents.reader_of_piece(group, run)
+            } else {
+                Ok(extents.reader_for_client(group, run))
+            }
+        });
+        // The state moves with every item, so its large parts are boxed.
+        let state = (Box::new(None::<RunReader>), Box::new(readers.peekable()), leases);
+        let pieces = stream::try_unfold(state, move |(mut current, mut rest, leases)| async move {
+            loop {
+                if let Some(reader) = &mut *current
+                    && let Some(bytes) = reader.next().await
+                {
+                    return Ok(Some((bytes?, (current, rest, leases))));
                 }
-                Ok(None)
-            });
-        Ok(Opened::Pieces(pieces.boxed()))
+                *current = rest.next().transpose()?;
+                if current.is_none() {
+                    return Ok(None);
+                }
+                // This hides the latency of the next request.
+                if has_tiered && let Some(Ok(RunReader::Tiered(next))) = rest.peek_mut() {
+                    next.request();
+                }
+            }
+        });
+        pieces.boxed()
     }
 
     fn is_one_drive(&self) -> bool {

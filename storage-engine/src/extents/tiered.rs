@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
-use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use futures::{FutureExt, TryStreamExt};
 use tokio::sync::oneshot;
 
-use super::{Extents, Opened, Place, RunReader};
+use super::{Extents, Place, RunReader};
 use crate::format::Crc64;
 use crate::metadata::MetadataError;
 use crate::metadata::rows::ExtentRun;
@@ -82,40 +82,8 @@ impl Extents {
         &self.tiers
     }
 
-    /// Opens runs of which some may be in tiers. The first block is read before this returns, so that
-    /// an outage is an error of the request, and not a broken response.
-    pub(super) async fn open_tiered(
-        self: &Arc<Self>,
-        group: GroupId,
-        runs: &[ExtentRun],
-    ) -> Result<Opened, ReadError> {
-        let leases: Vec<_> = runs.iter().map(|run| self.leases.hold(run.extent)).collect();
-        let extents = Arc::clone(self);
-        let readers = Vec::from(runs).into_iter().map(move |run| extents.any_reader(group, run));
-        let state = (None::<RunReader>, readers.peekable(), leases);
-        let pieces = stream::try_unfold(state, |(mut current, mut rest, leases)| async {
-            loop {
-                if let Some(reader) = &mut current
-                    && let Some(bytes) = reader.next().await
-                {
-                    return Ok(Some((bytes?, (current, rest, leases))));
-                }
-                current = rest.next().transpose()?;
-                if current.is_none() {
-                    return Ok(None);
-                }
-                // This hides the latency of the next request.
-                if let Some(Ok(RunReader::Tiered(next))) = rest.peek_mut() {
-                    next.request();
-                }
-            }
-        });
-        let mut pieces = pieces.boxed();
-        let head = pieces.try_next().await?;
-        Ok(Opened::Pieces(stream::iter(head.map(Ok)).chain(pieces).boxed()))
-    }
-
-    fn any_reader(
+    /// The reader of a run whose id is that of a piece. A restore may have made it local.
+    pub(super) fn reader_of_piece(
         self: &Arc<Self>,
         group: GroupId,
         run: ExtentRun,
@@ -178,7 +146,7 @@ pub(crate) struct PieceReader {
 impl PieceReader {
     /// Sends the request for the remaining blocks. It runs as a task, because a slow client may not
     /// poll this reader for longer than the request's timeout.
-    fn request(&mut self) {
+    pub(super) fn request(&mut self) {
         if self.requested.is_some() || self.body.is_some() {
             return;
         }
