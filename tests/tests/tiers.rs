@@ -24,7 +24,7 @@ fn run(programs: &[&str], classes: &[(&str, &str, usize)]) {
 fn in_minio() {
     let classes = [
         ("objects.py", "Objects", 4),
-        ("management.py", "Management", 5),
+        ("management.py", "Management", 6),
         ("faults.py", "Faults", 3),
         ("backups.py", "Backups", 6),
         ("recovery.py", "Recovery", 5),

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{
     CreateTier, DeleteTier, ListTiers, PreviewTier, ReleaseTierBackups, ReleasedBackups, TierClass,
     TierInfo, TierPreview, TierPreviewBucket, Tiers, UpdateTier,
 };
-use coffer_storage_engine::tier::{BucketPreview, NewTier, TierChange, TierError};
+use coffer_storage_engine::tier::{BucketPreview, NewTier, TierChange, TierError, TierStatus};
 use coffer_transfer::tiers;
 use hyper::StatusCode;
 
@@ -21,9 +21,9 @@ fn number(class: &TierClass) -> u8 {
     parse_storage_class(class.as_str()).expect("the classes of tiers are storage classes")
 }
 
-fn find(api: &Api, class: &TierClass) -> Result<TierInfo, Failure> {
+fn find(api: &Api, class: &TierClass) -> Result<TierStatus, Failure> {
     let found = api.tiers.statuses()?.into_iter().find(|it| it.tier.class == number(class));
-    Ok(tiers::shown(found.ok_or(TierError::NotFound)?))
+    Ok(found.ok_or(TierError::NotFound)?)
 }
 
 /// The name of a storage class at another store. It may be empty.
@@ -75,13 +75,14 @@ impl Handled for CreateTier {
         let new = NewTier {
             class: number(class),
             name: class.to_string(),
-            location: location.clone(),
+            location,
             alias: not_empty(class_name("minioTier", minio_tier.as_deref())?),
             keep_deleted_days: keep_deleted_days(*days)?.unwrap_or(KEEP_DELETED_DAYS),
         };
         api.tiers.create(&manage, &usable, new).await?;
-        let warnings = tiers::warnings(&settings, &location, api.imports.world()).await;
-        Ok(Reply::new(TierInfo { warnings, ..find(api, class)? }))
+        let status = find(api, class)?;
+        let warnings = tiers::warnings(&settings, &status.tier, api.imports.world()).await;
+        Ok(Reply::new(TierInfo { warnings, ..tiers::shown(status) }))
     }
 }
 
@@ -96,7 +97,7 @@ impl Handled for UpdateTier {
             alias: class_name("minioTier", asked.what.minio_tier.as_deref())?,
             keep_deleted_days: keep_deleted_days(asked.what.keep_deleted_days)?,
         };
-        let needed = find(api, class)?.bytes;
+        let needed = find(api, class)?.counts.bytes;
         if change.is_draining == Some(true)
             && let Some(drive) = api.overview().await.drive.filter(|drive| drive.usable < needed)
         {
@@ -109,7 +110,7 @@ impl Handled for UpdateTier {
             return Err(Failure::new(StatusCode::CONFLICT, "no-space", "Not enough space", detail));
         }
         api.tiers.change(&manage, number(class), class.as_str(), change).await?;
-        find(api, class).map(Reply::new)
+        find(api, class).map(tiers::shown).map(Reply::new)
     }
 }
 

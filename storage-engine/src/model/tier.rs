@@ -48,6 +48,11 @@ impl Tier {
         format!("{}coffer-{:016x}/", self.location.prefix, self.id)
     }
 
+    /// The name of the file with which its server is tested.
+    pub fn test_file(&self) -> String {
+        self.directory() + "test"
+    }
+
     pub(crate) fn piece_prefix(&self, group: GroupId) -> String {
         format!("{}data/{:x}", self.directory(), group.0)
     }

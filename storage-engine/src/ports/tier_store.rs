@@ -25,9 +25,14 @@ pub struct TierFile {
 
 /// Reaches the location of any tier. Names include the location's prefix.
 pub trait TierStore: Send + Sync {
-    /// Writes a file, which is durable when this returns.
+    /// Writes a file with its checksum. It is durable when this returns.
     fn put<'a>(&'a self, at: &'a TierLocation, name: &'a str, body: Vec<Bytes>)
     -> TierCall<'a, ()>;
+
+    /// Whether the server is known to reject a file whose bytes do not match their checksum. To find
+    /// out, this may write and remove the file `test`.
+    fn verifies_checksums<'a>(&'a self, at: &'a TierLocation, test: &'a str)
+    -> BoxFuture<'a, bool>;
 
     /// Begins to read a range that is not empty. The body ends early if the file does.
     fn get<'a>(

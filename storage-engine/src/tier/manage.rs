@@ -153,7 +153,7 @@ pub(crate) async fn create(store: &Store, new: NewTier) -> Result<(), TierError>
 /// Makes each kind of request that the tier will need.
 async fn test(store: &Store, tier: &Tier) -> Result<(), TierError> {
     const LEN: u8 = 64;
-    let (remote, at, name) = (remote(store)?, &tier.location, tier.directory() + "test");
+    let (remote, at, name) = (remote(store)?, &tier.location, tier.test_file());
     let body: Bytes = (0..LEN).map(|_| store.rand().next_u64().to_le_bytes()[0]).collect();
     remote.put(at, &name, vec![body.clone()]).await.map_err(failed("writing a test file"))?;
     let used = async {

@@ -1,7 +1,7 @@
 //! Tiers: the bytes of a storage class move to another store (`docs/decisions/0067-tiers.md`).
 //!
 //! ```text
-//! a rule or a write sets the class ─► queue ─► upload, read back ─► swap ─► gc frees the drives
+//! a rule or a write sets the class ─► queue ─► verified upload ───► swap ─► gc frees the drives
 //! a restore, or a drain ─────────────────────► download, flush ───► swap ─┐
 //! the version is deleted ─────────────────────────────────────────────────┴► removal, when allowed
 //! ```

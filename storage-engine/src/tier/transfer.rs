@@ -209,7 +209,8 @@ pub(super) fn check_space(store: &Store, len: u64) -> Result<(), MetadataError> 
     if free >= len + reserve { Ok(()) } else { Err(MetadataError::DriveFull) }
 }
 
-/// Uploads a piece, and reads all of it back: a server can confirm a write and store something else.
+/// Uploads a piece. A server that ignores checksums can confirm a write and store something else, so
+/// the piece is then read back.
 pub(super) async fn put_verified(
     store: &Store,
     tier: &Tier,
@@ -217,8 +218,11 @@ pub(super) async fn put_verified(
     body: Vec<Bytes>,
 ) -> Result<(), TierProblem> {
     let name = tier.piece_name(stored.id, stored.piece.nonce);
-    store.extents().tiers().store()?.put(&tier.location, &name, body).await?;
-    if store.limits().planted.is(PlantedBug::TierUploadNotVerified) {
+    let remote = store.extents().tiers().store()?;
+    remote.put(&tier.location, &name, body).await?;
+    if remote.verifies_checksums(&tier.location, &tier.test_file()).await
+        || store.limits().planted.is(PlantedBug::TierUploadNotVerified)
+    {
         return Ok(());
     }
     let whole = 0..stored.len;

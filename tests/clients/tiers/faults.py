@@ -23,7 +23,7 @@ from tier_fixture import (
 # isort: split
 from key_rotation_fixture import write_secret
 from migration import in_days
-from relay import error, truncated
+from relay import Response, error, truncated
 
 
 def flipped(response):
@@ -87,7 +87,7 @@ class Faults(TierCase):
         self.assertEqual([(it["Key"], it["StorageClass"]) for it in listed], [("a", CLASS)])
 
     def test_failed_uploads_free_nothing(self):
-        """Each of the four tiers has its own fault."""
+        """Each of the four tiers has its own fault, and their server ignores checksums."""
         node, relay = self.node(), self.relay()
         s3 = self.connect(node, relay.url)
         node.announced.append(FAILS)
@@ -97,12 +97,13 @@ class Faults(TierCase):
             "INTELLIGENT_TIERING": ("GET", shortened, "fewer or other bytes"),
             "ONEZONE_IA": ("GET", flipped, "fewer or other bytes"),
         }
+        spoil(relay, "^PUT .*/test ", lambda _: Response(200, {"content-length": 0}, b""))
         for name, (method, change, _) in faults.items():
             spoil(relay, f"^{method} .*/{name}/.*/data/", change)
         with held(relay, f"^PUT .*/{CLASS}/.*/data/"):
             bodies = {}
             for name in *faults, CLASS:
-                self.create_tier(node, name=name)
+                self.assertIn("wrong checksum", self.create_tier(node, name=name, warnings=True))
                 # It is small, because the timeout of an upload grows with its size.
                 bodies[name] = put(s3, name, 1000, StorageClass=name)
             for name, (*_, cause) in faults.items():
@@ -123,6 +124,8 @@ class Faults(TierCase):
         node.announced.extend([*OUTAGE, DAMAGED, "returns other bytes than were stored"])
         bodies = {"a": put(s3, "a")}
         await_tier(node, versions=1)
+        # MinIO verifies the checksum, so the upload is not read back.
+        self.assertEqual([it for it in relay.seen if it.startswith("GET") and "/data/" in it], [])
         for change in flipped, truncated, shortened:
             relay.spoil("^GET .*/data/", change)
             self.assert_reads(s3, bodies)

@@ -7,7 +7,7 @@ import unittest
 from tier_fixture import CLASS, Minio, TierCase, await_tier, put, tier, tiers, wait
 
 # isort: split
-from fixture import client, policy
+from fixture import ROOT, client, policy
 from migration import add_target, imported, run, set_versioning
 from relay import error
 
@@ -58,6 +58,22 @@ class Management(TierCase):
         set_versioning(self.minio.s3, self.remote)
         self.assertIn("keeps versions", self.create_tier(node, warnings=True))
         self.assertIn("has a tier already", rejected())
+
+    def test_a_locked_bucket_of_another_coffer_is_a_tier(self):
+        node, other = self.node(), self.node()
+        remote, at = other.s3(), {"Bucket": self.remote}
+        remote.create_bucket(**at, ObjectLockEnabledForBucket=True)
+        rule = {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}
+        lock = {"ObjectLockEnabled": "Enabled", "Rule": rule}
+        remote.put_object_lock_configuration(**at, ObjectLockConfiguration=lock)
+        add_target(node, "cold", remote.meta.endpoint_url, key=ROOT)
+        self.assertNotIn("checksum", self.create_tier(node, warnings=True))
+        s3 = node.s3()
+        s3.create_bucket(Bucket="data")
+        bodies = {"a": put(s3, "a")}
+        await_tier(node, versions=1, state="healthy")
+        self.assert_reads(s3, bodies)
+        node.stop()
 
     def test_no_wildcard_allows_managing_tiers(self):
         node = self.node()

@@ -4,7 +4,7 @@
 //! trace elsewhere is the test event that a webhook or broker receives.
 
 mod replication;
-mod s3;
+pub(crate) mod s3;
 
 use std::pin::pin;
 use std::time::Duration;

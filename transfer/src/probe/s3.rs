@@ -12,7 +12,7 @@ use crate::source::{SourceBucket, header};
 
 const BODY: Bytes = Bytes::from_static(b"coffer test");
 /// A well-formed digest that is not the body's.
-const WRONG_MD5: HeaderValue = HeaderValue::from_static("AAAAAAAAAAAAAAAAAAAAAA==");
+pub(crate) const WRONG_MD5: HeaderValue = HeaderValue::from_static("AAAAAAAAAAAAAAAAAAAAAA==");
 
 /// A key below the prefix that no object has.
 pub(super) fn unused_key(prefix: &str, world: &World) -> String {
@@ -42,7 +42,7 @@ pub(super) async fn check_write(
     }
 }
 
-pub(super) fn is_wrong_digest(error: &S3Error) -> bool {
+pub(crate) fn is_wrong_digest(error: &S3Error) -> bool {
     error.rejection().is_some_and(|it| it.status == 400 && it.code.ends_with("Digest"))
 }
 

@@ -7,7 +7,7 @@ use std::pin::pin;
 use coffer_control_plane::targets::Target;
 use coffer_mgmt_api::{Alert, AlertKind, Severity, TierInfo};
 use coffer_storage_engine::ports::World;
-use coffer_storage_engine::tier::{TierCounts, TierLocation, TierStatus};
+use coffer_storage_engine::tier::{Tier, TierCounts, TierLocation, TierStatus};
 use coffer_types::BucketName;
 use futures::future::{self, Either};
 
@@ -27,20 +27,29 @@ pub fn location(target: &str, place: &str, remote_class: Option<String>) -> Opti
 }
 
 /// What an administrator should know about the bucket of a new tier.
-pub async fn warnings(target: &Target, location: &TierLocation, world: &World) -> Vec<String> {
-    let is_versioned = async {
-        let bucket =
-            Source::new(target, world).ok()?.bucket(BucketName::parse(&location.bucket).ok()?);
-        // The key need not be allowed to ask this.
-        let timeout = world.runtime.sleep(SAVE_TEST_TIMEOUT);
-        match future::select(pin!(bucket.is_versioned()), timeout).await {
-            Either::Left((result, _)) => result.ok(),
-            Either::Right(_) => None,
-        }
+pub async fn warnings(target: &Target, tier: &Tier, world: &World) -> Vec<String> {
+    let (Ok(source), Ok(name)) =
+        (Source::new(target, world), BucketName::parse(&tier.location.bucket))
+    else {
+        return Vec::new();
     };
-    let warning = "the bucket keeps versions, so deleting frees no space there: give it a lifecycle \
-                   rule that expires noncurrent versions and delete markers";
-    Vec::from_iter((is_versioned.await == Some(true)).then(|| warning.to_owned()))
+    let (bucket, test) = (source.bucket(name), tier.test_file());
+    // The key need not be allowed to ask about versions.
+    let tests = pin!(future::join(bucket.is_versioned(), store::test_checksums(&bucket.0, &test)));
+    let Either::Left(((is_versioned, verifies_checksums), _)) =
+        future::select(tests, world.runtime.sleep(SAVE_TEST_TIMEOUT)).await
+    else {
+        return Vec::new();
+    };
+    let versions = "the bucket keeps versions, so deleting frees no space there: give it a lifecycle \
+                    rule that expires noncurrent versions and delete markers";
+    let checksums = "the server has not rejected a wrong checksum, so each file is downloaded once \
+                     after its upload: the provider may charge for that";
+    let all = [
+        matches!(is_versioned, Ok(true)).then_some(versions),
+        (!matches!(verifies_checksums, Ok(true))).then_some(checksums),
+    ];
+    all.into_iter().flatten().map(str::to_owned).collect()
 }
 
 /// What is wrong with a tier, the worst first.

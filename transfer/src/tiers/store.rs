@@ -16,10 +16,12 @@ use coffer_control_plane::tiers::Tiers;
 use coffer_storage_engine::ports::{TierBody, TierCall, TierFile, TierStore, World};
 use coffer_storage_engine::tier::{TierLocation, TierProblem};
 use coffer_types::BucketName;
+use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
 use hyper::{HeaderMap, StatusCode};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore, oneshot};
 
+use crate::probe::s3::{WRONG_MD5, is_wrong_digest};
 use crate::source::Source;
 use crate::source::xml::Element;
 use crate::sync::lock;
@@ -48,6 +50,9 @@ struct Connection {
     is_hung: AtomicBool,
     /// The reads that may wait for a server that hangs.
     trials: Semaphore,
+    /// The result of [`test_checksums`]. It is not stored, because a changed target may lead to
+    /// another server.
+    verifies_checksums: OnceCell<bool>,
 }
 
 impl Connection {
@@ -75,6 +80,35 @@ fn problem(error: S3Error) -> TierProblem {
     }
 }
 
+/// Whether the server rejects an upload with a wrong checksum. It must have accepted one with a right
+/// checksum before. Fails if the response does not tell.
+pub(super) async fn test_checksums(client: &S3Client, key: &str) -> Result<bool, S3Error> {
+    let mut headers = HeaderMap::new();
+    headers.insert("content-md5", WRONG_MD5);
+    match client.put(key, &headers, &[Bytes::from_static(b"coffer test")]).await {
+        Ok(_) => client.delete(key).await.map(|()| false),
+        Err(error) if is_wrong_digest(&error) => Ok(true),
+        Err(error) => Err(error),
+    }
+}
+
+/// The value of `Content-MD5`: the one checksum that every S3 store accepts, and that satisfies a
+/// bucket with object lock.
+async fn content_md5(world: &World, body: Vec<Bytes>) -> Result<String, TierProblem> {
+    let (sender, receiver) = oneshot::channel();
+    let hash = move || {
+        let mut md5 = md5_simd::Md5::new();
+        for bytes in &body {
+            md5.update(bytes);
+        }
+        let digest: [u8; 16] = md5.finalize();
+        // The upload may have been cancelled.
+        let _ = sender.send(base64_simd::STANDARD.encode_to_string(digest));
+    };
+    world.runtime.spawn_blocking("tier-checksum", Box::new(hash));
+    receiver.await.map_err(|_| unavailable("the server is stopping"))
+}
+
 impl S3Targets {
     /// Connects to nothing yet.
     pub fn new(tiers: Tiers, world: World) -> Self {
@@ -93,8 +127,9 @@ impl S3Targets {
         let server = server.with_retries(Retries::Brief);
         let paced = server.bucket(bucket.clone()).with_limiter(Arc::new(limiter(&target)));
         let (client, trials) = (server.bucket(bucket), Semaphore::new(TRIALS_MAX));
+        let (is_hung, verifies_checksums) = (false.into(), OnceCell::new());
         let connection =
-            Arc::new(Connection { target, client, paced, is_hung: false.into(), trials });
+            Arc::new(Connection { target, client, paced, is_hung, trials, verifies_checksums });
         lock(&self.connections).insert(key, Arc::clone(&connection));
         Ok(connection)
     }
@@ -107,9 +142,24 @@ impl TierStore for S3Targets {
             if let Some(class) = &at.remote_class {
                 headers.insert("x-amz-storage-class", class.parse().map_err(unavailable)?);
             }
+            let md5 = content_md5(&self.world, body.clone()).await?;
+            headers.insert("content-md5", md5.parse().map_err(unavailable)?);
             let length: usize = body.iter().map(Bytes::len).sum();
             let client = if length < PACED_MIN { &connection.client } else { &connection.paced };
             client.put(key, &headers, &body).await.map(drop).map_err(problem)
+        })
+    }
+
+    fn verifies_checksums<'a>(
+        &'a self,
+        at: &'a TierLocation,
+        test: &'a str,
+    ) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let Ok(connection) = self.connect(at) else { return false };
+            let Connection { client, verifies_checksums, .. } = &*connection;
+            let result = verifies_checksums.get_or_try_init(|| test_checksums(client, test)).await;
+            matches!(result, Ok(&true))
         })
     }
 

@@ -103,7 +103,7 @@ impl StoredRange {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Replacement {
-    /// A reserved piece, which was uploaded and read back.
+    /// A reserved piece, whose upload was verified.
     Piece { id: ExtentId, crc64: u64, piece: Piece },
     /// An extent whose shards are durable.
     Local(NewExtent),

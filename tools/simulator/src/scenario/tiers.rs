@@ -15,6 +15,7 @@ use coffer_storage_engine::tier::{
     NewTier, RestoreObject, TierChange, TierError, TierLocation, TierProblem, TierStatus,
 };
 use coffer_types::Timestamp;
+use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
 
 use super::backups::{back_up_with, open_restored};
@@ -44,6 +45,7 @@ enum Fault {
 struct State {
     files: BTreeMap<String, Bytes>,
     fault: Fault,
+    verifies_checksums: bool,
 }
 
 /// The server of the tier, which outlives the store's processes.
@@ -99,6 +101,9 @@ impl TierStore for Connection {
             let body = Bytes::from(body.concat());
             let stored = match state.fault {
                 Fault::Full => return Err(TierProblem::Unavailable("full".into())),
+                Fault::Truncates | Fault::StoresOtherBytes if state.verifies_checksums => {
+                    return Err(TierProblem::Unavailable("wrong checksum".into()));
+                }
                 Fault::Truncates => body.slice(..body.len() - 1),
                 Fault::StoresOtherBytes => flipped(&body),
                 _ => body,
@@ -109,6 +114,10 @@ impl TierStore for Connection {
                 _ => Ok(()),
             }
         })
+    }
+
+    fn verifies_checksums<'a>(&'a self, _: &'a TierLocation, _: &'a str) -> BoxFuture<'a, bool> {
+        Box::pin(std::future::ready(self.remote.state().verifies_checksums))
     }
 
     fn get<'a>(
@@ -159,7 +168,9 @@ pub(super) fn moves_and_faults(rig: &mut Rig) -> Checked {
     site.tier.replace(Some(remote.clone()));
     site.class.set(CLASS);
     site.drives_are_sound.set(true);
-    rig.create((0..site.pick(&[1, 1, 3, 4])).map(|_| site.new_roomy_drive()).collect())?;
+    let drives = site.pick(&[1, 1, 3, 4]);
+    remote.state().verifies_checksums = drives == 3;
+    rig.create((0..drives).map(|_| site.new_roomy_drive()).collect())?;
     rig.step(async |store| store.change_cold(KEYS).await)?;
     rig.step(async |store| store.create_tier().await)?;
     rig.step(async |store| store.change_tier(|it| it.confirm = true).await)?;
