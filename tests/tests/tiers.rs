@@ -25,7 +25,7 @@ fn in_minio() {
     let classes = [
         ("objects.py", "Objects", 4),
         ("management.py", "Management", 6),
-        ("faults.py", "Faults", 3),
+        ("faults.py", "Faults", 4),
         ("backups.py", "Backups", 6),
         ("recovery.py", "Recovery", 5),
     ];

@@ -13,8 +13,9 @@ use futures::stream::{FuturesUnordered, StreamExt};
 
 use super::copies::Registration;
 use super::plan::Goal;
+use super::rejected::Rejected;
 use super::removal::Remover;
-use super::transfer::Transfer;
+use super::transfer::{Failures, Transfer};
 use super::{WorkError, batch_len, check, heartbeat, manage, propose, restore};
 use crate::backoff::Backoff;
 use crate::error::chain;
@@ -33,6 +34,8 @@ use crate::store::paused::Paused;
 
 /// A scan waits while so many versions are queued, because it may run on a full drive.
 const QUEUED_MAX: u64 = 10_000;
+/// After so many rejected uploads in a row the tier is probably full, and the loop pauses.
+const REJECTIONS_MAX: u32 = 8;
 
 /// Connects the store to its tiers, and starts their jobs. Only the first call counts.
 pub(crate) fn start(store: &Store, remote: Arc<dyn TierStore>) {
@@ -204,8 +207,10 @@ impl Worker<'_> {
 
     async fn keep_moving(&self, direction: Direction) {
         let store = self.store;
-        let (look_every, mut is_cautious) = (store.limits().look_every, false);
+        let look_every = store.limits().look_every;
         let mut backoff = Backoff::new(look_every, heartbeat(store));
+        let mut failures =
+            Failures { is_cautious: false, skipped: None, rejected: Rejected::new(backoff) };
         if direction == Direction::Out {
             store.until_resumed(self.part()).await;
         }
@@ -215,12 +220,14 @@ impl Worker<'_> {
                 store.sleep(look_every).await;
                 continue;
             }
-            let error = self.pass(direction, is_cautious).await.err();
-            self.note_transfers(direction, error.as_ref());
-            is_cautious = matches!(error, Some(WorkError::Tier(_)));
-            if error.is_none() {
+            let error = self.pass(direction, &mut failures).await.err();
+            failures.is_cautious |= matches!(error, Some(WorkError::Tier(_)));
+            // Rejected versions have their own pauses, so they do not delay new ones.
+            if error.is_none() && failures.skipped.is_none() {
                 backoff.reset();
             }
+            let error = error.or_else(|| failures.problem().map(WorkError::Version));
+            self.note_transfers(direction, error.as_ref());
             store.sleep(backoff.next_pause()).await;
         }
     }
@@ -234,29 +241,45 @@ impl Worker<'_> {
 
     /// Tries everything that waits at least once. That can take days, so the groups take turns, those
     /// that have finished go on with new work, and the state is reported as it changes.
-    async fn pass(&self, direction: Direction, mut is_cautious: bool) -> Result<(), WorkError> {
+    async fn pass(&self, direction: Direction, failures: &mut Failures) -> Result<(), WorkError> {
         let store = self.store;
         let goal = Goal::new(store, self.class, direction);
         let mut cursors: Vec<_> = store.data_groups().map(|it| (it, Cursor::default())).collect();
-        let mut skipped = None;
+        let mut rejections = 0;
+        failures.skipped = None;
         while cursors.iter().any(|(_, cursor)| !cursor.has_finished) {
             for (group, cursor) in &mut cursors {
-                let tier = &self.current_tier()?;
-                let mut transfer =
-                    Transfer { store, tier, group: *group, goal, is_cautious, skipped: None };
-                match direction {
-                    Direction::Out => self.step_out(&mut transfer, cursor).await?,
-                    Direction::Back => self.step_back(&mut transfer, cursor).await?,
+                let (tier, group) = (&self.current_tier()?, *group);
+                let before = (failures.is_cautious, failures.problem());
+                let mut transfer = Transfer {
+                    store,
+                    tier,
+                    group,
+                    goal,
+                    failures: &mut *failures,
+                    has_moved: false,
+                };
+                let step = match direction {
+                    Direction::Out => self.step_out(&mut transfer, cursor).await,
+                    Direction::Back => self.step_back(&mut transfer, cursor).await,
+                };
+                if transfer.has_moved {
+                    rejections = 0;
                 }
-                cursor.has_finished |= cursor.is_queue_done && cursor.is_scan_done;
-                if transfer.skipped.is_some() || is_cautious != transfer.is_cautious {
-                    skipped = transfer.skipped.or(skipped);
-                    self.note_transfers(direction, skipped.as_ref());
+                match step {
+                    Ok(()) => cursor.has_finished |= cursor.is_queue_done && cursor.is_scan_done,
+                    Err(WorkError::Rejected { .. }) if rejections < REJECTIONS_MAX => {
+                        rejections += 1
+                    }
+                    Err(error) => return Err(error),
                 }
-                is_cautious = transfer.is_cautious;
+                if before != (failures.is_cautious, failures.problem()) {
+                    let problem = failures.problem().map(WorkError::Version);
+                    self.note_transfers(direction, problem.as_ref());
+                }
             }
         }
-        skipped.map_or(Ok(()), Err)
+        Ok(())
     }
 
     async fn step_out(
@@ -325,16 +348,19 @@ impl Worker<'_> {
             let versions = rows.take(batch_len(store)).map(|row| Ok(key_suffix(&row?.0).to_vec()));
             versions.collect::<Result<Vec<_>, MetadataError>>()?
         };
-        (cursor.is_queue_done, cursor.queue) = (queued.is_empty(), queued.last().cloned());
         if may_move {
+            transfer.retry_rejected().await?;
             transfer.versions(&queued).await?;
         }
+        // Only now, so that the other versions of a page get their turn after a rejection.
+        (cursor.is_queue_done, cursor.queue) = (queued.is_empty(), queued.last().cloned());
         let (seen, versions) = {
             let (view, mut done) = (store.view(group), Vec::new());
             let is_closed =
                 goal.direction == Direction::Out && !TierRow::read(&view, self.class)?.is_open;
             for version in queued {
                 if is_closed || !goal.has_work(&view, &version)? {
+                    transfer.failures.rejected.remove(&version);
                     done.push(version);
                 }
             }

@@ -14,6 +14,7 @@ mod copies;
 pub(crate) mod job;
 pub(crate) mod manage;
 mod plan;
+mod rejected;
 mod removal;
 pub(crate) mod restore;
 pub(crate) mod status;
@@ -24,7 +25,7 @@ use std::time::Duration;
 use coffer_types::GroupId;
 
 use crate::documents::{self, DocumentError, PutDocument};
-use crate::metadata::command::TierCommand;
+use crate::metadata::command::{TierCommand, VersionKey};
 use crate::metadata::{Command, MetadataError, Outcome};
 use crate::store::Store;
 
@@ -46,6 +47,10 @@ pub(crate) enum WorkError {
     /// Only this version is affected, so the others can go on.
     #[error("{0}")]
     Version(String),
+    /// The tier responds, but has not stored a piece of this version. It may be full, or object to
+    /// only these bytes.
+    #[error("{why}")]
+    Rejected { version: VersionKey, why: String },
 }
 
 async fn propose(

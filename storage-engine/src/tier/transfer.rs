@@ -7,6 +7,7 @@ use futures::stream::{FuturesUnordered, StreamExt, TryStreamExt};
 use tokio::sync::Semaphore;
 
 use super::plan::{Goal, Unit};
+use super::rejected::Rejected;
 use super::{WorkError, batch_len, copies, propose, unique_number};
 use crate::drive::{capacity, placement};
 use crate::error::chain;
@@ -34,10 +35,25 @@ pub(super) struct Transfer<'a> {
     pub(super) tier: &'a Tier,
     pub(super) group: GroupId,
     pub(super) goal: Goal,
+    pub(super) failures: &'a mut Failures,
+    /// Whether any bytes have moved.
+    pub(super) has_moved: bool,
+}
+
+/// What the loop of one tier and direction remembers of its failures.
+pub(super) struct Failures {
     /// Set after a failure, so that a tier that still fails gets one piece, and not a whole batch.
     pub(super) is_cautious: bool,
-    /// The last failure that concerned only one version.
-    pub(super) skipped: Option<WorkError>,
+    /// Why the last version of this pass that could not be read was skipped.
+    pub(super) skipped: Option<String>,
+    pub(super) rejected: Rejected,
+}
+
+impl Failures {
+    /// What keeps single versions from moving.
+    pub(super) fn problem(&self) -> Option<String> {
+        self.rejected.problem().or_else(|| self.skipped.clone())
+    }
 }
 
 /// A swap whose bytes are in place.
@@ -51,6 +67,9 @@ impl Transfer<'_> {
     pub(super) async fn versions(&mut self, versions: &[VersionKey]) -> Result<(), WorkError> {
         let mut batch = Vec::new();
         for version in versions {
+            if self.failures.rejected.contains(version) {
+                continue;
+            }
             let mut part = 0;
             loop {
                 let planned = self.goal.next_units(&self.store.view(self.group), version, part)?;
@@ -58,13 +77,27 @@ impl Transfer<'_> {
                 part = next;
                 for unit in units {
                     batch.push(unit);
-                    if self.is_cautious || batch.len() == batch_len(self.store) {
+                    if self.failures.is_cautious || batch.len() == batch_len(self.store) {
                         self.batch(std::mem::take(&mut batch)).await?;
                     }
                 }
             }
         }
         if batch.is_empty() { Ok(()) } else { self.batch(batch).await }
+    }
+
+    /// Retries the rejected versions that are due, until one fails again.
+    pub(super) async fn retry_rejected(&mut self) -> Result<(), WorkError> {
+        let (store, group) = (self.store, self.group);
+        let now = || store.world().clock.monotonic();
+        while let Some(version) = self.failures.rejected.take_due(group, now()) {
+            self.failures.is_cautious = true;
+            match self.versions(&[version]).await {
+                Err(WorkError::Rejected { .. }) => break,
+                result => result?,
+            }
+        }
+        Ok(())
     }
 
     async fn batch(&mut self, units: Vec<Unit>) -> Result<(), WorkError> {
@@ -82,7 +115,7 @@ impl Transfer<'_> {
             None
         };
         let (ready, skipped, failure) = self.move_all(units, reserved_at, nonce).await;
-        self.skipped = skipped.or(self.skipped.take());
+        self.failures.skipped = skipped.or(self.failures.skipped.take());
         if !ready.is_empty() {
             // A backup would have to retain the local bytes, and is aborted if those are too many.
             while reserved_at.is_some()
@@ -94,18 +127,23 @@ impl Transfer<'_> {
                 ready.into_iter().map(|it| (it.swap, it.written)).unzip();
             let _epochs: Vec<_> = written.into_iter().flatten().map(Written::hand_over).collect();
             propose(store, self.group, class, TierCommand::Swap(swaps)).await?;
-            self.is_cautious = false;
+            (self.failures.is_cautious, self.has_moved) = (false, true);
+        }
+        if let Some(WorkError::Rejected { version, why }) = &failure {
+            let now = store.world().clock.monotonic();
+            self.failures.rejected.add(self.group, version.clone(), why.clone(), now);
+            self.failures.is_cautious = true;
         }
         failure.map_or(Ok(()), Err)
     }
 
-    /// Returns what is ready, the last failure of a single version, and the failure that ended it.
+    /// Returns what is ready, why the last unreadable version was skipped, and the failure that ended it.
     async fn move_all(
         &self,
         units: Vec<Unit>,
         reserved_at: Option<u64>,
         nonce: u64,
-    ) -> (Vec<Ready>, Option<WorkError>, Option<WorkError>) {
+    ) -> (Vec<Ready>, Option<String>, Option<WorkError>) {
         let budget = PIECES_AT_ONCE * self.goal.piece_max;
         let memory = Semaphore::new(usize::try_from(budget).expect("it is bounded"));
         let mut running = FuturesUnordered::new();
@@ -124,7 +162,7 @@ impl Transfer<'_> {
         while let Some(result) = running.next().await {
             match result {
                 Ok(moved) => ready.extend(moved),
-                Err(error @ WorkError::Version(_)) => skipped = Some(error),
+                Err(WorkError::Version(why)) => skipped = Some(why),
                 Err(error) => return (ready, skipped, Some(error)),
             }
         }
@@ -143,7 +181,13 @@ impl Transfer<'_> {
         let (class, is_first) = (self.tier.class, unit.is_first);
         let piece = Piece { class, nonce, is_first, block_len, checksums };
         let stored = StoredPiece { id, len: unit.range.len(), piece: piece.clone() };
-        put_verified(self.store, self.tier, stored, body.list).await?;
+        if let Err(problem) = put_verified(self.store, self.tier, stored, body.list).await {
+            self.probe().await?;
+            let version = unit.range.version;
+            let Some(name) = self.name_of(&version)? else { return Ok(None) };
+            let why = format!("the upload of {name} has failed: {problem}");
+            return Err(WorkError::Rejected { version, why });
+        }
         let swap = Swap { range: unit.range, to: Replacement::Piece { id, crc64, piece } };
         Ok(Some(Ready { swap, written: None }))
     }
@@ -182,18 +226,28 @@ impl Transfer<'_> {
                 if self.goal.direction == Direction::Back && !error.problem.is_damage() =>
             {
                 // The tier may reject only this file, which must not hold up the others.
-                copies::probe(&**self.store.extents().tiers().store()?, self.tier).await?;
+                self.probe().await?;
                 error.problem.to_string()
             }
             Err(error) => chain(&error),
         };
-        let version = &unit.range.version;
+        let Some(name) = self.name_of(&unit.range.version)? else { return Ok(None) };
+        Err(WorkError::Version(format!("{name} cannot be read: {why}")))
+    }
+
+    /// Fails if the tier as a whole is unavailable.
+    async fn probe(&self) -> Result<(), TierProblem> {
+        copies::probe(&**self.store.extents().tiers().store()?, self.tier).await
+    }
+
+    /// How messages name a version; `None` if it was deleted meanwhile.
+    fn name_of(&self, version: &[u8]) -> Result<Option<String>, MetadataError> {
         let Some(row) = query::get::<VersionRow>(&self.store.view(self.group), version)? else {
             return Ok(None);
         };
         let names = query::bucket_names(&self.store.view(GroupId::SYSTEM))?;
         let (_, name) = query::named_version(&names, version, &row)?;
-        Err(WorkError::Version(format!("{name} cannot be read: {why}")))
+        Ok(Some(name.to_string()))
     }
 }
 

@@ -1,5 +1,7 @@
 """A tier that is down, rejects its key, is full or slow, or returns other bytes."""
 
+import hashlib
+import os
 import unittest
 
 from botocore.exceptions import BotoCoreError
@@ -117,6 +119,28 @@ class Faults(TierCase):
             await_tier(node, name, state="healthy", versions=1)
         self.assert_reads(s3, bodies)
         wait("the failed uploads are removed", lambda: len(self.files()) == len(bodies))
+
+    def test_rejected_uploads_are_named_and_hold_up_no_others(self):
+        relay = self.relay()
+        node, s3 = self.store_with_tier(relay.url)
+        node.announced.append(FAILS)
+        bodies = {key: os.urandom(1000) for key in ("a", "b-rejected", "c-rejected", "d", "e")}
+        etags = {hashlib.md5(it).hexdigest() for key, it in bodies.items() if "rejected" in key}
+
+        def reject(response):
+            is_rejected = response.headers.get("etag", "").strip('"') in etags
+            return error(413, "EntityTooLarge")(response) if is_rejected else response
+
+        spoil(relay, "^PUT .*/data/", reject)
+        for key, body in bodies.items():
+            s3.put_object(Bucket="data", Key=key, Body=body, StorageClass=CLASS)
+        shown = await_tier(node, state="failing", versions=3, queued=2)
+        self.assertRegex(str(shown["problems"]), "2 versions wait.*b-rejected.*EntityTooLarge")
+        s3.delete_object(Bucket="data", Key="b-rejected")
+        del bodies["b-rejected"]
+        relay.faults.clear()
+        await_tier(node, state="healthy", versions=4)
+        self.assert_reads(s3, bodies)
 
     def test_reads_never_return_other_bytes(self):
         relay = self.relay()
