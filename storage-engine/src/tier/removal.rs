@@ -6,14 +6,14 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId};
 use futures::future::join_all;
 
-use super::{WorkError, backups, heartbeat, propose};
+use super::{WorkError, backups, copies, heartbeat, propose};
 use crate::metadata::MetadataError;
 use crate::metadata::command::TierCommand;
 use crate::metadata::lifecycle::Source;
 use crate::metadata::rows::{GcRow, Row};
 use crate::metadata::tables::{LIFECYCLE_DUE, gc_key, parse_extent_key};
 use crate::metadata::tier::{DeletedPieceRow, key_suffix};
-use crate::model::Tier;
+use crate::model::{Tier, TierProblem};
 use crate::planted::PlantedBug;
 use crate::store::Store;
 
@@ -43,19 +43,20 @@ impl Remover {
         tier: &Tier,
         deadline: Duration,
     ) -> Result<(), WorkError> {
+        let mut failure = None;
         for group in store.data_groups() {
             let mut idle_pages = 0;
             while idle_pages < IDLE_PAGES_MAX && store.world().clock.monotonic() < deadline {
                 let due = self.next_page(store, tier, group)?;
                 let due = without_backups(store, group, due)?;
                 idle_pages += usize::from(due.is_empty());
-                remove(store, tier, group, &due).await?;
+                failure = remove(store, tier, group, &due).await?.or(failure);
                 if !self.cursors.contains_key(&group) {
                     break;
                 }
             }
         }
-        Ok(())
+        failure.map_or(Ok(()), |problem| Err(problem.into()))
     }
 
     /// Those of the next rows that have waited long enough, and that have no readers.
@@ -111,10 +112,17 @@ fn without_backups(
     Ok(due)
 }
 
-async fn remove(store: &Store, tier: &Tier, group: GroupId, due: &[Due]) -> Result<(), WorkError> {
+/// Returns why the last file that the tier kept was not removed. Fails if the tier is down.
+async fn remove(
+    store: &Store,
+    tier: &Tier,
+    group: GroupId,
+    due: &[Due],
+) -> Result<Option<TierProblem>, WorkError> {
     let remote = store.extents().tiers().store()?;
     let (mut removed, mut failure) = (Vec::new(), None);
     for some in due.chunks(REQUESTS_AT_ONCE) {
+        let removed_before = removed.len();
         let names: Vec<_> = some.iter().map(|it| tier.piece_name(it.id, it.nonce)).collect();
         let requests: Vec<_> = names.iter().map(|it| remote.remove(&tier.location, it)).collect();
         for (piece, result) in some.iter().zip(join_all(requests).await) {
@@ -123,12 +131,15 @@ async fn remove(store: &Store, tier: &Tier, group: GroupId, due: &[Due]) -> Resu
                 Err(problem) => failure = Some(problem),
             }
         }
-        if failure.is_some() {
+        if removed.len() == removed_before {
             break;
         }
     }
     if !removed.is_empty() {
         propose(store, group, tier.class, TierCommand::Forget(removed)).await?;
     }
-    failure.map_or(Ok(()), |problem| Err(problem.into()))
+    if failure.is_some() {
+        copies::probe(&**remote, tier).await?;
+    }
+    Ok(failure)
 }
