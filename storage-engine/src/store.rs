@@ -10,6 +10,7 @@ pub(crate) mod lifecycle;
 pub(crate) mod maintenance;
 pub(crate) mod paused;
 pub(crate) mod rejections;
+pub(crate) mod resident;
 pub(crate) mod store_keys;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

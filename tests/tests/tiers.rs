@@ -23,7 +23,7 @@ fn run(programs: &[&str], classes: &[(&str, &str, usize)]) {
 #[test]
 fn in_minio() {
     let classes = [
-        ("objects.py", "Objects", 4),
+        ("objects.py", "Objects", 5),
         ("management.py", "Management", 6),
         ("faults.py", "Faults", 4),
         ("backups.py", "Backups", 6),

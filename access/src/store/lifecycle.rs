@@ -7,7 +7,9 @@ use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::lifecycle::{
     Expiry, LifecycleRules, LifecycleStatus, Preview, PreviewRequest, Rule,
 };
-use coffer_types::AuditTopic;
+use coffer_storage_engine::object::StoredHeader;
+use coffer_storage_engine::tier::ResidentPrefix;
+use coffer_types::{AuditTopic, PackageFormat};
 use futures::future::BoxFuture;
 
 use super::Store;
@@ -19,6 +21,28 @@ use crate::model::entry::{Properties, properties};
 const AUDITED_RULES_MAX: usize = 20;
 
 impl Store {
+    /// Keeps the metadata of repositories out of tiers. `is_metadata` gets a path, and the user metadata
+    /// of the object there. Call it before tiers and lifecycle rules are started.
+    pub fn keep_metadata_resident(
+        &self,
+        is_metadata: fn(PackageFormat, &str, &[StoredHeader]) -> bool,
+    ) {
+        let access = Arc::downgrade(&self.access);
+        self.engine.keep_resident(Arc::new(move || {
+            let access = access.upgrade().filter(|access| access.refresh().is_ok())?;
+            let prefixes = access.repositories().into_iter().map(|repository| {
+                let format = repository.format;
+                ResidentPrefix {
+                    bucket: repository.bucket.clone(),
+                    owner: repository.owner,
+                    prefix: repository.prefix.clone(),
+                    is_resident: Box::new(move |path, notes| is_metadata(format, path, notes)),
+                }
+            });
+            Some(prefixes.collect())
+        }));
+    }
+
     /// Starts to carry out lifecycle rules. They spare the current objects and the uploads of
     /// repositories, which only their formats may remove.
     pub fn start_lifecycle(&self) {

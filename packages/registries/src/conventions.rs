@@ -3,6 +3,7 @@
 
 use coffer_access::{Principal, Repository};
 use coffer_package_types::{Capabilities, RepositoryKind, Setup};
+use coffer_storage_engine::object::StoredHeader;
 
 use crate::facts::{Dependency, Detail, Download, FileFacts, PackageFacts, VersionFacts};
 use crate::failure::Failure;
@@ -88,6 +89,13 @@ pub(crate) trait Conventions: Sync {
     /// What clients read about a package. The paths do not depend on its versions.
     fn render(&self, _record: &Record) -> Vec<Rendering> {
         Vec::new()
+    }
+
+    /// Whether an object is no published file, but something that this server derives, or reads to list
+    /// packages. `notes` is its user metadata. Lists of caches, and paths below `.coffer/` other than
+    /// deleted files, are metadata in every format.
+    fn is_metadata(&self, _path: &str, _notes: &[StoredHeader]) -> bool {
+        false
     }
 
     /// The version that an installation would get.

@@ -116,7 +116,7 @@ pub use manage::{
 };
 pub use problems::{ProblemKind, RepositoryProblem};
 pub use promotion::Suites;
-pub use registries::{Outcome, Registries};
+pub use registries::{Outcome, Registries, is_metadata};
 pub use remote::{Remote, RemoteSettings};
 pub use search::CategoryChange;
 pub use service::{Answer, Mount, StreamedRequest, is_registry_path, redacted_path};

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use coffer_access::{Access, Actor, ApiHeaders, Client, Principal, Repository, Sent, Store};
 use coffer_control_plane::{BucketSettings, Iam, Repositories};
 use coffer_package_types::Capabilities;
+use coffer_storage_engine::object::StoredHeader;
 use coffer_types::{PackageFormat, RequestId};
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
@@ -293,6 +294,14 @@ fn client_format(mount: &Mount) -> Option<&'static dyn Format> {
     mount.repository.as_ref().map(|repository| format_of(repository.format))
 }
 
+/// Whether the object at a path, with this user metadata, is one that its repository needs in order to
+/// work. The others are published or cached files.
+pub fn is_metadata(format: PackageFormat, path: &str, notes: &[StoredHeader]) -> bool {
+    (path.starts_with(".coffer/") && !path.starts_with(".coffer/deleted/"))
+        || path.split('/').any(|segment| segment == crate::cache::LISTS)
+        || format_of(format).is_metadata(path, notes)
+}
+
 pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {
     match format {
         PackageFormat::Files => &files::Files,
@@ -310,5 +319,61 @@ pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {
         PackageFormat::Nuget => &crate::nuget::Nuget,
         PackageFormat::Conda => &crate::conda::Conda,
         PackageFormat::Huggingface => &crate::huggingface::Huggingface,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::record::Record;
+
+    /// A format, paths of its metadata, and paths of its files. `D` stands for a digest.
+    const PATHS: [(&str, &str, &str); 10] = [
+        ("files", ".coffer/repository cache/a/@/@lists/a/", "a/1/a.json .coffer/deleted/i/0"),
+        ("cargo", "index/1/a", "crates/index/index-1.crate cache/a/@/1/a-1.crate"),
+        ("npm", "@a/b/index.json", "a/-/a-1.tgz cache/a/@/1/a-1.tgz"),
+        ("pypi", "simple/a/index.html packages/a/a.whl.metadata", "packages/simple/a.whl"),
+        ("go", "a/@v/v1.mod", "a/@v/v1.zip"),
+        ("nuget", "flat/a/1/a.nuspec", "flat/a/1/a.1.nupkg"),
+        ("rpm", "a.rpm.metadata cache/@index/@/@lists/repomd.xml", "a.rpm"),
+        (
+            "oci",
+            "a/manifests/D a/manifests/blobs cache/a/@/D/manifests cache/a/@/blobs/manifests",
+            "a/manifests/blobs/D cache/a/@/D/blobs",
+        ),
+        (
+            "huggingface",
+            "a/@commits/c .coffer/deleted/i/0 cache/a/@/c/tree/0",
+            "a/@blobs/s cache/a/@/D/lfs cache/a/@/c/files/tree/0",
+        ),
+        ("declarative", "blobs/a meta/a", ""),
+    ];
+
+    fn named(name: &str) -> PackageFormat {
+        PackageFormat::ALL.into_iter().find(|it| it.to_string() == name).expect("a format")
+    }
+
+    #[test]
+    fn metadata_is_told_from_files() {
+        let digest = format!("sha256:{}", "0".repeat(64));
+        for (format, metadata, files) in PATHS {
+            for (paths, expected) in [(metadata, true), (files, false)] {
+                for path in paths.replace('D', &digest).split_whitespace() {
+                    assert_eq!(is_metadata(named(format), path, &[]), expected, "{format} {path}");
+                }
+            }
+        }
+        let of_blob = [StoredHeader { name: "store".to_owned(), value: "primary".to_owned() }];
+        assert!(!is_metadata(named("declarative"), "blobs/a", &of_blob));
+    }
+
+    #[test]
+    fn every_rendering_is_metadata() {
+        let record = Record { name: "tool".to_owned(), ..Record::default() };
+        for format in PackageFormat::ALL {
+            for rendering in format_of(format).render(&record) {
+                assert!(is_metadata(format, &rendering.path, &[]), "{}", rendering.path);
+            }
+        }
     }
 }

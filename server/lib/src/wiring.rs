@@ -149,6 +149,7 @@ fn assemble(
     let Foundation { engine, access, root_key, report, member } = foundation;
     let oauth = configure_sign_in(settings, &access)?;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
+    store.keep_metadata_resident(coffer_package_registries::is_metadata);
     let tiers = Tiers::new(engine.clone(), Arc::clone(&access));
     engine.start_tiers(Arc::new(coffer_transfer::tiers::S3Targets::new(tiers, system_world())));
     store.start_lifecycle();

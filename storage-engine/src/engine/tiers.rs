@@ -12,11 +12,17 @@ use crate::metadata::MetadataError;
 use crate::object::ObjectError;
 use crate::ports::TierStore;
 use crate::tier::{
-    BucketPreview, DependentBackups, NewTier, RestoreObject, RestoreOutcome, TierChange, TierError,
-    TierStatus, backups, job, manage, restore, status,
+    BucketPreview, DependentBackups, NewTier, ResidentPrefixes, RestoreObject, RestoreOutcome,
+    TierChange, TierError, TierStatus, backups, job, manage, restore, status,
 };
 
 impl Engine {
+    /// Names the versions that must stay on the drives. Those that are in a tier come back. Call it
+    /// once, before tiers and lifecycle rules are started.
+    pub fn keep_resident(&self, prefixes: ResidentPrefixes) {
+        self.store.lifecycle().resident.get_or_init(|| prefixes);
+    }
+
     /// Connects the store to its tiers, and starts their jobs. Until then, their objects cannot be read.
     pub fn start_tiers(&self, remote: Arc<dyn TierStore>) {
         job::start(&self.store, remote);

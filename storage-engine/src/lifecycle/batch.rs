@@ -9,6 +9,11 @@ use crate::metadata::MetadataError;
 use crate::metadata::command::{KeyVerdict, Scan, Schedule};
 use crate::metadata::lifecycle::{ActiveRules, DueRow, HintRow, History, Source, Walk, due_hints};
 use crate::model::{ClockHistory, RemovalKind};
+use crate::store::resident::Residents;
+
+/// After how many days a resident version is evaluated again. The deletion of its prefix's owner does
+/// that at once; this only keeps the hint that every key with a pending transition must have.
+const RESIDENT_DAYS: u32 = 365;
 
 /// The evaluation of a key. One with a long history takes several batches; after a restart it
 /// begins again.
@@ -33,6 +38,7 @@ pub(super) struct HintCursor {
 pub(super) struct Batch<'b> {
     pub(super) bucket: &'b OpenBucket,
     pub(super) rules: &'b ActiveRules<'b>,
+    pub(super) residents: Residents,
     pub(super) revision: u64,
     /// The date up to which rules act, and log time.
     pub(super) now: LogTimes,
@@ -121,7 +127,14 @@ impl Batch<'_> {
         let found = history.advance(&mut walk, &mut self.budget)?;
         let has = |kind| found.iter().any(|due| due.removal.kind == kind);
         let relies_on = if has(RemovalKind::Noncurrent) { walk.kept.clone() } else { Vec::new() };
-        let removals = found.iter().map(|due| due.removal).collect();
+        let mut removals = Vec::new();
+        for due in &found {
+            if self.residents.prevents(view, *id, &key, due.removal)? {
+                walk.next.get_or_insert(rules.day.after(self.now.clock, RESIDENT_DAYS));
+            } else {
+                removals.push(due.removal);
+            }
+        }
         let mut verdict = KeyVerdict { key, relies_on, removals, schedule: None };
         // Expiring the current version changes the history that the walk has seen. The hint that
         // `apply` then writes is the better one.

@@ -87,7 +87,7 @@ pub(crate) fn preview(
     let after = request.after.as_ref().map(|cursor| &cursor.key);
     let fresh = keys::page(&view, id, &active.prefixes(), after, limit)?;
     let fresh = fresh.into_iter().map(|key| PreviewCursor { key, walk: Walk::default() });
-    let clock = store.clock_history();
+    let (clock, residents) = (store.clock_history(), store.residents()?);
     let now = Some(times_at(super::now(store), request.at));
     let (mut preview, mut budget) = (Preview::default(), limit);
     for PreviewCursor { key, mut walk } in request.after.clone().into_iter().chain(fresh) {
@@ -105,7 +105,9 @@ pub(crate) fn preview(
         let found = history.advance(&mut walk, &mut budget)?;
         preview.locked += walk.locked;
         for due in &found {
-            preview.removals.count(due.removal.kind, due.bytes);
+            if !residents.prevents(&view, id, &key, due.removal)? {
+                preview.removals.count(due.removal.kind, due.bytes);
+            }
         }
         let removes = found.iter().any(|it| !matches!(it.removal.kind, RemovalKind::Transition(_)));
         if removes && preview.keys.len() < SAMPLES {

@@ -14,6 +14,7 @@ use crate::metadata::lifecycle::{PackedRules, Source, StateRow};
 use crate::model::{ClockHistory, ClockJump};
 use crate::planted::PlantedBug;
 use crate::store::Store;
+use crate::store::resident::Residents;
 
 /// A batch evaluates this many times fewer versions than a step of a sweep changes rows. Each
 /// removal changes about eight.
@@ -97,9 +98,13 @@ fn plan(store: &Store, ruled: &RuledBucket, memory: &mut Memory) -> Result<Plan,
     if memory.revision != state.revision {
         *memory = Memory { revision: state.revision, ..Memory::default() };
     }
+    // Most buckets belong to no other service, and need not list the prefixes of all that do.
+    let residents =
+        if context.protected.is_empty() { Residents::default() } else { store.residents()? };
     let batch = Batch {
         bucket: &bucket,
         rules: &rules,
+        residents,
         revision: state.revision,
         now: LogTimes { clock: date, log },
         clock: &history,

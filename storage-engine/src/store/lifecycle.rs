@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use coffer_types::{AccountId, BucketName};
 use tokio::sync::Notify;
 
+use super::resident::ResidentPrefixes;
 use crate::metadata::command::RuleContext;
 use crate::model::{Day, RemovalCounts};
 
@@ -32,6 +33,8 @@ pub(crate) struct LifecycleState {
     pub(crate) day: OnceLock<Day>,
     /// Set when the job starts.
     pub(crate) protected: OnceLock<ProtectedPrefixes>,
+    /// Set before the jobs of rules and tiers start.
+    pub(crate) resident: OnceLock<ResidentPrefixes>,
     /// Tells the job that rules have changed.
     pub(crate) changed: Notify,
     counters: Mutex<LifecycleCounters>,

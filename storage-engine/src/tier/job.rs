@@ -211,6 +211,7 @@ impl Worker<'_> {
         let mut backoff = Backoff::new(look_every, heartbeat(store));
         let mut failures =
             Failures { is_cautious: false, skipped: None, rejected: Rejected::new(backoff) };
+        let mut scanned = BTreeSet::new();
         if direction == Direction::Out {
             store.until_resumed(self.part()).await;
         }
@@ -220,7 +221,7 @@ impl Worker<'_> {
                 store.sleep(look_every).await;
                 continue;
             }
-            let error = self.pass(direction, &mut failures).await.err();
+            let error = self.pass(direction, &mut failures, &mut scanned).await.err();
             failures.is_cautious |= matches!(error, Some(WorkError::Tier(_)));
             // Rejected versions have their own pauses, so they do not delay new ones.
             if error.is_none() && failures.skipped.is_none() {
@@ -241,13 +242,22 @@ impl Worker<'_> {
 
     /// Tries everything that waits at least once. That can take days, so the groups take turns, those
     /// that have finished go on with new work, and the state is reported as it changes.
-    async fn pass(&self, direction: Direction, failures: &mut Failures) -> Result<(), WorkError> {
+    async fn pass(
+        &self,
+        direction: Direction,
+        failures: &mut Failures,
+        scanned: &mut BTreeSet<Vec<u8>>,
+    ) -> Result<(), WorkError> {
         let store = self.store;
-        let goal = Goal::new(store, self.class, direction);
         let mut cursors: Vec<_> = store.data_groups().map(|it| (it, Cursor::default())).collect();
         let mut rejections = 0;
         failures.skipped = None;
         while cursors.iter().any(|(_, cursor)| !cursor.has_finished) {
+            let goal = &Goal::new(store, self.class, direction)?;
+            if direction == Direction::Out {
+                // In this loop, so that no upload from before a prefix was known ends after its scan.
+                restore::bring_back_residents(store, goal, scanned).await?;
+            }
             for (group, cursor) in &mut cursors {
                 let (tier, group) = (&self.current_tier()?, *group);
                 let before = (failures.is_cautious, failures.problem());
@@ -298,7 +308,8 @@ impl Worker<'_> {
         }
         cursor.is_scan_done = true;
         if let Some(confirmed) = cursor.confirmed.filter(|_| state.counts.queued < QUEUED_MAX) {
-            let page = transfer.goal.scan(store, group, std::mem::take(&mut cursor.scan)).await?;
+            let page =
+                transfer.goal.scan(store, group, &[], std::mem::take(&mut cursor.scan)).await?;
             for some in page.versions.chunks(batch_len(store)) {
                 let versions = some.iter().map(|version| version.key.clone()).collect();
                 propose(store, group, class, TierCommand::Enqueue(versions)).await?;
@@ -322,7 +333,8 @@ impl Worker<'_> {
         let state = TierRow::read(&store.view(group), self.class)?;
         cursor.is_scan_done |= state.is_open || state.counts.pieces == 0;
         if cursor.is_queue_done && !cursor.is_scan_done {
-            let page = transfer.goal.scan(store, group, std::mem::take(&mut cursor.scan)).await?;
+            let page =
+                transfer.goal.scan(store, group, &[], std::mem::take(&mut cursor.scan)).await?;
             // The rest of the page is read again, after a look at the queue and at the tier's state.
             let versions = page.versions.into_iter().take(8 * batch_len(store));
             let versions: Vec<_> = versions.map(|version| version.key).collect();

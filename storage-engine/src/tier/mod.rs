@@ -30,6 +30,7 @@ use crate::metadata::{Command, MetadataError, Outcome};
 use crate::store::Store;
 
 pub use crate::model::{RestoreStatus, Tier, TierCounts, TierLocation, TierProblem, TierReadError};
+pub use crate::store::resident::{IsResident, ResidentPrefix, ResidentPrefixes};
 pub use backups::DependentBackups;
 pub use manage::{NewTier, TierChange, TierError};
 pub use restore::{RestoreObject, RestoreOutcome};

@@ -1,7 +1,5 @@
 //! Which ranges of which versions have to move.
 
-use std::ops::Bound;
-
 use coffer_types::{BucketId, GroupId, VersionSeq};
 
 use crate::index::IndexView;
@@ -12,6 +10,7 @@ use crate::metadata::tables::{VERSIONS, parse_version_key, part_key};
 use crate::metadata::tier::{RestoreRow, StoredPiece};
 use crate::metadata::{MetadataError, query};
 use crate::store::Store;
+use crate::store::resident::Residents;
 use crate::tasks::blocking;
 
 /// The most bytes of a piece, in fragments: 16 MiB. It is in memory while it moves.
@@ -22,11 +21,12 @@ const RUNS_MAX: usize = 32;
 const SCAN_STEPS: u32 = 10;
 
 /// Which bytes have to move.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct Goal {
     pub(super) class: u8,
     pub(super) direction: Direction,
     pub(super) piece_max: u64,
+    pub(super) residents: Residents,
 }
 
 /// A range that becomes one extent.
@@ -40,15 +40,21 @@ pub(super) struct Unit {
 pub(super) struct Candidate {
     pub(super) bucket: BucketId,
     pub(super) row: VersionRow,
+    is_resident: bool,
 }
 
 impl Goal {
-    pub(super) fn new(store: &Store, class: u8, direction: Direction) -> Self {
-        Self { class, direction, piece_max: PIECE_FRAGMENTS * store.limits().fragment_max as u64 }
+    pub(super) fn new(
+        store: &Store,
+        class: u8,
+        direction: Direction,
+    ) -> Result<Self, MetadataError> {
+        let piece_max = PIECE_FRAGMENTS * store.limits().fragment_max as u64;
+        Ok(Self { class, direction, piece_max, residents: store.residents()? })
     }
 
     pub(super) fn candidate(
-        self,
+        &self,
         view: &IndexView,
         version: &[u8],
     ) -> Result<Option<Candidate>, MetadataError> {
@@ -58,14 +64,15 @@ impl Goal {
             parsed.ok_or(MetadataError::Row { table: "versions" })?;
         let bucket = BucketId::from_bytes(*bucket);
         let exists = query::bucket(view, bucket)?.is_some_and(|it| seq > it.floor(&key));
+        let is_resident = self.residents.has(bucket, &key, &row);
         let applies = self.may_apply(&row)
             && (self.direction == Direction::Back
-                || view.row::<RestoreRow>(&RestoreRow::key(version))?.is_none());
-        Ok((exists && applies).then_some(Candidate { bucket, row }))
+                || (!is_resident && view.row::<RestoreRow>(&RestoreRow::key(version))?.is_none()));
+        Ok((exists && applies).then_some(Candidate { bucket, row, is_resident }))
     }
 
     /// A version can be in the tier of an earlier class, but never if it has the standard one.
-    fn may_apply(self, row: &VersionRow) -> bool {
+    fn may_apply(&self, row: &VersionRow) -> bool {
         match self.direction {
             Direction::Out => row.class == self.class,
             Direction::Back => row.class != 0,
@@ -74,12 +81,12 @@ impl Goal {
 
     /// The units of the first part from this number on that has any, and the number to go on from.
     pub(super) fn next_units(
-        self,
+        &self,
         view: &IndexView,
         version: &[u8],
         from_part: u16,
     ) -> Result<Option<(Vec<Unit>, u16)>, MetadataError> {
-        let Some(Candidate { bucket, row }) = self.candidate(view, version)? else {
+        let Some(Candidate { bucket, row, .. }) = self.candidate(view, version)? else {
             return Ok(None);
         };
         let Some(parts) = &row.parts else {
@@ -99,13 +106,13 @@ impl Goal {
         Ok(None)
     }
 
-    pub(super) fn has_work(self, view: &IndexView, version: &[u8]) -> Result<bool, MetadataError> {
+    pub(super) fn has_work(&self, view: &IndexView, version: &[u8]) -> Result<bool, MetadataError> {
         Ok(self.next_units(view, version, 0)?.is_some())
     }
 
     /// Joins and splits local runs into units of a piece's size. A piece always moves as a whole.
     fn units(
-        self,
+        &self,
         view: &IndexView,
         version: &[u8],
         part: u16,
@@ -141,24 +148,27 @@ impl Goal {
         Ok(units)
     }
 
-    /// The next versions of a group that have work.
+    /// The next versions of a group that have work, among the rows that begin with `prefix`.
     pub(super) async fn scan(
-        self,
+        &self,
         store: &Store,
         group: GroupId,
+        prefix: &[u8],
         after: VersionKey,
     ) -> Result<ScanPage, MetadataError> {
-        let own = store.clone();
+        let (own, goal, prefix) = (store.clone(), self.clone(), prefix.to_vec());
         let read = move || {
             let (view, mut page) = (own.view(group), ScanPage::default());
-            let mut rows = view.range(VERSIONS, Bound::Excluded(&after), Bound::Unbounded);
+            let mut rows = view.below(VERSIONS, &prefix, Some(&after));
             for _ in 0..SCAN_STEPS * own.limits().sweep_rows {
                 let Some((key, value)) = rows.next().transpose()? else {
                     return Ok(ScanPage { next: None, ..page });
                 };
                 let row = VersionRow::decode(&value)?;
-                if self.may_apply(&row) && self.has_work(&view, &key)? {
-                    page.versions.push(ScannedVersion { key: key.to_vec(), size: row.stored_size });
+                if goal.may_apply(&row) && goal.has_work(&view, &key)? {
+                    let is_resident = goal.candidate(&view, &key)?.is_some_and(|it| it.is_resident);
+                    let (key, size) = (key.to_vec(), row.stored_size);
+                    page.versions.push(ScannedVersion { key, size, is_resident });
                 }
                 (*key).clone_into(page.next.get_or_insert_default());
             }
@@ -171,6 +181,7 @@ impl Goal {
 pub(super) struct ScannedVersion {
     pub(super) key: VersionKey,
     pub(super) size: u64,
+    pub(super) is_resident: bool,
 }
 
 /// A page of a scan. It can be empty although more follow.

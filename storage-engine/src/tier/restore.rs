@@ -1,7 +1,10 @@
 //! Keeps a version of a tier on the drives for some days.
 
+use std::collections::BTreeSet;
+
 use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 
+use super::plan::Goal;
 use super::transfer::check_space;
 use super::{batch_len, propose};
 use crate::bucket::BucketRef;
@@ -9,12 +12,17 @@ use crate::metadata::command::{Direction, Outcome, TierCommand};
 use crate::metadata::lifecycle::Source;
 use crate::metadata::rows::Row;
 use crate::metadata::tables::{LIFECYCLE_DUE, version_key};
-use crate::metadata::tier::{QueueRow, RestoreRow, has_pieces, key_suffix, restore_status};
+use crate::metadata::tier::{
+    QueueRow, RestoreRow, TierRow, has_pieces, key_suffix, restore_status,
+};
 use crate::metadata::{MetadataError, query};
 use crate::model::{ReadOptions, VersionId};
 use crate::object::get::expected_version;
 use crate::object::{ObjectError, find};
 use crate::store::Store;
+
+/// For how long a resident version is restored. That limits only the attempts: it stays afterwards too.
+const RESIDENT_DAYS: u32 = 365;
 
 /// What to restore.
 #[derive(Clone, Debug)]
@@ -73,6 +81,36 @@ pub(crate) async fn restore(
         Outcome::VersionGone => Err(ObjectError::Conflict),
         _ => Ok(outcome),
     }
+}
+
+/// Restores the resident versions that are in the goal's tier: those that an earlier release has moved,
+/// or that moved before their prefix had its owner. `scanned` has the prefixes that need no search.
+pub(super) async fn bring_back_residents(
+    store: &Store,
+    goal: &Goal,
+    scanned: &mut BTreeSet<Vec<u8>>,
+) -> Result<(), MetadataError> {
+    let back = Goal { direction: Direction::Back, ..goal.clone() };
+    let stems: Vec<_> = goal.residents.stems().collect();
+    for (group, stem) in &stems {
+        let may_have_any = !scanned.contains(stem)
+            && TierRow::read(&store.view(*group), goal.class)?.counts.pieces > 0;
+        let mut next = may_have_any.then(Vec::new);
+        while let Some(after) = next {
+            let page = back.scan(store, *group, stem, after).await?;
+            let until = store.lifecycle().day().after(store.world().clock.wall(), RESIDENT_DAYS);
+            for version in page.versions {
+                if version.is_resident {
+                    // Uploads wait for this, so a full drive must not reject it.
+                    let command = TierCommand::Restore { version: version.key, until };
+                    propose(&store.urgent(), *group, goal.class, command).await?;
+                }
+            }
+            next = page.next;
+        }
+    }
+    *scanned = stems.into_iter().map(|(_, stem)| stem).collect();
+    Ok(())
 }
 
 /// Ends the restores whose date has come, so that their versions return to their tiers.

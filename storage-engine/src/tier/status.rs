@@ -118,10 +118,11 @@ pub(crate) async fn preview(
     for bucket in held_buckets(store, class)? {
         buckets.entry(bucket).or_default().has_rules = true;
     }
+    let goal = Goal::new(store, class, Direction::Out)?;
     for group in store.data_groups() {
         let mut next = Some(Vec::new());
         while let Some(after) = next {
-            let page = Goal::new(store, class, Direction::Out).scan(store, group, after).await?;
+            let page = goal.scan(store, group, &[], after).await?;
             let view = store.view(group);
             for version in page.versions {
                 let queued = QueueRow::key(class, Direction::Out, &version.key);

@@ -34,7 +34,7 @@ pub(super) struct Transfer<'a> {
     pub(super) store: &'a Store,
     pub(super) tier: &'a Tier,
     pub(super) group: GroupId,
-    pub(super) goal: Goal,
+    pub(super) goal: &'a Goal,
     pub(super) failures: &'a mut Failures,
     /// Whether any bytes have moved.
     pub(super) has_moved: bool,

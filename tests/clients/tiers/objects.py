@@ -6,12 +6,17 @@ import unittest
 from tier_fixture import CLASS, MIB, TierCase, await_tier, held, metric, put, read, tier, wait
 
 # isort: split
+from formats import FORMATS
 from migration import described, put_parts, set_versioning
 
 
 def restore(s3, key, days):
     response = s3.restore_object(Bucket="data", Key=key, RestoreRequest={"Days": days})
     return response["ResponseMetadata"]["HTTPStatusCode"]
+
+
+def downloads(relay):
+    return [it for it in relay.seen if it.startswith("GET") and "/data/" in it]
 
 
 def restore_header(s3, key):
@@ -126,6 +131,39 @@ class Objects(TierCase):
             response = node.ask("GET", path).expect(status)
         self.assertTrue(response.body == body)
 
+    def test_the_metadata_of_repositories_stays_on_the_drives(self):
+        relay = self.relay()
+        node, s3 = self.store_with_tier(relay.url)
+        repositories = [it(node) for it in FORMATS]
+        bodies = [it.published("tool", "1.0.0") for it in repositories]
+
+        def keys(condition):
+            listed = s3.list_objects_v2(Bucket="packages")["Contents"]
+            return {it["Key"] for it in listed if it["Size"] > 1 and condition(it)}
+
+        files = {it.key("tool", "1.0.0") for it in repositories if it.FORMAT != "oci"}
+        files |= keys(lambda it: "/tool/blobs/" in it["Key"])
+        rule = ["--transition", f"{CLASS}=0", "--larger-than", "1", "--yes"]
+        node.coffer("bucket", "lifecycle", "add", "packages", *rule)
+        wait("the files move", lambda: tier(node)["versions"] >= len(files))
+        await_tier(node, state="healthy")
+        self.assertEqual(keys(lambda it: it["StorageClass"] == CLASS), files)
+
+        # Metadata that has moved while it belonged to no repository comes back.
+        npm = next(it.name for it in repositories if it.FORMAT == "npm")
+        node.registry("delete", npm, "--objects", "keep", "--yes")
+        moving = files | keys(lambda it: it["Key"].startswith(f"{npm}/"))
+        wait("all of it moves", lambda: tier(node)["versions"] >= len(moving))
+        node.registry("create", npm, "--format", "npm", "--take-over")
+        await_tier(node, versions=len(files), state="healthy")
+        relay.seen.clear()
+        for repository in repositories:
+            self.assertEqual(repository.versions("tool"), ["1.0.0"])
+        self.assertEqual(downloads(relay), [])
+        self.assertEqual([it.read("tool", "1.0.0").body for it in repositories], bodies)
+        node.stop()
+        node.coffer("store", "check", *node.drives)
+
     def test_a_restore_brings_a_version_back_for_some_days(self):
         relay = self.relay()
         node, s3 = self.store_with_tier(relay.url)
@@ -147,7 +185,7 @@ class Objects(TierCase):
         self.assertEqual(s3.head_object(Bucket="data", Key="a")["StorageClass"], CLASS)
         relay.seen.clear()
         self.assert_reads(s3, bodies)
-        self.assertEqual([it for it in relay.seen if it.startswith("GET") and "/data/" in it], [])
+        self.assertEqual(downloads(relay), [])
 
         self.assertEqual(restore(s3, "a", 1), 200)
         await_tier(node, versions=1)

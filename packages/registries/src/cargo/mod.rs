@@ -12,6 +12,7 @@ mod publish;
 
 use coffer_access::action;
 use coffer_package_types::{SearchResults, Setup};
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::{self, BoxFuture};
 use hyper::StatusCode;
 use serde::Deserialize;
@@ -95,6 +96,10 @@ impl Conventions for Cargo {
             prompts_browsers: false,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        path.starts_with("index/")
     }
 
     /// A version has one file, whose path depends on the spelling of the crate's name.

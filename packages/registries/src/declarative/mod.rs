@@ -22,6 +22,7 @@ pub(crate) mod upstream;
 use std::sync::Arc;
 
 use coffer_package_types::Setup;
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::BoxFuture;
 use hyper::http::Extensions;
 use serde_json::json;
@@ -86,6 +87,11 @@ impl Conventions for Declarative {
             installs_by_download: true,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, _: &str, notes: &[StoredHeader]) -> bool {
+        // The schema chooses the paths of blobs, but each of them names its store.
+        notes.iter().all(|note| note.name != data::STORE_NOTE)
     }
 
     /// Only the schema knows how names are spelled, so callers that have it normalize them.

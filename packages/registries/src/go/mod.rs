@@ -7,6 +7,7 @@ mod paths;
 mod upload;
 
 use coffer_package_types::{RepositoryKind, Setup};
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::BoxFuture;
 
 use crate::conventions::{self, Conventions, KEY, Place, SECRET, SECRET_IN_URL};
@@ -50,6 +51,10 @@ impl Conventions for Go {
             owns_subpaths: true,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        crate::text::extension(path) == "mod"
     }
 
     fn package(&self, name: &str) -> Result<String, Failure> {

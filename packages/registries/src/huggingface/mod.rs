@@ -23,6 +23,7 @@ mod upstream;
 use std::sync::Arc;
 
 use coffer_package_types::{RepositoryKind, Setup};
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::BoxFuture;
 use hyper::http::Extensions;
 use serde_json::json;
@@ -126,6 +127,12 @@ impl Conventions for Huggingface {
             upstream_error: upstream::interpret_error,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        // The only file of a version, live or deleted, is its tree. A cache has trees in pages.
+        let in_cache = path.split_once("/@/").and_then(|(_, item)| item.split('/').nth(1));
+        path.contains("/@commits/") || path.starts_with(".coffer/") || in_cache == Some("tree")
     }
 
     fn package(&self, name: &str) -> Result<String, Failure> {

@@ -22,6 +22,7 @@ mod upgrade;
 use std::sync::Arc;
 
 use coffer_package_types::Setup;
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use hyper::http::Extensions;
@@ -112,6 +113,10 @@ impl Conventions for Npm {
             prompts_browsers: false,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        crate::text::extension(path) == "json"
     }
 
     fn package(&self, name: &str) -> Result<String, Failure> {

@@ -26,6 +26,7 @@ mod version;
 
 use coffer_access::action::PublishPackage;
 use coffer_package_types::Setup;
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::{self, BoxFuture};
 use hyper::StatusCode;
 use serde_json::json;
@@ -116,6 +117,10 @@ impl Conventions for Nuget {
             probes: true,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        matches!(crate::text::extension(path), "json" | "nuspec")
     }
 
     /// NuGet also allows letters beyond ASCII, whose lower case clients and servers disagree about.

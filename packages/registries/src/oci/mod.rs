@@ -27,6 +27,7 @@ mod upload;
 
 use coffer_access::{Denied, Principal, Sent, action};
 use coffer_package_types::{RepositoryKind, Setup};
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::{self, BoxFuture};
 use hyper::{Method, StatusCode, header};
 use serde_json::json;
@@ -108,6 +109,17 @@ impl Conventions for Oci {
             version_placeholder: TAG_PLACEHOLDER,
             has_dependencies: false,
             ..Profile::DEFAULT
+        }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        // A cache has the digest before the kind.
+        let mut last = path.rsplit('/');
+        match (last.next(), last.next()) {
+            (Some(cached::BLOBS), Some(digest)) | (Some(digest), Some(cached::BLOBS)) => {
+                crate::digest::Digest::parse(digest).is_none()
+            }
+            _ => true,
         }
     }
 

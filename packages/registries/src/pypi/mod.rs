@@ -13,6 +13,7 @@ use std::str::FromStr;
 
 use coffer_access::action;
 use coffer_package_types::Setup;
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::{self, BoxFuture};
 use hyper::{StatusCode, header};
 
@@ -80,6 +81,10 @@ impl Conventions for Pypi {
             has_marks: true,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        path.starts_with("simple/") || crate::text::extension(path) == "metadata"
     }
 
     fn canonical_version(&self, version: &str) -> String {

@@ -9,6 +9,7 @@ mod repodata;
 mod upload;
 
 use coffer_package_types::{RepositoryKind, Setup};
+use coffer_storage_engine::object::StoredHeader;
 use futures::future::BoxFuture;
 
 use crate::conventions::{self, Conventions, KEY, Place, SECRET};
@@ -57,6 +58,10 @@ impl Conventions for Rpm {
             has_index: true,
             ..Profile::DEFAULT
         }
+    }
+
+    fn is_metadata(&self, path: &str, _: &[StoredHeader]) -> bool {
+        crate::text::extension(path) == "metadata"
     }
 
     fn package(&self, name: &str) -> Result<String, Failure> {

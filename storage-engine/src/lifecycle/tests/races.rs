@@ -14,8 +14,17 @@ fn evaluate(it: &Fixture) -> ExpiryBatch {
     let mut now = now(&it.store);
     now.clock = now.clock.plus(2 * DAY);
     let (rules, clock) = (&packed.open().expect("decodes"), &it.store.clock_history());
-    let mut batch =
-        Batch { bucket: &bucket, rules, revision, now, clock, budget: 100, verdicts: Vec::new() };
+    let residents = it.store.residents().expect("known");
+    let mut batch = Batch {
+        bucket: &bucket,
+        rules,
+        residents,
+        revision,
+        now,
+        clock,
+        budget: 100,
+        verdicts: Vec::new(),
+    };
     batch.add_hinted(&mut HintCursor::default()).expect("read");
     ExpiryBatch { bucket: bucket.id, revision, date: now.clock, keys: batch.verdicts, scan: None }
 }

@@ -25,7 +25,7 @@ use crate::store::{Commit, Expect, Reader, Stored, Wanted, Writer, noted};
 /// Followed by `STORE/HEX`.
 pub(crate) const LOCATORS: &str = ".coffer/declarative/blobs/";
 /// The metadata of a blob's object that names its store.
-const STORE_NOTE: &str = "store";
+pub(crate) const STORE_NOTE: &str = "store";
 
 /// A stored blob.
 #[derive(Clone, Debug)]

@@ -24,8 +24,8 @@ mod view;
 mod walk;
 
 pub(crate) use self::blobs::{
-    Blob, LOCATORS, Locator, Upload, canonical_digest, put_blob, read_locator, references,
-    templated_path,
+    Blob, LOCATORS, Locator, STORE_NOTE, Upload, canonical_digest, put_blob, read_locator,
+    references, templated_path,
 };
 pub(crate) use self::budget::IoBudget;
 pub(crate) use self::commit::{CommitError, Counters, Turn};
