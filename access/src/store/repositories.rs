@@ -447,6 +447,7 @@ fn target(change: &Change) -> &str {
     match change {
         Change::Put { key, .. }
         | Change::Copy { key, .. }
+        | Change::Move { key, .. }
         | Change::Refer { key, .. }
         | Change::Delete { key, .. }
         | Change::Part { upload: (key, _), .. }

@@ -130,6 +130,10 @@ impl Plan {
                 let copy = self.copy(target, (from, etag), (key, metadata, condition));
                 Write::Copy(copy.map_err(in_source)?)
             }
+            Change::Move { key, from } => {
+                let copy = self.copy(target, (from, None), (key, None, WriteCondition::default()));
+                Write::Move(copy.map_err(in_source)?)
+            }
             Change::Refer { key, source, metadata, condition } => {
                 Write::Copy(self.refer(target, source, (key, metadata, condition)))
             }

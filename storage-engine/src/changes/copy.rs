@@ -8,8 +8,8 @@ use super::{Change, Staged, stage};
 use crate::bucket::BucketRef;
 use crate::keys::{self, Span};
 use crate::metadata::command::SourceVersion;
-use crate::metadata::query;
-use crate::metadata::tier::has_pieces;
+use crate::metadata::tier::is_tiered;
+use crate::model::topology::LEVEL;
 use crate::object::copy::source::{Source, from_source};
 use crate::object::copy::{CopySource, NewMetadata};
 use crate::object::{
@@ -75,12 +75,19 @@ pub(crate) async fn stage_copy(
     Ok(StagedCopy { metadata, bytes })
 }
 
-/// Bytes in a tier are never shared, so a [`Change::Copy`] of them becomes a put.
+/// Only a [`Change::Move`] shares bytes in a tier, so a [`Change::Copy`] of them becomes a put. A move
+/// that need not or may not share any becomes a copy first.
 pub(super) async fn read_from_tier(
     store: &Store,
     bucket: &BucketRef,
     change: &mut Change,
 ) -> Result<(), ObjectError> {
+    if let Change::Move { key, from } = change
+        && !may_stay_in_tier(store, bucket, from, key)?
+    {
+        let (key, from, condition) = (key.clone(), from.clone(), WriteCondition::default());
+        *change = Change::Copy { key, from, etag: None, metadata: None, condition };
+    }
     let Change::Copy { key, from, etag, metadata, condition } = change else { return Ok(()) };
     let Some(version) = tiered_version(store, bucket, from, etag.as_ref())? else { return Ok(()) };
     let from = CopySource {
@@ -97,6 +104,21 @@ pub(super) async fn read_from_tier(
     Ok(())
 }
 
+/// Whether the current version of `from` has a class that allows a tier, also under the key `to`. The
+/// previous release cannot apply such a move.
+fn may_stay_in_tier(
+    store: &Store,
+    bucket: &BucketRef,
+    from: &ObjectKey,
+    to: &ObjectKey,
+) -> Result<bool, ObjectError> {
+    let target = find::target(store, bucket)?;
+    let Ok(find::Found { row, .. }) = find::version(&target, from, None) else { return Ok(false) };
+    Ok(row.class != 0
+        && store.cluster().is_none_or(|cluster| cluster.topology().level >= LEVEL)
+        && !store.residents()?.has(target.bucket, to, &row))
+}
+
 /// The current version of a key, if it is in a tier and has the entity tag.
 fn tiered_version(
     store: &Store,
@@ -108,10 +130,8 @@ fn tiered_version(
     let Ok(find::Found { seq, row, .. }) = find::version(&target, key, None) else {
         return Ok(None);
     };
-    let is_tiered = row.class != 0
-        && etag.is_none_or(|etag| *etag == row.etag.to_etag())
-        && has_pieces(&target.view, &query::stored_runs(&target.view, target.bucket, &row)?)?;
-    Ok(is_tiered.then_some(seq))
+    let is_meant = etag.is_none_or(|etag| *etag == row.etag.to_etag());
+    Ok((is_meant && is_tiered(&target.view, target.bucket, &row)?).then_some(seq))
 }
 
 impl StagedCopy {

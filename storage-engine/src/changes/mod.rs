@@ -39,6 +39,9 @@ pub enum Change {
         metadata: Option<NewMetadata>,
         condition: WriteCondition,
     },
+    /// Like an unconditional [`Self::Copy`], for a source that a later change deletes. What is in a
+    /// tier stays there, and is not read.
+    Move { key: ObjectKey, from: ObjectKey },
     /// Copies a version of any bucket by reference. [`StagedCopy::into_change`] makes this change.
     Refer { key: ObjectKey, source: Reference, metadata: NewMetadata, condition: WriteCondition },
     /// Deletes the object, or hides it where versions are kept. It need not exist.

@@ -13,17 +13,18 @@
 //! | 0 ‖ `u` ‖ key of a version | [`RestoreRow`] |
 //! | 0 ‖ `x` ‖ extent id | [`DamagedRow`] |
 //!
-//! A piece that a version uses has its row in `extents`, and exactly one holder.
+//! A piece that a version uses has its row in `extents`. It has several holders only after a rename in
+//! a bucket that keeps versions.
 
 use coffer_types::{BucketId, ExtentId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::MetadataError;
 use super::command::Direction;
 use super::lifecycle::Source;
-use super::rows::{DocumentRow, ExtentRow, ExtentRun, Piece, Row};
+use super::rows::{DocumentRow, ExtentRow, ExtentRun, Piece, Row, VersionRow};
 use super::tables::{DOCUMENTS, LIFECYCLE_DUE, document_key};
+use super::{MetadataError, query};
 use crate::index::{IndexView, TableId};
 use crate::model::{PieceId, RestoreStatus, TIER_CLASSES, Tier, TierCounts};
 
@@ -211,6 +212,15 @@ pub(crate) fn has_pieces(source: &impl Source, runs: &[ExtentRun]) -> Result<boo
         }
     }
     Ok(false)
+}
+
+/// Whether any bytes of a version are in a tier.
+pub(crate) fn is_tiered(
+    view: &IndexView,
+    bucket: BucketId,
+    row: &VersionRow,
+) -> Result<bool, MetadataError> {
+    Ok(row.class != 0 && has_pieces(view, &query::stored_runs(view, bucket, row)?)?)
 }
 
 pub(crate) fn is_damaged(source: &impl Source, id: ExtentId) -> Result<bool, MetadataError> {

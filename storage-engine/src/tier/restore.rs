@@ -8,14 +8,12 @@ use super::plan::Goal;
 use super::transfer::check_space;
 use super::{batch_len, propose};
 use crate::bucket::BucketRef;
+use crate::metadata::MetadataError;
 use crate::metadata::command::{Direction, Outcome, TierCommand};
 use crate::metadata::lifecycle::Source;
 use crate::metadata::rows::Row;
 use crate::metadata::tables::{LIFECYCLE_DUE, version_key};
-use crate::metadata::tier::{
-    QueueRow, RestoreRow, TierRow, has_pieces, key_suffix, restore_status,
-};
-use crate::metadata::{MetadataError, query};
+use crate::metadata::tier::{QueueRow, RestoreRow, TierRow, is_tiered, key_suffix, restore_status};
 use crate::model::{ReadOptions, VersionId};
 use crate::object::get::expected_version;
 use crate::object::{ObjectError, find};
@@ -66,9 +64,7 @@ pub(crate) async fn restore(
         let outcome = match restore_status(view, &version)? {
             Some(status) if status.is_ongoing => return Ok(RestoreOutcome::Ongoing),
             Some(_) => RestoreOutcome::Extended,
-            None if is_queued.is_some()
-                || has_pieces(view, &query::stored_runs(view, target.bucket, &found.row)?)? =>
-            {
+            None if is_queued.is_some() || is_tiered(view, target.bucket, &found.row)? => {
                 check_space(store, 0)?;
                 RestoreOutcome::Accepted
             }

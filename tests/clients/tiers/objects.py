@@ -119,17 +119,25 @@ class Objects(TierCase):
         node.stop()
         node.coffer("store", "check", *node.drives)
 
-    def test_a_tiered_package_is_unpublished_and_restored(self):
-        node, _ = self.store_with_tier()
+    def test_a_tiered_package_is_unpublished_and_restored_without_its_tier(self):
+        relay = self.relay()
+        node, s3 = self.store_with_tier(relay.url)
         node.coffer("registry", "create", "tools", "--format", "files")
         path, body = "/r/tools/tool/1.0.0/tool.bin", os.urandom(MIB)
         node.ask("PUT", path, body).expect(201)
         node.coffer("bucket", "lifecycle", "add", "packages", "--transition", f"{CLASS}=0", "--yes")
-        for verb, status in ("unpublish", 404), ("restore", 200):
-            await_tier(node, versions=1, queued=0)
-            node.coffer("registry", verb, "tools", "tool", "1.0.0")
-            response = node.ask("GET", path).expect(status)
-        self.assertTrue(response.body == body)
+        await_tier(node, versions=1, queued=0)
+        relay.seen.clear()
+        node.coffer("registry", "unpublish", "tools", "tool", "1.0.0")
+        node.ask("GET", path).expect(404)
+        # The source of this rename stays as a noncurrent version, and shares the file.
+        set_versioning(s3, "packages")
+        node.coffer("registry", "restore", "tools", "tool", "1.0.0")
+        await_tier(node, files=1, deletedFiles=0, state="healthy")
+        self.assertEqual([it for it in relay.seen if "/data/" in it], [])
+        self.assertTrue(node.ask("GET", path).expect(200).body == body)
+        node.stop()
+        node.coffer("store", "check", *node.drives)
 
     def test_the_metadata_of_repositories_stays_on_the_drives(self):
         relay = self.relay()

@@ -232,8 +232,7 @@ impl Commit<'_> {
     /// Moves an object by reference.
     pub(crate) fn rename(&mut self, from: &str, to: &str) -> Result<(), Failure> {
         let (key, source) = (self.writer.key(to)?, self.writer.key(from)?);
-        let condition = WriteCondition::default();
-        self.push(Change::Copy { key, from: source, etag: None, metadata: None, condition });
+        self.push(Change::Move { key, from: source });
         self.delete(from)
     }
 

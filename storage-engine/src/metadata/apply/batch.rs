@@ -8,7 +8,7 @@ use coffer_types::{BucketId, ObjectKey};
 use super::attributes::Extras;
 use super::quota::BatchQuota;
 use super::version::Change;
-use super::{LogPoint, Tables, change, document, extent, upload};
+use super::{LogPoint, Tables, change, copy, document, extent, upload};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Command, Outcome, Write};
 use crate::metadata::rows::{ObjectRow, Row};
@@ -70,6 +70,7 @@ fn try_all(
             },
             Write::Put(put) => run(tables, at, &Command::PutVersion(put.clone()))?,
             Write::Copy(copy) => run(tables, at, &Command::CopyVersion(copy.clone()))?,
+            Write::Move(moved) => rejection(copy::moved(tables, at, moved)?),
             Write::Part(part) => run(tables, at, &Command::PutPart(part.clone()))?,
             Write::Extended(write) => run(tables, at, &Command::Extended(write.clone()))?,
             Write::Delete(bucket, key, condition) => {

@@ -13,9 +13,8 @@ use crate::metadata::tables::{part_key, version_key};
 use crate::metadata::tier::has_pieces;
 use crate::planted::PlantedBug;
 
-/// The row of the version to copy; `None` if it no longer exists, or has begun to move to a tier. The
-/// copy may have another class, so it must not depend on that tier.
-fn source(
+/// The row of the version to copy; `None` if it no longer exists.
+fn existing(
     tables: &Tables<'_, '_>,
     source: &SourceVersion,
 ) -> Result<Option<VersionRow>, MetadataError> {
@@ -25,7 +24,16 @@ fn source(
         return Ok(None);
     }
     let row = tables.get::<VersionRow>(&version_key(*bucket, key.as_bytes(), *version))?;
-    let Some(row) = row.filter(|row| !row.delete_marker) else { return Ok(None) };
+    Ok(row.filter(|row| !row.delete_marker))
+}
+
+/// The same, unless it has begun to move to a tier. The copy may have another class, so it must not
+/// depend on that tier.
+fn source(
+    tables: &Tables<'_, '_>,
+    source: &SourceVersion,
+) -> Result<Option<VersionRow>, MetadataError> {
+    let Some(row) = existing(tables, source)? else { return Ok(None) };
     if row.class != 0 {
         let mut runs = row.extents.clone();
         if let Some(parts) = &row.parts {
@@ -78,12 +86,31 @@ pub(super) fn version(
     copy: &CopyVersion,
     extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
+    let from = source(tables, &copy.source)?;
+    commit(tables, at, copy, from, extras)
+}
+
+/// The same for a copy that takes the place of its source, and so may depend on its tier.
+pub(super) fn moved(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    copy: &CopyVersion,
+) -> Result<Outcome, MetadataError> {
+    let from = existing(tables, &copy.source)?;
+    commit(tables, at, copy, from, Extras::default())
+}
+
+fn commit(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    copy: &CopyVersion,
+    from: Option<VersionRow>,
+    extras: Extras<'_>,
+) -> Result<Outcome, MetadataError> {
     let Some(change) = Change::begin(tables, at, copy.bucket, &copy.key)? else {
         return Ok(Outcome::NoBucket);
     };
-    let Some(from) = source(tables, &copy.source)? else {
-        return Ok(Outcome::SourceGone);
-    };
+    let Some(from) = from else { return Ok(Outcome::SourceGone) };
     if let Err(outcome) = change.admit(&copy.condition, extras) {
         return Ok(outcome);
     }

@@ -291,3 +291,12 @@ fn a_swap_to_a_tier_keeps_its_bytes() {
         &[&[2, 39, 5, 6, 1], &[1, b'v', 3, 4, 1, 1, 9, 2, 7], &[0, 0, 64, 11, 5, 6, 1, 8, 1, 10]],
     );
 }
+
+#[test]
+fn a_move_is_a_copy_with_its_own_tag() {
+    let moved = Command::WriteBatch(vec![Write::Move(copy(5))]);
+    let mut golden = Command::WriteBatch(vec![Write::Copy(copy(5))]).encode();
+    golden[3] = 9;
+    assert_eq!(moved.encode(), golden);
+    assert_eq!(Command::decode(&golden).expect("decodes"), moved);
+}

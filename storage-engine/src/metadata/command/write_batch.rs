@@ -31,6 +31,9 @@ pub enum Write {
     RequireEmpty(BucketId, String),
     /// A write with attributes or encrypted bytes; see [`Self::with_extras`].
     Extended(Box<ExtendedWrite>),
+    /// As [`Self::Copy`], but the source may be in a tier. The class must not be the standard one.
+    /// Since format 6.
+    Move(CopyVersion),
 }
 
 /// A document is written, or removed if `bytes` is absent.
@@ -56,6 +59,7 @@ impl Write {
             Self::Delete(..) | Self::Require(..) | Self::RequireEmpty(..) => true,
             Self::Put(_)
             | Self::Copy(_)
+            | Self::Move(_)
             | Self::Part(_)
             | Self::Complete(..)
             | Self::Extended(_) => false,
@@ -75,9 +79,9 @@ impl Write {
     /// The bucket to which it adds a version.
     pub(crate) fn adds_to(&self) -> Option<BucketId> {
         match self {
-            Self::Put(PutVersion { bucket, .. }) | Self::Copy(CopyVersion { bucket, .. }) => {
-                Some(*bucket)
-            }
+            Self::Put(PutVersion { bucket, .. })
+            | Self::Copy(CopyVersion { bucket, .. })
+            | Self::Move(CopyVersion { bucket, .. }) => Some(*bucket),
             Self::Extended(extended) => extended.write.command().writes_to(),
             _ => None,
         }

@@ -1,4 +1,4 @@
-//! Tiers: their counters match their rows, and each piece has one holder that uses all of it.
+//! Tiers: their counters match their rows, and each holder of a piece uses all of it.
 
 use super::Walk;
 use crate::metadata::MetadataError;
@@ -19,8 +19,8 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
         let counts = &mut counted[usize::from(piece.class)];
         counts.add_piece(piece, row.len);
         counts.damaged += u64::from(tier::is_damaged(view, id)?);
-        if row.shared > 0 || row.live != row.len {
-            walk.findings.push(format!("the tiered extent {id:?} is shared, or partly unused"));
+        if row.live != row.len * (u64::from(row.shared) + 1) {
+            walk.findings.push(format!("the tiered extent {id:?} is partly unused"));
         }
     }
     for class in TIER_CLASSES {

@@ -15,8 +15,7 @@ use crate::format::Crc64;
 use crate::keys::Span;
 use crate::limits::ROWS_MAX;
 use crate::metadata::command::SourceVersion;
-use crate::metadata::query;
-use crate::metadata::tier::has_pieces;
+use crate::metadata::tier::is_tiered;
 use crate::model::{Compression, EncryptionRequest, TagRow, Tags, UploadChecksum};
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::digest::{Digests, Verified};
@@ -67,9 +66,7 @@ impl Source {
         let pass = store.read_gate().enter();
         let target = find::target(store, &from.bucket)?;
         let mut found = get::expected_version(&target, &from.key, from.version, &from.options)?;
-        let Target { view, bucket, .. } = &target;
-        let is_tiered = found.row.class != 0
-            && has_pieces(view, &query::stored_runs(view, *bucket, &found.row)?)?;
+        let is_tiered = is_tiered(&target.view, target.bucket, &found.row)?;
         let location = Location::take(store, &mut found.row, from.options.customer_key.as_ref())?;
         let md5 = match found.row.etag {
             TagRow::Md5(md5) if location.key.is_none() => Some(md5),
