@@ -99,6 +99,8 @@ impl Writer {
     pub(crate) async fn twin(&self, digest: &Digest, own: &str) -> Option<Twin> {
         for (at, reader) in self.neighbours().enumerate() {
             if let Some(path) = reader.hint(digest).await.filter(|path| at > 0 || path != own)
+                // A new file must neither inherit a storage class, nor wait for a download from its tier.
+                && reader.head(&path).await.is_ok_and(|it| it.is_some_and(|it| it.class == 0))
                 && let Some(info) = reader.intact(&path, digest).await
             {
                 // A shared object keeps its encryption, which must be what a new body would get.
