@@ -86,7 +86,20 @@ pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
              check the drive";
         return Err(Failure::found(text));
     }
-    Ok(())
+    // Only the leader's scrub checks the tiers.
+    if args.this_node { Ok(()) } else { require_checked_tiers(server, &passes) }
+}
+
+fn require_checked_tiers(server: &RemoteArgs, passes: &[ScrubPass]) -> Result<(), Failure> {
+    let began = passes.iter().map(|pass| pass.began).min();
+    let tiers = super::tier::visible(server)?;
+    match tiers.iter().find(|tier| tier.files > 0 && tier.checked < began) {
+        Some(tier) => Err(Failure::found(format!(
+            "the scrub could not check the tier {}: the server's log has the cause",
+            tier.class
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn of_nodes(server: &RemoteArgs) -> Result<Reports, Failure> {

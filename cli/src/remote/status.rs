@@ -4,8 +4,8 @@ use clap::Args;
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, date_time};
 use coffer_mgmt_api::{
-    Alert, Drives, GetOverview, GetScrub, ListDrives, ListNodes, ListTiers, Overview, Scrub,
-    ScrubPass, State, Stored, TierInfo,
+    Alert, Drives, GetOverview, GetScrub, ListDrives, ListNodes, Overview, Scrub, ScrubPass, State,
+    Stored, TierInfo,
 };
 use coffer_types::Timestamp;
 use serde::Serialize;
@@ -34,6 +34,9 @@ struct Status {
     stored: Option<Stored>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tiers: Vec<TierInfo>,
+    /// Why the tiers could not be listed.
+    #[serde(rename = "tiersError", skip_serializing_if = "Option::is_none")]
+    tiers_error: Option<String>,
     backup: Option<Timestamp>,
     #[serde(rename = "certificateExpiresAt", skip_serializing_if = "Option::is_none")]
     certificate_expires_at: Option<Timestamp>,
@@ -55,14 +58,18 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let drives = drives.map(|own| Drives { index_verification_percent, writes_slowed, ..own });
     let other_scrubs = drives.as_ref().and_then(|it| it.node.as_deref()).filter(|_| !args.json);
     let other_scrubs = other_scrubs.map(|own| scrubs_of_others(&args.server, own));
-    let healthy = state == State::Serving && drives.as_ref().is_some_and(Drives::are_healthy);
+    let tiers = super::tier::visible(&args.server);
+    let healthy = state == State::Serving
+        && drives.as_ref().is_some_and(Drives::are_healthy)
+        && tiers.is_ok();
     let scrub = args.server.call(&GetScrub {}).ok();
     let status = Status {
         healthy,
         state,
         drives,
         stored,
-        tiers: args.server.call(&ListTiers {}).map(|all| all.tiers).unwrap_or_default(),
+        tiers_error: tiers.as_ref().err().map(ToString::to_string),
+        tiers: tiers.unwrap_or_default(),
         backup,
         certificate_expires_at,
         scrub,
@@ -91,6 +98,7 @@ fn text(status: Status) -> String {
     }));
     fields.extend((saved > 0).then(|| ("Compression", format!("Saves {}", bytes(saved)))));
     fields.extend(status.tiers.iter().map(|tier| ("Tier", super::tier::summary(tier))));
+    fields.extend(status.tiers_error.map(|error| ("Tiers", format!("Unknown: {error}"))));
     fields.extend(status.drives.iter().flat_map(facts));
     fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     fields.extend(status.certificate_expires_at.map(|end| ("Certificate expires", date_time(end))));
@@ -147,6 +155,7 @@ mod tests {
             stored: None,
             backup: None,
             tiers: Vec::new(),
+            tiers_error: Some("no leader".to_owned()),
             certificate_expires_at: None,
             scrub: Some(Scrub { last: None, running, index_verification_percent }),
             other_scrubs: vec!["node b: waiting".to_owned()],
@@ -155,5 +164,6 @@ mod tests {
         assert!(text.contains("still being verified after startup (about 40 % done)"), "{text}");
         assert!(text.contains("waiting until the indexes") && !text.contains("0 B of"), "{text}");
         assert!(text.contains("node b: waiting"), "{text}");
+        assert!(text.contains("Unknown: no leader"), "{text}");
     }
 }

@@ -9,8 +9,8 @@ use coffer_mgmt_api::{
 };
 use coffer_types::{TargetName, Timestamp};
 
-use super::dry_run;
 use super::session::{Run, Session, warn_all};
+use super::{RemoteArgs, dry_run, runtime};
 use crate::output::note;
 use crate::prompt::Confirmation;
 use crate::table::{joined, optional, table, yes_or_no};
@@ -247,6 +247,14 @@ fn delete(session: &Session, class: &TierClass, force: bool) -> Result<(), Failu
 
 fn place(tier: &TierInfo) -> String {
     format!("{}/{} at {}", tier.bucket, tier.directory, tier.target)
+}
+
+/// The tiers, or none if the caller may not list them.
+pub(super) fn visible(server: &RemoteArgs) -> Result<Vec<TierInfo>, Failure> {
+    match server.client()?.call(&runtime()?, &(), &ListTiers {}) {
+        Err(error) if error.is_denied() => Ok(Vec::new()),
+        result => Ok(result?.tiers),
+    }
 }
 
 /// One line about a tier, for `coffer status`.

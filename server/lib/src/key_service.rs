@@ -200,11 +200,13 @@ pub(crate) fn spawn_jobs(settings: &Settings, engine: &Engine, jobs: &mut JoinSe
 
 /// Keeps the leases of named keys. The alert `keyService` reports failures of the service.
 async fn refresh(engine: Engine, interval: Duration) {
-    let mut reported = Vec::new();
+    let mut reported = Vec::<String>::new();
     loop {
         let step = Step::begin();
         step.end(&engine.refresh_external_keys().await);
-        let problems = engine.key_service_status().map(|it| it.problems).unwrap_or_default();
+        // A status that cannot be read is no recovery. It has its own alert.
+        let problems =
+            engine.key_service_status().map_or_else(|_| reported.clone(), |it| it.problems);
         for problem in problems.iter().filter(|problem| !reported.contains(*problem)) {
             tracing::warn!(problem, "the key service needs attention");
         }

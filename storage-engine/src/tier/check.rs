@@ -90,17 +90,20 @@ async fn examine(
         let is_first = status::counts(store, tier.class)?.damaged == 0;
         let command = TierCommand::SetDamaged { pieces: vec![id], is_damaged };
         propose(store, group, tier.class, command).await?;
-        if let Some(problem) = problem.filter(|_| is_first && is_listed(store, group, id)) {
+        if let Some(problem) = problem
+            && is_first
+            && is_listed(store, group, id)?
+        {
             let tier = &tier.name;
             tracing::error!(tier, file, %problem, "a tier is damaged: see `coffer object unreadable`");
         }
     }
-    Ok(is_listed(store, group, id))
+    Ok(is_listed(store, group, id)?)
 }
 
 /// A piece that was deleted meanwhile does not get on the list.
-fn is_listed(store: &Store, group: GroupId, id: ExtentId) -> bool {
-    tier::is_damaged(&store.view(group), id).unwrap_or(false)
+fn is_listed(store: &Store, group: GroupId, id: ExtentId) -> Result<bool, MetadataError> {
+    tier::is_damaged(&store.view(group), id)
 }
 
 /// The scrub's part: looks for every piece in the listing of its tier. Returns how many are damaged.
@@ -164,7 +167,7 @@ async fn check_group(
             while files.pop_front_if(|file| file.name < name).is_some() {}
             let is_there = files.front().is_some_and(|it| it.name == name && it.len == piece.len);
             // A piece that was written after its page of the listing is found by the read.
-            if !is_there || is_listed(store, group, piece.id) {
+            if !is_there || is_listed(store, group, piece.id)? {
                 let len = piece.len;
                 *damaged += u64::from(examine(store, tier, group, piece, len).await?);
             }

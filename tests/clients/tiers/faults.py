@@ -171,6 +171,11 @@ class Faults(TierCase):
         await_tier(node, state="healthy", damagedFiles=0)
         self.assert_reads(s3, bodies)
 
+        unchecked = "the scrub could not check"
+        node.announced.append(unchecked)
+        spoil(relay, "^GET .*%2Fdata%2F", error(403, "AccessDenied"))
+        self.assertIn(unchecked, node.coffer("scrub", code=3))
+
 
 if __name__ == "__main__":
     unittest.main()
