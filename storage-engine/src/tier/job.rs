@@ -279,7 +279,7 @@ impl Worker<'_> {
                 match step {
                     Ok(()) => cursor.has_finished |= cursor.is_queue_done && cursor.is_scan_done,
                     Err(WorkError::Rejected { .. }) if rejections < REJECTIONS_MAX => {
-                        rejections += 1
+                        rejections += 1;
                     }
                     Err(error) => return Err(error),
                 }
