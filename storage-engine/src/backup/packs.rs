@@ -33,7 +33,7 @@ const REST: u32 = 3;
 /// A pack that takes longer has waited for its target, not for the drive.
 const REST_MAX: Duration = Duration::from_secs(2);
 
-/// After so many failures in a row, the other pieces are left out: each could wait for a timeout.
+/// After so many failures in a row, a tier's other pieces are left out: each could wait for a timeout.
 const FAILED_PIECES_MAX: u32 = 3;
 
 /// For each extent of a chunk: its pack, and its offset there.
@@ -53,8 +53,8 @@ pub(super) struct Packer<'a, 'w> {
     pub(super) includes_tiers: bool,
     /// Why pieces were left out, although they are not known to be damaged.
     pub(super) tier_problem: Option<String>,
-    /// Reads of pieces that have failed in a row.
-    failed_pieces: u32,
+    /// By class: the reads of pieces that have failed in a row.
+    failed_pieces: BTreeMap<u8, u32>,
     buffer: BytesMut,
 }
 
@@ -85,7 +85,7 @@ impl<'a, 'w> Packer<'a, 'w> {
             unavailable: 0,
             includes_tiers: false,
             tier_problem: None,
-            failed_pieces: 0,
+            failed_pieces: BTreeMap::new(),
             buffer,
         })
     }
@@ -274,18 +274,13 @@ impl<'a, 'w> Packer<'a, 'w> {
     /// Reads an extent into the buffer. Returns whether it is whole.
     async fn append(&mut self, group: GroupId, extent: Extent) -> Result<bool, BackupError> {
         let start = self.buffer.len();
-        let is_piece = PieceId::matches(extent.id) && {
-            let place = extents::Place::get(&self.snapshot.store.view(group), group, extent.id)?;
-            matches!(place, Some(extents::Place::InTier(_)))
-        };
-        if is_piece && self.failed_pieces >= FAILED_PIECES_MAX {
+        let class = self.class_of(group, extent)?;
+        if class.and_then(|it| self.failed_pieces.get(&it)) >= Some(&FAILED_PIECES_MAX) {
             return Ok(false);
         }
         match self.read(group, ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
             Ok(()) => {
-                if is_piece {
-                    self.failed_pieces = 0;
-                }
+                self.failed_pieces.retain(|failing, _| Some(*failing) != class);
                 Ok(crc64(&self.buffer[start..]) == extent.crc64)
             }
             // Without the hold, an extent that is gone was only deleted.
@@ -297,8 +292,8 @@ impl<'a, 'w> Packer<'a, 'w> {
             }
             // An outage of a tier must not cost the backup of everything else.
             Err(ReadError::Tier(error)) => {
-                if !error.problem.is_damage() {
-                    self.failed_pieces += 1;
+                if let Some(class) = class.filter(|_| !error.problem.is_damage()) {
+                    *self.failed_pieces.entry(class).or_default() += 1;
                     self.tier_problem = Some(format!("{}: {}", error.tier, error.problem));
                 }
                 self.snapshot.held(|_| false)
@@ -306,6 +301,17 @@ impl<'a, 'w> Packer<'a, 'w> {
             Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,
             Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,
         }
+    }
+
+    /// The class of the tier that has an extent, if it is a piece.
+    fn class_of(&self, group: GroupId, extent: Extent) -> Result<Option<u8>, BackupError> {
+        if !PieceId::matches(extent.id) {
+            return Ok(None);
+        }
+        Ok(match extents::Place::get(&self.snapshot.store.view(group), group, extent.id)? {
+            Some(extents::Place::InTier(stored)) => Some(stored.piece.class),
+            Some(extents::Place::Shards(_) | extents::Place::InPack(_)) | None => None,
+        })
     }
 
     async fn read(&mut self, group: GroupId, run: ExtentRun) -> Result<(), ReadError> {

@@ -140,6 +140,23 @@ class Backups(TierCase):
         listed = node.cli_json("backup", "list")["backups"]
         self.assertEqual([it["number"] for it in listed], [4, 1])
 
+    def test_an_outage_of_one_tier_leaves_out_only_its_data(self):
+        relay, other = self.relay(), "STANDARD_IA"
+        node, s3 = self.store_with_tier(relay.url)
+        node.announced.extend([*OUTAGE, DAMAGED, "It is incomplete"])
+        self.create_tier(node, name=other)
+        failing = {f"failing/{n}": put(s3, f"failing/{n}") for n in range(4)}
+        await_tier(node, versions=4)
+        healthy = {"healthy": put(s3, "healthy", StorageClass=other)}
+        await_tier(node, other, versions=1)
+
+        spoil(relay, f".*/{CLASS}/", lambda response: response._replace(status=403))
+        node.coffer("backup", "create", self.target, "--include-tiers", code=3)
+        relay.faults.clear()
+        self.minio.s3.delete_object(Bucket=self.remote, Key=self.contents()[healthy["healthy"]])
+        node.coffer("restore", self.target, "--bucket", "data", "--as", "back")
+        self.assert_reads(s3, healthy | failing, Bucket="back")
+
     def test_moves_wait_for_a_running_backup(self):
         node, s3 = self.store_with_tier(COFFER_BACKUP_HOLD_MAX="1MiB")
         relay = self.relay()
