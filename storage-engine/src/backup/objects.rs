@@ -106,7 +106,7 @@ pub(crate) async fn restore_objects(
         bytes += keys.drain(..).map(|(_, versions)| size(&versions)).sum::<u64>();
     }
     progress.begin(Stage::Bytes, bytes);
-    let unfinished = Unfinished::begin(store, into, prefix).await?;
+    let unfinished = Unfinished::begin(store, &restore).await?;
     let mut done = RestoredObjects::default();
     for (at, chunk) in chunks.iter().enumerate() {
         backup.histories(from, (chunk, &stem), &mut keys).await?;
@@ -119,7 +119,7 @@ pub(crate) async fn restore_objects(
             .await?;
         keys = open.into_iter().collect();
     }
-    // Otherwise another backup may have the versions that this one could not give.
+    // Otherwise a later attempt may get the versions that this one could not read.
     if done.damaged == 0 {
         unfinished.finish(store, prefix).await?;
     }
@@ -164,17 +164,20 @@ fn mark(version: &VersionRow) -> (Timestamp, String) {
 }
 
 /// The versions to add, if a key has those that are `present`. Both lists have the newest first.
-/// Only if a restore `may_have_begun` does a history get the rest of its versions: otherwise
-/// they would hide a version that was made current on purpose.
+/// A history gets the rest of its versions only up to the position `continues_to`: others would hide a
+/// version that was made current on purpose.
 fn missing<'v>(
     saved: &'v [SavedVersion],
     present: &[VersionRow],
-    may_have_begun: bool,
+    continues_to: Option<VersionSeq>,
 ) -> Result<&'v [SavedVersion], Fate> {
     let same = |(one, other): (&SavedVersion, _)| mark(&one.row) == mark(other);
-    let is_begun = may_have_begun && saved.iter().rev().zip(present.iter().rev()).all(same);
-    if is_begun && present.len() < saved.len() {
-        return Ok(&saved[..saved.len() - present.len()]);
+    let lacking = &saved[..saved.len().saturating_sub(present.len())];
+    if saved.iter().rev().zip(present.iter().rev()).all(same)
+        && let Some(at) = lacking.iter().position(|it| Some(it.position) <= continues_to)
+    {
+        // Versions above a delete marker hide nothing.
+        return Ok(if lacking[at].row.delete_marker { lacking } else { &lacking[at..] });
     }
     let current = |newest: Option<&VersionRow>| newest.is_some_and(|it| !it.delete_marker);
     match (current(saved.first().map(|it| &it.row)), current(present.first())) {
@@ -229,8 +232,11 @@ impl Restorer<'_> {
             Versioning::Enabled => all,
             _ => &all[..usize::from(!all[0].row.delete_marker)],
         };
-        let may_have_begun = after.is_none_or(|it| self.unfinished.may_have_written(key, it));
-        let missing = missing(saved, &present, may_have_begun);
+        let continues_to = match after {
+            Some(newest) => self.unfinished.continues_to(key, newest),
+            None => Some(VersionSeq(u64::MAX)),
+        };
+        let missing = missing(saved, &present, continues_to);
         let (missing, mut fate) =
             missing.map_or_else(|fate| (&[][..], fate), |it| (it, Fate::Restored));
         self.progress.advance(size(all) - size(missing));

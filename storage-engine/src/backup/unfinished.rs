@@ -1,12 +1,17 @@
 //! Remembers the restores into a versioned bucket that have begun and not finished.
 //!
-//! Only such a restore may have left a key with a part of its history. Any other key that has the
-//! oldest of its saved versions is meant to be so, and more versions would hide its current one.
+//! Only such a restore may have left a key with a part of its history, and only the versions of its
+//! backup are missing there. Any other key that has the oldest of its saved versions is meant to be
+//! so, and more versions would hide its current one.
+//!
+//! Records with overlapping prefixes are always of the same backup. So what was written after the
+//! position of a record does not come from another one.
 
-use coffer_types::{ObjectKey, VersionSeq};
+use coffer_types::{BucketId, ObjectKey, VersionSeq};
+use serde::{Deserialize, Serialize};
 
-use super::BackupError;
-use crate::bucket::{BucketInfo, Versioning};
+use super::{BackupError, RestoreObjects};
+use crate::bucket::Versioning;
 use crate::documents::{PutDocument, access};
 use crate::format::backup::Blob;
 use crate::metadata::tier::{decode_document, encode_document};
@@ -15,54 +20,92 @@ use crate::store::Store;
 /// The kind of the documents. Each is named by a bucket's id and the hash of a prefix.
 const KIND: &str = "bucket-restore";
 
-/// The unfinished restores into one bucket, among them the running one.
-pub(super) struct Unfinished(Vec<Begun>);
+/// The unfinished restores into one bucket that the running one may continue, itself included.
+pub(super) struct Unfinished {
+    /// What the names of their documents begin with.
+    stem: String,
+    own: Source,
+    all: Vec<Begun>,
+}
 
+/// A bucket in a backup. **The order of fields is on disk.**
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Source {
+    bucket: BucketId,
+    /// The position of its group in that backup.
+    saved_at: VersionSeq,
+}
+
+/// A document. **The order of fields is on disk.**
+#[derive(Serialize, Deserialize)]
 struct Begun {
-    name: String,
     prefix: String,
-    /// The position of the bucket's group before its first attempt.
+    /// The position of the destination's group before the first attempt.
     position: u64,
+    source: Source,
 }
 
 impl Unfinished {
     pub(super) async fn begin(
         store: &Store,
-        into: &BucketInfo,
-        prefix: &str,
+        restore: &RestoreObjects<'_>,
     ) -> Result<Self, BackupError> {
-        let (stem, mut all) = (format!("{}-{}/", into.id.epoch.0, into.id.counter), Vec::new());
+        let RestoreObjects { backup, from, prefix, into } = *restore;
+        let saved_at = VersionSeq(backup.manifest.groups[usize::from(from.info.group.0)].index);
+        let own = Source { bucket: from.info.id, saved_at };
+        let stem = format!("{}-{}/", into.id.epoch.0, into.id.counter);
+        let mut unfinished = Self { stem, own, all: Vec::new() };
         for document in access::list(store, KIND).map_err(BackupError::store)? {
-            if document.name.starts_with(&stem) {
-                let (prefix, position) = decode_document(&document.bytes)?;
-                all.push(Begun { name: document.name, prefix, position });
+            if !document.name.starts_with(&unfinished.stem) {
+                continue;
+            }
+            let begun: Begun = decode_document(&document.bytes)?;
+            let overlaps = begun.prefix.starts_with(prefix) || prefix.starts_with(&begun.prefix);
+            if overlaps && begun.source != own {
+                unfinished.write(store, &begun.prefix, None).await?;
+            }
+            // An older backup may have versions that were rolled back before the newer one was made.
+            if begun.source.bucket == own.bucket && begun.source.saved_at <= saved_at {
+                unfinished.all.push(begun);
             }
         }
-        if into.versioning == Versioning::Enabled && all.iter().all(|it| it.prefix != prefix) {
-            let name = stem + &Blob::of(prefix.as_bytes()).name();
+        let is_recorded = unfinished.all.iter().any(|it| it.prefix == prefix && it.source == own);
+        if into.versioning == Versioning::Enabled && !is_recorded {
             let position = store.view(into.group).position().index;
-            write(store, name.clone(), Some(encode_document(&(prefix, position)))).await?;
-            all.push(Begun { name, prefix: prefix.to_owned(), position });
+            let begun = Begun { prefix: prefix.to_owned(), position, source: own };
+            unfinished.write(store, prefix, Some(encode_document(&begun))).await?;
+            unfinished.all.push(begun);
         }
-        Ok(Self(all))
+        Ok(unfinished)
     }
 
-    /// Whether one of them may have written the newest version of a key.
-    pub(super) fn may_have_written(&self, key: &ObjectKey, newest: VersionSeq) -> bool {
-        self.0.iter().any(|it| key.as_str().starts_with(&it.prefix) && newest.0 > it.position)
+    /// If one of them may have written the `newest` version of a key: the position in the backup up to
+    /// which it would have added versions.
+    pub(super) fn continues_to(&self, key: &ObjectKey, newest: VersionSeq) -> Option<VersionSeq> {
+        let may_have_written =
+            |it: &&Begun| key.as_str().starts_with(&it.prefix) && newest.0 > it.position;
+        self.all.iter().filter(may_have_written).map(|it| it.source.saved_at).max()
     }
 
     /// Forgets those that a restore of this prefix has finished.
     pub(super) async fn finish(self, store: &Store, prefix: &str) -> Result<(), BackupError> {
-        for begun in self.0.into_iter().filter(|it| it.prefix.starts_with(prefix)) {
-            write(store, begun.name, None).await?;
+        for begun in &self.all {
+            if begun.source == self.own && begun.prefix.starts_with(prefix) {
+                self.write(store, &begun.prefix, None).await?;
+            }
         }
         Ok(())
     }
-}
 
-async fn write(store: &Store, name: String, bytes: Option<Vec<u8>>) -> Result<(), BackupError> {
-    let bytes = bytes.map(Into::into);
-    let put = PutDocument { kind: KIND, name, expected_revision: None, bytes, secret: false };
-    access::put(&store.urgent(), &[put]).await.map(drop).map_err(BackupError::store)
+    async fn write(
+        &self,
+        store: &Store,
+        prefix: &str,
+        bytes: Option<Vec<u8>>,
+    ) -> Result<(), BackupError> {
+        let name = format!("{}{}", self.stem, Blob::of(prefix.as_bytes()).name());
+        let bytes = bytes.map(Into::into);
+        let put = PutDocument { kind: KIND, name, expected_revision: None, bytes, secret: false };
+        access::put(&store.urgent(), &[put]).await.map(drop).map_err(BackupError::store)
+    }
 }

@@ -3,11 +3,11 @@
 use std::thread;
 use std::time::Duration;
 
-use coffer_tests::{Keys, manage};
+use coffer_tests::{Keys, manage, pattern};
 use serde_json::json;
 
-use crate::backup::Site;
 use crate::backup::whole::{reader, status_at};
+use crate::backup::{Site, flip};
 
 #[test]
 fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
@@ -113,6 +113,25 @@ fn a_newer_backup_does_not_hide_what_was_rescued_from_an_older_one() {
     site.run("restore b --number 1 --bucket photos", 0, "");
     site.run("restore b --bucket photos", 0, "because they changed since: 2");
     assert_eq!(site.photos_in("photos"), photos);
+}
+
+#[test]
+fn a_newer_backup_only_finishes_what_a_damaged_restore_has_begun() {
+    let site = Site::new().with_photos();
+    site.ok("PUT", "/photos/history", b"old");
+    site.ok("PUT", "/photos/history", &pattern(2, 8 << 20));
+    let (small, history) = (site.seen("/photos/a/small"), site.seen("/photos/history"));
+    site.run("backup create b", 0, "");
+    // The middle of the pack is in the largest version.
+    let pack = site.largest("b/packs");
+    site.ok("PUT", "/photos/a/small", b"bad");
+    site.ok("PUT", "/photos/history", b"bad");
+    site.run("backup create b", 0, "");
+    flip(&pack);
+    site.run("restore b --number 1 --bucket photos --as rescue", 3, "including [\"history\"]");
+    flip(&pack);
+    site.run("restore b --bucket photos --as rescue", 0, "because they changed since: 1");
+    assert_eq!([site.seen("/rescue/a/small"), site.seen("/rescue/history")], [small, history]);
 }
 
 #[test]
