@@ -70,6 +70,8 @@ struct Copied {
     /// Without its writer, its notes and the sealed key.
     manifest: Manifest,
     unavailable: u64,
+    /// See [`Summary::unreached`].
+    unreached: u64,
     tier_problem: Option<String>,
     /// The manifest of the backup that it builds on.
     previous: Option<Blob>,
@@ -139,14 +141,14 @@ impl Snapshot {
             writer.look().await?;
             listed.truncate(options.keep);
         }
-        let Copied { mut manifest, unavailable, tier_problem, previous } =
+        let Copied { mut manifest, unavailable, unreached, tier_problem, previous } =
             self.copy(writer, last.as_ref(), options.includes_tiers, progress).await?;
         self.confirm_term().await?;
         self.seal_key(&mut manifest, options.passphrase, last);
         if manifest.sealed_key.is_some() {
             retention.last_with_key = None;
         }
-        manifest.summary.notes = options.notes;
+        manifest.summary.set_notes(options.notes, unreached);
         manifest.writer = writer.lineage.advance(link).await?;
         let number = listed.first().map_or(1, |it| it.number + 1);
         self.pin(&manifest).await?;
@@ -198,8 +200,9 @@ impl Snapshot {
     ) -> Result<Copied, BackupError> {
         progress.begin(Stage::Rows, 0);
         let mut summary = self.summary()?;
-        summary.tiered = self.tiered(includes_tiers)?;
         let pieces = self.tier_counts()?;
+        let is_included = includes_tiers && pieces.bytes > 0;
+        summary.tiered = Tiered { bytes: pieces.bytes, is_included };
         let new_bytes = self.bytes_since(last, summary.tiered)?;
         let previous = last.map(|last| Blob::of(&last.encode()));
         let mut groups = Vec::new();
@@ -216,7 +219,7 @@ impl Snapshot {
                 summary.lacking += chunk.packed.as_ref().map_or(0, |packed| packed.lacking);
             }
         }
-        let Packer { unavailable, mut tier_problem, .. } = packer;
+        let Packer { unavailable, mut unreached, mut tier_problem, .. } = packer;
         // If the hold has ended by now, nothing is missed.
         let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
         if summary.tiered.left_out() > 0 {
@@ -225,6 +228,7 @@ impl Snapshot {
                 Ok(damaged) => damaged.max(pieces.damaged),
                 Err(problem) => {
                     tier_problem = Some(problem);
+                    unreached = pieces.pieces.saturating_sub(pieces.damaged);
                     pieces.pieces
                 }
             };
@@ -238,7 +242,7 @@ impl Snapshot {
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };
-        Ok(Copied { manifest, unavailable, tier_problem, previous })
+        Ok(Copied { manifest, unavailable, unreached, tier_problem, previous })
     }
 
     async fn copy_rows(

@@ -39,6 +39,15 @@ const FAILED_PIECES_MAX: u32 = 3;
 /// For each extent of a chunk: its pack, and its offset there.
 type Found = Vec<Option<(Blob, u64)>>;
 
+/// The result of reading an extent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reading {
+    Whole,
+    Failed,
+    /// Its tier is unavailable.
+    Unreached,
+}
+
 pub(super) struct Packer<'a, 'w> {
     snapshot: &'a Snapshot,
     writer: &'a mut Writer<'w>,
@@ -50,6 +59,8 @@ pub(super) struct Packer<'a, 'w> {
     pub(super) unfinished_bytes: u64,
     /// Extents that were left out because drives are away.
     pub(super) unavailable: u64,
+    /// Pieces that were left out because their tiers are unavailable.
+    pub(super) unreached: u64,
     pub(super) includes_tiers: bool,
     /// Why pieces were left out, although they are not known to be damaged.
     pub(super) tier_problem: Option<String>,
@@ -83,6 +94,7 @@ impl<'a, 'w> Packer<'a, 'w> {
             unfinished,
             unfinished_bytes,
             unavailable: 0,
+            unreached: 0,
             includes_tiers: false,
             tier_problem: None,
             failed_pieces: BTreeMap::new(),
@@ -200,11 +212,13 @@ impl<'a, 'w> Packer<'a, 'w> {
         let (mut hasher, mut hashed, mut copied) = (blake3::Hasher::new(), 0, Vec::new());
         for &at in which {
             let offset = self.buffer.len();
-            if self.append(group, extents[at]).await? {
+            let reading = self.append(group, extents[at]).await?;
+            if reading == Reading::Whole {
                 copied.push((at, offset as u64));
             } else {
                 self.buffer.truncate(offset);
                 let is_lacking = found[at].is_none();
+                self.unreached += u64::from(is_lacking && reading == Reading::Unreached);
                 self.unavailable +=
                     u64::from(is_lacking && self.needs_absent_drive(group, extents[at]));
             }
@@ -271,32 +285,34 @@ impl<'a, 'w> Packer<'a, 'w> {
         drop(self.buffer.split());
     }
 
-    /// Reads an extent into the buffer. Returns whether it is whole.
-    async fn append(&mut self, group: GroupId, extent: Extent) -> Result<bool, BackupError> {
+    /// Reads an extent into the buffer.
+    async fn append(&mut self, group: GroupId, extent: Extent) -> Result<Reading, BackupError> {
         let start = self.buffer.len();
         let class = self.class_of(group, extent)?;
         if class.and_then(|it| self.failed_pieces.get(&it)) >= Some(&FAILED_PIECES_MAX) {
-            return Ok(false);
+            return Ok(Reading::Unreached);
         }
         match self.read(group, ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
             Ok(()) => {
                 self.failed_pieces.retain(|failing, _| Some(*failing) != class);
-                Ok(crc64(&self.buffer[start..]) == extent.crc64)
+                let is_whole = crc64(&self.buffer[start..]) == extent.crc64;
+                Ok(if is_whole { Reading::Whole } else { Reading::Failed })
             }
             // Without the hold, an extent that is gone was only deleted.
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
-                self.snapshot.held(|_| false)
+                self.snapshot.held(|_| Reading::Failed)
             }
             Err(ReadError::NotNow { .. }) if self.is_lost_with_replaced_node(extent) => {
-                self.snapshot.held(|_| false)
+                self.snapshot.held(|_| Reading::Failed)
             }
             // An outage of a tier must not cost the backup of everything else.
             Err(ReadError::Tier(error)) => {
-                if let Some(class) = class.filter(|_| !error.problem.is_damage()) {
-                    *self.failed_pieces.entry(class).or_default() += 1;
-                    self.tier_problem = Some(format!("{}: {}", error.tier, error.problem));
-                }
-                self.snapshot.held(|_| false)
+                let Some(class) = class.filter(|_| !error.problem.is_damage()) else {
+                    return self.snapshot.held(|_| Reading::Failed);
+                };
+                *self.failed_pieces.entry(class).or_default() += 1;
+                self.tier_problem = Some(format!("{}: {}", error.tier, error.problem));
+                self.snapshot.held(|_| Reading::Unreached)
             }
             Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,
             Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,

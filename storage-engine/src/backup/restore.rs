@@ -224,7 +224,7 @@ impl Backup {
             progress: attempt.progress,
             accept_loss: attempt.config.accept_loss,
             is_resumed: attempt.is_resumed,
-            lacking: self.manifest.summary.lacking,
+            lacking: self.manifest.summary.lost(),
         };
         let filled =
             self.restore_extents(states.groups_mut().collect(), &mut filling, log_time).await;

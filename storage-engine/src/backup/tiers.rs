@@ -11,7 +11,7 @@ use super::writer::Writer;
 use super::{Backup, BackupError, Snapshot};
 use crate::documents::DocumentError;
 use crate::extents::Pieces;
-use crate::format::backup::{Blob, Chunk, Manifest, Tiered};
+use crate::format::backup::{Blob, Chunk, Manifest};
 use crate::index::Transaction;
 use crate::metadata::MetadataError;
 use crate::metadata::lifecycle::Source;
@@ -37,11 +37,6 @@ fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
 }
 
 impl Snapshot {
-    pub(super) fn tiered(&self, is_included: bool) -> Result<Tiered, BackupError> {
-        let bytes = self.tier_counts()?.bytes;
-        Ok(Tiered { bytes, is_included: is_included && bytes > 0 })
-    }
-
     pub(super) fn tier_counts(&self) -> Result<TierCounts, BackupError> {
         let mut counts = TierCounts::default();
         for group in self.store.data_groups() {

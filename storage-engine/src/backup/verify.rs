@@ -21,6 +21,8 @@ pub struct Verified {
     pub bytes: u64,
     /// The numbers of the backups that refer to data in tiers, which was not read.
     pub needing_tiers: BTreeSet<u64>,
+    /// Those of them that were made while a tier was unavailable.
+    pub unconfirmed: BTreeSet<u64>,
 }
 
 impl Repository {
@@ -40,14 +42,16 @@ impl Repository {
                     verified.note([number], format!("{} is damaged", listed.path()));
                     continue;
                 };
-                if manifest.summary.lacking > 0 {
+                if manifest.summary.lost() > 0 {
                     let why =
                         format!("backup {number} lacks objects that the store could not read");
                     verified.note([number], why);
                 }
-                if manifest.summary.tiered.left_out() > 0 {
+                let is_unconfirmed = manifest.summary.unreached() > 0;
+                if is_unconfirmed || manifest.summary.tiered.left_out() > 0 {
                     verified.needing_tiers.insert(number);
                 }
+                verified.unconfirmed.extend(is_unconfirmed.then_some(number));
                 for file in manifest.chunks().flat_map(files_of) {
                     files.entry(file).or_default().insert(number);
                 }

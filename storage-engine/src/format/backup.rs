@@ -34,6 +34,8 @@ const VERSION_WITH_DELTAS: u8 = 2;
 const VERSION_WITH_TIERS: u8 = 3;
 const MANIFEST: [u8; 4] = *b"CBAK";
 const PLACES: [u8; 4] = *b"CPLC";
+/// Begins the note with [`Summary::unreached`]. As a field it would keep older versions from reading it.
+const UNREACHED: &str = "unreached ";
 
 /// A file, by its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -134,13 +136,37 @@ pub struct Summary {
     pub bytes: u64,
     /// Bytes that it added to the target.
     pub written: u64,
-    /// Extents that it lacks, because they were damaged in the store, or on drives that were away.
+    /// Extents that it lacks, because they were damaged in the store, on drives that were away, or
+    /// [unreached](Self::unreached).
     pub lacking: u64,
     /// What the caller wants to be readable without the store key.
     pub notes: Vec<String>,
     /// What it has of the data in tiers. Stored after the manifest.
     #[serde(skip)]
     pub tiered: Tiered,
+}
+
+impl Summary {
+    /// The lacking extents whose tier was unavailable. The backup refers to them, and they may be intact.
+    pub fn unreached(&self) -> u64 {
+        let count = |note: &String| note.strip_prefix(UNREACHED)?.parse::<u64>().ok();
+        self.notes.iter().find_map(count).unwrap_or(0)
+    }
+
+    /// The other lacking extents, which a restore cannot bring back.
+    pub fn lost(&self) -> u64 {
+        self.lacking.saturating_sub(self.unreached())
+    }
+
+    /// The notes that the caller gave.
+    pub fn given_notes(&self) -> impl Iterator<Item = &String> {
+        self.notes.iter().filter(|note| !note.starts_with(UNREACHED))
+    }
+
+    pub(crate) fn set_notes(&mut self, given: Vec<String>, unreached: u64) {
+        self.notes = given;
+        self.notes.extend((unreached > 0).then(|| format!("{UNREACHED}{unreached}")));
+    }
 }
 
 /// The data that was in tiers at a backup.
@@ -337,6 +363,15 @@ mod tests {
         let manifest = Manifest::parse(&bytes).expect("it parses");
         assert_eq!(manifest.summary.tiered, Tiered { bytes: 9, is_included: true });
         assert_eq!(manifest.encode(), bytes);
+    }
+
+    #[test]
+    fn unreached_extents_are_a_note() {
+        let mut summary = Summary { lacking: 5, ..Summary::default() };
+        assert_eq!((summary.unreached(), summary.lost()), (0, 5));
+        summary.set_notes(vec!["user anna".to_owned()], 3);
+        assert_eq!(summary.notes, ["user anna", "unreached 3"]);
+        assert_eq!((summary.unreached(), summary.lost(), summary.given_notes().count()), (3, 2, 1));
     }
 
     #[test]

@@ -133,12 +133,18 @@ class Backups(TierCase):
         node.coffer("restore", self.target, "--bucket", "data", "--prefix", "local", "--as", "back")
         self.assert_reads(s3, local, Bucket="back")
         relay.faults.clear()
+        self.assertIn("Backups [1, 3] also need", node.coffer("backup", "verify"))
+        self.assertEqual(node.coffer("backup", "list").count("a tier was unavailable"), 1)
+        restore = ["restore", self.target, str(self.directory / "copy"), "--store-key-file"]
+        self.assertIn("not checked", node.coffer(*restore, f"{node.drives[0]}/store.key"))
 
         # Neither a read nor a scrub has noticed this.
         self.minio.s3.delete_object(Bucket=self.remote, Key=self.files().pop())
         node.coffer("backup", "create", code=3)
         listed = node.cli_json("backup", "list")["backups"]
         self.assertEqual([it["number"] for it in listed], [4, 1])
+        node.announced.append("Corrupt backups")
+        self.assertIn("Corrupt backups: [4]", node.coffer("backup", "verify", code=3))
 
     def test_an_outage_of_one_tier_leaves_out_only_its_data(self):
         relay, other = self.relay(), "STANDARD_IA"

@@ -15,6 +15,7 @@ use coffer_storage_engine::bucket::BucketInfo;
 const NAMED: usize = 10;
 const CORRUPT: &str = "Corrupt: one of its files is missing or damaged";
 const LACKS: &str = "Incomplete: the store could not read some objects";
+const UNREACHED: &str = "Incomplete: a tier was unavailable, so its data was not checked or copied";
 
 /// What the notes of a backup about settings begin with; the others are about users.
 pub(crate) const SETTING: &str = "setting ";
@@ -285,11 +286,12 @@ pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError
     let shown = |(number, description): (u64, Result<Description, BackupError>)| match description {
         Ok(Description { summary, sealed_key, is_damaged, .. }) => {
             let Summary { time, objects, bytes, written, lacking, tiered, .. } = summary;
+            let gap = if summary.lost() > 0 { LACKS } else { UNREACHED };
             // Each backup takes the key over from the one before, unless the store has another.
             let lacks_key = last_with_key.filter(|last| *last < number).map(|last| {
                 format!("Lacks the new store key: the passphrase opens nothing after backup {last}")
             });
-            let damage = is_damaged.then_some(CORRUPT).or((lacking > 0).then_some(LACKS));
+            let damage = is_damaged.then_some(CORRUPT).or((lacking > 0).then_some(gap));
             let problem = damage.map(str::to_owned).or(lacks_key);
             let has_store_key = Some(sealed_key.is_some());
             let Tiered { bytes: tiered_bytes, is_included: includes_tiers } = tiered;

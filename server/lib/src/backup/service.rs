@@ -307,7 +307,7 @@ impl Service {
         let repository = self.repository(target)?;
         let verified = repository.verify(progress).await;
         let newest = match &verified {
-            Ok(verified) => verified.whole.last().copied(),
+            Ok(verified) => verified.whole.difference(&verified.unconfirmed).max().copied(),
             Err(BackupError::NoBackup) => None,
             Err(_) => return verified.map(|it| messages::verified(&it)),
         };

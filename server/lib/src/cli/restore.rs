@@ -89,7 +89,7 @@ impl StoreRestore {
         let made = backup.summary().time;
         let last = LastBackup {
             made,
-            good: (lacking == 0).then_some(made),
+            good: (lacking == 0 && backup.summary().lacking == 0).then_some(made),
             unfinished: false,
             is_on_own_disk: crate::backup::is_on_disk_of(source, &self.drives),
             key: Some(BackupKey { id: backup.key_id(), is_included: backup.has_key() }),
@@ -180,7 +180,7 @@ fn describe_restore(
     let (summary, drive) = (backup.summary(), drives.join(" "));
     let mut lines = vec![format!("{} was restored.", messages::holds(backup.number, summary))];
     let mut list = |head: &str, of_settings: bool| {
-        let notes = summary.notes.iter().filter(|note| note.starts_with(SETTING) == of_settings);
+        let notes = summary.given_notes().filter(|note| note.starts_with(SETTING) == of_settings);
         lines.push(head.to_owned());
         lines.extend(notes.map(|note| {
             format!("  {}", note.trim_start_matches(SETTING).replace(char::is_control, " "))
@@ -196,7 +196,7 @@ fn describe_restore(
             false,
         );
     }
-    if backup.bytes_left_in_tiers() > 0 {
+    if backup.bytes_left_in_tiers() > 0 || summary.unreached() > 0 {
         lines.push(
             "The data in tiers was not checked: run `coffer scrub` after the start.".to_owned(),
         );
