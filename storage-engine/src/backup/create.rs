@@ -132,7 +132,7 @@ impl Snapshot {
         };
         writer.look().await?;
         let damaged_files = match &last {
-            Some(last) => writer.check(last).await?,
+            Some(last) => writer.check(last, progress).await?,
             None => 0,
         };
         // So that a lower `keep` makes room in a full target. If it fails, so does the later one.

@@ -10,6 +10,8 @@ pub enum Stage {
     /// The target is looked at.
     #[default]
     Preparing,
+    /// Files of the last backup are read again.
+    Checking,
     /// Metadata is copied.
     Rows,
     /// The bytes of objects are copied or read.

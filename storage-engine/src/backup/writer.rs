@@ -12,11 +12,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use coffer_types::Timestamp;
 
-use super::BackupError;
 use super::lineage::Lineage;
 use super::repository::{
     DAMAGED, File, LOCKS, Listed, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
 };
+use super::{BackupError, Progress, Stage};
 use crate::drive::layout::LITTER;
 use crate::format::backup::{Blob, Manifest};
 use crate::store::Store;
@@ -155,24 +155,32 @@ impl<'a> Writer<'a> {
 
     /// Reads some files of the last backup again, because the next one would share their damage.
     /// Returns how many are damaged.
-    pub(super) async fn check(&mut self, last: &Manifest) -> Result<u64, BackupError> {
+    pub(super) async fn check(
+        &mut self,
+        last: &Manifest,
+        progress: &Progress,
+    ) -> Result<u64, BackupError> {
         let files = last.chunks().flat_map(files_of).filter(|file| self.has(*file));
         let mut files = Vec::from_iter(files.collect::<BTreeSet<_>>());
         let first = self.store.rand().next_u64().checked_rem(files.len() as u64).unwrap_or(0);
         files.rotate_left(first.try_into().expect("an index"));
         let since = last.summary.time..self.store.world().clock.wall();
         let (mut metadata, mut packs, mut damaged) = (SAMPLE_OF_METADATA, SAMPLE_OF_PACKS, 0);
-        for file in files.into_iter().rev() {
-            let sample = if file.0 == PACKS { &mut packs } else { &mut metadata };
-            if *sample == 0 && !is_due(file.1, &since) {
-                continue;
-            }
-            *sample = sample.saturating_sub(file.1.len);
+        files.reverse();
+        files.retain(|(folder, blob)| {
+            let sample = if *folder == PACKS { &mut packs } else { &mut metadata };
+            let is_wanted = *sample > 0 || is_due(*blob, &since);
+            *sample = sample.saturating_sub(blob.len);
+            is_wanted
+        });
+        progress.begin(Stage::Checking, files.iter().map(|(_, blob)| blob.len).sum());
+        for file in files {
             self.lock().await?;
             if if_whole(self.repository.read(file).await)?.is_none() {
                 self.distrust(file).await?;
                 damaged += 1;
             }
+            progress.advance(file.1.len);
         }
         Ok(damaged)
     }

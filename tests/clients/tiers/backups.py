@@ -179,6 +179,10 @@ class Backups(TierCase):
         self.assertEqual(job["state"], "done", job)
         self.assert_reads(s3, bodies)
 
+        with held(relay, "GET .*/packs/"):
+            node.manage("POST", "backups", {"target": "target://far"}).expect(202)
+            wait("progress", lambda: b"Checking the last backup" in node.manage("GET", "backups/state").body)
+
     def test_an_older_backup_runs_beside_its_original(self):
         relay = self.relay()
         original, s3 = self.store_with_tier(relay.url)

@@ -72,6 +72,7 @@ impl RateMeter {
             Stage::Waiting => "Waiting until the indexes are verified after startup".to_owned(),
             Stage::Preparing => "Checking the target".to_owned(),
             Stage::Pruning => "Removing old backups".to_owned(),
+            Stage::Checking => self.rate.describe("Checking the last backup", done, expected),
             Stage::Rows => self.rate.describe("Metadata", done, expected),
             Stage::Bytes => self.rate.describe("Data", done, expected),
         }
