@@ -209,18 +209,7 @@ impl BackupBook {
             if is_returning && engine.bucket(&name).is_err() {
                 self.check_no_heir(&rules, backup.summary().time)?;
             }
-            let exclusive = self.access.lock_or_repository.lock().await;
-            if create.object_lock && engine.bucket(&name).is_err() {
-                self.access.check_no_repository(&name, owner).map_err(refused)?;
-            }
-            let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
-            drop(exclusive);
-            let is_new = made.is_ok();
-            let made = match made {
-                Err(BucketError::Exists { .. }) => engine.bucket(&name),
-                made => made,
-            };
-            let mut bucket = made.map_err(refused)?;
+            let (mut bucket, is_new) = self.ensure_bucket(&engine, create, &entry).await?;
             if bucket.owner != owner {
                 return Err(BackupError::Store(format!(
                     "the bucket {name} belongs to another account than the one in the backup: restore \
@@ -234,15 +223,24 @@ impl BackupBook {
                 if is_closed {
                     first.policy = Some(closing_policy(&self.access, restore, &bucket)?);
                 }
-                let by = (restore.asker(), entry);
+                let (tag, by) = (first.policy_tag(), (restore.asker(), entry));
                 self.bucket_settings
                     .initialize_rules((&bucket).into(), first, by)
                     .await
                     .map_err(refused)?;
+                if is_closed && self.access.rules_of(bucket.id).policy_tag() != tag {
+                    return Err(BackupError::Store(format!(
+                        "the bucket {name} was changed before the restore could close it to other \
+                         users: restore under another name"
+                    )));
+                }
                 bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
             }
             if saved.versioning != Versioning::Off {
                 enable_versioning(&engine, &mut bucket, is_new).await.map_err(refused)?;
+            }
+            if is_new {
+                note_creation(&engine, &name, None).await?;
             }
             let policy = match rules.policy_tag() {
                 _ if is_closed => RestoredPolicy::Closed,
@@ -252,6 +250,42 @@ impl BackupBook {
             };
             Ok((bucket, policy))
         })
+    }
+
+    /// Creates the bucket unless it exists. Also returns whether it is new: whether this restore or an
+    /// interrupted one has created it, so that it may still lack settings.
+    async fn ensure_bucket(
+        &self,
+        engine: &Engine,
+        create: CreateBucket,
+        entry: &Entry,
+    ) -> Result<(BucketInfo, bool), BackupError> {
+        let name = create.name.clone();
+        let _exclusive = self.access.lock_or_repository.lock().await;
+        if let Ok(bucket) = engine.bucket(&name) {
+            let note = engine.document(SETTINGS, &creation_document(&name)).map_err(refused)?;
+            let ids = note.map(|it| record::decode_settings(&it.bytes)).transpose();
+            let own = record::name_of(bucket.id);
+            let is_new = ids.map_err(refused)?.is_some_and(|ids| ids.iter().all(|it| it.1 == own));
+            return Ok((bucket, is_new));
+        }
+        if create.object_lock {
+            self.access.check_no_repository(&name, create.owner).map_err(refused)?;
+        }
+        note_creation(engine, &name, Some(Properties::new())).await?;
+        match engine.audited(record::encode_entry(entry)).create_bucket(create).await {
+            Ok(bucket) => {
+                // With the ID, the note says nothing about a later bucket of this name.
+                let id = properties([("bucket", record::name_of(bucket.id))]);
+                note_creation(engine, &name, Some(id)).await?;
+                Ok((bucket, true))
+            }
+            Err(BucketError::Exists { .. }) => {
+                note_creation(engine, &name, None).await?;
+                Ok((engine.bucket(&name).map_err(refused)?, false))
+            }
+            Err(error) => Err(refused(error)),
+        }
     }
 
     /// A restore adds what is missing. Among the objects of a repository, that would be what was deleted
@@ -300,6 +334,25 @@ impl BackupBook {
         }
         Ok(())
     }
+}
+
+/// The document that exists from before a restore creates a bucket until that has all its settings.
+fn creation_document(bucket: &BucketName) -> String {
+    format!("restore-creates/{bucket}")
+}
+
+async fn note_creation(
+    engine: &Engine,
+    bucket: &BucketName,
+    note: Option<Properties>,
+) -> Result<(), BackupError> {
+    let put = match note {
+        Some(note) => {
+            documents::write(SETTINGS, creation_document(bucket), record::encode_settings(&note))
+        }
+        None => documents::remove(SETTINGS, creation_document(bucket)),
+    };
+    engine.put_documents(&[put]).await.map(drop).map_err(refused)
 }
 
 /// Enables it in a bucket that is new or empty. Clients that wrote to the old bucket may have written

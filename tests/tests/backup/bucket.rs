@@ -1,13 +1,15 @@
 //! A bucket, or a part of it, comes back into the running store.
 
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use coffer_tests::{Keys, manage, pattern};
 use serde_json::json;
 
 use crate::backup::whole::{reader, status_at};
 use crate::backup::{Site, flip};
+
+const NO_RULES: &str = "NoSuchLifecycleConfiguration";
 
 #[test]
 fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
@@ -132,6 +134,32 @@ fn a_newer_backup_only_finishes_what_a_damaged_restore_has_begun() {
     flip(&pack);
     site.run("restore b --bucket photos --as rescue", 0, "because they changed since: 1");
     assert_eq!([site.seen("/rescue/a/small"), site.seen("/rescue/history")], [small, history]);
+}
+
+#[test]
+fn a_restore_that_failed_after_it_created_its_bucket_still_gives_it_its_settings() {
+    let site = Site::new();
+    site.server.create_bucket("logs");
+    site.run("bucket lifecycle add logs --expire-days 4321 --yes", 0, "");
+    site.run("backup create b", 0, "");
+    site.ok("DELETE", "/logs", b"");
+    // The rules are read only after the bucket was created.
+    let manifest = fs::read(site.largest("b/backups")).expect("ours");
+    let table = memchr::memmem::find(&manifest, b"lifecycle_due").expect("their table");
+    let hex: Vec<_> = manifest[table..].iter().map(|byte| format!("{byte:02x}")).collect();
+    let mut files = hex.windows(32).map(|hash| site.at("b/rows").join(hash.concat()));
+    let rules = files.find(|file| file.exists()).expect("its file");
+    flip(&rules);
+    site.run("restore b --bucket logs", 1, "missing or damaged");
+    assert_eq!(site.ask("GET", "/logs?lifecycle=", b"").element("Code").as_deref(), Some(NO_RULES));
+    flip(&rules);
+    site.run("restore b --bucket logs", 0, "");
+    assert!(site.ok("GET", "/logs?lifecycle=", b"").text().contains("4321"));
+
+    // From then on the bucket keeps its own.
+    site.ok("DELETE", "/logs?lifecycle=", b"");
+    site.run("restore b --bucket logs", 0, "");
+    assert_eq!(site.ask("GET", "/logs?lifecycle=", b"").element("Code").as_deref(), Some(NO_RULES));
 }
 
 #[test]

@@ -191,7 +191,7 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
 }
 
 /// Sentences about the protections that the saved bucket had. A bucket that already existed keeps
-/// its own, even if an interrupted restore created it.
+/// its own.
 pub(super) fn restored_settings(
     saved: &BucketInfo,
     into: &BucketInfo,
