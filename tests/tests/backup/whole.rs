@@ -165,6 +165,9 @@ fn a_backup_of_the_first_format_is_restored() {
     site.run("restore b old --passphrase-file words", 0, "objects: 1");
     site.serve("old");
     assert_eq!(site.ok("GET", "/golden/hello", b"").text(), "hello, later versions");
+    // It is paused, and still frees its memory.
+    let has_run = |line: &str| line.starts_with("package-memory") && line.contains("UTC");
+    until(|| site.run("alert jobs", 0, "").lines().any(has_run));
 }
 
 #[test]

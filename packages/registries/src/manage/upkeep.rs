@@ -27,6 +27,7 @@ impl Registries {
             let deleting = |name| JobSpec::leader(name).paused_after_restore();
             futures::future::join_all([
                 store.run_job(deleting("package-expiry"), || self.expire()),
+                store.run_job(JobSpec::every_node("package-memory"), || self.free_memory()),
                 tasks::supervise(&self.shared).boxed(),
                 store.run_job(deleting("package-cleanup"), || self.clean_up_periodically()),
                 store.run_job(JobSpec::leader("package-advisories"), || self.watch_advisories()),
@@ -43,14 +44,25 @@ impl Registries {
         (config.keep_deleted.min(config.keep_unused) / 4).clamp(PAUSE.0, PAUSE.1)
     }
 
+    /// Drops the indexes and names that were not used for a while. Every node keeps some in memory,
+    /// and so does a store that is paused.
+    async fn free_memory(&self) {
+        let world = &self.shared.config.world;
+        loop {
+            let step = Step::begin();
+            self.shared.state::<crate::index::Indexes>().expire(world.clock.monotonic());
+            self.shared.names.expire(self.shared.now());
+            step.succeed();
+            jobs::pause(world.runtime.sleep(self.pause())).await;
+        }
+    }
+
     /// Removes what is due, again and again.
     async fn expire(&self) {
         let world = &self.shared.config.world;
         loop {
             jobs::pause(world.runtime.sleep(self.pause())).await;
             let (step, mut failure) = (Step::begin(), None);
-            self.shared.state::<crate::index::Indexes>().expire(world.clock.monotonic());
-            self.shared.names.expire(self.shared.now());
             for repository in self.shared.access.repositories() {
                 if !self.shared.is_replica(&repository)
                     && let Err(error) = self.round(&repository).await
