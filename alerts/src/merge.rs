@@ -31,6 +31,7 @@ fn scope(alert: &Alert) -> Scope {
         Some(
             Kind::Backup
             | Kind::BackupKey
+            | Kind::BackupTiers
             | Kind::Paused
             | Kind::NoBackup
             | Kind::OneCopy

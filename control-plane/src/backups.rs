@@ -29,14 +29,16 @@ use futures::future::BoxFuture;
 use super::targets::{Target, TargetError, Targets};
 use crate::BucketSettings;
 
+const KEPT_TIERS: &str = "backup-kept/tiers";
+
 /// The last backup to each target.
 pub fn last_backups(engine: &Engine) -> Result<BTreeMap<String, LastBackup>, AccessError> {
     let mut all: BTreeMap<String, LastBackup> =
         each(engine, BACKUP, |it| Ok((it.name.clone(), record::decode_last(&it.bytes)?)))?;
     for (target, last) in &mut all {
-        let document = engine.document(SETTINGS, &key_document(target))?;
-        last.key = document.and_then(|document| last.decode_key(&document.bytes));
-        last.is_on_own_disk = engine.document(SETTINGS, &own_disk_document(target))?.is_some();
+        if let Some(details) = engine.document(SETTINGS, &details_document(target))? {
+            *last = last.with_details(&details.bytes);
+        }
     }
     Ok(all)
 }
@@ -48,25 +50,25 @@ pub fn store_last_backup<'a>(
     last: LastBackup,
 ) -> BoxFuture<'a, Result<(), DocumentError>> {
     Box::pin(async move {
-        let mut puts = vec![documents::write(BACKUP, target, record::encode_last(last))];
-        let write_key = |bytes| documents::write(SETTINGS, key_document(target), bytes);
-        puts.extend(last.encode_key().map(write_key));
-        puts.push(if last.is_on_own_disk {
-            let empty = record::encode_settings(&Properties::default());
-            documents::write(SETTINGS, own_disk_document(target), empty)
-        } else {
-            documents::remove(SETTINGS, own_disk_document(target))
-        });
+        let puts = [
+            documents::write(BACKUP, target, record::encode_last(last)),
+            documents::write(SETTINGS, details_document(target), last.encode_details()),
+        ];
         engine.put_documents(&puts).await.map(drop)
     })
 }
 
-fn key_document(target: &str) -> String {
+fn details_document(target: &str) -> String {
     format!("backup-key/{target}")
 }
 
-fn own_disk_document(target: &str) -> String {
-    format!("backup-on-own-disk/{target}")
+/// Where an administrator has said that something is kept which backups do not include.
+#[derive(Clone, Debug, Default)]
+pub struct KeptAt {
+    /// A copy of the current store key.
+    pub key: Option<String>,
+    /// The data in tiers.
+    pub tiers: Option<String>,
 }
 
 /// The policy of the bucket that a restore has used, beside that of the saved one.
@@ -111,6 +113,47 @@ impl BackupBook {
             let engine = self.engine.asked_by(resume.asker());
             engine.audited(record::encode_entry(&entry)).resume().await
         })
+    }
+
+    /// What was said last. What cannot be read counts as unsaid, so that its alert stays.
+    pub fn kept_at(&self) -> KeptAt {
+        let read = |name: String| {
+            let document = self.engine.document(SETTINGS, &name).ok()??;
+            Some(record::decode_settings(&document.bytes).ok()?.pop()?.1)
+        };
+        KeptAt { key: self.kept_key_document().ok().and_then(read), tiers: read(KEPT_TIERS.into()) }
+    }
+
+    /// Records the places that are given, and leaves the others.
+    pub fn set_kept_at<'a>(
+        &'a self,
+        create: &'a Authorized<action::CreateBackup, Server>,
+        kept: KeptAt,
+    ) -> BoxFuture<'a, Result<(), BackupError>> {
+        Box::pin(async move {
+            let mut places = Vec::new();
+            if let Some(place) = kept.key {
+                places.push((self.kept_key_document()?, properties([("key kept at", place)])));
+            }
+            if let Some(place) = kept.tiers {
+                places.push((KEPT_TIERS.to_owned(), properties([("tiers kept at", place)])));
+            }
+            for (name, after) in places {
+                let put = documents::write(SETTINGS, name, record::encode_settings(&after));
+                let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, create) };
+                self.engine
+                    .asked_by(create.asker())
+                    .commit(vec![put], &entry)
+                    .await
+                    .map_err(refused)?;
+            }
+            Ok(())
+        })
+    }
+
+    /// It is named by the key, so what was said ends with a rotation.
+    fn kept_key_document(&self) -> Result<String, BackupError> {
+        Ok(format!("backup-kept/key/{}", self.engine.store_key_status().map_err(refused)?.current))
     }
 
     /// The target that a `target://` location names.

@@ -32,6 +32,12 @@ pub struct BackupState {
     /// A sentence with advice, if the last backup does not include the current store key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_warning: Option<String>,
+    /// Where a copy of the current store key is said to be kept.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_kept_at: Option<String>,
+    /// Where the data in tiers is said to be kept safe.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tiers_kept_at: Option<String>,
     /// Whether the store was restored, and waits to be resumed. Absent if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
@@ -150,6 +156,12 @@ pub struct CreateBackup {
     /// Also copy the data that is in tiers, whatever `backup.include_tiers` says.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub include_tiers: bool,
+    /// Where you keep a copy of the store key. This ends the alert `backupKey` until the key is rotated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_kept_at: Option<String>,
+    /// Where the data in tiers is kept safe without these backups. This ends the alert `backupTiers`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tiers_kept_at: Option<String>,
 }
 
 /// Starts verifying all data in a target.

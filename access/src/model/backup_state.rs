@@ -32,6 +32,8 @@ pub struct LastBackup {
     pub unfinished: bool,
     /// Whether the target was on a disk of the store, and would fail with it.
     pub is_on_own_disk: bool,
+    /// Whether the last one only refers to the data in tiers.
+    pub needs_tiers: bool,
     /// The store key of the last one; `None` if an earlier release made it.
     pub key: Option<BackupKey>,
 }

@@ -1,7 +1,7 @@
 //! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool,
 //! which the first records lack.
-//! The store key of that backup is in a `settings` document, with the
-//! properties `made`, `key` and `included`. Another, empty one says that the target is on the store's disk.
+//! Its details are in a `settings` document, with the properties `made`, `key` and `included`, and if
+//! they are true, `own disk` and `needs tiers`.
 //! `backup_remote`, version 1: url · region · access key · secret: text. Version 2 appends
 //! session token: text, optional · virtual host: bool.
 
@@ -20,26 +20,36 @@ pub fn encode_last(last: LastBackup) -> Zeroizing<Vec<u8>> {
 pub fn decode_last(bytes: &[u8]) -> Result<LastBackup, RecordError> {
     let short = |_| super::decode(bytes).map(|(made, good)| (made, good, false));
     let (made, good, unfinished) = super::decode(bytes).or_else(short)?;
-    Ok(LastBackup { made, good, unfinished, is_on_own_disk: false, key: None })
+    Ok(LastBackup { made, good, unfinished, is_on_own_disk: false, needs_tiers: false, key: None })
 }
 
 impl LastBackup {
-    pub fn encode_key(self) -> Option<Zeroizing<Vec<u8>>> {
-        let BackupKey { id, is_included } = self.key?;
-        Some(super::encode_settings(&properties([
+    pub fn encode_details(self) -> Zeroizing<Vec<u8>> {
+        let flag = |is_set: bool| if is_set { "true".to_owned() } else { String::new() };
+        super::encode_settings(&properties([
             ("made", self.made.as_millis().to_string()),
-            ("key", id.to_string()),
-            ("included", is_included.to_string()),
-        ])))
+            ("key", self.key.map(|key| key.id.to_string()).unwrap_or_default()),
+            ("included", self.key.map(|key| key.is_included.to_string()).unwrap_or_default()),
+            ("own disk", flag(self.is_on_own_disk)),
+            ("needs tiers", flag(self.needs_tiers)),
+        ]))
     }
 
-    /// `None` if the document is about another backup: earlier releases do not update it.
-    pub fn decode_key(self, bytes: &[u8]) -> Option<BackupKey> {
-        let stored = super::decode_settings(bytes).ok()?;
+    /// Adds the details, unless they are about another backup: earlier releases do not update them.
+    #[must_use]
+    pub fn with_details(self, bytes: &[u8]) -> Self {
+        let stored = super::decode_settings(bytes).unwrap_or_default();
         let value = |name: &str| stored.iter().find(|it| it.0 == name).map(|it| it.1.as_str());
-        let id = StoreKeyId(u64::from_str_radix(value("key")?, 16).ok()?.to_be_bytes());
-        let key = BackupKey { id, is_included: value("included")?.parse().ok()? };
-        (value("made")? == self.made.as_millis().to_string()).then_some(key)
+        if value("made").and_then(|made| made.parse().ok()) != Some(self.made.as_millis()) {
+            return self;
+        }
+        let key = || {
+            let id = StoreKeyId(u64::from_str_radix(value("key")?, 16).ok()?.to_be_bytes());
+            Some(BackupKey { id, is_included: value("included")?.parse().ok()? })
+        };
+        let (is_on_own_disk, needs_tiers) =
+            (value("own disk").is_some(), value("needs tiers").is_some());
+        Self { is_on_own_disk, needs_tiers, key: key(), ..self }
     }
 }
 
@@ -70,10 +80,13 @@ mod tests {
         let golden = b"\x01\x03\x04made\x017\x03key\x100000000000000102\x08included\x04true";
         let key = Some(BackupKey { id: StoreKeyId([0, 0, 0, 0, 0, 0, 1, 2]), is_included: true });
         let last = decode_last(&[1, 7, 1, 5, 1]).expect("version 1");
-        assert_eq!(*LastBackup { key, ..last }.encode_key().expect("known"), golden);
-        assert_eq!(last.decode_key(golden), key);
+        assert_eq!(*LastBackup { key, ..last }.encode_details(), golden);
+        assert_eq!(last.with_details(golden).key, key);
+        let flags = LastBackup { is_on_own_disk: true, needs_tiers: true, ..last }.encode_details();
+        let read = last.with_details(&flags);
+        assert!(read.is_on_own_disk && read.needs_tiers && read.key.is_none());
         let later = decode_last(&[1, 8, 1, 5, 1]).expect("version 1");
-        assert_eq!(later.decode_key(golden), None);
+        assert_eq!(later.with_details(golden).key, None);
     }
 
     #[test]

@@ -30,6 +30,12 @@ pub(crate) struct CreateArgs {
     /// Also copy the data that is in tiers, so that a restore does not need them
     #[arg(long)]
     include_tiers: bool,
+    /// Say where you keep a copy of the store key; ends the alert about it until the key is rotated
+    #[arg(long, value_name = "PLACE")]
+    key_kept_at: Option<String>,
+    /// Say where the data in tiers is kept safe without these backups; ends the alert about it
+    #[arg(long, value_name = "PLACE")]
+    tiers_kept_at: Option<String>,
     #[command(flatten)]
     on: TargetArgs,
 }
@@ -83,6 +89,8 @@ pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
                 passphrase,
                 take_over,
                 include_tiers: args.include_tiers,
+                key_kept_at: args.key_kept_at,
+                tiers_kept_at: args.tiers_kept_at,
             })?)
         }
         BackupCommand::List(on) => list(&on),
@@ -144,11 +152,14 @@ fn verify(on: &TargetArgs) -> Result<(), Failure> {
     }
 }
 
-fn status(BackupState { target, next, remote, jobs, .. }: BackupState) -> String {
+fn status(state: BackupState) -> String {
+    let BackupState { target, next, remote, jobs, key_kept_at, tiers_kept_at, .. } = state;
     let fields =
         [("Target", target), ("Next backup", next.map(date_time)), ("S3 endpoint", remote)];
-    let text =
-        details(fields.map(|(label, value)| (label, value.unwrap_or_else(|| "None".to_owned()))));
+    let fields = fields.map(|(label, value)| (label, value.unwrap_or_else(|| "None".to_owned())));
+    let kept = [("Key kept at", key_kept_at), ("Tiers kept at", tiers_kept_at)];
+    let kept = kept.into_iter().filter_map(|(label, place)| Some((label, place?)));
+    let text = details(fields.into_iter().chain(kept));
     if jobs.is_empty() {
         return text;
     }

@@ -94,7 +94,12 @@ kinds! {
     Paused = "paused", Warning, "unless this is a rehearsal, check the rules and run `coffer backup resume`";
     /// The last backup lacks the store key.
     BackupKey = "backupKey", Warning,
-        "set backup.passphrase_file or pass --passphrase-file, and make another backup";
+        "run `coffer backup create` once with --passphrase-file, or with --key-kept-at PLACE if you \
+         have a copy of the key on another machine";
+    /// The last backup lacks the data in tiers.
+    BackupTiers = "backupTiers", Warning,
+        "set backup.include_tiers, or run `coffer backup create` once with --tiers-kept-at PLACE if \
+         that data is protected otherwise";
     /// Writes are slowed down until the indexes have caught up.
     WritesSlowed = "writesSlowed", Info, "if it lasts, see docs/operations/sizing.md";
     /// Several drives are on one disk.

@@ -327,6 +327,10 @@ texts! {
     passphrase = "Passphrase";
     passphrase_why = "Set a passphrase to include the encrypted store key. Otherwise, keep a copy \
         of store.key.";
+    key_kept_at = "Copy of the store key";
+    key_kept_at_why = "Without a passphrase, say once where you keep a copy. That ends the alert.";
+    tiers_kept_at = "Copy of the data in tiers";
+    tiers_kept_at_why = "If backups leave it out, say once where it is kept safe. That ends the alert.";
     restore_passphrase_why = "Needed only for encrypted objects from another store.";
     remote = "S3 endpoint";
     remote_why = "The endpoint for s3:// targets, for example https://s3.example.com.";

@@ -46,6 +46,9 @@ class Backups(TierCase):
         self.assertRegex(node.coffer("backup", "create", warnings=True), "tier")
         self.assertEqual(last_backup(node, self.target), (600_000, False))
         self.assertEqual(tiers(node)["dependentBackups"], 1)
+        wait("an alert is raised", lambda: b"backupTiers" in node.manage("GET", "alerts").body)
+        node.coffer("backup", "create", "--tiers-kept-at", "a second region")
+        wait("the alert ends", lambda: b"backupTiers" not in node.manage("GET", "alerts").body)
 
         # No backup has this one, and its removal shows that the other has had its turn.
         put(s3, "later")

@@ -70,7 +70,10 @@ fn the_list_and_the_status_tell_whether_backups_include_the_key() {
     site.server.stop();
     site.serve("data");
     site.run("backup status", 0, "does not include the store key");
-    assert!(warning(&site).ends_with("set store_key_file"));
+    site.run(&format!("backup create --key-kept-at {}", "ab".repeat(32)), 1, "leave out the key");
+    site.run("backup create --key-kept-at safe-12", 0, "");
+    site.run("backup status", 0, "safe-12");
+    assert_eq!(warning(&site), "");
     site.run("store-key rotate --yes", 0, "");
     assert!(warning(&site).contains("needs the store key that has since been replaced"));
 
@@ -83,7 +86,7 @@ fn the_list_and_the_status_tell_whether_backups_include_the_key() {
         [true, true, false]
     );
     let table = site.run("backup list", 0, "STORE KEY");
-    assert_eq!(["Included", "Not included"].map(|it| table.matches(it).count()), [2, 1], "{table}");
+    assert_eq!(["Included", "Not included"].map(|it| table.matches(it).count()), [2, 2], "{table}");
 
     // A restored store knows the backup that it came from, also if its key is off the drives.
     site.server.stop();

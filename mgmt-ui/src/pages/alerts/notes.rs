@@ -76,7 +76,9 @@ fn title(alert: &Alert) -> String {
         Kind::AuditFile => text::audit_file_behind(),
         Kind::Clock => text::clock_alert(),
         Kind::AlertDelivery => text::alerts_unsent(),
-        Kind::Backup | Kind::BackupKey | Kind::NoBackup => text::backup_needs_you(),
+        Kind::Backup | Kind::BackupKey | Kind::BackupTiers | Kind::NoBackup => {
+            text::backup_needs_you()
+        }
         Kind::Paused => text::restore_paused(),
         Kind::WritesSlowed => text::writes_slowed(),
         Kind::NotEncrypted => text::not_encrypted(),
@@ -115,7 +117,7 @@ fn page_of(alert: &Alert) -> Option<(String, String)> {
         Kind::KeysUnused => (text::show_keys(), keys::PATH),
         Kind::Provider => (text::settings(), settings::PATH),
         Kind::AuditFile => (text::audit(), audit::PATH),
-        Kind::Backup | Kind::BackupKey | Kind::NoBackup | Kind::OneCopy => {
+        Kind::Backup | Kind::BackupKey | Kind::BackupTiers | Kind::NoBackup | Kind::OneCopy => {
             (text::back_up(), backups::PATH)
         }
         Kind::Paused => (text::backups(), backups::PATH),

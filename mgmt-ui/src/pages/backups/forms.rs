@@ -29,7 +29,9 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
             fields[0].value.set(target.clone());
             let target = first("target", text::target(), text::target_why());
             let passphrase = optional("passphrase", text::passphrase(), text::passphrase_why());
-            (text::back_up(), text::back_up(), vec![target, hidden(passphrase)])
+            let key = optional("key-kept-at", text::key_kept_at(), text::key_kept_at_why());
+            let tiers = optional("tiers-kept-at", text::tiers_kept_at(), text::tiers_kept_at_why());
+            (text::back_up(), text::back_up(), vec![target, hidden(passphrase), key, tiers])
         }
         Form::Restore(_, number) => {
             let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
@@ -90,7 +92,17 @@ fn question(
     Some(match form {
         Form::Create(_) => {
             let (target, passphrase) = (Some(one.trimmed()), passphrase(*two));
-            Question::of(&(), &CreateBackup { target, passphrase, take_over: false, include_tiers })
+            let [key_kept_at, tiers_kept_at] =
+                [three, four].map(|field| Some(field.trimmed()).filter(|it| !it.is_empty()));
+            let create = CreateBackup {
+                target,
+                passphrase,
+                take_over: false,
+                include_tiers,
+                key_kept_at,
+                tiers_kept_at,
+            };
+            Question::of(&(), &create)
         }
         Form::Restore(target, number) => {
             let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());

@@ -110,7 +110,7 @@ fn of_backups(backup: &BackupHealth, drives: Option<&Drives>) -> Vec<Alert> {
         })
     });
     let failing = backup.problem.clone().map(|why| Alert::new(AlertKind::Backup, why));
-    failing.into_iter().chain(missing).chain(backup.missing_key.clone()).collect()
+    failing.into_iter().chain(missing).chain(backup.omissions.iter().cloned()).collect()
 }
 
 /// Why several drives do not protect everything, and what to do.

@@ -258,9 +258,9 @@ pub struct BackupHealth {
     /// The same in words. They name the target, so only signed-in users get them.
     #[serde(skip)]
     pub problem: Option<String>,
-    /// The alert that the last backup lacks the store key.
+    /// The alerts that the last backup lacks the store key, or the data in tiers.
     #[serde(skip)]
-    pub missing_key: Option<Alert>,
+    pub omissions: Vec<Alert>,
 }
 
 /// What the start did.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use coffer_access::action::{self, Action};
 use coffer_access::{Authorized, Credentials, Remote, Secret, Server};
+use coffer_control_plane::KeptAt;
 use coffer_environment::config::{self, Location};
 use coffer_mgmt_api::{
     self as api, BackupBuckets, BackupJob, BackupState, CreateBackup, ListBackupBuckets,
@@ -25,6 +26,8 @@ use super::service::{Backups, Service};
 use super::{BRIEF_RETRY, jobs, s3};
 
 const PASSPHRASE_MIN: usize = 12;
+/// The most characters that say where something is kept.
+const PLACE_MAX: usize = 200;
 /// The longest session token.
 const TOKEN_MAX: usize = 8 << 10;
 /// How long a listing waits for its target.
@@ -116,9 +119,24 @@ async fn probe(
     }
 }
 
+/// Checks the description of where something is kept.
+fn place(field: &'static str, text: Option<String>) -> Result<Option<String>, BackupRequestError> {
+    let Some(text) = text else { return Ok(None) };
+    let text = text.trim();
+    let why = if !(1..=PLACE_MAX).contains(&text.chars().count()) || text.contains(char::is_control)
+    {
+        format!("describe the place in one line of 1 to {PLACE_MAX} characters")
+    } else if text.split(|c: char| !c.is_ascii_hexdigit()).any(|digits| digits.len() >= 64) {
+        "this text is not encrypted: describe the place, and leave out the key".to_owned()
+    } else {
+        return Ok(Some(text.to_owned()));
+    };
+    Err(BackupRequestError::InvalidField(field, why))
+}
+
 impl BackupService for Backups {
     fn state(&self, _: &Authorized<action::ListBackups, Server>) -> BackupState {
-        let target = self.0.default_target();
+        let (target, kept) = (self.0.default_target(), self.0.book.kept_at());
         BackupState {
             last: target.as_ref().and_then(|target| self.0.last(target)).map(|last| last.made),
             target: target.map(|target| target.to_string()),
@@ -126,6 +144,8 @@ impl BackupService for Backups {
             remote: self.0.book.remote().ok().flatten().map(|remote| remote.url),
             jobs: self.0.jobs.shown(),
             key_warning: self.missing_key().map(|missing| missing.to_string()),
+            key_kept_at: kept.key,
+            tiers_kept_at: kept.tiers,
             // The jobs wait while this cannot be read.
             paused: !self.0.engine.paused().is_ok_and(|parts| parts.is_empty()),
         }
@@ -173,6 +193,10 @@ impl BackupService for Backups {
             let why = format!("a passphrase must have at least {PASSPHRASE_MIN} characters");
             return Err(BackupRequestError::InvalidField("passphrase", why));
         }
+        let kept = KeptAt {
+            key: place("keyKeptAt", create.key_kept_at)?,
+            tiers: place("tiersKeptAt", create.tiers_kept_at)?,
+        };
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
         let options = BackupOptions {
             passphrase,
@@ -183,7 +207,10 @@ impl BackupService for Backups {
         self.begin(
             allowed,
             format!("Backup to {target}{with}"),
-            async move |service, _, progress| service.back_up(&target, options, progress).await,
+            async move |service, allowed, progress| {
+                service.book.set_kept_at(&allowed, kept).await?;
+                service.back_up(&target, options, progress).await
+            },
         )
     }
 

@@ -12,7 +12,7 @@ use coffer_control_plane::{last_backups, store_last_backup};
 use coffer_environment::config::{BackupSettings, Location, Settings};
 use coffer_environment::units;
 use coffer_frontend::observability::health::BackupHealth;
-use coffer_mgmt_api::{BackupJob, JobState};
+use coffer_mgmt_api::{Alert, AlertKind, BackupJob, JobState};
 use coffer_mgmt_server::BackupRequestError;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
@@ -151,6 +151,17 @@ impl Backups {
         self.0.jobs.cancel();
     }
 
+    /// The alert that the last backup leaves out the data in tiers, unless that is kept safe.
+    pub(super) fn missing_tiers(&self) -> Option<Alert> {
+        let (target, last) = self.0.newest()?;
+        (last.needs_tiers && self.0.book.kept_at().tiers.is_none()).then(|| {
+            let time = units::utc(last.made);
+            let problem =
+                format!("the backup of {time} in {target} does not include the data in tiers");
+            Alert::new(AlertKind::BackupTiers, problem)
+        })
+    }
+
     pub(crate) fn health(&self) -> BackupHealth {
         let history = self.0.history();
         let good = history.last.values().filter_map(|last| last.good).max();
@@ -168,13 +179,14 @@ impl Backups {
         // The key is looked up in the history too.
         drop(history);
         let missing_key = self.missing_key().map(MissingKey::into_alert);
+        let omissions = missing_key.into_iter().chain(self.missing_tiers()).collect();
         BackupHealth {
             good,
             is_elsewhere,
             age_seconds,
             failing: problem.is_some(),
             problem,
-            missing_key,
+            omissions,
         }
     }
 }
@@ -294,7 +306,9 @@ impl Service {
         let good = is_complete.then_some(time).or_else(|| self.last(target)?.good);
         let key = key_id.map(|id| BackupKey { id, is_included: made.has_key });
         let is_on_own_disk = super::is_on_disk_of(target, &self.engine.drive_folders());
-        let last = LastBackup { made: time, good, unfinished: false, is_on_own_disk, key };
+        let needs_tiers = made.summary.tiered.left_out() > 0;
+        let last =
+            LastBackup { made: time, good, unfinished: false, is_on_own_disk, needs_tiers, key };
         self.note(target, last).await;
         Ok(messages::made(&made, target))
     }

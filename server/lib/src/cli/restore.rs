@@ -92,6 +92,7 @@ impl StoreRestore {
             good: (lacking == 0 && backup.summary().lacking == 0).then_some(made),
             unfinished: false,
             is_on_own_disk: crate::backup::is_on_disk_of(source, &self.drives),
+            needs_tiers: backup.summary().tiered.left_out() > 0,
             key: Some(BackupKey { id: backup.key_id(), is_included: backup.has_key() }),
         };
         let wrapper = key_service.filter(|_| key.place == KeyPlace::Wrapped);

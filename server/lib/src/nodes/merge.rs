@@ -76,7 +76,10 @@ fn degrade(overview: &mut Overview) {
 }
 
 fn is_about_backups(alert: &Alert) -> bool {
-    matches!(alert.known_kind(), Some(AlertKind::Backup | AlertKind::BackupKey))
+    matches!(
+        alert.known_kind(),
+        Some(AlertKind::Backup | AlertKind::BackupKey | AlertKind::BackupTiers)
+    )
 }
 
 fn earlier(first: Forecast, second: Forecast) -> Forecast {

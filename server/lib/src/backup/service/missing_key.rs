@@ -42,11 +42,7 @@ impl MissingKey {
     pub(super) fn into_alert(self) -> Alert {
         // An operator who has moved the key off the drives takes care of it.
         let severity = if self.is_on_drives { Severity::Warning } else { Severity::Info };
-        Alert {
-            severity,
-            advice: self.advice(),
-            ..Alert::new(AlertKind::BackupKey, self.problem())
-        }
+        Alert { severity, ..Alert::new(AlertKind::BackupKey, self.problem()) }
     }
 
     fn problem(&self) -> String {
@@ -62,26 +58,18 @@ impl MissingKey {
         };
         format!("the backup of {time} in {target} {problem}")
     }
-
-    fn advice(&self) -> String {
-        let alternative = if self.is_on_drives {
-            "move the key off the drives and set store_key_file"
-        } else {
-            "silence the alert backupKey once you have a copy of the key on another machine"
-        };
-        format!("run `coffer backup create` once with --passphrase-file, or {alternative}")
-    }
 }
 
 impl fmt::Display for MissingKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.problem(), self.advice())
+        let Alert { message, advice, .. } = self.clone().into_alert();
+        write!(f, "{message}: {advice}")
     }
 }
 
 impl Backups {
-    /// `None` if there is no backup, if the last one includes the current key, or while that is not
-    /// known. Reads only local state, and gives the same result on every node.
+    /// `None` if there is no backup, if the last one includes the current key, if that is kept elsewhere, or
+    /// while nothing is known. Reads only local state, and gives the same result on every node.
     pub(crate) fn missing_key(&self) -> Option<MissingKey> {
         let (target, last) = self.0.newest()?;
         let key = last.key?;
@@ -92,6 +80,7 @@ impl Backups {
             (true, false) => return None,
             (true, true) => MissingKeyCause::HasEarlierKey,
             (false, true) => MissingKeyCause::NeedsEarlierKey,
+            (false, false) if self.0.book.kept_at().key.is_some() => return None,
             (false, false) => MissingKeyCause::NotIncluded,
         };
         let is_on_drives = status.is_none_or(|status| status.is_on_drives);
@@ -118,7 +107,7 @@ impl Backups {
 
 impl Service {
     /// The last backup to any target, with that target.
-    fn newest(&self) -> Option<(String, LastBackup)> {
+    pub(super) fn newest(&self) -> Option<(String, LastBackup)> {
         let history = self.history();
         let (target, last) = history.last.iter().max_by_key(|(_, last)| last.made)?;
         Some((target.clone(), *last))
