@@ -164,6 +164,11 @@ pub struct CreateBackup {
     pub tiers_kept_at: Option<String>,
 }
 
+impl CreateBackup {
+    /// The fewest characters of a passphrase.
+    pub const PASSPHRASE_MIN: usize = 12;
+}
+
 /// Starts verifying all data in a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -1,11 +1,12 @@
 //! `coffer backup`. `list` and `verify` also work without a server, which is when they are needed most.
 
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::location::Location;
-use coffer_cli_common::passphrase;
+use coffer_cli_common::passphrase::{self, Passphrase};
 use coffer_cli_common::units::{bytes, date_time};
 use coffer_mgmt_api::{
     Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, JobState,
@@ -14,14 +15,15 @@ use coffer_mgmt_api::{
 
 use super::backup_job::JobArgs;
 use super::server_code::server_code;
-use crate::output::{json, print, warn};
+use crate::output::{json, note, print, warn};
 use crate::table::{details, optional, table};
 
 const WITHOUT_SERVER: &str = "reading backups with --s3-url, or without a server to ask,";
 
 #[derive(Args)]
 pub(crate) struct CreateArgs {
-    /// Include the store key, encrypted with the passphrase in this file; needed once per target
+    /// Include the store key, encrypted with the passphrase in this file; needed once per target.
+    /// On a terminal, the first backup to a target asks for one
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
     /// Use the target even if it was emptied, or was last written by another copy of this store
@@ -79,20 +81,7 @@ impl TargetArgs {
 /// Runs the command.
 pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
     match command {
-        BackupCommand::Create(args) => {
-            let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
-            let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
-            let (job, take_over) = (&args.on.job, args.take_over);
-            job.set_remote(true, args.on.named())?;
-            job.follow(job.call(&CreateBackup {
-                target: args.on.named(),
-                passphrase,
-                take_over,
-                include_tiers: args.include_tiers,
-                key_kept_at: args.key_kept_at,
-                tiers_kept_at: args.tiers_kept_at,
-            })?)
-        }
+        BackupCommand::Create(args) => create(args),
         BackupCommand::List(on) => list(&on),
         BackupCommand::Verify(on) => verify(&on),
         BackupCommand::Status(job) => {
@@ -105,6 +94,55 @@ pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
         }
         BackupCommand::Cancel(job) => job.call(&CancelBackupJob {}),
         BackupCommand::Resume(job) => job.call(&ResumeRestoredStore {}),
+    }
+}
+
+fn create(args: CreateArgs) -> Result<(), Failure> {
+    let CreateArgs { passphrase_file, take_over, include_tiers, key_kept_at, tiers_kept_at, on } =
+        args;
+    let mut passphrase = passphrase_file.as_deref().map(passphrase::read).transpose()?;
+    on.job.set_remote(true, on.named())?;
+    let can_ask = io::stdin().is_terminal() && io::stderr().is_terminal() && !on.job.json;
+    if can_ask && passphrase.is_none() && key_kept_at.is_none() && is_first_without_key(&on) {
+        passphrase = ask_for_passphrase();
+    }
+    on.job.follow(on.job.call(&CreateBackup {
+        target: on.named(),
+        passphrase: passphrase.map(|text| Hidden::new(text.as_str())),
+        take_over,
+        include_tiers,
+        key_kept_at,
+        tiers_kept_at,
+    })?)
+}
+
+/// Whether the target is known to have no backup, and nobody has said where the store key is kept.
+fn is_first_without_key(on: &TargetArgs) -> bool {
+    let Ok(state) = on.job.call(&GetBackupState {}) else { return false };
+    let target = on.named().or_else(|| state.target.clone());
+    let is_in_use = state.last.is_some() && target == state.target;
+    target.is_some()
+        && !is_in_use
+        && state.key_kept_at.is_none()
+        && on.job.call(&ListBackups { target: on.named() }).is_ok_and(|it| it.backups.is_empty())
+}
+
+/// `None` if the user gives none, or cannot be asked: a backup without the key is better than none.
+fn ask_for_passphrase() -> Option<Passphrase> {
+    note(
+        "Users, access keys and encrypted objects can be restored only with the store key. To \
+         include it in the backups, choose a passphrase, and keep that on another machine.",
+    );
+    let read = |label: &str| rpassword::prompt_password(label).ok().map(Passphrase::new);
+    loop {
+        let passphrase = read("Passphrase (empty for none): ").filter(|it| !it.is_empty())?;
+        if passphrase.chars().count() < CreateBackup::PASSPHRASE_MIN {
+            note(&format!("It needs at least {} characters.", CreateBackup::PASSPHRASE_MIN));
+        } else if passphrase == read("Repeat the passphrase: ")? {
+            return Some(passphrase);
+        } else {
+            note("The passphrases do not match.");
+        }
     }
 }
 

@@ -1,10 +1,41 @@
 //! Where a restore puts the store key, and what it advises without the key.
 
 use std::fs;
+use std::process::Command;
 
-use coffer_tests::Launch;
+use coffer_tests::{Launch, run_for_output};
 
-use crate::backup::{Site, start};
+use crate::backup::{PATIENCE, Site, start};
+
+/// Runs a command on a terminal, and types these keys.
+fn typed(site: &Site, line: &str, keys: &str) -> String {
+    let (coffer, mut shell) = (site.command(""), Command::new("sh"));
+    let line = format!("'{}' {line}", coffer.get_program().display());
+    shell.args([
+        "-c",
+        r#"printf %s "$1" | /usr/bin/script -qec "$2" /dev/null"#,
+        "sh",
+        keys,
+        &line,
+    ]);
+    shell.envs(coffer.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let output = run_for_output(shell.current_dir(&site.folder), PATIENCE);
+    assert_eq!(output.code, Some(0), "{output:?}");
+    output.text
+}
+
+#[test]
+fn the_first_backup_on_a_terminal_asks_for_a_passphrase() {
+    let (site, words) = (Site::new(), "twelve letters or more\n");
+    let said = typed(&site, "backup create b", &format!("short\n{words}other\n{words}{words}"));
+    for text in ["at least 12 characters", "do not match", "created with the store key"] {
+        assert!(said.contains(text), "{said}");
+    }
+    assert!(typed(&site, "backup create second", "\n").contains("created without the store key"));
+    assert!(!typed(&site, "backup create b", "\n").contains("Passphrase"));
+    fs::write(site.at("words"), words).expect("written");
+    site.run("restore b back --passphrase-file words", 0, "Backup 2 of");
+}
 
 #[test]
 fn an_external_key_stays_off_the_drives_and_a_start_removes_its_copies() {

@@ -25,7 +25,6 @@ use super::messages::{self, JobOutcome};
 use super::service::{Backups, Service};
 use super::{BRIEF_RETRY, jobs, s3};
 
-const PASSPHRASE_MIN: usize = 12;
 /// The most characters that say where something is kept.
 const PLACE_MAX: usize = 200;
 /// The longest session token.
@@ -189,8 +188,9 @@ impl BackupService for Backups {
     ) -> Result<BackupJob, BackupRequestError> {
         let target = self.target(&allowed, create.target.as_deref())?;
         let passphrase = create.passphrase.map(|it| Zeroizing::new(it.expose().to_owned()));
-        if passphrase.as_ref().is_some_and(|it| it.chars().count() < PASSPHRASE_MIN) {
-            let why = format!("a passphrase must have at least {PASSPHRASE_MIN} characters");
+        let least = CreateBackup::PASSPHRASE_MIN;
+        if passphrase.as_ref().is_some_and(|it| it.chars().count() < least) {
+            let why = format!("a passphrase must have at least {least} characters");
             return Err(BackupRequestError::InvalidField("passphrase", why));
         }
         let kept = KeptAt {
