@@ -1,6 +1,8 @@
 //! What backups have to do with accounts: their entries in the audit, the sealed key for S3, the
 //! list of people that stays readable without the store key, and whose a restored bucket is.
 
+mod revoked;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::sync::Arc;
@@ -26,6 +28,7 @@ use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketId, BucketName, TargetName, Timestamp};
 use futures::future::BoxFuture;
 
+pub use self::revoked::LaterCredentials;
 use super::targets::{Target, TargetError, Targets};
 use crate::BucketSettings;
 

@@ -28,7 +28,9 @@ pub mod targets;
 pub mod tiers;
 
 pub use audit::{Audit, AuditFilter, ListedEntry};
-pub use backups::{BackupBook, KeptAt, RestoredPolicy, last_backups, store_last_backup};
+pub use backups::{
+    BackupBook, KeptAt, LaterCredentials, RestoredPolicy, last_backups, store_last_backup,
+};
 pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy};
 pub use changes::ChangeQueue;
 pub use iam::ensure::{Bootstrap, BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};

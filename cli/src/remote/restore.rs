@@ -53,6 +53,10 @@ pub(crate) struct RestoreArgs {
     /// Leave the data of tiers there, although the backup includes it; needs less space
     #[arg(long, conflicts_with = "bucket")]
     pub(super) leave_in_tiers: bool,
+    /// Also bring back the users, keys, passwords, tokens and share links that a later backup shows as
+    /// revoked
+    #[arg(long, conflicts_with = "bucket")]
+    pub(super) keep_revoked: bool,
     /// Restore only this bucket, into the running server; existing objects are not overwritten
     #[arg(long, value_name = "NAME", value_parser = crate::values::bucket, conflicts_with_all = ["drive", "store_key_file", "external_key_file", "without_store_key", "accept_loss"])]
     pub(crate) bucket: Option<BucketName>,

@@ -48,6 +48,7 @@ pub use self::progress::{Progress, Stage};
 pub use self::repository::{Backup, Description, Repository, Which};
 pub use self::saved::SavedBucket;
 pub use self::snapshot::Snapshot;
+pub use self::store_keys::SavedDocuments;
 pub use self::unreadable::Replaced;
 pub use self::verify::Verified;
 pub use crate::format::backup::{Summary, Tiered};

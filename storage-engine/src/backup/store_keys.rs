@@ -1,15 +1,21 @@
-//! Finds the store key of a backup that is older than a rotation.
+//! Finds the store key of a backup that is older than a rotation, and opens its secrets.
+
+use std::collections::BTreeMap;
 
 use coffer_types::GroupId;
 use futures::future::BoxFuture;
+use zeroize::Zeroizing;
 
 use super::repository::{Listed, if_whole};
 use super::{Backup, BackupError, Repository, Which};
 use crate::format::key_history::{KeyHistory, StoreKeys};
 use crate::format::store_key::{StoreKey, StoreKeyId};
-use crate::metadata::rows::DocumentRow;
+use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::tables::document_key;
 use crate::store::store_keys::{HISTORY, KIND};
+
+/// The bytes of the documents of one kind, by name.
+pub type SavedDocuments = BTreeMap<String, Zeroizing<Vec<u8>>>;
 
 /// The newest backup that includes its store key, if a rotation has replaced that key.
 pub(super) async fn last_with_replaced_key(
@@ -70,6 +76,33 @@ impl Backup {
             return Ok(None);
         }
         Ok(later.store_keys(key).await?.find(self.key_id()).cloned())
+    }
+
+    /// Its documents of a kind, except those that its store key does not open.
+    pub fn documents<'a>(
+        &'a self,
+        kind: &'a str,
+        key: &'a StoreKey,
+    ) -> BoxFuture<'a, Result<SavedDocuments, BackupError>> {
+        Box::pin(async move {
+            let keys = self.store_keys(key).await?;
+            let (prefix, mut documents) = (document_key(kind, ""), SavedDocuments::new());
+            for chunk in self.chunks(GroupId::SYSTEM, DocumentRow::TABLE, &prefix) {
+                let table = self.repository.table(chunk).await?;
+                for (key, value) in table.rows() {
+                    let Some(name) = key.strip_prefix(prefix.as_slice()) else { continue };
+                    let row = DocumentRow::decode(value)?;
+                    let bytes = if row.sealed {
+                        keys.sealer.open(key, &row.bytes).ok()
+                    } else {
+                        Some(Zeroizing::new(row.bytes))
+                    };
+                    documents
+                        .extend(bytes.map(|it| (String::from_utf8_lossy(name).into_owned(), it)));
+                }
+            }
+            Ok(documents)
+        })
     }
 
     /// Its own key with the earlier ones, which may still seal some of its secrets.

@@ -116,6 +116,52 @@ fn secrets_come_back_only_with_their_key() {
 }
 
 #[test]
+fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
+    let mut site = Site::new();
+    site.server.create_bucket("photos");
+    site.ok("PUT", "/photos/a/small", b"small");
+    let (root, leaked) = (site.server.keys.clone(), reader(&site));
+    let [deleted, kept] = [(); 2].map(|()| Keys::made(&site.server, &json!({ "user": "anna" })));
+    fs::write(site.at("words"), "twelve letters or more").expect("ours");
+    fs::write(site.at("other"), "thirteen letters or more").expect("ours");
+    site.run("user create bert --password-file words", 0, "");
+    site.run("user create carl --password-file words", 0, "");
+    site.run("share create photos/a/small", 0, "");
+    site.run("backup create b", 0, "");
+    site.run(&format!("key disable {}", leaked.access), 0, "");
+    site.run(&format!("key delete {} --yes", deleted.access), 0, "");
+    site.run("user set-password bert --password-file other", 0, "");
+    site.run("user delete carl --yes", 0, "");
+    let share =
+        site.json("share list --json")["shares"][0]["id"].as_str().expect("an ID").to_owned();
+    site.run(&format!("share delete {share} --yes"), 0, "");
+    let (access, secret) =
+        ("LATERROOTKEY00000001".to_owned(), "a".repeat(20) + "bcdefghij0123456789Z");
+    fs::write(site.at("root"), format!("{access}:{secret}")).expect("ours");
+    site.run("root-key rotate --new-key-file root --overlap 0s --yes", 0, "");
+    site.server.keys = Keys { access, secret };
+    site.run("backup create b", 0, "");
+    site.server.stop();
+
+    let said = site.run("restore b old --number 1 --store-key-file KEY", 0, "revoke them again");
+    let link = format!("share link {share}: deleted");
+    for line in ["bert of account root: password removed", "carl of account root: disabled", &link]
+    {
+        assert!(said.contains(line) && !said.contains("anna"), "{said}");
+    }
+    site.serve("old");
+    let all = [&root, &leaked, &deleted, &kept];
+    assert_eq!(all.map(|keys| status_for(&site, keys, "GET")), [403, 403, 403, 200]);
+    assert!(!site.run("share list --json", 0, "").contains(&share));
+    site.run(&format!("key enable {}", deleted.access), 0, "");
+    assert_eq!(status_for(&site, &deleted, "GET"), 200);
+
+    site.run("restore b exact --number 1 --store-key-file KEY --keep-revoked", 0, "");
+    site.serve("exact");
+    assert_eq!(all.map(|keys| status_for(&site, keys, "GET")), [200; 4]);
+}
+
+#[test]
 fn the_schedule_keeps_a_few_and_tells_when_it_fails() {
     let settings = "[backup]\nschedule = \"1 s\"\nkeep = 2\ntarget = ";
     let site = Site::with(|folder| format!("{settings}\"{}/b\"", folder.display())).with_photos();

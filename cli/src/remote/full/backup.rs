@@ -66,7 +66,7 @@ impl RestoreArgs {
         let settings = load_and_log(&flags, log)
             .map_err(|failure| if is_external { of_external_key(failure) } else { failure })?
             .settings;
-        let Self { number, at, accept_loss, leave_in_tiers, .. } = self;
+        let Self { number, at, accept_loss, leave_in_tiers, keep_revoked, .. } = self;
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         let key = KeyOptions {
             passphrase_file: self.passphrase_file,
@@ -74,7 +74,8 @@ impl RestoreArgs {
             external_key_file: self.external_key_file.map(PathBuf::from),
             without_store_key: self.without_store_key,
         };
-        let restore = StoreRestore { which, drives, key, accept_loss, leave_in_tiers, note };
+        let restore =
+            StoreRestore { which, drives, key, accept_loss, leave_in_tiers, keep_revoked, note };
         let outcome = restore.run(self.job.local_target(&self.source)?, settings)?;
         self.job.end(outcome.state, outcome.message)
     }

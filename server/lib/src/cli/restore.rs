@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use coffer_access::{BackupKey, LastBackup};
-use coffer_control_plane::store_last_backup;
+use coffer_control_plane::{LaterCredentials, store_last_backup};
 use coffer_environment::config::{Location, Settings};
 use coffer_environment::failure::Failure;
 use coffer_environment::host::shell::quoted;
-use coffer_environment::units::bytes;
+use coffer_environment::units::{bytes, utc};
 use coffer_mgmt_api::JobState;
 use coffer_runtime::{SystemClock, system_world};
 use coffer_storage_engine::backup::{Backup, BackupError, Progress, Repository, Which};
@@ -36,6 +36,8 @@ pub struct StoreRestore {
     pub accept_loss: bool,
     /// Refer to the data in tiers, even if the backup includes it.
     pub leave_in_tiers: bool,
+    /// Bring back the credentials that later backups show as revoked, too.
+    pub keep_revoked: bool,
     /// Shows a message before the result.
     pub note: fn(&str),
 }
@@ -45,6 +47,8 @@ struct FirstStart {
     /// The parity that it lacks the space for, if any.
     withheld_parity: Option<u8>,
     has_wrapped_key: bool,
+    /// A line for each credential that it has revoked again.
+    revoked: Vec<String>,
 }
 
 impl StoreRestore {
@@ -78,6 +82,11 @@ impl StoreRestore {
                  earlier key: start it with that key, and rotate again.",
             );
         }
+        let later = if key.opens && !self.keep_revoked && !matches!(self.which, Which::Newest) {
+            key.later_credentials(repository, backup).await.map_err(failure)?
+        } else {
+            None
+        };
         let config =
             EngineConfig { drives: self.drives.clone(), ..wiring::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
@@ -96,7 +105,8 @@ impl StoreRestore {
             key: Some(BackupKey { id: backup.key_id(), is_included: backup.has_key() }),
         };
         let wrapper = key_service.filter(|_| key.place == KeyPlace::Wrapped);
-        let started = Self::first_start(config, last, source, wrapper.map(|it| (it, &settings)))
+        let wrapper = wrapper.map(|it| (it, &settings));
+        let started = Self::first_start(config, last, source, later.as_ref(), wrapper)
             .await
             .map_err(|error| Failure::from_error(&*error))?;
         if wrapper.is_some() && !started.has_wrapped_key {
@@ -112,15 +122,17 @@ impl StoreRestore {
                  1 until it has the space."
             ));
         }
-        Ok(describe_restore(backup, &self.drives, &key, lacking))
+        let revoked = describe_revoked(later.map_or(made, |later| later.time), &started.revoked);
+        Ok(describe_restore(backup, &self.drives, &key, lacking, revoked))
     }
 
-    /// Proves that the store opens, and removes what its key does not. With `wrapper`, it gives the
-    /// drives the wrapped key.
+    /// Proves that the store opens, and removes what its key does not, or what was revoked `later`.
+    /// With `wrapper`, it gives the drives the wrapped key.
     async fn first_start(
         config: EngineConfig,
         last: LastBackup,
         source: &Location,
+        later: Option<&LaterCredentials>,
         wrapper: Option<(&KeyServiceClient, &Settings)>,
     ) -> Result<FirstStart, Box<dyn std::error::Error>> {
         let (engine, _) = Engine::open(config, system_world()).await?;
@@ -128,6 +140,10 @@ impl StoreRestore {
             wrapper.connect(&engine, settings).await;
         }
         coffer_control_plane::forget_secrets(&engine).await?;
+        let revoked = match later {
+            Some(later) => later.revoke_in(&engine).await?,
+            None => Vec::new(),
+        };
         coffer_control_plane::sites::note_restore(&engine, last.made, system_world().clock.wall())
             .await?;
         match store_last_backup(&engine, &source.to_string(), last).await {
@@ -138,7 +154,7 @@ impl StoreRestore {
         let withheld_parity = engine.status()?.safety.withheld_parity;
         let has_wrapped_key = engine.store_key_if_wrapped().is_some();
         engine.close().await?;
-        Ok(FirstStart { withheld_parity, has_wrapped_key })
+        Ok(FirstStart { withheld_parity, has_wrapped_key, revoked })
     }
 }
 
@@ -171,11 +187,26 @@ fn clock_warning(made: Timestamp, now: Timestamp) -> Option<&'static str> {
     )
 }
 
+/// What was revoked again, and from when on revocations are not known.
+fn describe_revoked(known_until: Timestamp, revoked: &[String]) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !revoked.is_empty() {
+        lines.push("A later backup shows that these were revoked or changed:".to_owned());
+        lines.extend(revoked.iter().map(|line| format!("  {line}")));
+    }
+    lines.push(format!(
+        "Credentials that were revoked after {} work again: revoke them again.",
+        utc(known_until)
+    ));
+    lines
+}
+
 fn describe_restore(
     backup: &Backup,
     drives: &[PathBuf],
     key: &RestoreKey,
     lacking: u64,
+    revoked: Vec<String>,
 ) -> JobOutcome {
     let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
     let (summary, drive) = (backup.summary(), drives.join(" "));
@@ -196,6 +227,9 @@ fn describe_restore(
              again:",
             false,
         );
+    }
+    if key.opens {
+        lines.extend(revoked);
     }
     if backup.bytes_left_in_tiers() > 0 || summary.unreached() > 0 {
         lines.push(

@@ -4,11 +4,12 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use coffer_control_plane::LaterCredentials;
 use coffer_environment::config::Settings;
 use coffer_environment::failure::Failure;
 use coffer_environment::host::store_key_file;
 use coffer_environment::units::utc;
-use coffer_storage_engine::backup::{Backup, BackupError, Description, Repository};
+use coffer_storage_engine::backup::{Backup, BackupError, Description, Repository, Which};
 use coffer_storage_engine::format::store_key::StoreKey;
 use zeroize::Zeroizing;
 
@@ -35,6 +36,38 @@ pub(super) struct RestoreKey {
     /// Whether it is an earlier key than the one that was given.
     pub(super) is_earlier: bool,
     pub(super) place: KeyPlace,
+    /// The keys that were given or found, which may open later backups too.
+    known: Vec<StoreKey>,
+    passphrase: Option<Readings>,
+}
+
+impl RestoreKey {
+    /// The credentials of the newest backup after `backup` that can be opened and read.
+    pub(super) async fn later_credentials(
+        &mut self,
+        repository: &Repository,
+        backup: &Backup,
+    ) -> Result<Option<LaterCredentials>, BackupError> {
+        let (all, mut tried) = (Candidate::all(repository).await?, Vec::new());
+        for later in all.into_iter().filter(|it| it.number > backup.number) {
+            let Description { key_id, sealed_key, .. } = later.description;
+            if self.known.iter().all(|key| key.id() != key_id)
+                && let Some((passphrase, sealed)) = self.passphrase.as_ref().zip(sealed_key)
+                && !tried.contains(&sealed)
+            {
+                self.known.extend(passphrase.open(&sealed));
+                tried.push(sealed);
+            }
+            let Some(key) = self.known.iter().find(|key| key.id() == key_id) else { continue };
+            let later = repository.find(Which::Number(later.number)).await?;
+            match LaterCredentials::read(&later, key).await {
+                // That may be why an older backup is restored.
+                Err(BackupError::Damaged(_)) => {}
+                read => return read.map(Some),
+            }
+        }
+        Ok(None)
+    }
 }
 
 /// Where a restore puts the key.
@@ -83,8 +116,9 @@ impl KeyOptions {
             unwrap_configured(wrapper, settings).await?;
         }
         let configured = settings.store_key.clone().map(StoreKey::new);
-        let given = match &self.passphrase_file {
-            Some(file) => open(file, repository, backup, configured.as_ref()).await?,
+        let passphrase = self.passphrase_file.as_deref().map(Readings::of).transpose()?;
+        let given = match &passphrase {
+            Some(passphrase) => open(passphrase, repository, backup, configured.as_ref()).await?,
             None => configured.clone(),
         };
         let found = match &given {
@@ -100,8 +134,15 @@ impl KeyOptions {
             ));
         }
         let is_earlier = opens && found != given;
+        let known: Vec<_> = [&found, &given, &configured].into_iter().flatten().cloned().collect();
         let Some(key) = found.or(given) else {
-            return Ok(RestoreKey { opens, is_earlier, place: KeyPlace::Unchanged });
+            return Ok(RestoreKey {
+                opens,
+                is_earlier,
+                place: KeyPlace::Unchanged,
+                known,
+                passphrase,
+            });
         };
         let is_configured = configured.as_ref() == Some(&key);
         let place = if let Some(file) = &self.external_key_file {
@@ -126,7 +167,7 @@ impl KeyOptions {
             ));
         };
         settings.store_key = Some(Zeroizing::new(*key.as_bytes()));
-        Ok(RestoreKey { opens, is_earlier, place })
+        Ok(RestoreKey { opens, is_earlier, place, known, passphrase })
     }
 
     fn ask_for_key(&self, backup: &Backup, given: Option<&StoreKey>, all: &[Candidate]) -> Failure {
@@ -193,12 +234,12 @@ fn save_key(file: &Path, drives: &[PathBuf], key: Option<&StoreKey>) -> Result<(
 /// The key that a passphrase opens: that of `backup`, or else of the newest other backup. A later key
 /// leads to the one of `backup`, and an earlier key to the advice to restore an earlier backup.
 async fn open(
-    file: &Path,
+    passphrase: &Readings,
     repository: &Repository,
     backup: &Backup,
     configured: Option<&StoreKey>,
 ) -> Result<Option<StoreKey>, Failure> {
-    let (passphrase, own) = (Readings::of(file)?, backup.sealed_key());
+    let own = backup.sealed_key();
     let known = match &own {
         Some(sealed) => passphrase.open(sealed),
         None => configured.filter(|key| backup.opens_with(key)).cloned(),

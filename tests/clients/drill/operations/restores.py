@@ -85,7 +85,10 @@ def restore_store(world, backup, store):
     """Restores into the first node, which in a cluster then founds it with the empty ones."""
     source, *flags = location(world, store)
     flags += ["--number", backup.number, "--store-key-file", store.file("key", backup.store_key)]
-    return store.attempt("restore", source, *store.nodes[0].drives, *flags)
+    restore = ["restore", source, *store.nodes[0].drives, *flags]
+    # The model has the rights of this backup alone. The last release lacks the flag.
+    result = store.attempt(*restore, "--keep-revoked")
+    return store.attempt(*restore) if "unexpected argument" in result.output else result
 
 
 def check_restored(store, model):
