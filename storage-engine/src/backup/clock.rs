@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use coffer_types::{GroupId, Timestamp};
+use coffer_types::Timestamp;
 
+use super::restore::{put_document, system_group};
 use crate::metadata::MetadataError;
 use crate::metadata::clock::{ClockRecord, newest_times};
-use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::state_machine::StateMachines;
 
 /// Records in restored indexes what both times were when the backup was `taken`. Returns the log time.
@@ -22,13 +22,8 @@ pub(super) fn record_times(
         known.log.plus(Duration::from_millis(since))
     });
     drop(views);
-    for group in states.groups_mut().filter(|group| group.id == GroupId::SYSTEM) {
-        let record = ClockRecord { clock: taken, log, ..ClockRecord::read(&group.index.view())? };
-        let position = group.writer.position();
-        let row = DocumentRow { revision: position.index, sealed: false, bytes: record.encode() };
-        let mut transaction = group.writer.begin();
-        transaction.put(DocumentRow::TABLE, &ClockRecord::key(), &row.encode());
-        transaction.commit(position);
-    }
+    let system = system_group(states);
+    let record = ClockRecord { clock: taken, log, ..ClockRecord::read(&system.index.view())? };
+    put_document(system, &ClockRecord::key(), record.encode());
     Ok(log)
 }

@@ -119,7 +119,7 @@ pub(crate) async fn restore_objects(
             .await?;
         keys = open.into_iter().collect();
     }
-    // Otherwise a later attempt may get the versions that this one could not read.
+    // Otherwise another backup may have the versions that this one could not give.
     if done.damaged == 0 {
         unfinished.finish(store, prefix).await?;
     }

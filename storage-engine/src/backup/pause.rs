@@ -1,30 +1,25 @@
 //! Pauses what a restored store would send or delete, and resumes it. Replication rules are disabled
 //! one by one, because their destinations may have newer data than the backup.
 
-use coffer_types::{GroupId, Timestamp};
+use coffer_types::Timestamp;
 
+use super::restore::put_document;
 use crate::documents::{DocumentError, PutDocument, access};
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{self, DAMAGED, state_key};
 use crate::metadata::lifecycle::Source;
-use crate::metadata::rows::{DocumentRow, Row};
-use crate::metadata::state_machine::StateMachines;
+use crate::metadata::rows::Row;
+use crate::metadata::state_machine::{Group, StateMachines};
 use crate::metadata::tier::StoredTier;
 use crate::model::FeedState;
 use crate::store::Store;
 use crate::store::paused::Paused;
 
 /// Writes this into the restored indexes, so that no start can precede it.
-pub(super) fn pause_jobs(states: &mut StateMachines) -> Result<(), MetadataError> {
-    for group in states.groups_mut().filter(|group| group.id == GroupId::SYSTEM) {
-        let tiers = StoredTier::all(&group.index.view())?;
-        let position = group.writer.position();
-        let row = DocumentRow { revision: position.index, sealed: false, bytes: Vec::new() };
-        let mut transaction = group.writer.begin();
-        for part in tiers.iter().map(|it| Paused::Tier(it.tier.class)).chain([Paused::Jobs]) {
-            transaction.put(DocumentRow::TABLE, &part.key(), &row.encode());
-        }
-        transaction.commit(position);
+pub(super) fn pause_jobs(system: &mut Group) -> Result<(), MetadataError> {
+    let tiers = StoredTier::all(&system.index.view())?;
+    for part in tiers.iter().map(|it| Paused::Tier(it.tier.class)).chain([Paused::Jobs]) {
+        put_document(system, &part.key(), Vec::new());
     }
     Ok(())
 }

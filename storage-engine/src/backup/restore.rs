@@ -15,9 +15,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use coffer_types::Timestamp;
+use coffer_types::{GroupId, Timestamp};
 use futures::future::BoxFuture;
 
+use super::chunks::Table;
 use super::fill::{Filling, Layouts, free_space};
 use super::plan::Plan;
 use super::tiers::{is_tiered, make_local};
@@ -28,13 +29,13 @@ use crate::drive::layout::Restoring;
 use crate::drive::placement;
 use crate::drive::shards::ShardIndex;
 use crate::extents::Layout;
-use crate::format::backup::{Blob, Chunk, Summary};
+use crate::format::backup::{Blob, Summary};
 use crate::format::geometry::COPY;
 use crate::format::identity::Identity;
 use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::limits::Limits;
-use crate::metadata::rows::{ExtentRow, Row};
-use crate::metadata::state_machine::Group;
+use crate::metadata::rows::{DocumentRow, ExtentRow, Row};
+use crate::metadata::state_machine::{Group, StateMachines};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::model::all_groups;
 use crate::ports::{FileSystem, OpenMode, ShardKey, World};
@@ -192,8 +193,8 @@ impl Backup {
     ) -> Result<u64, BackupError> {
         let index_bytes = self.restore_rows(loaded, attempt.progress).await?;
         let log_time = super::clock::record_times(&mut loaded.states, self.manifest.summary.time)?;
-        super::tiers::pin_origin(&mut loaded.states, &self.manifest)?;
-        super::pause::pause_jobs(&mut loaded.states)?;
+        super::tiers::pin_origin(system_group(&mut loaded.states), &self.manifest)?;
+        super::pause::pause_jobs(system_group(&mut loaded.states))?;
         super::pause::pause_replication(&mut loaded.states, self.manifest.summary.time)?;
         let Loaded { limits, members, states, identity, .. } = loaded;
         let packed = self.manifest.chunks().flat_map(|chunk| &chunk.packed);
@@ -308,8 +309,9 @@ impl Backup {
         for (group, rows) in groups.into_iter().zip(&self.manifest.groups) {
             for chunk in &rows.chunks {
                 let Some(packed) = &chunk.packed else { continue };
-                let layouts = filling.chunk(packed, &self.left_in_tiers(chunk).await?).await?;
-                self.set_layouts(group, chunk, layouts, &filling.plan, log_time).await?;
+                let table = self.repository.table(chunk).await?;
+                let layouts = filling.chunk(packed, &self.left_in_tiers(&table)?).await?;
+                Self::set_layouts(group, &table, layouts, &filling.plan, log_time)?;
                 checkpoint_if_due(group, filling.limits)?;
             }
             checkpoint(&mut group.writer)?;
@@ -318,15 +320,13 @@ impl Backup {
     }
 
     /// Makes the rows of a chunk of extents name the drives of this store.
-    async fn set_layouts(
-        &self,
+    fn set_layouts(
         group: &mut Group,
-        chunk: &Chunk,
+        table: &Table,
         mut written: Layouts,
         plan: &Plan<'_>,
         log_time: Timestamp,
     ) -> Result<(), BackupError> {
-        let table = self.repository.table(chunk).await?;
         let position = group.index.view().position();
         let mut transaction = group.writer.begin();
         for (key, value) in table.rows() {
@@ -377,6 +377,19 @@ impl Attempt<'_> {
         }
         Ok(Formatted { tasks, loaded })
     }
+}
+
+pub(super) fn system_group(states: &mut StateMachines) -> &mut Group {
+    states.groups_mut().find(|group| group.id == GroupId::SYSTEM).expect("every store has it")
+}
+
+/// Writes a document without a command, so that it is there before the first start.
+pub(super) fn put_document(system: &mut Group, key: &[u8], bytes: Vec<u8>) {
+    let position = system.writer.position();
+    let row = DocumentRow { revision: position.index, sealed: false, bytes };
+    let mut transaction = system.writer.begin();
+    transaction.put(DocumentRow::TABLE, key, &row.encode());
+    transaction.commit(position);
 }
 
 fn file_len(fs: &dyn FileSystem, path: &Path) -> u64 {

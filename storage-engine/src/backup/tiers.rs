@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use coffer_types::{ExtentId, GroupId, Timestamp};
+use coffer_types::{ExtentId, Timestamp};
 
+use super::chunks::Table;
 use super::prune::{self, Retention};
 use super::repository::{Listed, PLACES};
+use super::restore::put_document;
 use super::writer::Writer;
 use super::{Backup, BackupError, Snapshot};
 use crate::documents::DocumentError;
@@ -15,8 +17,8 @@ use crate::format::backup::{Blob, Chunk, Manifest};
 use crate::index::Transaction;
 use crate::metadata::MetadataError;
 use crate::metadata::lifecycle::Source;
-use crate::metadata::rows::{DocumentRow, ExtentRow, ExtentRun, Packing, Row};
-use crate::metadata::state_machine::StateMachines;
+use crate::metadata::rows::{ExtentRow, ExtentRun, Packing, Row};
+use crate::metadata::state_machine::Group;
 use crate::metadata::tables::{document_key, parse_extent_key};
 use crate::metadata::tier::{
     DamagedRow, DeletedPieceRow, StoredPiece, StoredTier, TIER, TierRow, decode_document,
@@ -90,14 +92,10 @@ impl Backup {
     }
 
     /// The extents of a chunk that the backup may include, and that the restore leaves out.
-    pub(super) async fn left_in_tiers(
-        &self,
-        chunk: &Chunk,
-    ) -> Result<BTreeSet<ExtentId>, BackupError> {
+    pub(super) fn left_in_tiers(&self, table: &Table) -> Result<BTreeSet<ExtentId>, BackupError> {
         if !self.leaves_tiered {
             return Ok(BTreeSet::new());
         }
-        let table = self.repository.table(chunk).await?;
         let tiered = table.rows().filter(|(key, row)| is_tiered(key, row));
         Ok(tiered.map(|(key, _)| parse_extent_key(key)).collect::<Result<_, _>>()?)
     }
@@ -105,21 +103,10 @@ impl Backup {
 
 /// Pins the backup that a store was restored from, whose own pin is newer than its rows. Later backups
 /// of the original may refer to the same pieces.
-pub(super) fn pin_origin(
-    states: &mut StateMachines,
-    origin: &Manifest,
-) -> Result<(), MetadataError> {
-    for group in states.groups_mut().filter(|group| group.id == GroupId::SYSTEM) {
-        if StoredTier::all(&group.index.view())?.is_empty() {
-            continue;
-        }
-        let position = group.writer.position();
+pub(super) fn pin_origin(system: &mut Group, origin: &Manifest) -> Result<(), MetadataError> {
+    if !StoredTier::all(&system.index.view())?.is_empty() {
         let key = document_key(backups::KIND, &Blob::of(&origin.encode()).name());
-        let bytes = Pin::of(origin).encode();
-        let row = DocumentRow { revision: position.index, sealed: false, bytes };
-        let mut transaction = group.writer.begin();
-        transaction.put(DocumentRow::TABLE, &key, &row.encode());
-        transaction.commit(position);
+        put_document(system, &key, Pin::of(origin).encode());
     }
     Ok(())
 }
