@@ -132,7 +132,8 @@ impl Api {
             (Some(_), _) | (_, None) if token.is_some() => {
                 return Err(Failure::of(Code::InvalidToken));
             }
-            (Some(Visitor(visitor, _)), _) => visitor.clone(),
+            // The session was checked before the protocol library read the request's document.
+            (Some(Visitor(visitor, _)), _) => self.access.still_valid(visitor, &sent, sent.time)?,
             (None, None) => Principal::Anonymous,
             (None, Some(key)) => {
                 self.access.authenticate(key, token.as_deref(), sent.time).inspect_err(|error| {

@@ -2,17 +2,21 @@
 //!
 //! Such a proof holds only for that version. If the call finds another one, the request is decided
 //! again, so that an overwrite neither reveals the new version nor fails a caller who may read it.
+//!
+//! A write is also decided again at the end of its body, which its sender can hold back.
 
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget};
-use coffer_types::VersionSeq;
+use coffer_types::{Timestamp, VersionSeq};
 
 use super::headers::{Headers, RetainedHeaders};
 use super::stored::{NO_VERSION, Stored};
-use super::{ActionDenied, Authorized, name_on};
+use super::{ActionDenied, Authorized, Denied, name_on};
 use crate::action::{self, Action, ObjectSetting};
 use crate::directory::Access;
+use crate::model::client::Sent;
+use crate::model::principal::Principal;
 use crate::model::resource::Subject;
 
 /// What it takes to decide about a request again.
@@ -47,7 +51,9 @@ impl Access {
         proof: &mut Authorized<A, T>,
     ) -> Result<(), ActionDenied> {
         let stored = Stored::new(self.lookup(), proof.input.resource());
-        let decided = self.decide_again(proof, &stored);
+        let from = (&proof.sent, proof.retained_headers());
+        let action = name_on(proof.action, proof.input.resource());
+        let decided = self.decide_on(&proof.principal, from, action, &proof.input, &stored);
         if !stored.was_missing() {
             decided?;
         }
@@ -58,22 +64,47 @@ impl Access {
         Ok(())
     }
 
-    /// Whether a write is still allowed, now that the key may have another version.
+    /// The sender of a request that began earlier, unless its credentials were revoked since.
+    /// Credentials that have only reached their expiry may finish the request, as on AWS.
+    pub fn still_valid(
+        &self,
+        principal: &Principal,
+        sent: &Sent,
+        now: Timestamp,
+    ) -> Result<Principal, Denied> {
+        if matches!(principal, Principal::Anonymous) || principal.is_site() {
+            return Ok(principal.clone());
+        }
+        let before = |end: Timestamp| Timestamp::from_millis(end.as_millis().saturating_sub(1));
+        let now = principal.expires().map(before).map_or(now, |last| last.min(now));
+        let directory = self.glance();
+        let has_session = sent
+            .session
+            .as_ref()
+            .is_none_or(|id| directory.sessions.get(id).is_some_and(|it| !it.is_over(now)));
+        // The ID of an access key can get another secret, or another user.
+        let is_same = |current: &Principal| {
+            current.source_user() == principal.source_user()
+                && current.signer().map(|it| it.secret) == principal.signer().map(|it| it.secret)
+        };
+        let current = self.current(principal, now);
+        current.filter(|it| has_session && is_same(it)).ok_or(Denied::NotAllowed)
+    }
+
+    /// Whether `sender` may still make a write, with the policies and the version that are there
+    /// now. `headers` are those of its request.
     pub(crate) fn confirm<A: Action, T: Subject>(
         &self,
         proof: &Authorized<A, T>,
+        sender: &Principal,
+        headers: &dyn Headers,
     ) -> Result<(), ActionDenied> {
-        self.decide_again(proof, &Stored::new(self.lookup(), proof.input.resource()))
-    }
-
-    fn decide_again<A: Action, T: Subject>(
-        &self,
-        proof: &Authorized<A, T>,
-        stored: &Stored<'_>,
-    ) -> Result<(), ActionDenied> {
-        let from = (&proof.sent, proof.retained_headers());
-        let action = name_on(proof.action, proof.input.resource());
-        self.decide_on(&proof.principal, from, action, &proof.input, stored)
+        let has_own = proof.basis.is_some() || proof.headers.is_some();
+        let headers = if has_own { proof.retained_headers() } else { headers };
+        let resource = proof.input.resource();
+        let (action, stored) =
+            (name_on(proof.action, resource), Stored::new(self.lookup(), resource));
+        self.decide_on(sender, (&proof.sent, headers), action, &proof.input, &stored)
     }
 
     /// The target of a copy with the tags of its source spelled out. If there are any, that needs

@@ -20,7 +20,9 @@ use futures::future::BoxFuture;
 use super::Store;
 use crate::action;
 use crate::authorize::{Authorized, Denied, Headers};
+use crate::model::client::Sent;
 use crate::model::entry::properties;
+use crate::model::principal::Principal;
 use crate::model::resource::{ObjectsOf, Resource};
 
 /// A body that is refused at its end, unless `allows` agrees then.
@@ -54,9 +56,9 @@ impl<F: Fn() -> Result<(), Denied> + Send + Unpin> Body for Guarded<'_, '_, F> {
 impl Store {
     /// Puts an object. When this returns, data and metadata are durable.
     ///
-    /// A sender can hold its last byte back until a repository has published a file under the same
-    /// key, or until somebody has written an object that the sender may not replace. Then the body
-    /// fails with [`Denied`].
+    /// A sender can hold its last byte back until its credentials or permissions are revoked, until a
+    /// repository has published a file under the same key, or until there is an object that the
+    /// sender may not replace. Then the body fails with [`Denied`].
     pub async fn put_object(
         &self,
         put: Authorized<action::PutObject, PutObject>,
@@ -68,19 +70,40 @@ impl Store {
         let engine = self.object_writer(&put, |put| {
             properties(put.length.map(|size| ("size", size.to_string())))
         });
-        let (mut input, bound) = match put.position() {
-            None => (put.into_input(), None),
-            Some(_) => (put.input().clone(), Some(Box::new(put))),
+        let revision = self.access.revision();
+        // An account can lift every policy that restricts it, so only its key is checked again.
+        let (mut input, kept) = if principal.is_account() && put.position().is_none() {
+            (put.into_input(), None)
+        } else {
+            (put.input().clone(), Some(Box::new(put)))
         };
         self.access.attribute_write(&principal, &bucket, &mut input.options);
         let resource = Resource::Object(&bucket, &key, None);
         let allows = || {
-            if let Some(put) = &bound {
-                self.access.confirm(put).map_err(|denied| denied.cause)?;
+            let renewed = self.sender_after_changes(revision, &principal, &sent)?;
+            let sender = renewed.as_ref().unwrap_or(&principal);
+            if let Some(put) = &kept
+                && (renewed.is_some() || put.position().is_some())
+            {
+                self.access.confirm(put, sender, headers).map_err(|denied| denied.cause)?;
             }
-            self.access.spares_still(&principal, (&sent, headers), resource)
+            self.access.spares_still(sender, (&sent, headers), resource)
         };
         engine.put_object(input, pin!(Guarded { body, allows })).await
+    }
+
+    /// Authenticates a sender again; `None` if no user, key or policy has changed since `revision`.
+    fn sender_after_changes(
+        &self,
+        revision: u64,
+        principal: &Principal,
+        sent: &Sent,
+    ) -> Result<Option<Principal>, Denied> {
+        self.access.refresh().map_err(|_| Denied::NotAllowed)?;
+        if self.access.revision() == revision {
+            return Ok(None);
+        }
+        self.access.still_valid(principal, sent, self.clock_history().now()).map(Some)
     }
 
     /// Receives and verifies a body that holds several objects. It becomes no object itself, and
@@ -92,7 +115,13 @@ impl Store {
         encryption: Option<&'a EncryptionRequest>,
         body: Pin<&'a mut (dyn Body + '_)>,
     ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
-        self.engine.stage_encrypted(&put.input().0, Some(length), encryption, body)
+        let revision = self.access.revision();
+        Box::pin(async move {
+            let allows =
+                || self.sender_after_changes(revision, put.principal(), put.sent()).map(drop);
+            let body = pin!(Guarded { body, allows });
+            self.engine.stage_encrypted(&put.input().0, Some(length), encryption, body).await
+        })
     }
 
     /// Finds a version and opens its bytes.

@@ -127,6 +127,34 @@ fn not_principal_exempts_only_the_users_that_it_names() {
 }
 
 #[test]
+fn an_upload_in_progress_ends_with_its_key_or_permission() {
+    let fixture = Fixture::start();
+    let status_after = |keys: &Keys, name: &str, change: &dyn Fn()| {
+        let path = format!("/photos/{name}");
+        let put = request("PUT", &path).header("expect", "100-continue").length(2);
+        let mut upload = fixture.server.connect();
+        upload.send(&fixture.signer(keys).presigned_head(&put, "3600")).expect("sent");
+        assert_eq!(upload.receive().expect("an interim response").status, 100);
+        change();
+        upload.send(b"ab").expect("sent");
+        let status = upload.receive().expect("a response").status;
+        assert_eq!(fixture.root(&request("GET", &path), "").status == 200, status == 200);
+        status
+    };
+    let rotate = |keys: &Keys, seconds: u64| {
+        let path = format!("/access-keys/{}/rotate", keys.access);
+        assert_eq!(fixture.api("POST", &path, &json!({"overlapSeconds": seconds})).status, 201);
+    };
+    for (name, owner) in [("user", json!({"user": "anna"})), ("account", json!({}))] {
+        let key = Keys::made(&fixture.server, &owner);
+        assert_eq!(status_after(&key, &format!("{name}-overlap"), &|| rotate(&key, 3_600)), 200);
+        assert_eq!(status_after(&key, name, &|| rotate(&key, 0)), 403);
+    }
+    let reads = json!({"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"});
+    assert_eq!(status_after(&fixture.anna, "denied", &|| fixture.set_user_policy(&reads)), 403);
+}
+
+#[test]
 fn the_expected_owner_can_be_the_account_number() {
     let fixture = Fixture::start();
     for header in ["x-amz-expected-bucket-owner", "x-amz-source-expected-bucket-owner"] {
