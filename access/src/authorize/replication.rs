@@ -1,19 +1,24 @@
 //! What a replication rule may read, and the access control lists of its replicas.
 
 use std::borrow::Borrow;
+use std::sync::Arc;
 
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
-use coffer_types::AccountId;
+use coffer_storage_engine::feed::ReplicationRule;
+use coffer_types::{AccessKeyId, AccountId, RequestId, Timestamp, UserId};
 
-use super::Headers;
 use super::decision::Decision;
 use super::facts::Facts;
+use super::{ApiHeaders, Headers};
 use crate::acl::{Acl, AclError, AclGrant, Grantee, ObjectAccess, Permission};
-use crate::directory::Access;
-use crate::model::client::Sent;
+use crate::action::UseTarget;
+use crate::directory::{Access, Directory};
+use crate::model::client::{Client, Sent};
+use crate::model::identity::{RoleSession, TemporaryKey, Who};
 use crate::model::principal::Principal;
 use crate::model::resource::{Details, Resource};
+use crate::model::secret::Secret;
 use crate::policy::{ActionName, Policy};
 use crate::record::encode_access;
 
@@ -22,7 +27,72 @@ fn reads() -> [ActionName; 2] {
         .map(|name| ActionName::find(name).expect("it is in the table"))
 }
 
+impl Principal {
+    /// The author of a replication rule that it saves: `ID,ADDRESS,SCHEME`, with the ID of its user
+    /// or role, and its connection for the conditions of policies. `None` for an account itself.
+    pub fn as_rule_author(&self, client: Client) -> Option<String> {
+        Some(format!("{},{},{}", self.identity_id()?.as_str(), client.address, client.scheme()))
+    }
+}
+
+impl Directory {
+    /// The principal and the connection of a rule's author; `None` if it is gone or disabled.
+    fn rule_author(&self, author: &str, now: Timestamp) -> Option<(Principal, Client)> {
+        let mut fields = author.split(',');
+        let id = UserId::parse(fields.next()?).ok()?;
+        let address = fields.next()?.parse().ok()?;
+        let client = Client { address, tls: fields.next()? == "https", ..Client::UNKNOWN };
+        let principal = self.principal(&Who::User(id.clone()), now);
+        Some((principal.or_else(|| self.stand_in_for_role(&id, now))?, client))
+    }
+
+    /// A session without credentials, for asking what a role may do.
+    fn stand_in_for_role(&self, id: &UserId, now: Timestamp) -> Option<Principal> {
+        let role = self.roles.values().find(|role| role.id == *id)?;
+        let session = RoleSession {
+            id: id.clone(),
+            name: role.name.clone(),
+            session_name: String::new(),
+            generation: role.generation,
+        };
+        Some(Principal::Temporary(Arc::new(TemporaryKey {
+            id: AccessKeyId::parse(id.as_str()).ok()?,
+            secret: Secret::new(""),
+            session_token: None,
+            account: Arc::clone(self.accounts.get(&role.account)?),
+            expires: now,
+            issued: now,
+            source: None,
+            web_issuer: None,
+            is_leased: false,
+            source_user: None,
+            roles: vec![session],
+            policy: None,
+            parent_policy: None,
+            federated_user: None,
+        })))
+    }
+}
+
 impl Access {
+    /// Whether a rule's author may still use its target and read all that it covers. True for a
+    /// rule without an author.
+    pub fn author_may_replicate(
+        &self,
+        bucket: &BucketRef,
+        rule: &ReplicationRule,
+        time: Timestamp,
+    ) -> bool {
+        let Some(author) = &rule.options.author else { return true };
+        let current = self.refresh().ok().and_then(|()| self.glance().rule_author(author, time));
+        let Some((principal, client)) = current else { return false };
+        let sent = Sent { id: RequestId::default(), client, time, session: None };
+        let headers = ApiHeaders::default().simulated(true);
+        let prefix = rule.filter.prefix.as_deref().unwrap_or_default();
+        self.if_allowed(&principal, (&sent, &headers), UseTarget, rule.target.clone()).is_ok()
+            && self.may_read_all(&principal, (&sent, &headers), bucket, prefix)
+    }
+
     /// Whether the policies let a caller read every version below a prefix, present or future.
     pub fn may_read_all(
         &self,

@@ -1,7 +1,7 @@
 //! Notification and replication rules, and access to the feeds that they read.
 //!
-//! Permissions are checked when a rule is added or changed. From then on it acts for the bucket,
-//! and outlasts the user who made it.
+//! Permissions are checked when a rule is added or changed. From then on a notification rule acts
+//! for the bucket. A replication rule sends only while its author may read what it covers.
 
 mod filter;
 mod names;

@@ -3,11 +3,11 @@
 use coffer_access::acl::Acl;
 use coffer_access::{Headers, Server, action};
 use coffer_storage_engine::attributes::Attributes;
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::feed::{FeedRules, ReplicationRule, RuleOptions};
 use coffer_storage_engine::object::VersionId;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_types::ObjectKey;
+use coffer_types::{ObjectKey, Timestamp};
 
 use super::{FeedError, Feeds, InvalidRule, Proof};
 
@@ -17,6 +17,18 @@ impl Feeds {
     pub fn has_unchecked_rule(&self, bucket: &BucketRef, rules: &FeedRules) -> bool {
         rules.replication.iter().any(|rule| rule.is_enabled && !rule.options.is_checked)
             && self.store.access.has_read_denials(bucket)
+    }
+
+    /// Whether a rule must not send, because its author has lost the permissions for it.
+    pub fn is_revoked(&self, bucket: &BucketRef, rule: &ReplicationRule, now: Timestamp) -> bool {
+        if !rule.is_enabled || self.store.access.author_may_replicate(bucket, rule, now) {
+            return false;
+        }
+        // A deleted bucket has only deletions left to send, and no rule that could be taken over.
+        match self.store.bucket(bucket.name()) {
+            Ok(current) => Some(current.id) == bucket.id(),
+            Err(error) => !matches!(error, BucketError::NotFound(_)),
+        }
     }
 
     /// Whether a version's access control list lets the rules of its bucket read it.
@@ -42,6 +54,8 @@ impl Feeds {
         let earlier = with_destination().find(|it| it.id == rule.id);
         let restored_from = with_destination().filter_map(|it| it.options.restored_from).max();
         rule.options = RuleOptions {
+            // Clients send all rules to change one, which must not revive a revoked rule.
+            author: earlier.and_then(|it| it.options.author.clone()),
             is_checked: earlier.is_some_and(|it| it.options.is_checked),
             awaits_review: !rule.is_enabled && earlier.is_some_and(|it| it.options.awaits_review),
             restored_from,
@@ -62,6 +76,7 @@ impl Feeds {
             return Err(FeedError::Unreadable(prefix.to_owned()));
         }
         rule.options.is_checked = reads_all;
+        rule.options.author = put.principal().as_rule_author(put.sent().client);
         Ok(())
     }
 

@@ -4,6 +4,7 @@
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
+const AUTHOR: &str = "author=";
 const ACLS: &str = "acls";
 const FORWARDS_REPLICAS: &str = "forwards-replicas";
 const CHECKED: &str = "checked";
@@ -17,6 +18,8 @@ const AWAITS_REVIEW: &str = "awaits-review";
 pub struct RuleOptions {
     /// Options that the client has set, and that only confirm what always happens.
     pub confirmed: Vec<String>,
+    /// Whose permissions it depends on, if any. The engine does not interpret it.
+    pub author: Option<String>,
     /// Whether the access data of versions follows.
     pub acls: bool,
     /// Whether versions that came from another store are sent on.
@@ -41,6 +44,10 @@ impl From<Vec<String>> for RuleOptions {
     fn from(names: Vec<String>) -> Self {
         let mut options = Self::default();
         for name in names {
+            if let Some(author) = name.strip_prefix(AUTHOR) {
+                options.author = Some(author.to_owned());
+                continue;
+            }
             let time = name.strip_prefix(RESTORED_FROM).and_then(|millis| millis.parse().ok());
             match (name.as_str(), time) {
                 (ACLS, _) => options.acls = true,
@@ -65,7 +72,9 @@ impl From<RuleOptions> for Vec<String> {
         ];
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name.into());
         let time = options.restored_from.map(|it| format!("{RESTORED_FROM}{}", it.as_millis()));
-        options.confirmed.into_iter().chain(flags).chain(time).collect()
+        // The previous release keeps it among the confirmed options, and must write the same bytes.
+        let author = options.author.map(|it| format!("{AUTHOR}{it}"));
+        options.confirmed.into_iter().chain(author).chain(flags).chain(time).collect()
     }
 }
 
@@ -75,11 +84,19 @@ mod tests {
 
     #[test]
     fn options_keep_their_stored_names() {
-        let names =
-            ["Metrics", "acls", "forwards-replicas", "checked", "awaits-review", "restored-from=7"];
+        let names = [
+            "Metrics",
+            "author=a",
+            "acls",
+            "forwards-replicas",
+            "checked",
+            "awaits-review",
+            "restored-from=7",
+        ];
         let bytes = crate::encoding::append(&names[..], Vec::new()).unwrap();
         let options = RuleOptions {
             confirmed: vec!["Metrics".to_owned()],
+            author: Some("a".to_owned()),
             acls: true,
             forwards_replicas: true,
             is_checked: true,

@@ -206,6 +206,36 @@ class TwoStores(migration.Case):
         replicate(self.store, bucket, "far")
         self.assertFalse(settled(self.store, bucket)["hasUncheckedRule"])
 
+    def test_a_rule_stops_while_its_author_lacks_the_permissions(self):
+        store, bucket = self.store, self.create()
+        path = f"buckets/{bucket}/replication"
+        rules = {"rules": [{"id": "all", "target": "far", "toBucket": bucket}]}
+        store.manage("PUT", path, rules, store.user("leaver", "administrator")).expect(204)
+        deny = {"Statement": {"Effect": "Deny", "Action": "s3:GetObject", "Resource": "*"}}
+        store.manage("POST", "policies", {"name": "blind", "text": json.dumps(deny)}).expect(201)
+
+        def copied():
+            return [row[0] for row in versions(self.far, bucket)]
+
+        def is_held(key):
+            self.s3.put_object(Bucket=bucket, Key=key)
+            status_when(store, bucket, KIND, lambda it: "saved the rule all" in str(it["error"]), 20)
+            return key not in copied()
+
+        self.s3.put_object(Bucket=bucket, Key="a")
+        settled(store, bucket)
+        store.coffer("policy", "attach", "blind", "--user", "leaver")
+        self.assertTrue(is_held("b"))
+        store.coffer("policy", "detach", "blind", "--user", "leaver")
+        settled(store, bucket)
+        store.manage("DELETE", "users/leaver").expect(204)
+        store.manage("PUT", path, rules).expect(204)
+        self.assertTrue(is_held("c"))
+        for command in ("disable", "enable"):
+            store.coffer("bucket", "replication", command, bucket, "all")
+        settled(store, bucket)
+        self.assertEqual(copied(), ["a", "b", "c"])
+
     def test_replicas_are_present_left_out_or_forwarded(self):
         third = migration.Store()
         self.addCleanup(third.remove)

@@ -18,6 +18,10 @@ pub(super) enum ReplicationError {
     Unreadable(S3Error),
     #[error("the destination takes no replicas: {0:.200}")]
     Declined(String),
+    #[error(
+        "the user or role that saved the rule {0} is gone or disabled, or may no longer use the target or read all that the rule covers: delete the rule, or take it over by disabling and enabling it"
+    )]
+    Revoked(String),
     #[error("this bucket has versions, so the destination bucket needs versioning enabled")]
     NeedsVersioning,
     #[error(

@@ -48,6 +48,7 @@ pub(super) struct Run<'a> {
 
 pub(super) async fn replicate(remote: &Remote<'_>, task: &Task) -> Result<()> {
     let (reader, key) = (&remote.worker.reader, &task.key);
+    remote.check_authors(Some(key))?;
     let plain = (!remote.traits().is_coffer).then_some(plain::Object { remote, key: key.as_str() });
     let (run, mut state) = (Run { remote, reader, task, plain }, reader.key(key, task.scope)?);
     let (had_failed, was_left_out) = (state.failure.is_some(), state.is_left_out);

@@ -7,7 +7,7 @@ use coffer_connectors::guarded::InvalidRoute;
 use coffer_connectors::s3::{Read, S3Error};
 use coffer_control_plane::feeds::Feeds;
 use coffer_control_plane::targets::Target;
-use coffer_types::BucketName;
+use coffer_types::{BucketName, ObjectKey};
 use hyper::HeaderMap;
 use tokio::sync::Semaphore;
 
@@ -90,8 +90,20 @@ impl<'a> Remote<'a> {
         }))
     }
 
-    /// Learns its traits, which also shows that it is reachable.
+    /// Fails if a rule that covers this key, or any rule, has lost its author's permissions.
+    pub(super) fn check_authors(&self, key: Option<&ObjectKey>) -> Result<()> {
+        let (reader, now) = (&self.worker.reader, self.worker.activity.world.clock.wall());
+        let revoked = reader.rules.replication.iter().find(|rule| {
+            key.is_none_or(|key| rule.covers(key))
+                && self.feeds.is_revoked(reader.feed.bucket(), rule, now)
+        });
+        revoked.map_or(Ok(()), |rule| Err(ReplicationError::Revoked(rule.id.clone())))
+    }
+
+    /// Learns its traits, which also shows that it is reachable. A revoked rule counts as an outage,
+    /// so that its changes wait in the backlog.
     pub(super) async fn greet(&self) -> Result<()> {
+        self.check_authors(None)?;
         let greeting = match destination::greet(&self.bucket, &self.worker.reader).await {
             Err(S3Error::Rejected(it)) if it.code == "NoSuchBucket" => {
                 self.identify("missing").await?;
