@@ -78,7 +78,7 @@ impl Principal {
     }
 
     /// The name of the issuer, if it is one.
-    pub(super) fn issuer(&self) -> Option<&str> {
+    pub(crate) fn issuer(&self) -> Option<&str> {
         let Self::Federated(arn) = self else { return None };
         arn.split_once(":oidc-provider/").map(|(_, issuer)| issuer)
     }

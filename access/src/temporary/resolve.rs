@@ -1,17 +1,20 @@
 //! Looks up everything that a token depends on. It works only while all of that does.
 
+use std::borrow::Borrow;
 use std::sync::Arc;
 
-use coffer_types::Timestamp;
+use coffer_types::{Timestamp, UserId};
 
 use super::TokenError;
 use super::jwt::{TokenKind, from_seconds};
+use crate::action::{Action, AssumeRole};
 use crate::directory::Directory;
 use crate::model::account::Account;
-use crate::model::identity::{RoleSession, SigningKey, Source, TemporaryKey};
+use crate::model::grant::Grant;
+use crate::model::identity::{Role, RoleSession, SigningKey, Source, TemporaryKey};
 use crate::model::principal::Principal;
 use crate::model::secret::Secret;
-use crate::policy::WrittenPolicy;
+use crate::policy::{self, ActionName, Policy, WrittenPolicy};
 
 impl Directory {
     /// The signing key that an ID names, even if it has retired.
@@ -29,9 +32,17 @@ impl Directory {
             (None, Some(issuer)) => self.web_parent(signing_key, issuer, now)?,
             _ => return Err(TokenError::Invalid),
         };
-        let mut account = parent.account();
+        let (mut account, mut caller) = (parent.account(), parent.identity_id());
         for session in &claims.roles {
-            account = Some(self.account_of_session(session).ok_or(TokenError::Revoked)?);
+            let (role, owner) = self.role_of_session(session).ok_or(TokenError::Revoked)?;
+            let is_trusted = match account {
+                Some(account) => self.still_trusts(role, account, caller),
+                None => role.trust.trusted().any(|it| it.issuer() == claims.web_issuer.as_deref()),
+            };
+            if !is_trusted {
+                return Err(TokenError::Revoked);
+            }
+            (account, caller) = (Some(owner), Some(&role.id));
         }
         let text = claims.policy.or(claims.own_policy);
         let parsed = text.as_deref().map(WrittenPolicy::parse).transpose();
@@ -133,12 +144,31 @@ impl Directory {
             .ok_or(TokenError::Revoked)
     }
 
-    /// The account of the session's role, unless the session has been revoked.
-    fn account_of_session(&self, session: &RoleSession) -> Option<&Arc<Account>> {
-        self.accounts.values().filter(|account| self.is_open(account.id)).find(|account| {
-            let role = self.roles.get(&(account.id, session.name.clone()));
-            role.is_some_and(|role| role.id == session.id && role.generation == session.generation)
+    /// The session's role and its account, unless the session has been revoked.
+    fn role_of_session(&self, session: &RoleSession) -> Option<(&Role, &Arc<Account>)> {
+        self.accounts.values().filter(|account| self.is_open(account.id)).find_map(|account| {
+            let role = self.roles.get(&(account.id, session.name.clone()))?;
+            (role.id == session.id && role.generation == session.generation)
+                .then_some((&**role, account))
         })
+    }
+
+    /// Whether an Allow of the trust policy still covers the user or role `caller`, or else the
+    /// account itself. Conditions are about the request that assumed the role, which is over.
+    fn still_trusts(&self, role: &Role, account: &Account, caller: Option<&UserId>) -> bool {
+        // Trusting an account leaves it to the policies of its users and roles.
+        let has_allow = || {
+            let action = ActionName::find(AssumeRole.name()).expect("it is in the table");
+            let allows = |grant: &Grant| Borrow::<Policy>::borrow(grant).may_allow(action);
+            caller.is_none_or(|id| self.grants.get(id).is_some_and(|all| all.iter().any(allows)))
+        };
+        caller.is_some_and(|id| role.trusted_ids.contains(id))
+            || role.trust.trusted().any(|named| match named {
+                policy::Principal::Everybody => true,
+                policy::Principal::Account(number) => *number == account.number() && has_allow(),
+                policy::Principal::Canonical(id) => id == account.id.as_bytes() && has_allow(),
+                _ => false,
+            })
     }
 }
 

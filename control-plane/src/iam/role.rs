@@ -45,7 +45,7 @@ pub enum RoleEdit {
     MaxSessionSeconds(u32),
     /// Ends all current sessions.
     RevokeSessions,
-    /// Replaces the trust policy. Current sessions continue.
+    /// Replaces the trust policy. The sessions of principals that it no longer names end.
     Trust(String),
     /// Attaches a policy.
     Attach(PolicyName),

@@ -107,6 +107,20 @@ secret_key = "{OTHER.secret}"
         store.manage("PUT", f"roles/{role}", {"trustPolicy": by_name}).expect(200)
         assume(store, role, namesake)
 
+        # Only the sessions of a principal that is removed end, with those obtained through them.
+        both = trust([arn(store, "root"), arn(store, f"user/{name}")])
+        first = create_role(store, "readonly", trusts=both)
+        second = create_role(store, "readonly", trusts=trust(arn(store, f"role/{first}")))
+        sessions = [assume(store, first, key) for key in (administrator, namesake)]
+        sessions.append(assume(store, second, sessions[1]))
+        for trusts, statuses in (
+            (both, [200, 200, 200]),
+            (by_name, [403, 200, 200]),
+            (trust(arn(store, "root")), [200, 403, 403]),
+        ):
+            store.manage("PUT", f"roles/{first}", {"trustPolicy": trusts}).expect(200)
+            self.assertEqual([self.read(it).status for it in sessions], statuses)
+
         of_account = create_role(store)
         self.denied(of_account, namesake)
         self.read(assume(store, of_account, administrator)).expect(403)
