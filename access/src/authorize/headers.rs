@@ -83,9 +83,12 @@ impl Signature {
         Self { auth_type, is_v4: true, date: Some(date) }
     }
 
-    /// Its age in milliseconds: 0 for version 2, as on AWS, and infinite if the date is unreadable.
+    /// Its age in milliseconds. That is infinite if the date is unreadable, and for a URL or form of
+    /// version 2, which does not say when it was signed.
     pub(super) fn age(self, now: Timestamp) -> f64 {
-        let Some(date) = self.date else { return 0.0 };
+        let Some(date) = self.date else {
+            return if self.auth_type == AuthType::Header { 0.0 } else { f64::INFINITY };
+        };
         let age = || {
             let signed: jiff::Timestamp = str::from_utf8(&date).ok()?.parse().ok()?;
             let now = i64::try_from(now.as_millis()).ok()?;
@@ -193,6 +196,7 @@ mod tests {
         assert_eq!(age("19700102T000000Z"), "1500");
         assert_eq!(age("19700102T000100Z"), "0");
         assert_eq!(age("yesterday"), "inf");
-        assert_eq!(Signature::v2(AuthType::Query).age(now).to_string(), "0");
+        assert_eq!(Signature::v2(AuthType::Header).age(now).to_string(), "0");
+        assert_eq!(Signature::v2(AuthType::Post).age(now).to_string(), "inf");
     }
 }

@@ -38,11 +38,7 @@ impl Asking {
     pub(crate) fn with_request(self, uri: &Uri, state: &RequestState) -> Self {
         let is_session = state.visitor.is_some();
         let signature = if is_session { Some(Signature::FRESH) } else { state.signature() };
-        let leaves_body_unsigned = |signature: Signature| match signature.auth_type {
-            AuthType::Header => false,
-            AuthType::Query => signature.is_v4,
-            AuthType::Post => true,
-        };
+        let leaves_body_unsigned = |it: Signature| !it.is_v4 || it.auth_type != AuthType::Header;
         let unsigned_payload = is_session || signature.is_some_and(leaves_body_unsigned);
         Self { uri: Some(uri.clone()), signature, unsigned_payload, ..self }
     }

@@ -72,7 +72,7 @@ fn keys_have_their_values_on_every_path() {
         ("StringNotEquals", "s3:authType", "REST-HEADER", "Presigned PresignedV2 Anonymous"),
         ("StringEquals", "s3:signatureversion", "AWS", "HeaderV2 PresignedV2"),
         ("StringNotLike", "s3:signatureversion", "AWS4-*", "HeaderV2 PresignedV2 Anonymous"),
-        ("NumericLessThan", "s3:signatureAge", "600000", &signed),
+        ("NumericLessThan", "s3:signatureAge", "600000", &signed.replace(" PresignedV2", "")),
         ("Bool", "aws:MultiFactorAuthPresent", "false", sessions),
         ("DateGreaterThan", "aws:TokenIssueTime", "2020-01-01", sessions),
     ] {
@@ -90,10 +90,11 @@ fn old_signatures_and_unsigned_bodies_can_be_denied() {
 
     deny_if(&fixture, &json!({"StringEquals": {"s3:x-amz-content-sha256": "UNSIGNED-PAYLOAD"}}));
     assert_eq!([status(&signer, Auth::Header), status(&signer, Auth::Presigned)], [200, 403]);
+    assert_eq!([status(&signer, Auth::HeaderV2), status(&signer, Auth::PresignedV2)], [403, 403]);
     assert_eq!(fixture.console().ask("PUT", "/s3/photos/new", "x").status, 403);
 
     deny_if(&fixture, &json!({"NumericGreaterThan": {"s3:signatureAge": 600_000}}));
-    assert_eq!(status(&signer, Auth::Presigned), 200);
+    assert_eq!([status(&signer, Auth::Presigned), status(&signer, Auth::PresignedV2)], [200, 403]);
     signer.seconds_off = -660;
     assert_eq!([status(&signer, Auth::Header), status(&signer, Auth::Presigned)], [403, 403]);
 }
