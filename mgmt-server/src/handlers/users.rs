@@ -1,5 +1,6 @@
 //! `/api/v1/users`: the users of an account, and `/api/v1/me/password`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_access::{
@@ -88,18 +89,22 @@ impl Handled for ExportIam {
             text: policy.written.text().to_owned(),
             name: policy.name,
         });
+        let policies: Vec<_> = policies.collect();
+        let words: BTreeSet<_> = policies.iter().flat_map(ExportedPolicy::words).collect();
         let groups = groups.iter().map(|group| ExportedGroup {
             name: group.name.clone(),
             policies: group.policies.clone(),
         });
         let users = users.iter().map(|user| ExportedUser {
             name: user.name.clone(),
+            id: words.contains(user.id.as_str()).then(|| user.id.as_str().to_owned()),
             active: user.active,
             groups: user.groups.clone(),
             policies: user.policies.clone(),
         });
-        let (policies, groups, users) = (policies.collect(), groups.collect(), users.collect());
-        Ok(Reply::new(IamExport { policies, groups, users }))
+        let (groups, users) = (groups.collect(), users.collect());
+        let account = asked.principal.account().map(|account| account.number().to_string());
+        Ok(Reply::new(IamExport { account, policies, groups, users }))
     }
 }
 

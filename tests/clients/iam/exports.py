@@ -35,6 +35,12 @@ class Exports(IamCase):
                 self.assertIn("anna", self.export(status))
             self.store.manage("DELETE", "users/anna").expect(204)
 
+        anna = self.iam.create_user(UserName="anna")["User"]["UserId"]
+        text = deny(Condition={"StringEquals": {"aws:userid": anna}})
+        self.iam.put_user_policy(UserName="anna", PolicyName="own", PolicyDocument=text)
+        self.assertIn(f'"id":"{anna}"', self.export(200))
+        self.store.manage("DELETE", "users/anna").expect(204)
+
     def test_groups_and_managed_policies_count(self):
         self.iam.create_group(GroupName="visitors", **PATH)
         self.addCleanup(self.iam.delete_group, GroupName="visitors")

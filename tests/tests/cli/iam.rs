@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use coffer_tests::Visitor;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::Site;
 
@@ -209,7 +209,21 @@ fn users_move_to_another_server_whole_or_not_at_all() {
     assert_eq!(root.json("user import users.json --dry-run")["groups"], 1);
     assert_eq!(root.json("user import users.json")["users"], 1);
     assert_eq!(root.json("user import users.json")["skipped"], 1);
-    assert_eq!(root.run("user export"), export);
+    let [from, to] = [&old, &new].map(|site| {
+        let me: Value = serde_json::from_str(&site.root().run("api GET /api/v1/me")).expect("JSON");
+        me["accountNumber"].as_str().expect("a number").to_owned()
+    });
+    assert_eq!(root.run("user export"), export.replace(&from, &to));
+
+    let deny = json!({"Statement": {"Effect": "Deny", "Action": "s3:*", "Resource": "*",
+        "Condition": {"StringEquals": {"aws:PrincipalAccount": from}}}});
+    old.write("deny.json", deny.to_string());
+    old.root().run("policy create deny --file deny.json");
+    let export = old.root().run("user export");
+    new.write("users.json", &export);
+    root.fails("user import users.json", 1, "names the exported account");
+    new.write("users.json", export.replace(&from, &to));
+    assert_eq!(root.json("user import users.json")["policies"], 1);
 }
 
 #[test]

@@ -40,6 +40,7 @@ fn an_export_is_complete_and_has_no_secrets() {
     fixture.ok("POST", "/groups", &json!({"name": "readers", "policies": ["readonly"]}));
     let name = "bucket-access-editor";
     let expected = json!({
+        "account": fixture.get("/me")["accountNumber"],
         "policies": [{"name": name, "text": fixture.get(&format!("/policies/{name}"))["text"]}],
         "groups": [{"name": "readers", "policies": ["readonly"]}],
         "users": [{"name": "editor", "active": true, "groups": [], "policies": [name]}],

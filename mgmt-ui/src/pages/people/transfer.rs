@@ -48,7 +48,7 @@ pub(super) fn import(acts: Acts) -> AnyView {
     };
     let summary = move || {
         plan.with(|plan| {
-            let IamExport { policies, groups, users } = plan.as_ref()?;
+            let IamExport { policies, groups, users, .. } = plan.as_ref()?;
             Some(text::iam_import_plan(users.len(), groups.len(), policies.len()))
         })
     };
