@@ -192,7 +192,7 @@ impl BucketRules {
     /// Whom its policy or its access control list allows something: accounts by their numbers or
     /// ids, users as `NUMBER/NAME`.
     pub fn shared_with(&self) -> BTreeSet<String> {
-        let by_policy = self.allowing().flat_map(Statement::principals).map(ToString::to_string);
+        let by_policy = self.allowing().flat_map(Statement::audience).map(ToString::to_string);
         let by_acl = self.acl.iter().flat_map(|acl| {
             acl.grants.iter().filter_map(|grant| match grant.grantee {
                 Grantee::Account(id) if id != acl.owner => {
@@ -209,7 +209,7 @@ impl BucketRules {
         let reads = ["s3:GetObject", "s3:GetObjectVersion"];
         let reads: Vec<_> = reads.into_iter().filter_map(ActionName::find).collect();
         let reading = self.allowing().filter(|statement| statement.has_any(&reads));
-        reading.flat_map(Statement::principals).map(ToString::to_string).collect()
+        reading.flat_map(Statement::audience).map(ToString::to_string).collect()
     }
 
     /// The name of the bucket, if its policy allows this principal something by name.

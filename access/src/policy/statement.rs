@@ -128,6 +128,16 @@ impl Statement {
         self.principals.as_ref().map_or(&[], |principals| &principals.named)
     }
 
+    /// Whom it may apply to: with `NotPrincipal`, that is everyone but a few.
+    pub(crate) fn audience(&self) -> &[Principal] {
+        const EVERYONE: &[Principal] = &[Principal::Everybody];
+        if self.principals.as_ref().is_some_and(|it| it.except) {
+            EVERYONE
+        } else {
+            self.principals()
+        }
+    }
+
     pub(super) fn conditions(&self) -> &[Condition] {
         &self.conditions
     }

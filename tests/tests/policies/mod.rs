@@ -124,6 +124,12 @@ fn not_principal_exempts_only_the_users_that_it_names() {
         assert_eq!(fixture.anna(&request("GET", "/photos/k"), "").status, expected);
         assert_eq!(fixture.root(&request("GET", "/photos/k"), "").status, 200);
     }
+    assert_eq!(fixture.root(&request("DELETE", "/photos?publicAccessBlock="), "").status, 204);
+    let excluded = format!("{account}:user/anna");
+    fixture.set_bucket_policy(&json!({"Effect": "Allow", "NotPrincipal": {"AWS": excluded},
+        "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}));
+    let bucket = fixture.api("GET", "/buckets/photos", &Value::Null).json();
+    assert_eq!(bucket["access"]["sharedWith"], json!(["*"]));
 }
 
 #[test]
