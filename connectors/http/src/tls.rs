@@ -119,32 +119,26 @@ impl Trust {
 
     /// The TLS configuration of a client.
     pub fn into_config(self) -> ClientConfig {
-        let mut config = ClientConfig::builder_with_provider(provider())
+        let provider = provider();
+        let algorithms = provider.signature_verification_algorithms;
+        let mut config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .expect("the default provider supports the default versions")
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(self))
+            .with_custom_certificate_verifier(Arc::new(HandshakeVerifier {
+                trust: self,
+                algorithms,
+            }))
             .with_no_client_auth();
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         config
     }
-}
 
-fn provider() -> Arc<CryptoProvider> {
-    Arc::new(crypto::aws_lc_rs::default_provider())
-}
-
-fn algorithms() -> crypto::WebPkiSupportedAlgorithms {
-    crypto::aws_lc_rs::default_provider().signature_verification_algorithms
-}
-
-impl ServerCertVerifier for Trust {
-    fn verify_server_cert(
+    fn verify(
         &self,
         end_entity: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         server_name: &ServerName<'_>,
-        _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         match &self.0 {
@@ -155,8 +149,32 @@ impl ServerCertVerifier for Trust {
             Verifier::Unnamed(_) => Ok(ServerCertVerified::assertion()),
             Verifier::Deferred(loaded) => loaded
                 .get_or_init(|| Self::system().unwrap_or_else(|_| Self::nobody()))
-                .verify_server_cert(end_entity, intermediates, server_name, &[], now),
+                .verify(end_entity, intermediates, server_name, now),
         }
+    }
+}
+
+fn provider() -> Arc<CryptoProvider> {
+    Arc::new(crypto::aws_lc_rs::default_provider())
+}
+
+/// Verifies a server's certificate and its signatures.
+#[derive(Debug)]
+struct HandshakeVerifier {
+    trust: Trust,
+    algorithms: crypto::WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for HandshakeVerifier {
+    fn verify_server_cert(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        server_name: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        self.trust.verify(end_entity, intermediates, server_name, now)
     }
 
     fn verify_tls12_signature(
@@ -165,7 +183,7 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &algorithms())
+        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -174,11 +192,11 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &algorithms())
+        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        algorithms().supported_schemes()
+        self.algorithms.supported_schemes()
     }
 }
 
@@ -338,7 +356,7 @@ mod tests {
             [(own, "other.test", true), (signed_by_itself(), NAME, false)]
         {
             let name = ServerName::try_from(name).expect("a name");
-            let judged = verifier.verify_server_cert(&shown, &[], &name, &[], UnixTime::now());
+            let judged = verifier.verify(&shown, &[], &name, UnixTime::now());
             assert_eq!(judged.is_ok(), is_trusted);
         }
     }
@@ -349,8 +367,7 @@ mod tests {
         let Verifier::Deferred(loaded) = &verifier.0 else { panic!("they were read at once") };
         assert!(loaded.get().is_none());
         let name = ServerName::try_from(NAME).expect("a name");
-        let judged =
-            verifier.verify_server_cert(&signed_by_itself(), &[], &name, &[], UnixTime::now());
+        let judged = verifier.verify(&signed_by_itself(), &[], &name, UnixTime::now());
         assert!(judged.is_err() && loaded.get().is_some());
     }
 
