@@ -71,7 +71,7 @@ impl Run<'_> {
         let _changes = self.changes.lock().await;
         let (store, access) = (&self.changes.store, &self.changes.access);
         let Some(stored) = access.key(key.id.as_str()) else { return Ok(()) };
-        // The declared secret must not open a key that now belongs to somebody else.
+        // The declared secret must not open a key that now belongs to another user.
         let owner = self.find_user(&key.user).ok().flatten();
         let is_owned = owner.is_some_and(|user| stored.user.as_ref() == Some(&user.id));
         if is_owned && !access.is_standby() && key.replaces(&stored, &**store)? {
