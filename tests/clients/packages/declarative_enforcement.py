@@ -57,6 +57,18 @@ class Sweeps(DeclarativeCase):
         sweep(repository)
         self.assertEqual(digests(repository), {sha256(b"layer"), sha256(b"file")})
 
+    def test_a_blob_that_a_route_records_needs_no_mark(self):
+        upload = [step("blob.put", store="primary"), step("blob.verify_digest", digest="$digest")]
+        record = put("note", "n", {"attachment": "$digest"})
+        schema = self.schema(route("PUT", "/note", *upload, *record, respond({})))
+        add_document(schema, "note", "n")
+        schema["gc"]["sweep"]["sweep_unreferenced_after_seconds"] = 0
+        repository = Repository(self.store, schema)
+        for content in (b"replaced", b"current"):
+            repository.ask("PUT", "/note", content).expect(200)
+        sweep(repository)
+        self.assertEqual(digests(repository), {sha256(b"current")})
+
     def test_a_version_that_is_tagged_during_a_sweep_keeps_all_variants(self):
         schema = self.schema()
         schema["gc"]["retention"]["keep_last_n_versions"] = 1
@@ -102,6 +114,8 @@ class Changes(DeclarativeCase):
     def test_stored_versions_must_keep_their_blobs(self):
         schema = self.schema()
         schema["packages"]["versions"]["digest_field"] = "digest"
+        routes = json.dumps(schema["api"]).replace('"blob_digest": "$digest"', '"digest": "$digest"')
+        schema["api"] = json.loads(routes)
         marks = schema["gc"]["sweep"].pop("mark")
         self.assert_only_for_empty(schema, "artifact_meta.blob_digest")
         schema["gc"]["sweep"]["mark"] = marks

@@ -6,14 +6,20 @@ use super::table::Table;
 use crate::check::findings::quote;
 use crate::check::id;
 use crate::check::node::{Node, is_identifier};
-use crate::model::{Document, DocumentId, Gc, MarkedField, Packages};
+use crate::model::{Document, DocumentId, Gc, MarkedField, Op, Packages, Route};
 use crate::schedule::Schedule;
+use crate::template::Template;
 
 const DAY_SECONDS: u64 = 86_400;
 const MAX_MARKS: usize = 64;
 const MAX_KEPT_VERSIONS: usize = 1_000_000;
 
-pub(super) fn gc(root: &Node<'_>, documents: &Table<Document>, packages: Option<&Packages>) -> Gc {
+pub(super) fn gc(
+    root: &Node<'_>,
+    documents: &Table<Document>,
+    packages: Option<&Packages>,
+    routes: &[Route],
+) -> Gc {
     let node = root.section("gc", &["enabled", "retention", "sweep"]);
     let retention = node.section(
         "retention",
@@ -37,8 +43,15 @@ pub(super) fn gc(root: &Node<'_>, documents: &Table<Document>, packages: Option<
         }
     }
     let is_allowed = root.at("features").flag("gc_enabled", true);
+    let enabled = node.flag("enabled", root.has("gc")) && is_allowed;
+    // Nor one that a route has stored together with a document that refers to it.
+    for digest in routes.iter().filter(|_| enabled).flat_map(stored_digests) {
+        if !mark_blobs_by.contains(&digest) {
+            mark_blobs_by.push(digest);
+        }
+    }
     Gc {
-        enabled: node.flag("enabled", root.has("gc")) && is_allowed,
+        enabled,
         immutable_after_publish: retention.flag("immutable_after_publish", false),
         keep_last_n_versions: retention
             .get("keep_last_n_versions")
@@ -46,6 +59,46 @@ pub(super) fn gc(root: &Node<'_>, documents: &Table<Document>, packages: Option<
         schedule: sweep.get("schedule").and_then(|node| schedule(&node)),
         mark_blobs_by,
         grace: Duration::from_secs(grace),
+    }
+}
+
+/// The members in which a route stores the digest from one of its `blob.put` steps.
+fn stored_digests(route: &Route) -> Vec<MarkedField> {
+    let (mut variables, mut found) = (Vec::new(), Vec::new());
+    for step in &route.steps {
+        match &step.op {
+            Op::BlobPut { out, .. } => variables.push(out.as_str()),
+            Op::KvPut { doc, value, .. } | Op::KvCasPut { doc, value, .. } => {
+                let paths = paths_of(&variables, value).into_iter().filter(|it| !it.is_empty());
+                found.extend(paths.map(|path| MarkedField { document: *doc, path }));
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+/// The paths of the members that get the whole value of one of these variables.
+fn paths_of(variables: &[&str], value: &Template) -> Vec<Vec<String>> {
+    match value {
+        Template::Reference(reference)
+            if reference.slice.is_none()
+                && reference.variable().is_some_and(|name| variables.contains(&name)) =>
+        {
+            vec![Vec::new()]
+        }
+        Template::List(items) => items.iter().flat_map(|it| paths_of(variables, it)).collect(),
+        Template::Object(members) => {
+            let mut paths = Vec::new();
+            for member in members {
+                for mut path in paths_of(variables, &member.value) {
+                    path.insert(0, member.name.to_string());
+                    paths.push(path);
+                }
+            }
+            paths
+        }
+        _ => Vec::new(),
     }
 }
 

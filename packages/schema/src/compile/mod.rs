@@ -99,7 +99,7 @@ pub(crate) fn compile(bytes: &[u8], findings: &Findings) -> Option<Schema> {
         type_id,
         description: root.description(),
         features: settings::features(&stored),
-        gc: gc::gc(&stored, &declared.storage.documents, packages.as_ref()),
+        gc: gc::gc(&stored, &declared.storage.documents, packages.as_ref(), &routes.table.items),
         invariants: validation::invariants(&asserted),
         entities: declared.entities.items,
         versioning: declared.versioning,

@@ -115,7 +115,8 @@ pub struct Gc {
     /// When sweeps run. `None` means only on request.
     pub schedule: Option<Schedule>,
     /// The members of documents that keep blobs alive, in every blob store. They are filled in
-    /// even if `enabled` is false, and always include the digest field of a version.
+    /// even if `enabled` is false, and always include the digest field of a version. If it is true,
+    /// they also include the members in which routes store the digests of their uploads.
     pub mark_blobs_by: Vec<MarkedField>,
     /// How long an unreferenced blob is kept.
     pub grace: Duration,

@@ -150,11 +150,19 @@ fn faults_that_depend_on_the_request_are_warnings() {
         (without(&format!("{steps}/7")), "pipeline.transactions"),
         (with(&format!("{steps}/0"), json!({"op": "txn.begin"})), "pipeline.transactions"),
         (with(&format!("{steps}/-"), respond), "pipeline.responds"),
-        (with(&format!("{steps}/4/args/value"), json!({"other": "$digest"})), "gc.marks"),
+        (with(&format!("{steps}/4/args/value"), json!({"other": "${digest}.bin"})), "gc.marks"),
         (without("/replication/replay"), "pipeline.apply"),
     ] {
         assert_eq!(checks(&load(&document).warnings).first(), Some(&expected));
     }
+}
+
+#[test]
+fn a_digest_that_a_route_stores_is_marked_without_being_listed() {
+    let files = json!([{"blob": "$digest", "short": "${digest:0:8}", "board": "{board}"}]);
+    let schema = load(&with("/api/routes/0/pipeline/4/args/value/files", files));
+    let marks: Vec<_> = schema.gc.mark_blobs_by.iter().map(|mark| mark.path.join(".")).collect();
+    assert_eq!(marks, ["sum", "files.blob"]);
 }
 
 #[test]
