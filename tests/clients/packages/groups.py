@@ -145,6 +145,26 @@ class Groups(OriginCase):
         change(ours, upstream="http://origin.invalid").expect(400)
         self.store.manage("DELETE", f"repositories/{ours.name}").expect(409)
 
+    def test_the_names_of_a_removed_member_do_not_fall_to_the_upstream(self):
+        origin, old, new = self.origin(Npm), Npm(self.store), Npm(self.store)
+        cache = origin.cache()
+        both, rest = group(old, new, cache), [new.name, cache.name]
+        for name in ("deleted", "claimed", "moved"):
+            old.published(name, "1.0.0")
+            origin.packages.published(name, "9.0.0")
+        delete(old, "deleted", "1.0.0")
+        self.assertIn(b"3 of", change(both, members=rest).expect(409).body)
+        new.published("moved", "1.0.0")
+        said = change(both, members=rest, claims=["claimed"]).expect(409).body
+        self.assertIn(b"such as deleted", said)
+        self.assertEqual(both.versions("deleted"), [])
+        change(both, members=rest, claims=["claimed"], assignments=[f"*={cache.name}"]).expect(200)
+        served = [both.versions(name) for name in ("deleted", "claimed", "moved")]
+        self.assertEqual(served, [["9.0.0"], [], ["1.0.0"]])
+        # An earlier assignment says nothing about the names of the next member that leaves.
+        change(both, members=[cache.name]).expect(409)
+        change(both, members=[old.name]).expect(200)
+
     def test_quickstart_creates_three_repositories(self):
         origin = self.origin(Files)
         artifact = origin.packages.published("tool", "1")

@@ -3,10 +3,10 @@
 mod resolve;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use coffer_access::Repository;
+use coffer_access::{Repository, RepositoryTerms};
 use coffer_package_types::{Capabilities, RepositoryKind};
 use serde::Deserialize;
 
@@ -176,6 +176,51 @@ impl<'a> Members<'a> {
 /// An empty object in the group's own place. It is bookkeeping, so the group still counts as empty.
 fn served_path(cache: &Repository, name: &str) -> String {
     format!("{RESERVATIONS}served/{}/{name}", cache.name)
+}
+
+/// Rejects new terms under which the names of a removed hosted member would be requested upstream,
+/// where anyone may have published them. A new assignment to a cache says that this is intended.
+pub(crate) async fn require_names_stay_private(
+    shared: &Arc<Shared>,
+    group: &Arc<Repository>,
+    terms: &RepositoryTerms,
+) -> Result<(), Failure> {
+    let (old, new) = (&group.terms.sources, &terms.sources);
+    if old.members.iter().all(|it| new.members.contains(it)) {
+        return Ok(());
+    }
+    let changed = Arc::new(Repository { terms: terms.clone(), ..Repository::clone(group) });
+    let before = Members::of(shared, group)?;
+    // The commit rejects invalid members, with a better message.
+    let Ok(after) = Members::of(shared, &changed) else { return Ok(()) };
+    let mut names = BTreeSet::new();
+    for member in &before.hosted {
+        if !new.members.contains(&member.name) {
+            let reader = before.open(member)?;
+            names.extend(reader.first(SUMMARIES, usize::MAX).await?);
+            names.extend(reader.first(FORMER, usize::MAX).await?);
+        }
+    }
+    let (has_new_assignments, mut exposed) = (new.assignments != old.assignments, Vec::new());
+    for name in names {
+        let Resolution { caches, reason, .. } = after.resolve(&name, None).await?;
+        let is_intended = has_new_assignments && matches!(reason, Reason::Assigned { .. });
+        if !is_intended
+            && !caches.is_empty()
+            && before.resolve(&name, None).await?.caches.is_empty()
+        {
+            exposed.push(name);
+        }
+        coffer_http_common::yield_now().await;
+    }
+    let Some(first) = exposed.first() else { return Ok(()) };
+    let message = format!(
+        "the group would request {} of its private names upstream, such as {first}: in the same \
+         command, keep them private with --add-claims, or give them to a cache with --assign \
+         'PATTERN=CACHE'",
+        exposed.len()
+    );
+    Err(Failure::new(Kind::Conflict, message))
 }
 
 /// Reserves the names that were deleted by a version of Coffer without groups, as far as their

@@ -29,7 +29,7 @@ use crate::package::policy;
 use crate::package::reservation::RESERVATIONS;
 use crate::registries::{Registries, format_of};
 use crate::store::{MARKER, Reader, RepositoryCaller, SUMMARIES, Stored, Writer};
-use crate::{json, usage};
+use crate::{group, json, usage};
 
 const HOSTS_MAX: usize = 16;
 
@@ -265,6 +265,7 @@ impl Registries {
             }
             let secrets = source_settings::prepare(&asker, old, &terms, sources).await?;
             super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
+            group::require_names_stay_private(&self.shared, &asker.repository, &terms).await?;
             if let Some(is_allowed) = private {
                 settings::set_private(&asker, is_allowed).await?;
             }
