@@ -162,6 +162,19 @@ class Caches(OriginCase):
         self.assertEqual(tokens.header("Authorization"), [f"Basic {b64(b'user:hidden')}"])
         self.assertEqual(files.header("Authorization"), [None])
 
+    def test_a_public_cache_lends_its_secret_only_for_an_allow_list(self):
+        mock = self.mock(reply(200, b"file"))
+        private, public = self.cache_of(mock), self.cache_of(mock, "--public=true")
+        change(private, upstreamSecret="hidden").expect(200)
+        self.assertIn("--allow", self.store.registry("set", private.name, "--public=true", code=1))
+        change(public, upstreamSecret="hidden").expect(400)
+        change(public, upstreamSecret="hidden", allow=["open"]).expect(200)
+        change(public, allow=[]).expect(400)
+        for name, code in (("open", 200), ("closed", 403)):
+            self.store.ask("GET", public.download(name, "1"), key=None).expect(code)
+        self.store.registry("set", private.name, "--public=true", "--allow", "*")
+        self.store.ask("GET", private.download("closed", "1"), key=None).expect(200)
+
     def test_an_upstream_without_its_index_is_unhealthy(self):
         cache = self.cache_of(self.mock(reply(404)), kind=Helm)
         self.store.ask("GET", cache.index("tool")).expect(502)

@@ -35,7 +35,7 @@ class Skopeo(WithOrigin):
         author, base = self.user("oci", "skopeo"), pattern("base", 6 << 20)
         author.write("secret", ROOT.secret)
         login = ["--upstream-user", ROOT.access, "--upstream-secret-file", author.path("secret")]
-        self.store.registry("set", "oci-cache", "--host", "mirror.test", *login)
+        self.store.registry("set", "oci-cache", "--host", "mirror.test", "--allow", "*", *login)
         old, new, ours = (layout(author, x, base, x.encode()) for x in ["old", "new", "ours"])
         push, theirs = f"{COPY} --dest-creds {ROOT.token}", f"docker://{origin.host}/library"
         author.sh(f"{push} oci:old:it {theirs}/base:1; {push} oci:old:it {theirs}/app:2")

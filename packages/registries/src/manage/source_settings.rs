@@ -307,6 +307,39 @@ fn check_assignments(caller: &RepositoryCaller, sources: &Sources) -> Result<(),
     Ok(())
 }
 
+/// Why anonymous callers can read whatever the upstream's secret can, if they can.
+pub(super) fn lent_secret(
+    caller: &RepositoryCaller,
+    terms: &RepositoryTerms,
+    has_secret: bool,
+) -> Option<&'static str> {
+    // An upstream with gated packages says which are private, and a public cache withholds those.
+    let is_filtered =
+        !terms.sources.allow.is_empty() || caller.format().profile().has_gated_packages;
+    let is_public_cache = terms.is_public && terms.sources.kind() == RepositoryKind::Cache;
+    (has_secret && is_public_cache && !is_filtered).then_some(
+        "a public cache serves anyone all that its upstream's secret can read: keep it private, or \
+         name the packages with --allow, which may be '*' if the secret reads nothing private",
+    )
+}
+
+/// A cache that an earlier release made public can still be changed, and can get a new secret.
+fn check_audience(
+    caller: &RepositoryCaller,
+    old: &RepositoryTerms,
+    new: &RepositoryTerms,
+    change: &SourcesChange,
+) -> Result<(), Failure> {
+    let connections = caller.shared.access.connections(&caller.repository);
+    let had_secret = connections.secrets.contains_key(UPSTREAM_SECRET);
+    let has_secret =
+        change.upstream_secret.as_ref().map_or(had_secret, |it| !it.0.trim().is_empty());
+    let was_lent = old.sources.upstream == new.sources.upstream
+        && lent_secret(caller, old, had_secret).is_some();
+    let problem = lent_secret(caller, new, has_secret).filter(|_| !was_lent);
+    problem.map_or(Ok(()), |message| Err(Failure::invalid(message)))
+}
+
 /// Checks what needs other repositories or permissions. Returns the changes to the secrets.
 pub(super) async fn prepare(
     caller: &RepositoryCaller,
@@ -315,6 +348,7 @@ pub(super) async fn prepare(
     change: SourcesChange,
 ) -> Result<Vec<ConnectionChange>, Failure> {
     check(caller, old, new)?;
+    check_audience(caller, old, new, &change)?;
     super::cleanup::check(caller, new, new.cleanup)?;
     if new.cleanup != old.cleanup && new.cleanup != CleanupRules::default() {
         caller.require_on_all(DeletePackage)?;

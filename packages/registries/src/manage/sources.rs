@@ -9,7 +9,7 @@ use coffer_package_types::{RepositoryKind, Sources, SourcesStatus, UpstreamTest,
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
-use super::{Caller, pattern_warnings};
+use super::{Caller, pattern_warnings, source_settings};
 use crate::cache::{self, Caches, UPSTREAM_SECRET};
 use crate::declarative::manage::DeclarativeRepository;
 use crate::failure::{Failure, Kind};
@@ -58,6 +58,8 @@ impl Registries {
                 ..self.shared.state::<Caches>().status(repository)
             };
             status.warnings.extend(super::old_paths::warnings(&self.shared, repository));
+            let lent = source_settings::lent_secret(&caller, &repository.terms, status.has_secret);
+            status.warnings.extend(lent.map(str::to_owned));
             status.last_cleanup = super::cleanup::last_report(&writer).await?;
             for name in writer.first(FORMER, NAMES_MAX).await? {
                 if writer.summary(&name).await?.is_none() {
