@@ -120,6 +120,20 @@ class Commands(Case):
             said = self.store.registry("token", repository.name, "a", "--user", user, warnings=True)
             self.assertEqual("cannot publish" in said, policy == "readonly", said)
 
+    def test_a_private_repository_is_not_created_where_anyone_can_read_it(self):
+        s3 = self.store.s3()
+        s3.create_bucket(Bucket="downloads")
+        s3.delete_public_access_block(Bucket="downloads")
+        allowed = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject"}
+        allowed["Resource"] = "arn:aws:s3:::downloads/open/*"
+        s3.put_bucket_policy(Bucket="downloads", Policy=json.dumps({"Statement": [allowed]}))
+        create = ["create", "exposed", "--format", "files", "--bucket", "downloads"]
+        self.assertIn("anyone can read", self.store.registry(*create, "--prefix", "open/", code=1))
+        self.store.registry(*create, "--prefix", "open/", "--public", "true")
+        said = self.store.registry("set", "exposed", "--public", "false", warnings=True)
+        self.assertIn("anyone can read", said)
+        Files(self.store, "--bucket", "downloads", "--prefix", "closed/")
+
     def test_emptying_spares_repositories(self):
         repository = Files(self.store)
         repository.published("tool", "1.0.0")

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{
-    Denied, NewBucket, Repository, RepositorySettings, RepositoryTerms, RulesError,
+    Denied, Headers, NewBucket, Principal, Repository, RepositorySettings, RepositoryTerms,
+    RulesError, Sent,
 };
 use coffer_package_types::layout::{self, DEFAULT_BUCKET};
 use coffer_package_types::{
@@ -175,6 +176,9 @@ impl Registries {
             format_of(format).begin_creation(&asker, schema, allows_private == Some(true)).await?;
         self.shared.repositories.check_new_repository(&create)?;
         let bucket = asker.claim_keys().await?;
+        if let Some(message) = asker.exposure(&repository.terms) {
+            return Err(Failure::new(Kind::Conflict, message));
+        }
         let writer = asker.write(AdministerRepository, None)?;
         if mark(&writer, creation.as_deref()).await? {
             let is_replica = writer.objects.is_replica()?;
@@ -281,6 +285,8 @@ impl Registries {
                 self.shared.repositories.change_repository(change, terms, secrets).await?;
             let mut saved = self.saved(repository, &typed);
             saved.warnings.extend(warning);
+            // Closing a repository must not fail, even if its bucket stays open.
+            saved.warnings.extend(asker.exposure(&saved.repository.terms));
             Ok(saved)
         })
     }
@@ -426,7 +432,7 @@ impl RepositoryCaller {
     /// Makes the bucket of a new repository if it is missing. A repository opens its keys, so whoever
     /// makes it has to be allowed to read and write them through S3.
     async fn claim_keys(&self) -> Result<BucketRef, Failure> {
-        let (Repository { owner, bucket: name, prefix, .. }, store) =
+        let (Repository { owner, bucket: name, .. }, store) =
             (&*self.repository, &self.shared.store);
         if let Err(BucketError::NotFound(_)) = store.bucket(name) {
             let create = CreateBucket {
@@ -452,20 +458,41 @@ impl RepositoryCaller {
                 format!("the bucket {name} belongs to another account: name one with --bucket");
             return Err(Failure::new(Kind::Conflict, message));
         }
-        let key = ObjectKey::parse([prefix, MARKER].concat()).expect("a prefix leaves room for it");
-        let (bucket, condition) = (BucketRef::from(&bucket), ReadCondition::default());
-        let marker = GetObject {
-            bucket,
-            key,
-            version: None,
-            range: None,
-            part: None,
-            condition,
-            options: ReadOptions::default(),
-        };
+        let marker = self.marker_in(BucketRef::from(&bucket));
         let _ = self.authorize_in_s3(action::GetObject, &marker)?;
         let _ = self.authorize_in_s3(action::PutObject, &marker)?;
         Ok(marker.bucket)
+    }
+
+    /// A request for the marker, which stands for all keys of the repository.
+    fn marker_in(&self, bucket: BucketRef) -> GetObject {
+        let key = [self.repository.prefix.as_str(), MARKER].concat();
+        GetObject {
+            bucket,
+            key: ObjectKey::parse(key).expect("a prefix leaves room for it"),
+            version: None,
+            range: None,
+            part: None,
+            condition: ReadCondition::default(),
+            options: ReadOptions::default(),
+        }
+    }
+
+    /// Why the repository is not private although these terms say so.
+    fn exposure(&self, terms: &RepositoryTerms) -> Option<String> {
+        let Repository { bucket, prefix, .. } = &*self.repository;
+        let marker = self.marker_in(BucketRef::from(&self.shared.store.bucket(bucket).ok()?));
+        let sent = Sent { session: None, ..self.sent.clone() };
+        let from = (&sent, &self.headers as &dyn Headers);
+        let access = &self.shared.access;
+        let is_open =
+            access.if_allowed(&Principal::Anonymous, from, action::GetObject, &marker).is_ok();
+        (is_open && !terms.is_public).then(|| {
+            format!(
+                "anyone can read {bucket}/{prefix} through S3, so a repository there is not private: \
+                 change the bucket's policy, use another bucket, or pass --public true"
+            )
+        })
     }
 
     /// Whoever could write to the bucket may have put those packages there, and a policy may be
