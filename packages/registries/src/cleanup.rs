@@ -118,7 +118,12 @@ pub(crate) fn candidates(format: &dyn Conventions, record: &Record) -> Vec<Candi
             class: Class::of(format, &it.version),
             series: series(format, it),
             bytes: it.files.iter().map(|file| file.size).sum(),
-            stored: it.files.iter().map(|file| file.published).fold(it.published, Timestamp::max),
+            stored: it
+                .files
+                .iter()
+                .map(|file| file.published)
+                .chain(it.arrived)
+                .fold(it.published, Timestamp::max),
             aliases: Vec::new(),
             is_protected: protected.contains(&it.version),
         })
@@ -127,8 +132,17 @@ pub(crate) fn candidates(format: &dyn Conventions, record: &Record) -> Vec<Candi
 
 /// Yanked versions do not displace usable ones, nor one snapshot's builds those of another.
 fn series(format: &dyn Conventions, version: &Version) -> String {
+    if version.is_restored {
+        return restored_series(&version.version);
+    }
     let snapshot = format.built_from(&version.version).filter(|it| format.is_replaceable(it));
     version.yanked.as_ref().map(|_| "yanked".to_owned()).or(snapshot).unwrap_or_default()
+}
+
+/// A restored version is a series of its own, so that the rule which deleted it deletes neither it
+/// again, nor another version in its place.
+pub(crate) fn restored_series(version: &str) -> String {
+    format!("restored {version}")
 }
 
 /// Deletes a version, unless it has changed since it was selected.

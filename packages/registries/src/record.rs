@@ -85,6 +85,12 @@ pub(crate) struct Version {
     /// `None` if an earlier Coffer wrote the record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) readme: Option<StoredReadme>,
+    /// When files were last copied into it, or it was restored. Both keep the dates of publication.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) arrived: Option<Timestamp>,
+    /// Whether it was deleted from this repository, and restored.
+    #[serde(default, skip_serializing_if = "crate::json::is_default")]
+    pub(crate) is_restored: bool,
 }
 
 /// The [README](crate::readme) of a version.
@@ -199,7 +205,8 @@ mod tests {
         assert_eq!(record.deleted[0].path(0), ".coffer/deleted/i/0");
 
         let texts = r#""description":"d","readme":{"sha256":"11","path":"README"}"#;
-        let described = format!("{},{texts}}}", &version[..version.len() - 1]);
+        let arrival = r#""arrived":8,"is_restored":true"#;
+        let described = format!("{},{texts},{arrival}}}", &version[..version.len() - 1]);
         let read: Version = serde_json::from_str(&described).expect("read");
         assert_eq!(serde_json::to_string(&read).expect("written"), described);
 

@@ -31,6 +31,17 @@ class Cleanup(OriginCase):
         self.assertEqual(repository.versions(package), versions[1:])
         self.store.registry("restore", repository.name, package, preview[0]["version"])
         self.assertEqual(repository.versions(package), versions)
+        # The rule neither deletes it again, nor another version in its place.
+        self.assertEqual(clean(repository, keepLast=2).json()["listed"], [])
+
+    def test_a_copy_counts_from_its_arrival(self):
+        staging, releases = Files(self.store), Files(self.store)
+        staging.published("tool", "1.0.1")
+        for version in ("1.0.0", "2.0.0"):
+            releases.published("tool", version)
+        self.store.registry("copy", staging.name, "tool", "1.0.1", releases.name)
+        listed = clean(releases, keepLast=2).json()["listed"]
+        self.assertEqual([it["version"] for it in listed], ["1.0.0"])
 
     def test_a_confirmation_does_not_cover_what_was_published_meanwhile(self):
         npm, unpublished = Npm(self.store), ["1.3.0", "1.2.0", "1.1.0", "1.0.0"]

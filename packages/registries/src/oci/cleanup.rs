@@ -4,12 +4,12 @@ use coffer_package_types::is_attachment_tag;
 
 use super::layout::Reference;
 use super::manifest::{Manifest, PartKind};
+use super::tag::RESTORED;
 use super::{Image, Oci};
-use crate::cleanup::{Candidate, Class};
+use crate::cleanup::{Candidate, Class, restored_series};
 use crate::failure::Failure;
 use crate::order::{numbers, rank};
-use crate::store::content_type;
-use crate::store::{Reader, Writer};
+use crate::store::{Reader, Writer, content_type, noted};
 
 impl Image<'_> {
     pub(super) async fn candidates(self, reader: &Reader) -> Result<Vec<Candidate>, Failure> {
@@ -61,10 +61,12 @@ impl Image<'_> {
         let platforms =
             manifest.parts.iter().filter(|it| it.kind == PartKind::Manifest).map(|it| &it.digest);
         let aliases = platforms.chain([&manifest.digest]).map(ToString::to_string).collect();
+        let is_restored = noted(&info, RESTORED).is_some();
+        let series = if is_restored { restored_series(&reference) } else { String::new() };
         Ok(Some(Candidate {
             version: reference,
             class,
-            series: String::new(),
+            series,
             bytes: info.size,
             stored: info.modified,
             aliases,

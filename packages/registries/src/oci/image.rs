@@ -8,7 +8,7 @@ use coffer_types::Timestamp;
 
 use super::layout::Reference;
 use super::manifest::{Manifest, Part, PartKind, invalid};
-use super::tag::{History, Origin};
+use super::tag::{History, Origin, RESTORED};
 use super::{Image, digest, lists};
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
@@ -44,7 +44,7 @@ impl Image<'_> {
         let (mut commit, digest) = (writer.begin(), manifest.digest.to_string());
         let mut is_new = self.add(&mut commit, manifest, &[]).await?;
         for tag in tags {
-            is_new |= self.set_tag(&mut commit, tag, manifest, Origin::of(writer)).await?;
+            is_new |= self.set_tag(&mut commit, tag, manifest, Origin::of(writer, verb)).await?;
         }
         let named = if tags.is_empty() { digest.clone() } else { tags.join(", ") };
         let told = [(verb, &*named), ("digest", &digest)];
@@ -266,7 +266,7 @@ impl Image<'_> {
         };
         for path in [self.manifest(&target), self.deleted(&target)] {
             if let Some(manifest) = Manifest::read(writer, &path, &target).await? {
-                return self.put(writer, &manifest, &tags, "restored").await;
+                return self.put(writer, &manifest, &tags, RESTORED).await;
             }
         }
         Err(Failure::not_found(format!("the manifest {target} is gone for good: push it again")))

@@ -17,6 +17,8 @@ use crate::store::{Commit, Due, Expect, Reader, Stored, Writer};
 const TARGETS_MAX: usize = 50;
 /// How many tags of an image are read to be shown.
 const SHOWN_MAX: usize = 5_000;
+/// How the audit log names a restore, and the note of a tag that one has set.
+pub(super) const RESTORED: &str = "restored";
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -43,11 +45,12 @@ pub(super) struct Target {
 pub(super) struct Origin {
     time: Timestamp,
     by: String,
+    is_restored: bool,
 }
 
 impl Origin {
-    pub(super) fn of(writer: &Writer) -> Self {
-        Self { time: writer.publication_time(), by: writer.author() }
+    pub(super) fn of(writer: &Writer, verb: &str) -> Self {
+        Self { time: writer.publication_time(), by: writer.author(), is_restored: verb == RESTORED }
     }
 }
 
@@ -70,7 +73,7 @@ impl History {
     /// The same with its origin.
     pub(super) fn current_with_origin(&self) -> Option<(&str, Origin)> {
         let Target { time, by, .. } = self.targets.first()?;
-        Some((self.current()?, Origin { time: *time, by: by.clone() }))
+        Some((self.current()?, Origin { time: *time, by: by.clone(), is_restored: false }))
     }
 
     /// The only manifest that the tag may name again, if it is deleted.
@@ -91,7 +94,7 @@ impl Image<'_> {
         commit: &mut Commit<'_>,
         tag: &str,
         manifest: &Manifest,
-        Origin { time, by }: Origin,
+        Origin { time, by, is_restored }: Origin,
     ) -> Result<bool, Failure> {
         let (writer, digest) = (commit.writer, manifest.digest.to_string());
         let (mut history, seen) = History::read(writer, self, tag).await?;
@@ -120,6 +123,7 @@ impl Image<'_> {
         commit.put_bytes(Stored::json(&record).expecting(seen), json::bytes(&history)).await?;
         commit.put_empty(&self.named(&digest, tag)).await?;
         let stored = Stored::at(&copy, &manifest.media_type).noting("digest", digest);
+        let stored = if is_restored { stored.noting(RESTORED, "true".to_owned()) } else { stored };
         commit.put_bytes(stored, manifest.bytes.clone()).await?;
         Ok(is_new)
     }

@@ -122,7 +122,11 @@ impl Edit<'_> {
         if self.record.version(number).is_none() {
             let all = &mut self.record.versions;
             let later = all.iter().rev().take_while(|it| it.published > copy.version.published);
-            let new = Version { readme: Some(StoredReadme::default()), ..copy.version.clone() };
+            let new = Version {
+                readme: Some(StoredReadme::default()),
+                is_restored: false,
+                ..copy.version.clone()
+            };
             all.insert(all.len() - later.count(), new);
             self.released = Some(number.to_owned());
         }
@@ -143,6 +147,8 @@ impl Edit<'_> {
                 self.commit.put_hint(&file.digest(), &file.path).await?;
             }
         }
+        let now = self.writer().shared.now();
+        self.version(number)?.arrived = Some(now);
         self.version(number)?.details.clone_from(&copy.version.details);
         self.record.name.clone_from(&copy.name);
         self.set_texts(number, &copy.version.description, &copy.readme)?;

@@ -126,7 +126,8 @@ impl Edit<'_> {
             live.files.extend(back.files);
         } else {
             let at = self.record.versions.partition_point(|it| it.published <= back.published);
-            self.record.versions.insert(at, back);
+            let arrived = Some(self.writer().shared.now());
+            self.record.versions.insert(at, Version { arrived, is_restored: true, ..back });
         }
         Ok(())
     }
