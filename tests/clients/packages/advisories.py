@@ -224,6 +224,8 @@ class Advisories(OriginCase):
         self.set(cache, "--advisory-feed", self.mock(reply(200, zipped(old))).url)
         self.store.registry("advisories", cache.name, "--refresh", code=1)
         self.assertIn("older than", report(cache)["feedError"])
+        until("an alert", lambda: "has never worked" in alerts(cache))
+        self.store.registry("advisories", cache.name, code=3)
         self.assertEqual(report(cache)["loaded"], loaded)
         cache.read("tool", "1.0.0").expect(403)
         self.set(cache, "--advisory-feed", "")

@@ -17,10 +17,12 @@ pub(crate) const STATE: &str = ".coffer/advisories/state";
 #[serde(default)]
 pub(crate) struct State {
     pub(crate) loaded: Option<LoadedAdvisories>,
-    /// The fingerprint of the feed's URL, to which the next three fields belong.
+    /// The fingerprint of the feed's URL, to which the next four fields belong.
     pub(crate) feed: String,
     pub(crate) attempted: Timestamp,
     pub(crate) error: Option<String>,
+    /// Whether every request for the feed has failed, as with a mistyped URL.
+    pub(crate) has_only_failed: bool,
     /// The feed's entity tag.
     pub(crate) validator: Option<String>,
     /// The IDs of advisories that have begun to affect a held release.
@@ -53,6 +55,10 @@ impl State {
                     "the advisories were loaded at {}, by a wrong clock",
                     iso(loaded.time, false)
                 )
+            }
+            // It will not recover by itself, so there is no reason to wait until they are stale.
+            Some(_) if self.has_only_failed && error.is_some() => {
+                "the advisory feed has never worked".to_owned()
             }
             _ => return None,
         };

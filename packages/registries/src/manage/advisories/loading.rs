@@ -185,6 +185,7 @@ async fn store(
         feed: feed_of(writer),
         attempted: now,
         error: None,
+        has_only_failed: false,
         validator,
         unacknowledged: unacknowledged.map(|it| it.id.to_owned()).collect(),
     };
@@ -239,6 +240,7 @@ async fn note_attempt(writer: &Writer, error: Option<String>) -> Result<(), Fail
     let ((mut state, expect), now) = (State::read(writer).await?, writer.shared.now());
     if state.feed != feed_of(writer) {
         (state.feed, state.validator) = (feed_of(writer), None);
+        state.has_only_failed = error.is_some();
     }
     if let Some(loaded) = state.loaded.as_mut().filter(|_| error.is_none()) {
         loaded.time = now;
