@@ -7,6 +7,7 @@ use std::sync::Arc;
 use coffer_package_types::{CleanupRules, RepositoryKind, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use crate::model::entry::{Properties, properties};
 use crate::model::repository_settings::RepositorySettings;
@@ -94,10 +95,27 @@ impl Repository {
             ("hosts", self.terms.hosts.join(", ")),
         ]);
         all.extend(self.terms.settings.changed_properties(self.format));
-        all.extend(set_fields(&self.terms.sources));
+        let mut sources = self.terms.sources.clone();
+        for url in
+            [&mut sources.upstream, &mut sources.checksum_database, &mut sources.advisory_feed]
+        {
+            *url = without_path(url);
+        }
+        all.extend(set_fields(&sources));
         all.extend(set_fields(&self.terms.cleanup));
         all
     }
+}
+
+/// Some registries have a token in the path. Two bytes of its hash still show that it has changed.
+fn without_path(url: &str) -> String {
+    let start = url.match_indices('/').nth(2).map_or(url.len(), |(at, _)| at);
+    let (origin, path) = url.split_at(start);
+    if path.len() <= 1 {
+        return url.to_owned();
+    }
+    let hash = Sha256::digest(path.as_bytes());
+    format!("{origin}/***#{:02x}{:02x}", hash[0], hash[1])
 }
 
 /// The fields that differ from their defaults, shortened to fit into an audit entry.

@@ -175,6 +175,15 @@ class Caches(OriginCase):
         self.store.registry("set", private.name, "--public=true", "--allow", "*")
         self.store.ask("GET", private.download("closed", "1"), key=None).expect(200)
 
+    def test_a_token_in_a_path_is_not_audited(self):
+        url = self.mock(reply(404)).url
+        cache = Npm(self.store, "--upstream", f"{url}/t/path-token", "--allow-private-upstream")
+        change(cache, advisoryFeed=f"{url}/path-token/all.zip").expect(200)
+        change(cache, advisoryFeed="").expect(200)
+        entries = self.store.coffer("audit", "list", "--json")
+        self.assertIn(f"{url}/***", entries)
+        self.assertNotIn("path-token", entries)
+
     def test_an_upstream_without_its_index_is_unhealthy(self):
         cache = self.cache_of(self.mock(reply(404)), kind=Helm)
         self.store.ask("GET", cache.index("tool")).expect(502)
