@@ -50,6 +50,10 @@ pub(super) fn from_value(value: &Value) -> Result<HeaderMap, HeaderError> {
 
 /// Keeps shared caches from storing a response of a private repository, whatever the schema says.
 pub(super) fn make_private(headers: &mut HeaderMap) {
+    let for_cdns: Vec<_> = headers.keys().filter(|name| is_for_cdns(name)).cloned().collect();
+    for name in for_cdns {
+        headers.remove(name);
+    }
     let Some(value) = headers.get_mut(header::CACHE_CONTROL) else { return };
     let text = String::from_utf8_lossy(value.as_bytes()).to_ascii_lowercase();
     let is_kept = |directive: &&str| {
@@ -60,6 +64,12 @@ pub(super) fn make_private(headers: &mut HeaderMap) {
     let directives: Vec<&str> = ["private"].into_iter().chain(kept).collect();
     *value = HeaderValue::from_str(&directives.join(", "))
         .unwrap_or(HeaderValue::from_static("private"));
+}
+
+/// Whether a CDN obeys the header instead of `Cache-Control`, as with those of RFC 9213.
+fn is_for_cdns(name: &HeaderName) -> bool {
+    let name = name.as_str();
+    name.ends_with("-cache-control") || matches!(name, "surrogate-control" | "edge-control")
 }
 
 #[cfg(test)]
@@ -91,5 +101,20 @@ mod tests {
             parse(&json!({"cache-control": "Public, max-age=5,s-maxage=9"})).expect("valid");
         make_private(&mut headers);
         assert_eq!(headers["cache-control"], "private, max-age=5");
+    }
+
+    #[test]
+    fn cdns_are_excluded() {
+        let long = "public, max-age=600";
+        let mut headers = parse(&json!({
+            "CDN-Cache-Control": long,
+            "Cloudflare-CDN-Cache-Control": long,
+            "Surrogate-Control": long,
+            "Edge-Control": long,
+            "ETag": "a",
+        }))
+        .expect("valid");
+        make_private(&mut headers);
+        assert_eq!(headers.keys().map(HeaderName::as_str).collect::<Vec<_>>(), ["etag"]);
     }
 }
