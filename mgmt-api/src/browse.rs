@@ -88,6 +88,9 @@ pub struct ObjectCount {
     pub bytes: u64,
     /// The bucket's versioning state, which decides whether a delete can be undone.
     pub versioning: Option<Versioning>,
+    /// An opaque value for the `countedAt` of a job. Use that of the first response.
+    #[serde(default)]
+    pub counted_at: Option<String>,
     /// The cursor that continues the count; null if it is complete.
     pub next: Option<String>,
 }

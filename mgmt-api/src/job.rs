@@ -96,6 +96,10 @@ pub struct CreateJob {
     /// `s3:BypassGovernanceRetention`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bypass_governance: bool,
+    /// `countedAt` of the count that the user has confirmed. The job then also skips the objects that
+    /// were written since that count. Not for `copy`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counted_at: Option<String>,
 }
 
 impl CreateJob {
@@ -109,6 +113,7 @@ impl CreateJob {
             only_deleted: false,
             require_versioning: false,
             bypass_governance: false,
+            counted_at: None,
         }
     }
 }

@@ -62,6 +62,11 @@ fn keys_end_with_the_key_that_created_them() {
 }
 
 #[test]
+fn commands_lose_no_concurrent_change() {
+    iam_script("concurrent_changes.py").passes(2, LIMIT);
+}
+
+#[test]
 fn an_export_loses_no_deny() {
     iam_script("exports.py").passes(3, LIMIT);
 }

@@ -25,11 +25,13 @@ impl Handled for CreateJob {
         let (bucket, request) = (api.store.bucket(&asked.at)?, &asked.what);
         let plan =
             Plan::new(&api.jobs, bucket_client(api, &asked, &bucket)?, &bucket, request).await?;
+        // A repetition is for the objects that exist by then.
+        let stored = Self { counted_at: None, ..request.clone() };
         let new = NewJob {
             creator: plan.client.caller.clone(),
             bucket: Some(plan.client.bucket.clone()),
             resumes: false,
-            request: serde_json::to_string(request).expect("plain fields always become JSON"),
+            request: serde_json::to_string(&stored).expect("plain fields always become JSON"),
             description: plan.description(request),
             frees_space: matches!(request.kind, JobKind::Delete | JobKind::DeleteVersions),
         };

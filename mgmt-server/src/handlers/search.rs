@@ -9,6 +9,7 @@ use super::caller::bucket_client;
 use super::objects::versioning;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::objects::job::Cutoff;
 use crate::objects::lister::{Row, View};
 use crate::objects::selection::{Selected, Walk, check_prefix};
 use crate::objects::{SCAN_MAX, cursor, search};
@@ -50,7 +51,8 @@ impl Handled for CountObjects {
         let selected = Arc::new(Selected::new(&asked.what.selection, view)?);
         let mut walk = Walk::new(selected, cursor::decode(asked.what.cursor.as_deref())?);
         let versioning = Some(versioning(bucket.versioning));
-        let mut count = ObjectCount { versioning, ..ObjectCount::default() };
+        let counted_at = Some(Cutoff::now(&api.jobs, &client, &bucket)?);
+        let mut count = ObjectCount { versioning, counted_at, ..ObjectCount::default() };
         for _ in 0..SCAN_MAX {
             match walk.next(&client).await? {
                 None => return Ok(Reply::new(count)),

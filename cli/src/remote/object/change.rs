@@ -232,16 +232,29 @@ impl DeleteArgs {
             let size = self.size(session, &selection, of_versions)?.describe();
             return session.would_delete(format!("{path} ({size}; {how})"));
         }
-        if self.confirmation.is_needed() {
-            self.confirm(&self.size(session, &selection, of_versions)?, is_reversible)?;
-        }
+        let counted_at = if self.confirmation.is_needed() {
+            let size = self.size(session, &selection, of_versions)?;
+            self.confirm(&size, is_reversible)?;
+            size.counted_at
+        } else {
+            None
+        };
         let kind = if of_versions { JobKind::DeleteVersions } else { JobKind::Delete };
         let request = CreateJob {
             require_versioning: is_reversible,
             bypass_governance: self.bypass_governance,
+            counted_at,
             ..CreateJob::new(kind, selection)
         };
-        self.wait.run_job(session, path, &request, self.not_found()).map(drop)
+        match self.wait.run_job(session, path, &request, self.not_found())? {
+            Some(job) if job.skipped > 0 && request.counted_at.is_some() => {
+                Err(Failure::failed(format!(
+                    "skipped {} that changed after the count: run the command again for a new one",
+                    count(job.skipped, if of_versions { "version" } else { "object" })
+                )))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn not_found(&self) -> Failure {

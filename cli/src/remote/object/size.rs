@@ -50,6 +50,9 @@ pub(crate) struct Size {
     delete_markers: u64,
     bytes: u64,
     all_versions: bool,
+    /// Limits a job to what was counted.
+    #[serde(skip)]
+    pub(super) counted_at: Option<String>,
 }
 
 impl Size {
@@ -68,6 +71,7 @@ impl Size {
             size.versions += page.versions;
             size.delete_markers += page.delete_markers;
             size.bytes += page.bytes;
+            size.counted_at = size.counted_at.take().or(page.counted_at);
             request.cursor = page.next;
             if request.cursor.is_none() {
                 return Ok(size);

@@ -3,6 +3,7 @@
 //! Invariant: an object that was touched is always counted, also when the job is canceled, so
 //! `total - done - skipped - failed` objects are untouched.
 
+mod cutoff;
 mod dates;
 mod plan;
 mod step;
@@ -14,6 +15,7 @@ use coffer_control_plane::job::{DelegateError, Job, ObjectFailure, Outcome};
 use coffer_storage_engine::object::ObjectError;
 use futures::StreamExt;
 
+pub(crate) use self::cutoff::Cutoff;
 use self::dates::Dates;
 use self::plan::Operation;
 pub(crate) use self::plan::Plan;
@@ -47,7 +49,7 @@ struct Runner {
 impl Runner {
     async fn run(&self) -> Result<bool, OperationError> {
         let (mut walk, mut total) = (self.walk(), 0);
-        let mut dates = Dates::new(self.job.created_at());
+        let mut dates = Dates::new(self.plan.counted_at.unwrap_or(self.job.created_at()));
         while let Some(row) = walk.next(&self.plan.client).await? {
             if self.should_stop() {
                 return Ok(false);

@@ -7,9 +7,10 @@ use coffer_access::{ActionDenied, Denied, ObjectsOf, Properties};
 use coffer_control_plane::job::Jobs;
 use coffer_mgmt_api::{CreateJob, JobDestination, JobKind, OnConflict};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
-use coffer_types::ObjectKey;
+use coffer_types::{ObjectKey, Timestamp};
 use hyper::StatusCode;
 
+use super::Cutoff;
 use crate::failure::Failure;
 use crate::objects::client::BucketClient;
 use crate::objects::lister::View;
@@ -20,8 +21,10 @@ pub(crate) struct Plan {
     pub(crate) client: BucketClient,
     pub(super) selected: Arc<Selected>,
     pub(super) operation: Operation,
-    /// The bucket's log position at the start.
+    /// The bucket's log position at the start, or at the count that the request names.
     pub(super) position: u64,
+    /// The time of that count.
+    pub(super) counted_at: Option<Timestamp>,
     /// Whether the job must stop if versioning is suspended, which would replace null versions.
     pub(super) requires_versioning: bool,
     /// Whether deletions override retention in governance mode.
@@ -80,9 +83,20 @@ impl Plan {
         let bypasses_governance = check_bypass(&client, bucket, request)?;
         // A caller who may not list the selection gets an error instead of a failed job.
         Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
-        let position = jobs.log_position(&client.bucket)?;
+        let (position, counted_at) = match cutoff(bucket, request)? {
+            Some(Cutoff { position, time, .. }) => (position, Some(time)),
+            None => (jobs.log_position(&client.bucket)?, None),
+        };
         client.caller = client.caller.detached();
-        Ok(Self { client, selected, operation, position, requires_versioning, bypasses_governance })
+        Ok(Self {
+            client,
+            selected,
+            operation,
+            position,
+            counted_at,
+            requires_versioning,
+            bypasses_governance,
+        })
     }
 
     /// What the audit log says about a job.
@@ -190,6 +204,16 @@ fn check_bypass(
         return Ok(false);
     }
     require(client, action::ObjectSetting::BypassGovernanceRetention).map(|()| true)
+}
+
+fn cutoff(bucket: &BucketInfo, request: &CreateJob) -> Result<Option<Cutoff>, Failure> {
+    let Some(text) = &request.counted_at else { return Ok(None) };
+    if request.kind == JobKind::Copy {
+        return Err(invalid("countedAt", "countedAt is not valid for copy"));
+    }
+    let detail =
+        "countedAt is not from a count of this bucket, which may have been created again since";
+    Cutoff::parse(text, bucket).map(Some).ok_or_else(|| invalid("countedAt", detail))
 }
 
 fn view(request: &CreateJob) -> Result<View, Failure> {

@@ -44,7 +44,9 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
             return;
         }
         let require_versioning = removes && untrack(is_versioned);
-        let request = CreateJob { require_versioning, ..job.request.clone() };
+        let counted_at =
+            tally.filter(|_| removes).and_then(|it| it.with_untracked(Tally::counted_at));
+        let request = CreateJob { require_versioning, counted_at, ..job.request.clone() };
         page.tracker.dismiss_succeeded();
         let started = page.tracker.start(job.bucket.clone(), request);
         sending.send(started, Vec::new(), move |()| close());

@@ -47,6 +47,9 @@ impl Tally {
                 self.count.delete_markers += more.delete_markers;
                 self.count.bytes += more.bytes;
                 self.count.versioning = more.versioning;
+                if self.count.counted_at.is_none() {
+                    self.count.counted_at.clone_from(&more.counted_at);
+                }
             }
             Err(failed) => self.failed = Some(failed.clone()),
         }
@@ -56,6 +59,11 @@ impl Tally {
     /// Whether the count has neither finished nor failed.
     pub(crate) fn is_running(&self) -> bool {
         !self.is_complete && self.failed.is_none()
+    }
+
+    /// What limits a job to the objects that existed when the count began.
+    pub(crate) fn counted_at(&self) -> Option<String> {
+        self.count.counted_at.clone()
     }
 
     /// The number of objects and their size.

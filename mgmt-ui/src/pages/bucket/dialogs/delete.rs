@@ -65,9 +65,12 @@ pub(super) fn view(form: Form, target: Target) -> AnyView {
             if all_versions.get_untracked() { JobKind::DeleteVersions } else { JobKind::Delete };
         let require_versioning = untrack(is_reversible);
         let bypass_governance = kind == JobKind::DeleteVersions && bypass.get_untracked();
+        let shown = versions.get_untracked().unwrap_or(tally);
+        let counted_at = shown.try_with_untracked(Tally::counted_at).flatten();
         let jobs = requests(&target, kind).map(|job| CreateJob {
             require_versioning,
             bypass_governance,
+            counted_at: counted_at.clone(),
             ..job
         });
         form.start(&target, jobs.collect());

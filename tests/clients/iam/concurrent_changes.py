@@ -1,0 +1,48 @@
+"""What changes while a command waits for its confirmation, or edits a list, is not lost."""
+
+import unittest
+
+from fixture import IamCase, code_of
+
+# isort: split
+from terminal import confirmed
+
+
+class ConcurrentChanges(IamCase):
+    def test_a_confirmed_delete_keeps_what_was_written_after_its_count(self):
+        at = {"Bucket": self.name}
+        self.s3.create_bucket(**at)
+
+        def delete(arguments, late):
+            self.s3.put_object(**at, Key="folder/a")
+            output = confirmed(
+                self.store,
+                f"object delete {self.name}/{arguments}",
+                lambda: self.s3.put_object(**at, Key=late, Body=b"late"),
+                code=1,
+            )
+            self.assertIn("changed after the count", output)
+            self.assertEqual(self.s3.get_object(**at, Key=late)["Body"].read(), b"late")
+
+        delete("folder/a", "folder/a")
+        self.s3.put_bucket_versioning(**at, VersioningConfiguration={"Status": "Enabled"})
+        delete("folder/", "folder/b")
+        self.assertEqual(code_of(self.s3.get_object, **at, Key="folder/a"), "NoSuchKey")
+        delete("folder/a --all-versions", "folder/a")
+        self.assertEqual(len(self.s3.list_object_versions(**at, Prefix="folder/a")["Versions"]), 1)
+        confirmed(self.store, f"object delete {self.name}/folder/")
+        self.assertEqual(self.s3.list_objects_v2(**at)["KeyCount"], 0)
+        for job in self.store.manage("GET", "jobs").json()["jobs"]:
+            self.assertNotIn("countedAt", job["request"])
+
+    def test_a_count_is_valid_only_for_its_bucket(self):
+        path, request = f"buckets/{self.name}", {"selection": {"prefixes": [""]}}
+        self.s3.create_bucket(Bucket=self.name)
+        request["countedAt"] = self.store.manage("POST", f"{path}/count", request).json()["countedAt"]
+        self.s3.delete_bucket(Bucket=self.name)
+        self.s3.create_bucket(Bucket=self.name)
+        self.store.manage("POST", f"{path}/jobs", request | {"kind": "delete"}).expect(400)
+
+
+if __name__ == "__main__":
+    unittest.main()
