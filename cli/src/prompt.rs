@@ -1,4 +1,8 @@
 //! Input from the user: confirmations, passwords, and text files or standard input.
+//!
+//! A reply on a terminal confirms the preview that was shown, and nothing more. `--yes` has seen no
+//! preview, so it confirms what the arguments name when the command starts. It is not bound to an
+//! earlier `--dry-run`, which may be of any age, and another user's.
 
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
@@ -61,6 +65,24 @@ impl Confirmation {
         }
         Err(Failure::failed(
             "more would be removed by now than was shown, so nothing was changed: run the command again",
+        ))
+    }
+
+    /// Asks a question that describes what the server has now, and fails if it no longer does.
+    pub(crate) fn ask_about(
+        self,
+        question: impl Fn() -> Result<String, Failure>,
+    ) -> Result<(), Failure> {
+        if self.yes {
+            return Ok(());
+        }
+        let shown = question()?;
+        self.ask(&shown)?;
+        if question()? == shown {
+            return Ok(());
+        }
+        Err(Failure::failed(
+            "that has changed since it was shown, so nothing was deleted: run the command again",
         ))
     }
 

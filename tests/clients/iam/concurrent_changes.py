@@ -2,7 +2,7 @@
 
 import unittest
 
-from fixture import IamCase, code_of
+from fixture import IamCase, code_of, new_key
 
 # isort: split
 from terminal import confirmed
@@ -42,6 +42,18 @@ class ConcurrentChanges(IamCase):
         self.s3.delete_bucket(Bucket=self.name)
         self.s3.create_bucket(Bucket=self.name)
         self.store.manage("POST", f"{path}/jobs", request | {"kind": "delete"}).expect(400)
+
+    def test_a_user_or_group_that_has_grown_since_the_question_stays(self):
+        user, group = {"UserName": self.name}, {"GroupName": self.name}
+        self.iam.create_user(**user)
+        self.iam.create_group(**group)
+        for kind, grow in [
+            ("group", lambda: self.iam.add_user_to_group(**user, **group)),
+            ("user", lambda: new_key(self.iam, self.name)),
+        ]:
+            command = f"{kind} delete {self.name}"
+            self.assertIn("changed since it was shown", confirmed(self.store, command, grow, code=1))
+            confirmed(self.store, command)
 
 
 if __name__ == "__main__":

@@ -200,13 +200,16 @@ impl DropArgs {
         let Self { bucket, target, number, dry_run, confirmation } = self;
         let args = DestinationArgs { bucket, target: Some(target.clone()) };
         let name = &args.bucket.name;
-        let events = match (number, selected(session, &args).pop()) {
-            (Some(number), _) => format!("rejected event {number}"),
-            (None, Some(status)) => count(status.rejected, "rejected event"),
-            (None, None) => "all rejected events".to_owned(),
+        let describe = || {
+            let events = match (number, selected(session, &args).pop()) {
+                (Some(number), _) => format!("rejected event {number}"),
+                (None, Some(status)) => count(status.rejected, "rejected event"),
+                (None, None) => "all rejected events".to_owned(),
+            };
+            format!("{events} of bucket {name} for {target}")
         };
-        let what = format!("{events} of bucket {name} for {target}");
         if dry_run {
+            let what = describe();
             let is_named =
                 |(_, it): &(_, RejectedNotification)| number.is_none_or(|own| own == it.number);
             if !rejected(session, &args)?.iter().any(is_named) && number.is_some() {
@@ -215,8 +218,9 @@ impl DropArgs {
             return session.would_delete(what);
         }
         if number.is_none() {
-            confirmation.ask(&format!("Drop {what}?"))?;
+            confirmation.ask_about(|| Ok(format!("Drop {}?", describe())))?;
         }
+        let what = describe();
         let action = NotificationAction::Drop;
         let request = ControlNotifications { action, target: Some(target), since: None, number };
         session.call(name, &request)?;

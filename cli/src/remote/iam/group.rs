@@ -113,10 +113,10 @@ impl Run for GroupCommand {
                 session.would_delete(format!("group {name} ({members})"))
             }
             Self::Delete { group: GroupArg { name }, confirmation } => {
-                if confirmation.is_needed() {
+                confirmation.ask_about(|| {
                     let members = count(find(session, &name)?.members, "member");
-                    confirmation.ask(&format!("Delete group {name}, which has {members}?"))?;
-                }
+                    Ok(format!("Delete group {name}, which has {members}?"))
+                })?;
                 session.call(&name, &DeleteGroup {})?;
                 session.report_deleted("group", name.as_str())
             }

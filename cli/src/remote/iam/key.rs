@@ -161,8 +161,10 @@ impl Run for KeyCommand {
                 session.would_delete(format!("access key {id}{owner}{dependents}"))
             }
             Self::Delete { key: KeyArg { id }, confirmation } => {
+                confirmation.ask_about(|| {
+                    Ok(format!("Delete access key {id}{}?", and_dependents(session, id)))
+                })?;
                 let dependents = and_dependents(session, id);
-                confirmation.ask(&format!("Delete access key {id}{dependents}?"))?;
                 session.call(&id, &DeleteAccessKey {})?;
                 let sentence = format!("Deleted access key {id}{dependents}.");
                 session.report(&json!({ "deleted": id }), &sentence)

@@ -118,10 +118,10 @@ impl Run for UserCommand {
                 session.would_delete(format!("user {name} and {keys}"))
             }
             Self::Delete { user: UserArg { name }, confirmation } => {
-                if confirmation.is_needed() {
+                confirmation.ask_about(|| {
                     let keys = count(session.call(&name, &GetUser {})?.keys, "access key");
-                    confirmation.ask(&format!("Delete user {name} and {keys}?"))?;
-                }
+                    Ok(format!("Delete user {name} and {keys}?"))
+                })?;
                 session.call(&name, &DeleteUser {})?;
                 session.report_deleted("user", name.as_str())
             }

@@ -101,7 +101,11 @@ impl RegistryArgs {
             count(blobs, "blob"),
             bytes(size)
         );
-        confirm(confirmation, &warning)
+        confirm(confirmation, &warning)?;
+        confirmation.recheck(|| {
+            let now = self.call_slow(name, change)?;
+            Ok(now.versions <= versions && now.blobs <= blobs)
+        })
     }
 
     /// Objects that were taken over may have been restored to rescue them from retention.
