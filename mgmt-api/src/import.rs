@@ -84,6 +84,10 @@ pub struct ImportOptions {
     /// Buckets that the source has deleted or emptied, and that stay here without failing the import.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub keep_buckets: Vec<BucketName>,
+    /// What was created here after the first import, and stays without failing `finish`. Entries are
+    /// named as in the report, such as `bucket/NAME` or `user/NAME`, and may end in `*`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub keep: Vec<String>,
     /// The last dry run. The import then removes only what that has reported, and fails if there is
     /// more to remove. A dry run can be named once.
     #[serde(skip_serializing_if = "Option::is_none")]

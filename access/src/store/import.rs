@@ -2,19 +2,21 @@
 //! permission that the same call would need from a client.
 
 use coffer_storage_engine::attributes::ChangeAttributes;
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, ListBuckets};
 use coffer_storage_engine::documents::{Document, DocumentError};
 use coffer_storage_engine::feed::{Placement, VersionIdentity};
 use coffer_storage_engine::import::{Origin, StoredVersion, VersionImport};
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_types::{BucketName, ObjectKey};
+use coffer_types::{AccountId, BucketName, ObjectKey};
 use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action::{self, ObjectSetting};
 use crate::model::entry::properties;
+use crate::model::share_state::Share;
+use crate::record::share::{self, SHARE};
 use crate::record::target::IMPORT_STATE;
 use crate::{Authorized, DocumentStore, Server, documents};
 
@@ -79,6 +81,26 @@ impl Store {
     /// How many more bytes of objects fit into the store.
     pub fn usable_space(&self, _: &Import) -> Result<u64, MetadataError> {
         Ok(self.engine.status()?.safety.usable)
+    }
+
+    /// All buckets of an account.
+    pub fn buckets_of(&self, _: &Import, owner: AccountId) -> Result<Vec<BucketInfo>, BucketError> {
+        let mut list = ListBuckets { owner, prefix: String::new(), after: None, limit: 1_000 };
+        let mut all = Vec::new();
+        loop {
+            let page = self.engine.list_buckets(&list)?;
+            list.after = page.buckets.last().map(|last| last.name.to_string());
+            all.extend(page.buckets);
+            if !page.truncated {
+                return Ok(all);
+            }
+        }
+    }
+
+    /// All share links. One that does not decode opens nothing, and is left out.
+    pub fn shares(&self, _: &Import) -> Result<Vec<Share>, DocumentError> {
+        let stored = self.engine.documents(SHARE)?;
+        Ok(stored.iter().filter_map(|it| share::decode(&it.bytes).ok()).collect())
     }
 
     /// What the last import of a bucket has stored for the next.

@@ -4,6 +4,7 @@
 //! differs is a conflict, unless an earlier import from the same source has created it.
 
 mod ledger;
+mod leftovers;
 mod removal;
 
 use std::collections::{BTreeSet, HashMap};

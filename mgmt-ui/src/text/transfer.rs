@@ -89,8 +89,10 @@ texts! {
     imports_accept = "Finish although something does not carry over";
     imports_rename = "New names of buckets";
     imports_rename_help = "Such as old=new, separated by spaces.";
-    imports_keep_buckets = "Buckets to keep (--keep-bucket)";
-    imports_delete_buckets = "Buckets to remove (--delete-bucket)";
+    imports_keep = "What was created here, and stays";
+    imports_keep_help = "As the report names it, such as user/anna, separated by spaces.";
+    imports_keep_buckets = "Buckets to keep";
+    imports_delete_buckets = "Buckets to remove";
     imports_lost_buckets_help = "Only for buckets that the source has deleted or emptied.";
     imports_account = "Account that gets the buckets";
     imports_needed = "Settings that this source needs";

@@ -250,10 +250,14 @@ class Move(WithMinio):
         early = imported(self.store, "minio", "old", *FINISH, "--delete-bucket", "doomed", code=1)
         self.assertFalse(early["finished"])
         writer.stop()
+        consumer = ["--url", f"http://127.0.0.1:{self.consumer.server_port}/rehearsal", "--no-test"]
+        self.store.coffer("target", "create", "hook", "--kind", "webhook", *consumer)
         made_here = json.loads(self.store.coffer("key", "create", "--user", "app", "--json"))
         report = imported(self.store, "minio", "old", *FINISH, code=1)
         (extra,) = re.findall(r"key/(\w+)'\] these keys of imported", findings(report))
         self.assertIn(extra, str(made_here))
+        self.assertIn("--keep target/hook", findings(report))
+        self.store.coffer("target", "delete", "hook", "--yes")
         self.store.coffer("key", "delete", extra, "--yes")
         self.new.put_object(Bucket="lake", Key="in/late-rehearsal", Body=b"1")
 
@@ -383,6 +387,30 @@ class Unchecked(WithTwoBuckets):
         self.mc("rb --force old/zzz")
         self.assertTrue(imported(self.store, "minio", "reader", *FINISH, "--keep-bucket", "zzz")["finished"])
         self.new.head_object(Bucket="zzz", Key="a")
+
+
+class Leftovers(WithTwoBuckets):
+    def test_what_was_created_here_during_the_move_has_to_be_deleted_or_kept(self):
+        self.new.create_bucket(Bucket="older")
+        self.store.coffer("user", "create", "older")
+        imported(self.store, "minio", "old")
+        for bucket in "rehearsed", "shared":
+            self.new.create_bucket(Bucket=bucket)
+            self.new.put_object(Bucket=bucket, Key="test", Body=b"rehearsal")
+        self.old.create_bucket(Bucket="shared")
+        self.store.user("tester", "readwrite")
+        key = self.store.key(user="older")
+        self.store.coffer("share", "create", "aaa/a")
+
+        report = imported(self.store, "minio", "old", *FINISH, code=1)
+        self.assertFalse(report["finished"])
+        expected = rf"\['bucket/rehearsed', 'key/{key.access}', 'share/\w+', 'user/tester'\] these were"
+        self.assertRegex(findings(report), expected)
+        self.assertIn("['test'] it was written here during the move", findings(report))
+        self.store.coffer("user", "delete", "tester", "--yes")
+        kept = [f"--keep={it}" for it in ("bucket/*", f"key/{key.access}", "share/*")]
+        self.assertTrue(imported(self.store, "minio", "old", *FINISH, *kept)["finished"])
+        self.new.head_object(Bucket="rehearsed", Key="test")
 
 
 class RehearsedExpiry(WithTwoBuckets):

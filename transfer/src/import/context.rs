@@ -77,6 +77,8 @@ pub(super) struct Run {
     pub(super) source_url: String,
     /// The id of a MinIO server, once an import of its users has asked for it.
     pub(super) deployment: OnceLock<String>,
+    /// When the move from that server began.
+    pub(super) move_began: OnceLock<Timestamp>,
     pub(super) report: Report,
     pub(super) bandwidth: Arc<Bandwidth>,
     /// Limits the downloads of large versions, which hold buffers.
@@ -106,6 +108,14 @@ impl Run {
     /// Whether the request says that it does not.
     pub(super) fn keeps_bucket(&self, name: &BucketName) -> bool {
         self.request.options.keep_buckets.contains(name)
+    }
+
+    /// Whether the request says that something which exists only here, such as `user/anna`, stays.
+    pub(super) fn keeps(&self, entry: &str) -> bool {
+        let covers = |kept: &String| {
+            kept.strip_suffix('*').map_or(kept == entry, |start| entry.starts_with(start))
+        };
+        self.request.options.keep.iter().any(covers)
     }
 
     /// That of something which keeps this server from taking the source's place.

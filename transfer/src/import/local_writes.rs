@@ -15,6 +15,7 @@ const KEPT: &str =
     "it was written or deleted here, and not at the source; --source-wins removes that";
 const REMOVED: &str = "it was written or deleted here, and that is removed because the source wins";
 const PREDATES: &str = "it was here before the first import, and stays";
+const REHEARSED: &str = "it was written here during the move, before the first import of its bucket: delete it, or name the bucket with --keep bucket/NAME";
 const TOO_NEW: &str = "it was written or deleted here after this run began, and that stays: stop all writes, and run again";
 const EXPIRED: &str = "its lifecycle rules had deleted it here, and that is undone because the source has changed it since";
 const IN_THE_WAY: &str = "it is removed and copied again, because an older version is missing here";
@@ -74,7 +75,14 @@ fn reason_to_remove(bucket: &Bucket, version: &StoredVersion) -> Option<&'static
     if !(run.request.verify || run.source_wins()) {
         return None;
     } else if written < bucket.imported_since {
-        bucket.note(of, PREDATES);
+        let is_left_over = run.request.options.finish
+            && run.move_began.get().is_some_and(|began| written >= *began)
+            && !run.keeps(&format!("bucket/{}", bucket.local_name));
+        if is_left_over {
+            bucket.miss(of, REHEARSED);
+        } else {
+            bucket.note(of, PREDATES);
+        }
     } else if !run.source_wins() {
         bucket.miss(of, KEPT);
     } else if written > run.started {

@@ -246,6 +246,7 @@ impl Imports {
             source: Source::new(target, world)?,
             source_url: target.url.clone(),
             deployment: std::sync::OnceLock::new(),
+            move_began: std::sync::OnceLock::new(),
             report: Report::new((!request.dry_run).then(|| Arc::clone(&self.totals))),
             bandwidth: Bandwidth::new(request.bytes_per_second, world.clone()),
             consent: job.map_or(Consent::Unlimited, |_| self.last_preview.consent_for(&request)),

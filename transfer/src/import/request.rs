@@ -34,7 +34,7 @@ pub(super) fn check(request: &StartImport) -> Result<()> {
     let renamed: BTreeSet<_> = options.rename.iter().map(|it| &it.from).collect();
     let mistakes = [
         (
-            !options.minio && (options.finish || names_users),
+            !options.minio && (options.finish || names_users || !options.keep.is_empty()),
             "only an import from MinIO has users, or can be finished",
         ),
         (

@@ -79,6 +79,10 @@ pub(crate) struct MinioArgs {
     /// Finish although something does not carry over; the exit code is then 1
     #[arg(long, requires = "finish")]
     accept_differences: bool,
+    /// Finish although this was created here after the first import, such as bucket/NAME, user/NAME
+    /// or 'user/*'; can be repeated
+    #[arg(long, value_name = "ENTRY")]
+    keep: Vec<String>,
     /// Name of MinIO's root user, if the target's key belongs to another user
     #[arg(long, value_name = "NAME")]
     root_user: Option<String>,
@@ -95,11 +99,20 @@ impl S3Args {
 
 impl MinioArgs {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
-        let Self { common, finish, accept_differences, root_user, skip_user: skip_users } = self;
+        let Self { common, finish, accept_differences, keep, root_user, skip_user: skip_users } =
+            self;
         let own = ImportOptions::default();
         common.run(
             session,
-            ImportOptions { minio: true, finish, accept_differences, root_user, skip_users, ..own },
+            ImportOptions {
+                minio: true,
+                finish,
+                accept_differences,
+                keep,
+                root_user,
+                skip_users,
+                ..own
+            },
         )
     }
 }

@@ -40,6 +40,11 @@ impl Ledger {
         Ok(Self { sources: stored.clone(), stored })
     }
 
+    /// Whether an import from any source has created an entry of this name.
+    pub(super) fn has(&self, entry: &str) -> bool {
+        self.stored.values().any(|entries| entries.contains_key(entry))
+    }
+
     /// Takes out the entries of this import's source that still exist.
     pub(super) fn take(
         &mut self,

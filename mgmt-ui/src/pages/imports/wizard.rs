@@ -105,11 +105,12 @@ pub(super) fn checkbox(prompt: &mut Prompt, label: String) -> RwSignal<bool> {
 
 /// Adds their controls. The result reads them, and is `None` after it has shown a mistake.
 fn further_options(prompt: &mut Prompt) -> impl Fn() -> Option<ImportOptions> + use<> {
-    let [rename, account, root_user, skip] = [
+    let [rename, account, root_user, skip, kept] = [
         Input::optional("rename", text::imports_rename()).help(text::imports_rename_help()),
         Input::optional("account", text::imports_account()),
         Input::optional("root-user", text::minio_import_root()),
         Input::optional("skip", text::minio_import_skip()),
+        Input::optional("keep", text::imports_keep()).help(text::imports_keep_help()),
     ]
     .map(|input| prompt.field(input, ""));
     let [keep, delete] = [
@@ -141,6 +142,7 @@ fn further_options(prompt: &mut Prompt) -> impl Fn() -> Option<ImportOptions> + 
             skip_users: words(&skip.trimmed()).map(str::to_owned).collect(),
             keep_buckets: keep.read(bucket_names)?,
             delete_buckets: delete.read(bucket_names)?,
+            keep: words(&kept.trimmed()).map(str::to_owned).collect(),
             preview: None,
         })
     }

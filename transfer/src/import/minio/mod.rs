@@ -1,6 +1,7 @@
 //! What an import takes from a MinIO server besides its buckets, and the end of the move.
 
 mod advice;
+mod leftovers;
 mod listings;
 mod notifications;
 mod users;
@@ -33,6 +34,8 @@ impl Minio {
         run.deployment.get_or_init(|| info.deployment.clone());
         *earlier = Earlier::read(run)?;
         earlier.check_server(run)?;
+        let began = leftovers::began(run, &info.deployment, earlier).await?;
+        run.move_began.get_or_init(|| began);
         let config = admin::config(&run.source, target, &run.services.world).await;
         let config = config.unwrap_or_else(|error| {
             let message =
@@ -73,6 +76,9 @@ impl Minio {
                     run.report.find(Severity::Note, &other, None, message);
                 }
             }
+        }
+        if let Some(began) = run.move_began.get().filter(|_| options.finish) {
+            leftovers::report(run, *began, names)?;
         }
         let plan = notifications::Plan::new(run, &self.config, names).await?;
         let agrees = || options.accept_differences || run.report.with(|it| it.missing == 0);

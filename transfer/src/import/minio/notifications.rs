@@ -50,7 +50,7 @@ impl Plan {
         Ok(plan)
     }
 
-    /// A target of the same name and kind is used as it is, so an administrator can correct one.
+    /// A target of the same name and kind is used, so that an administrator can correct one.
     fn add_target(
         &mut self,
         run: &Run,
@@ -67,8 +67,17 @@ impl Plan {
             let allowed = run.creator.authorize(action::UseTarget, name.clone());
             match run.services.targets.get(&allowed.map_err(|it| it.to_string())?) {
                 Ok(own) if own.target.kind() == kind => {
-                    if !matches!(&theirs, Some(Ok(theirs)) if *theirs == own.target) {
-                        note(format!("the target {name} exists here, and is used as it is"));
+                    match &theirs {
+                        Some(Ok(theirs)) if *theirs == own.target => {}
+                        // It may lead to the consumer of a rehearsal.
+                        Some(Ok(_)) if !run.keeps(&format!("target/{name}")) => {
+                            let message = format!(
+                                "the target {name} differs from the source's: delete it, or use \
+                                 it with --keep target/{name}"
+                            );
+                            run.report.find(run.obstacle(), "", None, &message);
+                        }
+                        _ => note(format!("the target {name} exists here, and is used as it is")),
                     }
                     return Ok(name);
                 }

@@ -35,7 +35,8 @@ pub(super) async fn import(run: &Run, deployment: &str) -> Result<()> {
     if is_bound && run.source_wins() && !is_covered(run, import.clone()).await? {
         return Ok(());
     }
-    let outcome = store(run, import, run.request.dry_run || has_errors).await?;
+    let mut outcome = store(run, import, run.request.dry_run || has_errors).await?;
+    outcome.extra_keys.retain(|entry| !run.keeps(entry));
     for rejected in &outcome.rejected {
         report(run, Severity::Missing, &format!("error: {}", rejected.error), [&rejected.entry]);
     }
@@ -120,7 +121,7 @@ fn report_outcome(run: &Run, outcome: &ImportOutcome) {
         ),
         (
             run.difference(),
-            "these keys of imported users exist only here; delete them, or use --accept-differences",
+            "these keys of imported users exist only here; delete them, or name them with --keep",
             &outcome.extra_keys,
         ),
         (

@@ -1,0 +1,61 @@
+//! Keeps a move from finishing while something that a rehearsal may have created is in force.
+//!
+//! Nothing tells that from what was created on purpose, so the import deletes none of it: the
+//! administrator deletes it, or names it as kept. The time of the first import from a server is the
+//! document `began:DIGEST` of the kind `import-state`, as JSON. The digest is of the deployment's ID.
+
+use coffer_types::{BucketName, Timestamp};
+
+use crate::import::context::Run;
+use crate::import::earlier::Earlier;
+use crate::import::error::Result;
+use crate::import::report::Severity;
+use crate::source::Address;
+
+const LEFT_OVER: &str = "these were created here after the first import, and the source does not have \
+    them: delete them, or name them with --keep";
+
+/// When the move from this server began. Its first import records that.
+pub(super) async fn began(run: &Run, deployment: &str, earlier: &Earlier) -> Result<Timestamp> {
+    let store = &run.services.store;
+    let name = format!("began:{}", blake3::hash(deployment.as_bytes()));
+    let stored = store.import_states(&run.allowed)?.into_iter().find(|it| it.name == name);
+    if let Some(time) = stored.and_then(|it| serde_json::from_slice(&it.bytes).ok()) {
+        return Ok(time);
+    }
+    // The move may have begun with `import s3`, or with a release that recorded no time.
+    let created = earlier.imported.iter().filter(|it| it.state.created_by.is_some());
+    let time = created.map(|it| it.local.created).fold(run.started, Timestamp::min);
+    if !run.request.dry_run {
+        let json = serde_json::to_vec(&time).expect("a time always becomes JSON");
+        store.set_import_state(&run.allowed, &name, json).await?;
+    }
+    Ok(time)
+}
+
+/// Reports each of them that the request does not keep.
+pub(super) fn report(run: &Run, since: Timestamp, names: &[BucketName]) -> Result<()> {
+    let (store, account) = (&run.services.store, run.caller.account());
+    let mut entries = run.services.iam.created_since(&run.allowed, account, since)?;
+    let moved: Vec<_> = names.iter().map(|name| run.local_name(name)).collect();
+    for bucket in store.buckets_of(&run.allowed, account)? {
+        if bucket.created >= since
+            && !moved.contains(&bucket.name)
+            && store.import_state(&run.allowed, &bucket.name)?.is_none()
+        {
+            entries.insert(format!("bucket/{}", bucket.name));
+        }
+    }
+    for share in store.shares(&run.allowed)? {
+        if share.created_at >= since
+            && !share.has_expired(run.caller.time())
+            && moved.contains(&share.bucket)
+        {
+            entries.insert(format!("share/{}", share.id()));
+        }
+    }
+    for key in entries.iter().filter(|entry| !run.keeps(entry)) {
+        run.report.find(Severity::Warning, "", Some(Address { key, version: None }), LEFT_OVER);
+    }
+    Ok(())
+}
