@@ -6,13 +6,7 @@ use crate::minio::admin::ServerInfo;
 use crate::minio::config::Section;
 
 /// A subsystem, the key that shows that it is in use, and what to do about it.
-const BY_HAND: [(&str, &str, &str); 6] = [
-    ("identity_plugin", "url", "Give keys to the users of the source's identity plugin."),
-    (
-        "policy_plugin",
-        "url",
-        "Write policies for what the source's access management plugin decides.",
-    ),
+const BY_HAND: [(&str, &str, &str); 4] = [
     (
         "audit_webhook",
         "endpoint",
@@ -29,6 +23,16 @@ const BY_HAND: [(&str, &str, &str); 6] = [
         "Collect this server's log, which the source sends to a webhook.",
     ),
     ("lambda_webhook", "endpoint", "Replace the source's object lambda, which has no equivalent."),
+];
+
+/// The subsystems that decide about access, and what to do about them.
+const PLUGINS: [(&str, &str); 2] = [
+    ("identity_plugin", "the source's identity plugin is not imported: give keys to its users"),
+    (
+        "policy_plugin",
+        "the source's access management plugin is not imported, so the imported policies decide \
+         here: review them",
+    ),
 ];
 
 /// A subsystem, the key that shows that it is in use, the setting that replaces it, and its name.
@@ -92,9 +96,26 @@ fn is_used(config: &[Section], subsystem: &str, key: &str) -> bool {
     config.iter().any(|it| it.subsystem == subsystem && it.is_enabled() && !it.get(key).is_empty())
 }
 
+/// Why users would have other rights here than at the source.
+pub(super) fn plugins(config: &[Section]) -> impl Iterator<Item = &'static str> {
+    PLUGINS.into_iter().filter(move |it| is_used(config, it.0, "url")).map(|it| it.1)
+}
+
 pub(super) fn to_do(config: &[Section]) -> Vec<String> {
     let used =
         BY_HAND.iter().filter(|(subsystem, key, _)| is_used(config, subsystem, key)).map(|it| it.2);
     let always = "If applications use MinIO's root key, give it to a user with `coffer key create --access-key`.";
     used.chain([always]).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::minio::config;
+
+    #[test]
+    fn only_a_plugin_that_is_set_up_is_an_obstacle() {
+        let config = config::parse("identity_plugin url=\npolicy_plugin url=https://opa.example\n");
+        assert_eq!(plugins(&config).collect::<Vec<_>>(), [PLUGINS[1].1]);
+    }
 }

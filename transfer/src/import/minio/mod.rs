@@ -48,6 +48,9 @@ impl Minio {
             let message = "this server lacks settings that the source needs: set them, and restart";
             run.report.find(Severity::Warning, "", None, message);
         }
+        for message in advice::plugins(&config) {
+            run.report.find(run.obstacle(), "", None, message);
+        }
         run.report.with(|report| {
             report.needed_settings = needed;
             report.to_do = advice::to_do(&config);
