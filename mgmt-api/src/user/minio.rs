@@ -47,6 +47,9 @@ pub struct IamImportReport {
     pub unchanged: usize,
     /// How many of the export's access keys are left out.
     pub keys_left_out: usize,
+    /// How many of those work in MinIO, and were not skipped on request.
+    #[serde(default)]
+    pub keys_lost: usize,
     /// Everything that differs from the export, errors first.
     pub notes: Vec<IamImportNote>,
 }

@@ -20,7 +20,7 @@ impl Handled for ImportMinioIam {
         api.iam.check_may_import(&create)?;
         let dry_run = asked.what.dry_run;
         let changes = if asked.what.follow { Changes::Follow } else { Changes::Reject };
-        let Plan { mut import, mut notes, keys_left_out, .. } =
+        let Plan { mut import, mut notes, keys_left_out, lost_keys, .. } =
             plan(api, asked.what, asked.visit.sent.time).await?;
         import.changes = changes;
         let has_errors = notes.iter().any(|note| note.kind == IamImportNoteKind::Error);
@@ -50,6 +50,7 @@ impl Handled for ImportMinioIam {
             outdated: outcome.outdated,
             unchanged: outcome.unchanged,
             keys_left_out,
+            keys_lost: lost_keys.len(),
             notes: notes.into_iter().collect(),
         };
         if !dry_run && let Some(IamImportNote { entry, message, .. }) = report.errors().next() {

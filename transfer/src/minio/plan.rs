@@ -50,7 +50,7 @@ pub struct Plan {
     /// How many keys are left out.
     pub keys_left_out: usize,
     /// The entries of those that work in MinIO, and were not skipped on request.
-    pub(crate) lost_keys: BTreeSet<String>,
+    pub lost_keys: BTreeSet<String>,
     /// The entries of the policies that nobody has.
     pub(crate) unused_policies: BTreeSet<String>,
     /// For each thing that keys can no longer do, those keys.

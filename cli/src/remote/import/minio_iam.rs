@@ -69,6 +69,13 @@ impl MinioIamArgs {
             let count = report.outdated.len();
             warn(&format!("entries that the export no longer has, and that stay here: {count}"));
         }
+        if report.keys_lost > 0 {
+            return Err(Failure::failed(format!(
+                "not every access key that works in MinIO carries over ({} missing): see the lines \
+                 `Left out`, and name with --skip what you can do without",
+                report.keys_lost
+            )));
+        }
         Ok(())
     }
 }
