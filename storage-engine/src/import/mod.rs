@@ -30,6 +30,8 @@ pub struct StoredVersion {
     pub info: VersionInfo,
     /// Whether an import wrote it, and not a client.
     pub is_imported: bool,
+    /// Whether its attributes are not as an import has left them.
+    pub has_own_attributes: bool,
 }
 
 pub(crate) fn history(
@@ -45,8 +47,11 @@ pub(crate) fn history(
         && seq.0 > target.row.floor(key)
     {
         let is_imported = row.imported.is_some();
-        let info = target.info(key.clone(), Found { seq, row, is_latest: all.is_empty() })?;
-        all.push(StoredVersion { info, is_imported });
+        let attributes = query::attributes(target.key(key), seq)?;
+        let has_own_attributes =
+            row.imported != Some(attributes.as_ref().map_or(0, |it| it.revision));
+        let info = query::info(key.clone(), seq, row, attributes, all.is_empty());
+        all.push(StoredVersion { info, is_imported, has_own_attributes });
     }
     Ok(all)
 }

@@ -144,12 +144,15 @@ class CutOver(TwoStores):
             for key in ["written-late", "written-twice"]:
                 self.put(key, to=self.new)
             self.new.put_bucket_tagging(**at, Tagging=tags("late"))
+            self.new.put_object_tagging(**at, Key="stays", Tagging=tags("late"))
 
         command = f"import s3 old {self.bucket} --source-wins"
         self.assertIn("did not show", confirmed(self.store, command, meanwhile, code=1))
         self.assertEqual(self.keys(), ["deleted-late", "stays", "written-late", "written-twice"])
         self.assertEqual(self.new.get_bucket_tagging(**at)["TagSet"], tags("late")["TagSet"])
+        self.assertEqual(self.new.get_object_tagging(**at, Key="stays")["TagSet"], tags("late")["TagSet"])
         confirmed(self.store, command)
+        self.assertEqual(self.new.get_object_tagging(**at, Key="stays")["TagSet"], [])
         self.assert_same()
         used = self.store.manage("GET", "imports").json()["imports"][0]["request"]
         self.store.manage("POST", "imports", used).expect(409)

@@ -8,11 +8,13 @@ use coffer_access::action::{self, ObjectSetting};
 use coffer_storage_engine::attributes::{
     AttributeChange, Attributes, ChangeAttributes, LegalHold, RetentionMode,
 };
+use coffer_storage_engine::import::StoredVersion;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions, VersionInfo};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions};
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
 
+use super::consent::{NOT_SHOWN, Removal};
 use super::describe::{Description, Version};
 use super::error::{ImportError, Result};
 use super::report::Severity;
@@ -20,20 +22,22 @@ use crate::source::listing::bare_etag;
 use crate::source::{Portion, header};
 
 /// Whether the source has to be asked about it. Only MinIO lists tags, and no listing shows locks.
-pub(super) fn is_needed(version: Version<'_>, stored: &VersionInfo) -> bool {
+pub(super) fn is_needed(version: Version<'_>, own: &StoredVersion) -> bool {
     let Version { bucket, listed, .. } = version;
     let has_other_tags = listed.tags.as_ref().is_some_and(|query| {
         let theirs = form_urlencoded::parse(query.as_bytes());
-        let ours = stored.attributes.as_ref().map(|it| it.tags.clone()).unwrap_or_default();
+        let ours = own.info.attributes.as_ref().map(|it| it.tags.clone()).unwrap_or_default();
         theirs.count() != ours.len() || { theirs }
             .any(|(key, value)| ours.get(&key) != Some(&value))
     });
-    !listed.is_marker && (bucket.run.request.verify || bucket.traits.has_lock || has_other_tags)
+    let is_reset = own.has_own_attributes && bucket.run.source_wins();
+    !listed.is_marker
+        && (bucket.run.request.verify || bucket.traits.has_lock || has_other_tags || is_reset)
 }
 
-pub(super) async fn run(version: Version<'_>, stored: &VersionInfo) -> Result<()> {
+pub(super) async fn run(version: Version<'_>, own: &StoredVersion) -> Result<()> {
     let (run, mut attempts) = (&version.bucket.run, 0);
-    while let Err(error) = attempt(version, stored).await {
+    while let Err(error) = attempt(version, own).await {
         if let Err(error) = run.back_off(&mut attempts, error).await {
             if run.request.verify || !error.is_gone() {
                 version.miss(&format!("it could not be compared: {}", run.tolerate(error)?));
@@ -45,8 +49,8 @@ pub(super) async fn run(version: Version<'_>, stored: &VersionInfo) -> Result<()
     Ok(())
 }
 
-async fn attempt(version: Version<'_>, stored: &VersionInfo) -> Result<()> {
-    let (bucket, run) = (version.bucket, &version.bucket.run);
+async fn attempt(version: Version<'_>, own: &StoredVersion) -> Result<()> {
+    let (bucket, run, stored) = (version.bucket, &version.bucket.run, &own.info);
     let _turn = version.turn().await;
     let portion = if run.request.verify { Portion::All } else { Portion::Headers };
     let response = bucket.source.read(version.address(), portion).await?;
@@ -80,7 +84,7 @@ async fn attempt(version: Version<'_>, stored: &VersionInfo) -> Result<()> {
     for loss in &losses {
         version.warn(loss);
     }
-    follow(version, stored, object.attributes).await
+    follow(version, own, object.attributes).await
 }
 
 async fn digest(
@@ -130,8 +134,8 @@ fn changes(
         .collect()
 }
 
-async fn follow(version: Version<'_>, stored: &VersionInfo, theirs: Attributes) -> Result<()> {
-    let (bucket, run) = (version.bucket, &version.bucket.run);
+async fn follow(version: Version<'_>, own: &StoredVersion, theirs: Attributes) -> Result<()> {
+    let (bucket, run, stored) = (version.bucket, &version.bucket.run, &own.info);
     let ours = stored.attributes.as_deref().cloned().unwrap_or_default();
     let until = |it: &Attributes| it.retention.map(|retention| retention.until);
     let mode = |it: &Attributes| it.retention.map(|retention| retention.mode);
@@ -141,6 +145,11 @@ async fn follow(version: Version<'_>, stored: &VersionInfo, theirs: Attributes) 
         hardens || until(&theirs) > until(&ours) || (is_held(&theirs) && !is_held(&ours));
     let changes = changes(&ours, theirs, hardens);
     if changes.is_empty() {
+        return Ok(());
+    }
+    let is_reset = own.has_own_attributes && run.source_wins();
+    if is_reset && !bucket.may_remove(|id| Removal::Attributes(id, stored)) {
+        version.warn(&format!("its tags, ACL or lock were changed here: {NOT_SHOWN}"));
         return Ok(());
     }
     for (action, change) in changes {
@@ -159,10 +168,7 @@ async fn follow(version: Version<'_>, stored: &VersionInfo, theirs: Attributes) 
         let mut done = bucket.store().import_attribute(&run.allowed, allowed).await;
         // A hold that somebody has placed here stays, like any lock.
         let is_release = action == ObjectSetting::PutObjectLegalHold && is_held(&ours);
-        if matches!(done, Err(ObjectError::PreconditionFailed(_)))
-            && run.source_wins()
-            && !is_release
-        {
+        if matches!(done, Err(ObjectError::PreconditionFailed(_))) && is_reset && !is_release {
             let allowed = run.caller.authorize(action, change)?;
             done = bucket.store().change_attributes(allowed).await.map(drop);
         }

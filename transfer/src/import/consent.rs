@@ -20,6 +20,8 @@ pub(super) const NOT_SHOWN: &str =
 #[derive(Clone, Copy)]
 pub(super) enum Removal<'a> {
     Version(BucketId, &'a VersionInfo),
+    /// The tags, ACL and lock that a client has given a version here.
+    Attributes(BucketId, &'a VersionInfo),
     Bucket(BucketId),
     /// The digest of a value that was set here.
     Setting(BucketId, &'a str),
@@ -33,6 +35,9 @@ impl Removal<'_> {
         let text = match self {
             // A key that is written again keeps its null version ID, but gets a new position.
             Self::Version(bucket, it) => format!("{:?}", (bucket, it.key.as_str(), it.position)),
+            Self::Attributes(bucket, it) => {
+                format!("attributes {:?}", (bucket, it.key.as_str(), it.position, &it.attributes))
+            }
             Self::Bucket(bucket) => format!("bucket {bucket:?}"),
             Self::Setting(bucket, digest) => format!("setting {bucket:?} {digest}"),
             Self::IamDeletion(entry) => format!("delete {entry}"),

@@ -85,8 +85,8 @@ pub(super) async fn import(bucket: &Bucket, history: &History) -> Result<()> {
     }
     for (version, step) in versions().zip(plan::steps(&history.versions, &stored)) {
         match step {
-            Step::Present(info) if compare::is_needed(version, info) => {
-                compare::run(version, info).boxed().await?;
+            Step::Present(own) if compare::is_needed(version, own) => {
+                compare::run(version, own).boxed().await?;
             }
             Step::Present(_) => {}
             _ if request.verify && !request.dry_run && !is_reported(bucket, &key) => {

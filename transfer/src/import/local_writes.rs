@@ -39,7 +39,7 @@ pub(super) async fn make_way(
         _ => true,
     });
     let above_gap = steps.iter().skip(gap.unwrap_or(usize::MAX)).filter_map(|step| match step {
-        Step::Present(info) => Some(info.position),
+        Step::Present(stored) => Some(stored.info.position),
         _ => None,
     });
     let mut first_misplaced = above_gap.min().filter(|_| source_wins);

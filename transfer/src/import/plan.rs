@@ -10,7 +10,7 @@ use crate::source::listing::Listed;
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step<'a> {
     /// It is here already.
-    Present(&'a VersionInfo),
+    Present(&'a StoredVersion),
     Copy,
     /// A later write here has the effect that it would have had on it anyway.
     Superseded,
@@ -23,17 +23,16 @@ pub(super) enum Step<'a> {
 /// The step for each of `listed`, which has the oldest first. `stored` has the newest first.
 pub(super) fn steps<'a>(listed: &[Listed], stored: &'a [StoredVersion]) -> Vec<Step<'a>> {
     let imported = stored.iter().filter(|it| it.is_imported);
-    let by_id: BTreeMap<_, _> =
-        imported.map(|it| (it.info.version.to_string(), &it.info)).collect();
+    let by_id: BTreeMap<_, _> = imported.map(|it| (it.info.version.to_string(), it)).collect();
     let find =
-        |it: &Listed| by_id.get(&it.id().to_string()).copied().filter(|info| is_same(it, info));
+        |it: &Listed| by_id.get(&it.id().to_string()).copied().filter(|own| is_same(it, &own.info));
     let present: Vec<_> = listed.iter().map(find).collect();
     let last_present = present.iter().rposition(Option::is_some);
     let own = stored.iter().find(|it| !it.is_imported).map(|it| &it.info);
-    let step = |(index, (version, present)): (usize, (&Listed, Option<&'a VersionInfo>))| match (
+    let step = |(index, (version, present)): (usize, (&Listed, Option<&'a StoredVersion>))| match (
         present, own,
     ) {
-        (Some(info), _) => Step::Present(info),
+        (Some(stored), _) => Step::Present(stored),
         (None, Some(own)) if supersedes(own, version) => Step::Superseded,
         _ if last_present.is_some_and(|last| index < last) => Step::OutOfOrder,
         (None, Some(_)) => Step::Conflict,
