@@ -3,17 +3,14 @@
 //! A read of such settings returns `DIGEST TARGET`: a digest of what can be edited, and the path and
 //! query of the read itself. For a write that sends this back, the server repeats the read as the
 //! same caller, and rejects the write if the digest differs. All writes run on the leader, which
-//! keeps other writes to the same path out of the time between that check and the commit.
-
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+//! keeps other writes to the same path, and the replacements that it gets through S3 for the same
+//! bucket, out of the time between that check and the commit.
 
 use coffer_mgmt_api::{
     GetBucketSettings, GetObjectDetails, IF_REVISION_HEADER, ListAlerts, ListLimits, signature,
 };
 use hyper::{HeaderMap, Uri};
 use serde::Serialize;
-use tokio::sync::RwLock;
 
 use crate::answer;
 use crate::failure::Failure;
@@ -60,17 +57,5 @@ impl Condition {
             placeholder: placeholder.to_owned(),
             query: target.query().unwrap_or_default().to_owned(),
         })
-    }
-}
-
-/// A lock for each path that is being written. Only a conditional write takes it exclusively.
-#[derive(Default)]
-pub(crate) struct PathLocks(Mutex<BTreeMap<String, Arc<RwLock<()>>>>);
-
-impl PathLocks {
-    pub(crate) fn of(&self, path: &str) -> Arc<RwLock<()>> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, lock| Arc::strong_count(lock) > 1);
-        Arc::clone(all.entry(path.to_owned()).or_default())
     }
 }

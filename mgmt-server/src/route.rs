@@ -239,13 +239,16 @@ impl Route {
         request: Authenticated<'_>,
         head: &hyper::http::request::Parts,
     ) -> Result<Reply<Option<Vec<u8>>>, Failure> {
-        let lock = api.browser.path_locks.of(head.uri.path());
+        let locks = &api.bucket_settings.write_locks;
+        let lock = locks.of(head.uri.path());
         let Some(Condition { digest, read, placeholder, query }) = Condition::of(&head.headers)?
         else {
             let _shared = lock.read().await;
             return (self.start)(api, request)?.await;
         };
         let _exclusive = lock.write().await;
+        let of_bucket = locks.of(&placeholder);
+        let _without_s3 = of_bucket.write().await;
         let check = Authenticated {
             principal: request.principal.clone(),
             visit: request.visit.clone(),

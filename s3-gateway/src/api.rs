@@ -24,10 +24,14 @@ pub(crate) struct Operations(pub(crate) Arc<Api>);
 /// Declares the operations with their input and output. Each is implemented by the file of its name
 /// in `ops/`, except those about settings that cannot be changed: [`settings::answer`] implements
 /// all of them. Those on simple settings name their function in [`ops::simple_setting`].
+///
+/// They, and those that replace something else which the management API edits, take their bucket's
+/// lock. Otherwise a conditional write there could undo them. Their body has arrived by then.
 macro_rules! operations {
     (
         settings { $($setting:ident($setting_input:ident) -> $setting_output:ident;)+ }
         simple { $($simple:ident($simple_input:ident) -> $simple_output:ident = $verb:ident::<$document:ident>;)+ }
+        replacing { $($replacing:ident($replacing_input:ident) -> $replacing_output:ident;)+ }
         $($operation:ident($input:ident) -> $output:ident;)+
     ) => {
         #[async_trait::async_trait]
@@ -48,6 +52,23 @@ macro_rules! operations {
                 }
             )+
             $(
+                async fn $replacing(
+                    &self,
+                    mut request: S3Request<$replacing_input>,
+                ) -> S3Result<S3Response<$replacing_output>> {
+                    let state = RequestState::of(&request.extensions);
+                    state.begin();
+                    if state.verified().is_some() {
+                        reread::restore(&mut request);
+                    }
+                    let lock = self.0.bucket_settings.write_locks.of(&request.input.bucket);
+                    let _shared = lock.read().await;
+                    let operation = || ops::$replacing::$replacing(&self.0, request);
+                    let done = boxed_in_place(operation).await;
+                    done.map_err(|failure| failure.into_s3(&state))
+                }
+            )+
+            $(
                 async fn $simple(
                     &self,
                     mut request: S3Request<$simple_input>,
@@ -58,6 +79,8 @@ macro_rules! operations {
                         reread::restore(&mut request);
                     }
                     let bucket = request.input.bucket.clone();
+                    let lock = self.0.bucket_settings.write_locks.of(&bucket);
+                    let _shared = lock.read().await;
                     let done = ops::simple_setting::$verb::<$document>(&self.0, &bucket, request);
                     done.await.map_err(|failure| failure.into_s3(&state))?;
                     Ok(S3Response::new(Default::default()))
@@ -115,21 +138,34 @@ operations! {
         put_bucket_website(PutBucketWebsiteInput) -> PutBucketWebsiteOutput = put::<Website>;
         delete_bucket_website(DeleteBucketWebsiteInput) -> DeleteBucketWebsiteOutput = delete::<Website>;
     }
+    replacing {
+        delete_bucket_encryption(DeleteBucketEncryptionInput) -> DeleteBucketEncryptionOutput;
+        delete_bucket_inventory_configuration(DeleteBucketInventoryConfigurationInput) -> DeleteBucketInventoryConfigurationOutput;
+        delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput;
+        delete_bucket_ownership_controls(DeleteBucketOwnershipControlsInput) -> DeleteBucketOwnershipControlsOutput;
+        delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
+        delete_public_access_block(DeletePublicAccessBlockInput) -> DeletePublicAccessBlockOutput;
+        put_bucket_acl(PutBucketAclInput) -> PutBucketAclOutput;
+        put_bucket_encryption(PutBucketEncryptionInput) -> PutBucketEncryptionOutput;
+        put_bucket_inventory_configuration(PutBucketInventoryConfigurationInput) -> PutBucketInventoryConfigurationOutput;
+        put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput;
+        put_bucket_logging(PutBucketLoggingInput) -> PutBucketLoggingOutput;
+        put_bucket_ownership_controls(PutBucketOwnershipControlsInput) -> PutBucketOwnershipControlsOutput;
+        put_object_acl(PutObjectAclInput) -> PutObjectAclOutput;
+        put_object_lock_configuration(PutObjectLockConfigurationInput) -> PutObjectLockConfigurationOutput;
+        put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput;
+        put_public_access_block(PutPublicAccessBlockInput) -> PutPublicAccessBlockOutput;
+    }
     abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
     complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
     copy_object(CopyObjectInput) -> CopyObjectOutput;
     create_bucket(CreateBucketInput) -> CreateBucketOutput;
     create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
     delete_bucket(DeleteBucketInput) -> DeleteBucketOutput;
-    delete_bucket_encryption(DeleteBucketEncryptionInput) -> DeleteBucketEncryptionOutput;
-    delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput;
-    delete_bucket_ownership_controls(DeleteBucketOwnershipControlsInput) -> DeleteBucketOwnershipControlsOutput;
     delete_bucket_policy(DeleteBucketPolicyInput) -> DeleteBucketPolicyOutput;
     delete_bucket_replication(DeleteBucketReplicationInput) -> DeleteBucketReplicationOutput;
     delete_object(DeleteObjectInput) -> DeleteObjectOutput;
-    delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
     delete_objects(DeleteObjectsInput) -> DeleteObjectsOutput;
-    delete_public_access_block(DeletePublicAccessBlockInput) -> DeletePublicAccessBlockOutput;
     get_bucket_acl(GetBucketAclInput) -> GetBucketAclOutput;
     get_bucket_encryption(GetBucketEncryptionInput) -> GetBucketEncryptionOutput;
     get_bucket_lifecycle_configuration(GetBucketLifecycleConfigurationInput) -> GetBucketLifecycleConfigurationOutput;
@@ -154,28 +190,17 @@ operations! {
     list_objects(ListObjectsInput) -> ListObjectsOutput;
     list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output;
     list_parts(ListPartsInput) -> ListPartsOutput;
-    put_bucket_acl(PutBucketAclInput) -> PutBucketAclOutput;
-    put_bucket_encryption(PutBucketEncryptionInput) -> PutBucketEncryptionOutput;
-    put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput;
     put_bucket_notification_configuration(PutBucketNotificationConfigurationInput) -> PutBucketNotificationConfigurationOutput;
-    put_bucket_ownership_controls(PutBucketOwnershipControlsInput) -> PutBucketOwnershipControlsOutput;
     put_bucket_policy(PutBucketPolicyInput) -> PutBucketPolicyOutput;
     put_bucket_replication(PutBucketReplicationInput) -> PutBucketReplicationOutput;
     put_bucket_versioning(PutBucketVersioningInput) -> PutBucketVersioningOutput;
     put_object(PutObjectInput) -> PutObjectOutput;
-    put_object_acl(PutObjectAclInput) -> PutObjectAclOutput;
     put_object_legal_hold(PutObjectLegalHoldInput) -> PutObjectLegalHoldOutput;
-    put_object_lock_configuration(PutObjectLockConfigurationInput) -> PutObjectLockConfigurationOutput;
     put_object_retention(PutObjectRetentionInput) -> PutObjectRetentionOutput;
-    put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput;
-    put_public_access_block(PutPublicAccessBlockInput) -> PutPublicAccessBlockOutput;
     restore_object(RestoreObjectInput) -> RestoreObjectOutput;
     upload_part(UploadPartInput) -> UploadPartOutput;
     upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput;
-    delete_bucket_inventory_configuration(DeleteBucketInventoryConfigurationInput) -> DeleteBucketInventoryConfigurationOutput;
     get_bucket_inventory_configuration(GetBucketInventoryConfigurationInput) -> GetBucketInventoryConfigurationOutput;
     get_bucket_logging(GetBucketLoggingInput) -> GetBucketLoggingOutput;
     list_bucket_inventory_configurations(ListBucketInventoryConfigurationsInput) -> ListBucketInventoryConfigurationsOutput;
-    put_bucket_inventory_configuration(PutBucketInventoryConfigurationInput) -> PutBucketInventoryConfigurationOutput;
-    put_bucket_logging(PutBucketLoggingInput) -> PutBucketLoggingOutput;
 }

@@ -63,7 +63,7 @@ fn keys_end_with_the_key_that_created_them() {
 
 #[test]
 fn commands_lose_no_concurrent_change() {
-    iam_script("concurrent_changes.py").passes(3, LIMIT);
+    iam_script("concurrent_changes.py").passes(4, LIMIT);
 }
 
 #[test]

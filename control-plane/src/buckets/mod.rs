@@ -5,11 +5,13 @@
 mod acl;
 mod audited;
 mod create;
+mod locks;
 mod rules;
 mod simple;
 
 use coffer_access::acl::Ownership;
 
+pub use self::locks::WriteLocks;
 pub use self::rules::SeenPolicy;
 use crate::changes::ChangeQueue;
 
@@ -19,6 +21,8 @@ use crate::changes::ChangeQueue;
 pub struct BucketSettings {
     pub(crate) changes: ChangeQueue,
     defaults: BucketDefaults,
+    /// For the writes of S3 by the name of their bucket, and for those of the management API by their path.
+    pub write_locks: WriteLocks,
 }
 
 /// The settings that new buckets start with.
@@ -39,7 +43,7 @@ impl Default for BucketDefaults {
 impl BucketSettings {
     /// For the store of this queue.
     pub fn new(changes: ChangeQueue, defaults: BucketDefaults) -> Self {
-        Self { changes, defaults }
+        Self { changes, defaults, write_locks: WriteLocks::default() }
     }
 }
 

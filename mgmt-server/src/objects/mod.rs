@@ -39,7 +39,6 @@ pub struct BrowserState {
     pub(crate) archive_readers: Slots,
     /// Held while an export of MinIO is unpacked and translated.
     pub(crate) minio_import: Arc<Mutex<()>>,
-    pub(crate) path_locks: crate::revision::PathLocks,
 }
 
 impl BrowserState {
@@ -51,7 +50,6 @@ impl BrowserState {
             zip_streams: Slots::new(ZIP_STREAMS),
             archive_readers: Slots::new(ARCHIVE_READERS),
             minio_import: Arc::default(),
-            path_locks: crate::revision::PathLocks::default(),
         }
     }
 }

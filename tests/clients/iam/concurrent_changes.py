@@ -1,8 +1,10 @@
 """What changes while a command waits for its confirmation, or edits a list, is not lost."""
 
+import json
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from fixture import IamCase, code_of, new_key
+from fixture import ROOT, IamCase, Request, code_of, new_key
 
 # isort: split
 from terminal import confirmed
@@ -54,6 +56,23 @@ class ConcurrentChanges(IamCase):
             command = f"{kind} delete {self.name}"
             self.assertIn("changed since it was shown", confirmed(self.store, command, grow, code=1))
             confirmed(self.store, command)
+
+    def test_a_conditional_write_does_not_undo_a_replacement_through_s3(self):
+        at, path = {"Bucket": self.name}, f"buckets/{self.name}"
+        self.s3.create_bucket(**at)
+
+        def tags(value):
+            return [{"Key": "by", "Value": value}]
+
+        with ThreadPoolExecutor() as pool:
+            for number in range(60):
+                revision = self.store.manage("GET", f"{path}/settings").headers["x-coffer-revision"]
+                body = json.dumps({"tags": [{"key": "by", "value": "edit"}]}).encode()
+                edit = Request("PUT", f"/api/v1/{path}/tags", body, {"x-coffer-if-revision": revision})
+                replaced = pool.submit(self.s3.put_bucket_tagging, **at, Tagging={"TagSet": tags(str(number))})
+                self.assertIn(self.store.signed(edit, ROOT, "coffer", self.store.management).status, (200, 204, 409))
+                replaced.result()
+                self.assertEqual(self.s3.get_bucket_tagging(**at)["TagSet"], tags(str(number)))
 
 
 if __name__ == "__main__":
