@@ -74,6 +74,15 @@ pub(crate) async fn call_to_edit<E: Endpoint>(
     Ok((read::<E>(&response.text)?, response.revision))
 }
 
+/// The revision for [`Question::depending_on`]. Fails unless the server still has what a form showed.
+pub(crate) async fn revision_if<E: Endpoint<At = ()>>(
+    request: E,
+    is_unchanged: impl FnOnce(E::Answer) -> bool,
+) -> Result<Option<String>, Failed> {
+    let (stored, revision) = call_to_edit(&(), &request).await?;
+    if is_unchanged(stored) { Ok(revision) } else { Err(Failed::told(text::setting_changed())) }
+}
+
 /// The text of a successful response, and its headers.
 struct Response {
     text: String,

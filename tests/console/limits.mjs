@@ -23,6 +23,11 @@ walk("a quota and a rate limit are set, take effect and are removed", async (ope
   await unlimited.waitFor({ state: "detached" });
   const { rates } = await call(page, "GET", "/api/v1/limits");
   assert.deepEqual(rates, [{ subject, requestsPerSecond: 1, bytesPerSecond: 5_000_000 }]);
+  await page.getByRole("button", { name: `Edit the limit of ${subject}` }).click();
+  await call(page, "PUT", "/api/v1/limits/rates", { ...rates[0], bytesPerSecond: 6_000_000 });
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByText(/changed this setting while you were editing it/).waitFor();
+  await page.getByRole("button", { name: "Cancel" }).click();
   await submit("Edit the limit of photos", { Quota: "1 MiB" });
   await page.getByRole("row", { name: /photos.*Full/ }).waitFor();
 

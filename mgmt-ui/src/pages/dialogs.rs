@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use futures::future::LocalBoxFuture;
 use leptos::prelude::*;
 
 use super::controls;
-use crate::api::{self, Question};
+use crate::api::{self, Failed, Question};
 use crate::browser;
 use crate::parts::{self, Dialog, Field, Input, Page, Sending, Sheet};
 
@@ -57,6 +58,7 @@ impl Dialogs {
             controls: vec![parts::alert(page.sending.failed)],
             is_done: None,
             result: None,
+            revision: None,
         }
     }
 
@@ -75,7 +77,11 @@ pub(crate) struct Prompt {
     pub(crate) is_done: Option<RwSignal<bool>>,
     /// Gets the text of the response after the form has closed, and may open a dialog about it.
     pub(crate) result: Option<fn(Dialogs, &str)>,
+    /// Makes the request conditional; see [`api::revision_if`].
+    pub(crate) revision: Option<ReadRevision>,
 }
+
+type ReadRevision = Box<dyn Fn() -> LocalBoxFuture<'static, Result<Option<String>, Failed>>>;
 
 impl Prompt {
     pub(crate) fn add(&mut self, control: AnyView) {
@@ -104,11 +110,19 @@ impl Prompt {
         action: String,
         request: Box<dyn Fn() -> Option<Question>>,
     ) -> AnyView {
-        let Self { page, title, controls, is_done, result } = self;
+        let Self { page, title, controls, is_done, result, revision } = self;
         let sheet = Sheet { title, inside: controls.into_any(), does: action };
         let submit = move || {
             if let Some(request) = request() {
-                page.sending.send(api::text_of(request), Vec::new(), move |response| {
+                let read = revision.as_ref().map(|read| read());
+                let sent = async move {
+                    let revision = match read {
+                        Some(read) => read.await?,
+                        None => None,
+                    };
+                    api::text_of(request.depending_on(revision)).await
+                };
+                page.sending.send(sent, Vec::new(), move |response| {
                     if let Some(is_done) = is_done {
                         is_done.try_set(true);
                     }

@@ -6,10 +6,11 @@ use coffer_mgmt_api::{
     DeleteBucketQuota, DeleteRateLimit, Limits, ListLimits, RateLimit, SetBucketQuota, SetRateLimit,
 };
 use coffer_types::BucketName;
+use futures::FutureExt;
 use leptos::prelude::*;
 
 use super::dialogs::Dialogs;
-use crate::api::Question;
+use crate::api::{self, Question};
 use crate::parts::{self, Input, Mood};
 use crate::{browser, format, live, size_input, text};
 
@@ -168,6 +169,14 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
         let input =
             Input::new("bandwidth", text::limits_bytes()).help(text::limits_bandwidth_help());
         let bandwidth = prompt.field(input, &exact_size(rate.bytes_per_second));
+        if !rate.subject.is_empty() {
+            let shown = rate.clone();
+            prompt.revision = Some(Box::new(move || {
+                let shown = shown.clone();
+                api::revision_if(ListLimits {}, move |now: Limits| now.rates.contains(&shown))
+                    .boxed_local()
+            }));
+        }
         let request = move || {
             let limit = SetRateLimit {
                 subject: subject.trimmed(),

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_mgmt_api::{
-    AlertSettings, Check, CheckStatus, Checks, SetAlertSettings, SilenceAlert, TestAlerts,
+    AlertSettings, Alerts, Check, CheckStatus, Checks, ListAlerts, SetAlertSettings, SilenceAlert,
+    TestAlerts,
 };
 use leptos::prelude::*;
 
-use crate::api::{self, Question};
+use crate::api::{self, Failed, Question};
 use crate::document::whole_number;
 use crate::pages::controls;
 use crate::pages::dialogs::Dialogs;
@@ -88,7 +89,7 @@ fn form(page: Dialogs, settings: &AlertSettings) -> AnyView {
         parts::field(storage, Input::new("alert-storage", text::alerts_storage())),
         parts::field(lag, Input::new("alert-lag", text::alerts_lag())),
     ];
-    let old = settings.clone();
+    let (old, shown_mail) = (settings.clone(), settings.mail.clone());
     let request = move || {
         let addresses = mail.trimmed();
         let addresses = addresses.split([',', ';', ' ']).filter(|it| !it.is_empty());
@@ -114,22 +115,25 @@ fn form(page: Dialogs, settings: &AlertSettings) -> AnyView {
             ("storagePercent", storage),
             ("lagSeconds", lag),
         ];
-        sending.send(
-            async move { api::call(&(), &request).await },
-            fields,
-            move |tests: Checks| {
-                page.pulse.now();
-                if tests.checks.is_empty() {
-                    return page.close();
-                }
-                page.form
-                    .set(Some(Arc::new(move || page.info(text::alerts_saved(), results(&tests)))));
-            },
-        );
+        sending.send(save(request, shown_mail.clone()), fields, move |tests: Checks| {
+            page.pulse.now();
+            if tests.checks.is_empty() {
+                return page.close();
+            }
+            page.form.set(Some(Arc::new(move || page.info(text::alerts_saved(), results(&tests)))));
+        });
     };
     let sheet =
         Sheet { title: text::alerts_settings(), inside: inside.into_any(), does: text::save() };
     parts::sheet(sheet, sending.works, send, move || page.close())
+}
+
+/// The list of addresses is replaced as a whole, so it must still be the one that the form showed.
+async fn save(request: SetAlertSettings, shown_mail: Vec<String>) -> Result<Checks, Failed> {
+    let is_unchanged = |now: Alerts| request.mail.is_none() || now.settings.mail == shown_mail;
+    let revision = api::revision_if(ListAlerts {}, is_unchanged).await?;
+    let saved = api::text_of(Question::of(&(), &request).depending_on(revision)).await?;
+    api::read::<SetAlertSettings>(&saved)
 }
 
 pub(super) fn silence(page: Dialogs, alert: String) -> AnyView {
