@@ -19,8 +19,8 @@ pub(crate) async fn reconcile(context: &Context, object: &Bucket) -> Result<(), 
     let me = &context.store.session().await?.me;
     let wanted = policy::compose(object.spec.policy.as_ref(), &binding, me)?;
     user::ensure(&context.store, &binding).await?;
-    if context.store.policy(&object.bucket).await?.as_ref() != Some(&wanted) {
-        context.store.set_policy(&object.bucket, Some(&wanted)).await?;
+    if context.store.policy(&object.bucket).await?.is_none_or(|stored| stored.document != wanted) {
+        context.store.set_policy(&object.bucket, Some(&wanted), None).await?;
     }
     Ok(())
 }
@@ -58,7 +58,7 @@ async fn delete(context: &Context, binding: &Binding) -> Result<(), Error> {
         // A bucket with object lock cannot be emptied, but it may be empty already.
         if !bucket.object_lock {
             // This stops the keys from writing, and a Deny of deletions would prevent emptying.
-            store.set_policy(name, None).await?;
+            store.set_policy(name, None, None).await?;
             let request = EmptyBucket { prefix: String::new(), up_to: Some(sweeps.up_to) };
             store.call(name, request).await?;
         }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 use crate::error::Error;
 use crate::objects::Binding;
-use crate::store::{Store, StoreError, unless};
+use crate::store::{Store, StoreError, StoredPolicy, unless};
 use crate::user;
 
 const PRINCIPAL_ARN: &str = "aws:PrincipalArn";
@@ -58,16 +58,22 @@ async fn retain(
     binding: &Binding,
     keeps: impl Fn(&Value) -> bool,
 ) -> Result<(), StoreError> {
-    let stored = unless("NoSuchBucket", store.policy(&binding.bucket).await)?;
-    let Some(mut policy) = stored.flatten() else { return Ok(()) };
-    let mut statements = take_statements(&mut policy);
-    if statements.iter().all(&keeps) {
-        return Ok(());
+    // After a concurrent change, it starts again. The time limit of a reconciliation ends that.
+    loop {
+        let stored = unless("NoSuchBucket", store.policy(&binding.bucket).await)?;
+        let Some(StoredPolicy { mut document, tag }) = stored.flatten() else { return Ok(()) };
+        let mut statements = take_statements(&mut document);
+        if statements.iter().all(&keeps) {
+            return Ok(());
+        }
+        statements.retain(&keeps);
+        let has_statements = !statements.is_empty();
+        document["Statement"] = statements.into();
+        let set = store.set_policy(&binding.bucket, has_statements.then_some(&document), tag).await;
+        if unless("PreconditionFailed", set)?.is_some() {
+            return Ok(());
+        }
     }
-    statements.retain(keeps);
-    let has_statements = !statements.is_empty();
-    policy["Statement"] = statements.into();
-    store.set_policy(&binding.bucket, has_statements.then_some(&policy)).await
 }
 
 fn take_statements(policy: &mut Value) -> Vec<Value> {

@@ -27,6 +27,7 @@ pub(super) struct Call {
     pub(super) method: Method,
     /// The path with its query.
     pub(super) target: String,
+    pub(super) headers: Vec<(&'static str, String)>,
     pub(super) body: Bytes,
 }
 
@@ -58,6 +59,9 @@ impl Http {
             .method(call.method.as_str())
             .uri(format!("{}{}", self.origin, call.target))
             .header(CONSOLE_HEADER, CONSOLE_ACTS);
+        for (name, value) in &call.headers {
+            request = request.header(*name, value);
+        }
         if !call.body.is_empty() {
             request = request.header(CONTENT_TYPE, JSON_TYPE);
         }

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use coffer_mgmt_api::{self as api, Endpoint, Hidden, Me, Method, Problem, S3_PATH, SignIn};
 use coffer_types::BucketName;
 use hyper::body::Bytes;
-use hyper::header::SET_COOKIE;
+use hyper::header::{ETAG, SET_COOKIE};
 use hyper::{Response, StatusCode};
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -50,6 +50,12 @@ pub(crate) fn unless<T>(
 pub(crate) struct Session {
     cookie: Hidden,
     pub(crate) me: Me,
+}
+
+/// A bucket policy as it was read.
+pub(crate) struct StoredPolicy {
+    pub(crate) document: Value,
+    pub(crate) tag: Option<String>,
 }
 
 enum State {
@@ -111,7 +117,7 @@ impl Store {
         at: &E::At,
         request: E,
     ) -> Result<E::Answer, StoreError> {
-        decode::<E>(&self.send(E::LINE.name, encode(at, &request)).await?)
+        decode::<E>(self.send(E::LINE.name, encode(at, &request)).await?.body())
     }
 
     /// Like `call`, but it never falls back to another session.
@@ -124,35 +130,48 @@ impl Store {
         decode::<E>(&check(E::LINE.name, response)?)
     }
 
-    pub(crate) async fn policy(&self, bucket: &BucketName) -> Result<Option<Value>, StoreError> {
+    pub(crate) async fn policy(
+        &self,
+        bucket: &BucketName,
+    ) -> Result<Option<StoredPolicy>, StoreError> {
         let sent = self.send("GetBucketPolicy", policy_call(Method::Get, bucket, None)).await;
-        let text = unless("NoSuchBucketPolicy", sent)?;
-        text.map(|text| serde_json::from_slice(&text).map_err(|_| malformed())).transpose()
+        let Some(response) = unless("NoSuchBucketPolicy", sent)? else { return Ok(None) };
+        let tag = response.headers().get(ETAG).and_then(|tag| tag.to_str().ok()).map(str::to_owned);
+        let document = serde_json::from_slice(response.body()).map_err(|_| malformed())?;
+        Ok(Some(StoredPolicy { document, tag }))
     }
 
-    /// Replaces or deletes the bucket policy.
+    /// Replaces or deletes the bucket policy. With a `tag`, it fails with `PreconditionFailed` unless
+    /// that is still the stored policy's.
     pub(crate) async fn set_policy(
         &self,
         bucket: &BucketName,
         policy: Option<&Value>,
+        tag: Option<String>,
     ) -> Result<(), StoreError> {
         let (operation, method) = match policy {
             Some(_) => ("PutBucketPolicy", Method::Put),
             None => ("DeleteBucketPolicy", Method::Delete),
         };
-        self.send(operation, policy_call(method, bucket, policy)).await.map(drop)
+        let mut call = policy_call(method, bucket, policy);
+        call.headers.extend(tag.map(|tag| ("if-match", tag)));
+        self.send(operation, call).await.map(drop)
     }
 
-    async fn send(&self, operation: &'static str, call: Call) -> Result<Bytes, StoreError> {
+    async fn send(
+        &self,
+        operation: &'static str,
+        call: Call,
+    ) -> Result<Response<Bytes>, StoreError> {
         let mut response = self.send_in(&self.session().await?, &call).await?;
         if response.status() == StatusCode::UNAUTHORIZED {
             response = self.send_in(&self.session().await?, &call).await?;
         }
-        let body = check(operation, response)?;
+        check(operation, response.clone())?;
         if call.method != Method::Get {
             tracing::info!(operation, path = call.target, "changed the store");
         }
-        Ok(body)
+        Ok(response)
     }
 
     /// Forgets the session if it has ended.
@@ -183,12 +202,14 @@ fn read_key(path: &Path) -> Result<SignIn, String> {
 
 fn encode<E: Endpoint>(at: &E::At, request: &E) -> Call {
     let (target, body) = (api::target(at, request), api::body(request).into());
-    Call { method: E::LINE.method, target, body }
+    Call { method: E::LINE.method, target, headers: Vec::new(), body }
 }
 
 fn policy_call(method: Method, bucket: &BucketName, policy: Option<&Value>) -> Call {
     let body = policy.map(Value::to_string).unwrap_or_default().into();
-    Call { method, target: format!("{S3_PATH}{bucket}?policy"), body }
+    // It makes the store return and obey the entity tags of policies, which S3 does not have.
+    let headers = vec![("x-coffer-conditional", "1".to_owned())];
+    Call { method, target: format!("{S3_PATH}{bucket}?policy"), headers, body }
 }
 
 fn decode<E: Endpoint>(body: &[u8]) -> Result<E::Answer, StoreError> {
