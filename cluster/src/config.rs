@@ -24,6 +24,8 @@ pub struct NodeConfig {
     pub settings_digest: Option<[u8; 32]>,
     /// The length of a lifecycle day, which a founder records in a new store.
     pub lifecycle_day: Option<Duration>,
+    /// What shows that this empty node has had a store. It then joins, but does not found.
+    pub earlier_store: Option<String>,
 }
 
 impl NodeConfig {
@@ -38,6 +40,7 @@ impl NodeConfig {
             max_level: LEVEL,
             settings_digest: None,
             lifecycle_day: None,
+            earlier_store: None,
         }
     }
 

@@ -1,9 +1,9 @@
 {{- /*
-A single pod creates a store only within an hour of the installation. Afterwards an empty volume is
-a lost one. A pod of a cluster starts empty to join.
+A store is created only within an hour of the installation. Afterwards an empty volume is a lost one,
+and its pod can only join a cluster that runs.
 */}}
 {{- $name := printf "%s-first-start" (include "coffer.name" .) }}
-{{- if and (not (include "coffer.isCluster" .)) (or .Release.IsInstall (not (lookup "v1" "ConfigMap" .Release.Namespace $name))) }}
+{{- if or .Release.IsInstall (not (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

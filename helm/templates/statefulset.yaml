@@ -59,10 +59,8 @@ spec:
           image: "{{ required "set image.repository to where you pushed the image of `make image`" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env: {{- include "coffer.env" . | trim | nindent 12 }}
-          {{- if not $isCluster }}
           envFrom:
             - configMapRef: {name: {{ include "coffer.name" . }}-first-start, optional: true}
-          {{- end }}
           ports:
             - {name: s3, containerPort: 9000}
             - {name: console, containerPort: 9001}

@@ -163,13 +163,13 @@ class Chart(PodCase):
         self.assertEqual((env["COFFER_S3_LISTEN"], env["COFFER_MANAGEMENT_LISTEN"]), ("[::]:9000", "[::]:9001"))
         self.assertEqual((env["COFFER_DRIVES"], env["COFFER_CREATE_STORE"]), ("/data,/mnt/b", "false"))
 
-    def test_a_single_pod_creates_a_store_only_after_the_installation(self):
+    def test_a_store_is_created_only_after_the_installation(self):
         [installed], [upgraded] = (rendered("default", "ConfigMap", *it) for it in ([], ["--is-upgrade"]))
         self.assertAlmostEqual(int(installed["data"]["COFFER_CREATE_STORE_UNTIL"]), time.time() + 3600, delta=600)
         self.assertEqual(upgraded["data"], {"COFFER_CREATE_STORE_UNTIL": "0"})
         [container] = rendered("default", "StatefulSet")[0]["spec"]["template"]["spec"]["containers"]
         self.assertEqual(container["envFrom"][0]["configMapRef"]["name"], installed["metadata"]["name"])
-        self.assertEqual(rendered("default", "ConfigMap", "--set", "replicas=3"), [])
+        self.assertEqual(len(rendered("default", "ConfigMap", "--set", "replicas=3")), 1)
 
     def test_a_rollback_does_not_touch_the_root_key(self):
         self.assertNotIn("kind: Secret", helm("template", "default", "--no-hooks"))

@@ -9,7 +9,7 @@ const LIMIT: Duration = Duration::from_mins(10);
 
 #[test]
 fn founding() {
-    cluster_script("founding.py").passes(5, LIMIT);
+    cluster_script("founding.py").passes(6, LIMIT);
 }
 
 #[test]

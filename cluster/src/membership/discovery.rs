@@ -1,7 +1,8 @@
 //! Decides whether a node that is not a member founds a cluster, joins one, or waits.
 //!
 //! Only the first peer founds, and only when every other peer responds, is empty and names the same
-//! peers, and no member has announced itself. Nothing here writes to a drive.
+//! peers, no member has announced itself, and nothing shows an earlier store. Nothing here writes to
+//! a drive.
 
 use std::collections::BTreeSet;
 
@@ -105,7 +106,13 @@ fn decide(config: &NodeConfig, has_store: bool, survey: &Survey) -> Result<Decis
     Ok(match config.peers.first() {
         None => return Err(StartError::TooFewPeers(0)),
         Some(_) if !obstacles.is_empty() => Decision::Wait(obstacles.join(", ")),
-        Some(first) if *first == config.advertise => Decision::Found,
+        Some(first) if *first == config.advertise => match &config.earlier_store {
+            Some(sign) if !has_store => Decision::Wait(format!(
+                "a member of the earlier cluster: no node has a store, but {sign}. Mount the disks \
+                 and restart; to found a new cluster, set create_store to true for one start"
+            )),
+            _ => Decision::Found,
+        },
         Some(first) => Decision::Wait(format!("{first} to found the cluster")),
     })
 }
@@ -172,6 +179,17 @@ mod tests {
         let found = survey(empty("b", "bac"), Ok(empty("c", "bac")));
         let expected = Decision::Wait("b to found the cluster".to_owned());
         assert_eq!(decide(&config("a", "bac"), false, &found).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_node_that_has_had_a_store_joins_but_founds_no_empty_cluster() {
+        let first = NodeConfig { earlier_store: Some("a marker".to_owned()), ..config("a", "abc") };
+        let all_empty = survey(empty("b", "abc"), Ok(empty("c", "abc")));
+        let decision = decide(&first, false, &all_empty);
+        assert!(matches!(decision, Ok(Decision::Wait(why)) if why.contains("a marker")));
+        assert_eq!(decide(&first, true, &all_empty).unwrap(), Decision::Found);
+        let running = survey(member(1, PREVIOUS_LEVEL), Ok(empty("c", "abc")));
+        assert!(matches!(decide(&first, false, &running), Ok(Decision::Join(_))));
     }
 
     #[test]

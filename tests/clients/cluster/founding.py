@@ -152,6 +152,21 @@ class Founding(unittest.TestCase):
                 node.start()
                 node.s3().head_bucket(Bucket="mine")
 
+    def test_nodes_whose_disks_are_not_mounted_found_no_empty_cluster(self):
+        with Cluster(start=False) as cluster:
+            cluster.announce("still waiting")
+            first = cluster.nodes[0]
+            first.environment["COFFER_STORE_MARKER"] = f"{first.drives[0]}.marker"
+            cluster.start()
+            for node in cluster.nodes:
+                node.kill()
+            for node in cluster.nodes:
+                for drive in node.drives:
+                    os.rename(drive, f"{drive}.unmounted")
+                node.launch()
+            wait_for_log(first, "records that there was one")
+            self.assertFalse(any(map(is_formatted, cluster.nodes)))
+
     def test_two_peers_are_too_few(self):
         with Cluster(2, start=False) as cluster:
             assert_fails(cluster.nodes[0], "at least three nodes")

@@ -61,17 +61,17 @@ pub const SETTINGS: &[Setting] = &[
     one("create_store", None, "true")
         .about("Create a new store if all directories are empty")
         .details(
-            "By default, a single server creates none if `store_marker`, `backup.target` or \
-             `audit.file` shows that it had a store. An explicit `true` overrides that.",
+            "By default, a server creates none if `store_marker`, `backup.target` or `audit.file` \
+             shows that it had a store, and a node then only joins a cluster. An explicit `true` overrides that.",
         ),
     one("create_store_until", None, "")
-        .about("Time after which a single server creates no store, in seconds since 1970")
+        .about("Time after which a server creates no store, in seconds since 1970")
         .details("The Helm chart sets it. An explicit `create_store = true` overrides it."),
     one("store_marker", None, "")
-        .about("File outside the drives that records that a single server has had a store")
+        .about("File outside the drives that records that a server has had a store")
         .details(
-            "The server creates it. While it exists, a replaced or unmounted disk stops the start \
-             instead of becoming an empty store. The systemd unit sets it.",
+            "The server creates it. While it exists, a replaced or unmounted disk does not become \
+             an empty store. The systemd unit sets it.",
         ),
     one("accept_loss", Some("--accept-loss"), "false")
         .about("Start even if acknowledged writes were lost")

@@ -1,6 +1,6 @@
-//! Signs outside the drives that a single server has had a store, whose disk may not be mounted.
+//! Signs outside the drives that a server has had a store, whose disk may not be mounted.
 //!
-//! A node of a cluster is exempt: it starts empty to join, and then serves the cluster's data.
+//! A single server then does not start. A node still joins its cluster, but founds no new one.
 
 use std::fs;
 use std::path::Path;

@@ -48,8 +48,7 @@ pub fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failure> {
         let replacements = named.iter().filter(is_member).cloned();
         return Ok(replacements.chain(configured.iter().map(|it| it.path.clone())).collect());
     }
-    let is_set = |key| settings.shown.iter().any(|it| it.key == key && it.source.is_some());
-    if settings.create_store && is_set("create_store") {
+    if is_requested(settings) {
         return Ok(named.clone());
     }
     // These are never opened: any user could have put a directory there.
@@ -90,6 +89,20 @@ pub fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failure> {
         )));
     }
     Ok(named.clone())
+}
+
+/// Why a node on empty directories must not found a cluster. This blocks.
+pub fn obstacle_to_founding(settings: &Settings) -> Option<String> {
+    if is_requested(settings) || any_holds_a_store(&settings.drives) {
+        return None;
+    }
+    earlier_store::sign(settings)
+}
+
+/// Whether `create_store` is true, and not merely by default.
+fn is_requested(settings: &Settings) -> bool {
+    settings.create_store
+        && settings.shown.iter().any(|it| it.key == "create_store" && it.source.is_some())
 }
 
 /// Whether one of these drives belongs to a node of a cluster.

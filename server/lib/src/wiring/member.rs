@@ -8,6 +8,7 @@ use coffer_access::Access;
 use coffer_cluster::{Node, NodeConfig};
 use coffer_environment::config::{ClusterSettings, Settings};
 use coffer_environment::failure::Failure;
+use coffer_environment::host::{earlier_store, new_store};
 use coffer_frontend::routes::cluster::Router;
 use coffer_runtime::system_world;
 use coffer_storage_engine::ports::network::Network;
@@ -38,6 +39,7 @@ pub(crate) async fn start_node(
     config.settings_digest = Some(cluster_accounts::digest(settings));
     config.zone.clone_from(&cluster.zone);
     config.lifecycle_day = settings.buckets.lifecycle_day;
+    config.earlier_store = new_store::obstacle_to_founding(settings);
     let mut engine = super::start_config(settings, key_service, progress).await?;
     // The key may have been rotated since this process started.
     if let Some(key) = store_key::configured(settings).await {
@@ -70,6 +72,7 @@ pub(crate) async fn open(
     key_service: Option<&KeyServiceClient>,
     begun: Instant,
 ) -> Result<OpenStore, Failure> {
+    earlier_store::record(settings);
     let engine = node.engine().clone();
     super::configure_engine(&engine, settings, key_service).await?;
     let access = Access::load(&engine.urgent()).map_err(|error| Failure::from_error(&error))?;
