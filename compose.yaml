@@ -14,8 +14,10 @@ services:
       - 127.0.0.1:9001:9001
     environment:
       COFFER_ROOT_KEY_FILE: /run/secrets/root_key
+      # On a volume of its own, so that a lost or unmounted /data does not become an empty store.
+      COFFER_STORE_MARKER: /marker/created
     secrets: [root_key]
-    volumes: ["data:/data"]
+    volumes: ["data:/data", "marker:/marker"]
 
 secrets:
   root_key:
@@ -23,3 +25,4 @@ secrets:
 
 volumes:
   data:
+  marker:

@@ -19,7 +19,7 @@ apt=(apt-get -qq -o "Dir::State::Lists=$scratch/lists" -o "Dir::Cache=$scratch"
 "${apt[@]}" download base-files ca-certificates gcc-12-base libc6 libgcc-s1
 
 # Scanners find the packages in status.d, and the distribution in os-release.
-mkdir -p "$root"/{data,etc/ssl/certs,var/lib/dpkg/status.d}
+mkdir -p "$root"/{data,marker,etc/ssl/certs,var/lib/dpkg/status.d}
 for package in *.deb; do
     dpkg-deb --extract "$package" all
     dpkg-deb --field "$package" >"$root/var/lib/dpkg/status.d/${package%%_*}"
@@ -36,6 +36,6 @@ echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
 
 install -D "$binary" "$root/usr/local/bin/coffer"
 install -D -m 644 "$license" "$root/usr/share/doc/coffer/LICENSE"
-# A new volume takes its owner and mode from /data. Group 0 is for platforms that choose the user.
-chmod 770 "$root/data"
-chown 65532:0 "$root/data"
+# A new volume takes its owner and mode from these. Group 0 is for platforms that choose the user.
+chmod 770 "$root"/{data,marker}
+chown 65532:0 "$root"/{data,marker}

@@ -171,3 +171,5 @@ class Pages(Case):
         self.addCleanup(self.type, "docker compose down --volumes")
         self.signs_in(self.type(compose, '[ "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" = "$(cat secrets/root.key)" ]'))
         self.assertNotRegex(self.type("docker compose logs"), "WARN|ERROR")
+        on_empty = "! timeout 30 docker compose run --rm --no-TTY --env COFFER_DRIVES=/data/empty coffer 2>&1"
+        self.assertIn("records that there was one", self.type(on_empty))
