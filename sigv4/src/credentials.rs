@@ -26,7 +26,7 @@ pub enum RefusedCredentials {
     AccessKey,
     /// Shorter than 8 or longer than 128 characters, or not printable ASCII.
     #[error(
-        "a secret key has 8 to 128 printable ASCII characters without spaces; choose a longer one"
+        "a secret key has 8 to 128 printable ASCII characters without spaces; choose another one"
     )]
     SecretKey,
     /// The access key is a well-known default or example.

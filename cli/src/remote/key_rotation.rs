@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Subcommand;
-use coffer_cli_common::access_key::parse_credentials;
+use coffer_cli_common::access_key::parse_root_key;
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{date_time, span};
 use coffer_mgmt_api::{
@@ -132,9 +132,8 @@ fn read_store_key(file: &Path) -> Result<Hidden, Failure> {
 }
 
 fn read_root_key(file: &Path) -> Result<Hidden, Failure> {
-    let key = parse_credentials(&read_input(file)?).ok_or_else(|| {
-        Failure::usage(format!("{} must contain one line, ACCESS-KEY-ID:SECRET", input_name(file)))
-    })?;
+    let key = parse_root_key(&read_input(file)?)
+        .map_err(|why| Failure::usage(format!("{} {why}", input_name(file))))?;
     Ok(Hidden::new(format!("{}:{}", key.access_key, key.secret.expose())))
 }
 

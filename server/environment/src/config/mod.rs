@@ -37,7 +37,7 @@ use std::path::{Path, PathBuf};
 pub use acme::AcmeSettings;
 pub use backup::BackupSettings;
 pub use cluster::{ClusterSettings, node_address};
-pub use coffer_cli_common::access_key::parse_credentials;
+pub use coffer_cli_common::access_key::parse_root_key;
 pub use coffer_cli_common::location::Location;
 pub use coffer_cli_common::variables::DEFAULT_DRIVE;
 pub use env::unknown_variables;

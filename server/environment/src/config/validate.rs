@@ -27,8 +27,8 @@ use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsF
 use super::sso::SsoSettings;
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
 use super::{
-    BackupSettings, ClusterSettings, MailSettings, OAuthSettings, parse_credentials, provision,
-    shown, value,
+    BackupSettings, ClusterSettings, MailSettings, OAuthSettings, parse_root_key, provision, shown,
+    value,
 };
 use coffer_cli_common::failure::unreadable;
 use coffer_cli_common::text_file::{read_bytes, read_text};
@@ -240,9 +240,7 @@ fn root_in_file(
             ));
         }
         let text = read_text(file).map_err(|error| error.describe(file))?;
-        let root = parse_credentials(&text).ok_or_else(|| {
-            format!("{} must contain one line, ACCESS-KEY-ID:SECRET", file.display())
-        })?;
+        let root = parse_root_key(&text).map_err(|why| format!("{} {why}", file.display()))?;
         root.check().map_err(|refused| format!("{}: {refused}", file.display()))?;
         Ok(root)
     };
