@@ -30,6 +30,7 @@ pub(super) const HABITS: &[(&[&str], &[&str])] = &[
     (&["watch", "logs", "top"], &["trace"]),
     (&["support", "diag", "perf", "speedtest"], &["doctor"]),
     (&["heal"], &["scrub"]),
+    (&["reset-store-key"], &["store reset-key"]),
     (&["decommission"], &["drive drain", "node drain"]),
     (&["server", "start", "run"], &["serve"]),
 ];
@@ -47,6 +48,7 @@ const SYNONYMS: &[(&[&str], &[&str])] = &[
     (&["update", "edit", "set"], &["set"]),
     (&["delete", "remove", "rm", "del", "rb", "revoke"], &["delete"]),
     (&["download", "upload"], &["create"]),
+    (&["pace"], &["throttle"]),
 ];
 
 /// The services of `aws`, and `mc admin`.

@@ -55,12 +55,12 @@ pub(crate) fn parse(root: Command, arguments: VecDeque<OsString>) -> Result<ArgM
     if let Some(advice) = line.advice(&root) {
         return Err(Error::raw(ErrorKind::InvalidSubcommand, advice));
     }
-    let exclusion_advice = line.exclusion_advice();
+    let flag_advice = line.exclusion_advice().or_else(|| line.dry_run_advice());
     let words = line.in_order();
     let matches = root.try_get_matches_from(words).map_err(|mut error| {
         // `-http` begins with the flag for help.
         let is_flag = matches!(error.kind(), ErrorKind::UnknownArgument | ErrorKind::DisplayHelp);
-        if let Some(advice) = exclusion_advice.filter(|_| is_flag) {
+        if let Some(advice) = flag_advice.filter(|_| is_flag) {
             return Error::raw(ErrorKind::UnknownArgument, advice);
         }
         // An unknown flag is rarely meant as a value, which clap would explain how to pass.
@@ -145,6 +145,13 @@ impl<'a> Line<'a> {
             "\"{word}\" would be read as a flag: put the flags first, then `--`, then the text, as \
              in `coffer registry search -- http -tag:net`"
         ))
+    }
+
+    /// clap would suggest `--profile`.
+    fn dry_run_advice(&self) -> Option<String> {
+        let has_dry_run = self.command.get_arguments().any(|it| it.get_long() == Some("dry-run"));
+        (has_dry_run && self.rest.iter().any(|word| word == "--preview"))
+            .then(|| "there is no flag --preview: use --dry-run".to_owned())
     }
 
     /// What to use instead of a word that is no command here, if that is known.

@@ -114,6 +114,8 @@ fn habits_from_other_tools_name_the_right_command() {
         ("rm photos/a", "object delete"),
         ("quota set photos", "bucket quota set"),
         ("check data", "store check"),
+        ("reset-store-key data", "store reset-key"),
+        ("drive pace 1", "drive throttle"),
         ("token revoke a", "token delete"),
         ("admin user add a", "user create"),
         ("admin config get", "config check"),
@@ -131,4 +133,5 @@ fn habits_from_other_tools_name_the_right_command() {
         let message = message(guess);
         assert!(message.contains(&format!("`coffer {meant}`")), "{guess}: {message}");
     }
+    assert!(message("node drain a --preview").contains("use --dry-run"));
 }
