@@ -19,6 +19,7 @@ use super::parity::ParityArgs;
 use super::session::Session;
 use super::status::StatusArgs;
 use crate::RecoverArgs;
+use crate::output::warn;
 use crate::progress::{POLL_INTERVAL, ProgressLine};
 use crate::prompt::Confirmation;
 use crate::table::{details, optional, table};
@@ -122,8 +123,13 @@ impl NodeCommand {
                 })
             }
             Self::Remove { node, accept_loss, confirmation, args } => {
-                confirmation.ask(&format!("Remove node {node}? Its shards are given up."))?;
+                confirmation.check_possible()?;
                 Session::run(args.server, args.json, |session| {
+                    // Removing a node does not take the right to list them.
+                    if let Ok(list) = session.call(&(), &ListNodes::default()) {
+                        warn_of_upgrade(&list);
+                    }
+                    confirmation.ask(&format!("Remove node {node}? Its shards are given up."))?;
                     let removed = session.call(&(), &RemoveNode { node, accept_loss })?;
                     let id = &removed.id;
                     session.report(
@@ -176,7 +182,15 @@ fn preview_removal(session: &Session, node: &str) -> Result<(), Failure> {
             "node {node} is running, so it would not be removed: use `coffer node drain`"
         )));
     }
+    warn_of_upgrade(&list);
     session.would_delete(format!("node {} at {}, with its shards,", found.id, name(found)))
+}
+
+/// Removing the last node with the older version ends an upgrade, which the advice says.
+fn warn_of_upgrade(list: &Nodes) {
+    if let Some(advice) = list.advice.iter().find(|it| it.contains("finish the upgrade")) {
+        warn(advice);
+    }
 }
 
 fn list_once_started(session: &Session, request: ListNodes) -> Result<Nodes, Failure> {
