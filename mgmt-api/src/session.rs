@@ -110,6 +110,9 @@ pub struct Place {
     pub version: String,
     /// The URL of S3.
     pub s3: String,
+    /// The URL of the management port.
+    #[serde(default)]
+    pub management: String,
     /// The region that signatures name.
     pub region: String,
 }

@@ -8,7 +8,7 @@ const LIMIT: Duration = Duration::from_mins(5);
 
 #[test]
 fn from_another_store() {
-    import_script("buckets.py").arg("Imports").passes(19, LIMIT);
+    import_script("buckets.py").arg("Imports").passes(20, LIMIT);
 }
 
 #[test]

@@ -3,11 +3,12 @@
 
 use std::fmt::Display;
 
+use bytes::Bytes;
 use clap::Args;
 use coffer_cli_common::failure::Failure;
 use coffer_http_client::endpoint::Endpoint as Url;
 use coffer_http_client::http::HttpClient;
-use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets, ListObjects};
+use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets, ListObjects, Me};
 use coffer_types::BucketName;
 use serde::Serialize;
 use tokio::runtime::{Builder, Runtime};
@@ -17,7 +18,7 @@ use super::client::Client;
 use super::dry_run::{Mode, Preview};
 use super::interrupt::Interrupt;
 use super::precedence::{S3_URL_VARIABLE, Sourced, sourced_text};
-use super::s3::S3Client;
+use super::s3::{S3Client, S3Error, S3Request};
 use super::{RemoteArgs, trust};
 use crate::output::{json, note, print, warn};
 use crate::terminal::one_line;
@@ -223,7 +224,7 @@ impl Session {
 
     /// Where clients on this machine reach the S3 port.
     pub(super) fn s3_location(&self, flag: Option<&str>) -> Result<S3Location, Failure> {
-        let server = self.call(&(), &GetMe {})?.server;
+        let Me { server, account_number, .. } = self.call(&(), &GetMe {})?;
         let parse = |url: &str| {
             Url::read(url.trim()).ok_or_else(|| {
                 Failure::usage(format!(
@@ -231,22 +232,56 @@ impl Session {
                 ))
             })
         };
-        let url = match flag.filter(|url| !url.is_empty()) {
-            Some(url) => parse(url)?,
-            None => on_same_host(parse(&server.s3)?, self.management_url()),
-        };
-        Ok(S3Location { url, region: server.region })
+        let flag = flag.filter(|url| !url.is_empty());
+        let (named, used) = (parse(flag.unwrap_or(&server.s3))?, self.management_url());
+        let is_remapped = Url::read(&server.management).is_some_and(|own| own.port != used.port);
+        let expected_account =
+            (flag.is_none() && named.is_loopback() && is_remapped).then_some(account_number);
+        let url = if flag.is_some() { named } else { on_same_host(named, used) };
+        Ok(S3Location { url, region: server.region, expected_account })
     }
 
     pub(super) fn s3(&self, args: &S3Args) -> Result<S3Client, Failure> {
-        let S3Location { url, region } = self.s3_location(args.url(self))?;
+        let at = self.s3_location(args.url(self))?;
+        if let Some(number) = &at.expected_account {
+            self.check_same_store(&at, number)?;
+        }
+        self.s3_client(&at, "s3", self.client.mode())
+    }
+
+    /// Another store may have the same key and buckets, as the source of a move has.
+    fn check_same_store(&self, at: &S3Location, account_number: &str) -> Result<(), Failure> {
+        let sts = self.s3_client(at, "sts", Mode::Normal)?;
+        let form = Bytes::from_static(b"Action=GetCallerIdentity&Version=2011-06-15");
+        let own = format!("<Account>{account_number}</Account>");
+        let response = match sts.send(&S3Request::form(), &form) {
+            Err(S3Error::Rejected { .. } | S3Error::Status(_)) => Bytes::new(),
+            sent => sent?.bytes()?,
+        };
+        if String::from_utf8_lossy(&response).contains(&own) {
+            return Ok(());
+        }
+        Err(Failure::failed(format!(
+            "the server's ports are remapped, and {} does not respond as the same store: set the URL \
+             of its S3 port with --s3-endpoint",
+            at.url.url()
+        )))
+    }
+
+    fn s3_client(
+        &self,
+        at: &S3Location,
+        service: &'static str,
+        mode: Mode,
+    ) -> Result<S3Client, Failure> {
+        let url = at.url.clone();
         let known = self.client.trust().cloned();
         let trust = url.tls.then(|| known.map_or_else(|| trust(self.server.ca()?.as_deref()), Ok));
         let http = HttpClient::pooled(url, trust.transpose()?);
         let http = http.map_err(|error| Failure::from_error(&error))?;
-        let signer = self.client.signer(&region, "s3");
+        let signer = self.client.signer(&at.region, service);
         let (runtime, interrupt) = (self.runtime.handle().clone(), self.interrupt.clone());
-        Ok(S3Client::new(http, signer, runtime, interrupt, self.client.mode()))
+        Ok(S3Client::new(http, signer, runtime, interrupt, mode))
     }
 
     /// From now on, Ctrl-C and SIGTERM fail S3 transfers instead of killing the process.
@@ -262,6 +297,8 @@ impl Session {
 pub(super) struct S3Location {
     pub(super) url: Url,
     pub(super) region: String,
+    /// Set if the URL may lead to another store: the server's own, although its ports are remapped.
+    expected_account: Option<String>,
 }
 
 /// A server without `s3.url` reports a loopback address, which is only right on its own machine.

@@ -544,6 +544,7 @@ impl OpenStore {
             place: Place {
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 s3: endpoints.s3.clone(),
+                management: endpoints.management.clone(),
                 region: endpoints.region.clone(),
             },
             console: endpoints.management.clone(),

@@ -68,6 +68,14 @@ class TwoStores(Case):
 
 
 class Imports(TwoStores):
+    def test_a_remapped_port_does_not_lead_a_command_to_the_source(self):
+        behind = Store(f's3.url = "{self.source.url}"')
+        self.addCleanup(behind.remove)
+        self.put("a")
+        for store, code, said in (behind, 1, "--s3-endpoint"), (self.source, 0, "content"):
+            remapped = Relay(store.management).url
+            self.assertIn(said, store.coffer("object", "cat", f"{self.bucket}/a", "--endpoint", remapped, code=code))
+
     def test_everything_carries_over(self):
         self.source.coffer("kms", "create", "payroll")
         fill(self.old, "payroll")

@@ -29,6 +29,13 @@ impl S3Request {
         Self { method, path: bucket.to_string(), query: String::new(), headers: HeaderMap::new() }
     }
 
+    /// For a call of STS, whose body is a form.
+    pub(crate) fn form() -> Self {
+        let (path, query, headers) = Default::default();
+        Self { method: Method::POST, path, query, headers }
+            .header("content-type", "application/x-www-form-urlencoded")
+    }
+
     pub(crate) fn object(method: Method, bucket: &BucketName, key: &ObjectKey) -> Self {
         let path = format!("{bucket}/{}", utf8_percent_encode(key.as_str(), PATH));
         Self { path, ..Self::bucket(method, bucket) }
