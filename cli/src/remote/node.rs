@@ -125,10 +125,7 @@ impl NodeCommand {
             Self::Remove { node, accept_loss, confirmation, args } => {
                 confirmation.check_possible()?;
                 Session::run(args.server, args.json, |session| {
-                    // Removing a node does not take the right to list them.
-                    if let Ok(list) = session.call(&(), &ListNodes::default()) {
-                        warn_of_upgrade(&list);
-                    }
+                    warn_of_upgrade(session);
                     confirmation.ask(&format!("Remove node {node}? Its shards are given up."))?;
                     let removed = session.call(&(), &RemoveNode { node, accept_loss })?;
                     let id = &removed.id;
@@ -150,6 +147,7 @@ impl DrainArgs {
             let kept = session.call(&(), &CancelNodeDrain { node: node.clone() })?;
             return session.report(&kept, &format!("Node {node} stays in the cluster."));
         }
+        warn_of_upgrade(session);
         let drained =
             session.call(&(), &DrainNode { node: node.clone(), preview: self.preview })?;
         if self.preview {
@@ -182,12 +180,14 @@ fn preview_removal(session: &Session, node: &str) -> Result<(), Failure> {
             "node {node} is running, so it would not be removed: use `coffer node drain`"
         )));
     }
-    warn_of_upgrade(&list);
+    warn_of_upgrade(session);
     session.would_delete(format!("node {} at {}, with its shards,", found.id, name(found)))
 }
 
 /// Removing the last node with the older version ends an upgrade, which the advice says.
-fn warn_of_upgrade(list: &Nodes) {
+fn warn_of_upgrade(session: &Session) {
+    // Removing a node does not need the permission to list nodes.
+    let Ok(list) = session.call(&(), &ListNodes::default()) else { return };
     if let Some(advice) = list.advice.iter().find(|it| it.contains("finish the upgrade")) {
         warn(advice);
     }

@@ -123,6 +123,8 @@ class Upgrade(Pair):
                 install(first, COFFER)
                 install(second, COFFER)
                 self.assertIn(f"an older version runs on {last.address}", first.coffer("node", "list"))
+                removal = first.coffer("node", "drain", last.address, "--dry-run", code=None, warnings=True)
+                self.assertIn("cannot be undone", removal)
                 # After this restart a new node leads, and writes the records.
                 install(last, self.previous)
                 self.assertIsNot(cluster.leader(), last)
