@@ -6,7 +6,7 @@ use std::time::Duration;
 use coffer_mgmt_api::{CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, Method, RULES_BODY_MAX};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
-use hyper::header::{CONTENT_TYPE, COOKIE};
+use hyper::header::{CONTENT_TYPE, COOKIE, IF_MATCH};
 use hyper::{Request, Response};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
@@ -27,7 +27,7 @@ pub(super) struct Call {
     pub(super) method: Method,
     /// The path with its query.
     pub(super) target: String,
-    pub(super) headers: Vec<(&'static str, String)>,
+    pub(super) if_match: Option<String>,
     pub(super) body: Bytes,
 }
 
@@ -59,8 +59,8 @@ impl Http {
             .method(call.method.as_str())
             .uri(format!("{}{}", self.origin, call.target))
             .header(CONSOLE_HEADER, CONSOLE_ACTS);
-        for (name, value) in &call.headers {
-            request = request.header(*name, value);
+        if let Some(tag) = &call.if_match {
+            request = request.header(IF_MATCH, tag);
         }
         if !call.body.is_empty() {
             request = request.header(CONTENT_TYPE, JSON_TYPE);

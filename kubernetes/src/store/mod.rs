@@ -153,8 +153,7 @@ impl Store {
             Some(_) => ("PutBucketPolicy", Method::Put),
             None => ("DeleteBucketPolicy", Method::Delete),
         };
-        let mut call = policy_call(method, bucket, policy);
-        call.headers.extend(tag.map(|tag| ("if-match", tag)));
+        let call = Call { if_match: tag, ..policy_call(method, bucket, policy) };
         self.send(operation, call).await.map(drop)
     }
 
@@ -202,14 +201,12 @@ fn read_key(path: &Path) -> Result<SignIn, String> {
 
 fn encode<E: Endpoint>(at: &E::At, request: &E) -> Call {
     let (target, body) = (api::target(at, request), api::body(request).into());
-    Call { method: E::LINE.method, target, headers: Vec::new(), body }
+    Call { method: E::LINE.method, target, if_match: None, body }
 }
 
 fn policy_call(method: Method, bucket: &BucketName, policy: Option<&Value>) -> Call {
     let body = policy.map(Value::to_string).unwrap_or_default().into();
-    // It makes the store return and obey the entity tags of policies, which S3 does not have.
-    let headers = vec![("x-coffer-conditional", "1".to_owned())];
-    Call { method, target: format!("{S3_PATH}{bucket}?policy"), headers, body }
+    Call { method, target: format!("{S3_PATH}{bucket}?policy"), if_match: None, body }
 }
 
 fn decode<E: Endpoint>(body: &[u8]) -> Result<E::Answer, StoreError> {
