@@ -27,10 +27,11 @@ use super::BackupError;
 use crate::documents::{self, PutDocument};
 use crate::drive::layout::{DrivePaths, named_drive};
 use crate::format::backup::{Link, WriterId};
+use crate::model::kinds::{self, DocumentKind};
 use crate::store::Store;
 
 /// The kind of the documents: one for each chain, and [`LOCKS`].
-const KIND: &str = "backup_lineage";
+const KIND: DocumentKind = kinds::BACKUP_LINEAGE;
 /// The document with the tokens in the names of this store's recent lock files.
 const LOCKS: &str = "locks";
 const VERSION: u8 = 1;
@@ -70,7 +71,6 @@ impl Record {
             name: name.to_owned(),
             expected_revision: None,
             bytes: Some(bytes.into()),
-            secret: false,
         };
         documents::access::put(store, &[put]).await.ok().map(|_| token)
     }

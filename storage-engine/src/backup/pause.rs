@@ -31,7 +31,6 @@ pub(crate) async fn resume(store: &Store) -> Result<(), DocumentError> {
         name: part.name(),
         expected_revision: None,
         bytes: None,
-        secret: false,
     };
     let removals: Vec<_> = store.paused()?.into_iter().map(removal).collect();
     if !removals.is_empty() {

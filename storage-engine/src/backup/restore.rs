@@ -24,6 +24,7 @@ use super::plan::Plan;
 use super::tiers::{is_tiered, make_local};
 use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::commit::group_name;
+use crate::documents::is_restored;
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
 use crate::drive::placement;
@@ -36,7 +37,7 @@ use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::limits::Limits;
 use crate::metadata::rows::{DocumentRow, ExtentRow, Row};
 use crate::metadata::state_machine::{Group, StateMachines};
-use crate::metadata::tables::{EXTENTS, TABLES};
+use crate::metadata::tables::{DOCUMENTS, EXTENTS, TABLES};
 use crate::model::all_groups;
 use crate::ports::{FileSystem, OpenMode, ShardKey, World};
 use crate::start::{self, EngineConfig, Loaded, Member};
@@ -285,7 +286,9 @@ impl Backup {
                 let id = TableId(id.ok_or(BackupError::Newer)?.0);
                 let table = self.repository.table(chunk).await?;
                 let mut transaction = group.writer.begin();
-                for (key, value) in table.rows() {
+                for (key, value) in
+                    table.rows().filter(|(key, _)| id != DOCUMENTS || is_restored(key))
+                {
                     transaction.put(id, key, value);
                 }
                 transaction.commit(position);

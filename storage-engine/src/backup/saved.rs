@@ -15,6 +15,7 @@ use super::tiers::SavedPieces;
 use super::{Backup, BackupError};
 use crate::bucket::{BucketInfo, create};
 use crate::compression::{BodyDecompressor, Codec};
+use crate::documents::DocumentKind;
 use crate::format::backup::{Blob, Chunk, Extent};
 use crate::format::crc64;
 use crate::metadata::MetadataError;
@@ -77,7 +78,7 @@ impl Backup {
     /// A document that is not sealed.
     pub fn document<'a>(
         &'a self,
-        kind: &'a str,
+        kind: DocumentKind,
         name: &'a str,
     ) -> BoxFuture<'a, Result<Option<Vec<u8>>, BackupError>> {
         Box::pin(async move {

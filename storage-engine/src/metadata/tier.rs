@@ -26,10 +26,11 @@ use super::rows::{DocumentRow, ExtentRow, ExtentRun, Piece, Row, VersionRow};
 use super::tables::{DOCUMENTS, LIFECYCLE_DUE, document_key};
 use super::{MetadataError, query};
 use crate::index::{IndexView, TableId};
+use crate::model::kinds::{self, DocumentKind};
 use crate::model::{PieceId, RestoreStatus, TIER_CLASSES, Tier, TierCounts};
 
 /// The kind of the documents that define tiers. Their names are the classes.
-pub(crate) const TIER: &str = "tier";
+pub(crate) const TIER: DocumentKind = kinds::TIER;
 const DOCUMENT_VERSION: u8 = 1;
 
 /// What the keys of a class's rows begin with.

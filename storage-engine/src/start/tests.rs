@@ -43,6 +43,7 @@ use crate::metadata::command::{Command, Outcome};
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::state_machine::{BatchEnd, Placed, Ticket};
 use crate::metadata::tables::document_key;
+use crate::model::kinds::{DocumentKind, USER};
 use crate::model::{CommandActor, ReadCondition, WriteCondition};
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::delete::{self, DeleteObject};
@@ -238,7 +239,7 @@ fn propose(world: &TestWorld, store: &Store, name: &str) -> Result<Outcome, Meta
 }
 
 fn has(store: &Store, name: &str) -> bool {
-    let key = document_key("kind", name);
+    let key = document_key(DocumentKind::unlisted("kind", false), name);
     store.view(GroupId::SYSTEM).get(DocumentRow::TABLE, &key).expect("reads").is_some()
 }
 
@@ -248,7 +249,7 @@ fn spoil(store: &Store, name: &str, spoilt: bool) {
     let mut groups = machines.states.groups_mut();
     let system = groups.find(|group| group.id == GroupId::SYSTEM).expect("there");
     let mut transaction = system.writer.begin();
-    let key = document_key("kind", name);
+    let key = document_key(DocumentKind::unlisted("kind", false), name);
     if spoilt {
         transaction.put(DocumentRow::TABLE, &key, &[0xff]);
     } else {
@@ -484,11 +485,10 @@ fn a_lost_identity_is_rebuilt_with_the_key_of_the_store_alone() {
     let start = |byte| world.runtime.run(open(config(byte), world.ports.clone()));
     let (store, _) = start(1).expect("it opens");
     let secret = PutDocument {
-        kind: "kind",
+        kind: USER,
         name: "secret".to_owned(),
         expected_revision: None,
         bytes: Some(zeroize::Zeroizing::new(b"sealed".to_vec())),
-        secret: true,
     };
     world.runtime.run(documents::access::put(&store, &[secret])).expect("written");
     world.runtime.run(close(&store)).expect("it closes");
@@ -505,7 +505,7 @@ fn a_lost_identity_is_rebuilt_with_the_key_of_the_store_alone() {
     assert!(rebuilt.iter().any(|line| line.contains("drive.id")), "{rebuilt:?}");
     let (store, report) = start(1).expect("it opens");
     assert!(report.mended.is_empty(), "{:?}", report.mended);
-    let found = documents::access::get(&store, "kind", "secret").expect("it opens");
+    let found = documents::access::get(&store, USER, "secret").expect("it opens");
     assert_eq!(&*found.expect("there").bytes, b"sealed");
 }
 

@@ -11,10 +11,11 @@ use crate::documents::{self, DocumentError, PutDocument};
 use crate::format::backup::{Manifest, Summary, WriterId};
 use crate::metadata::tier::{decode_document, encode_document};
 use crate::model::PieceId;
+use crate::model::kinds::{self, DocumentKind};
 use crate::store::Store;
 
 /// The kind of the documents. Their names are the hashes of manifests.
-pub(crate) const KIND: &str = "tier-backup";
+pub(crate) const KIND: DocumentKind = kinds::TIER_BACKUP;
 
 /// What a backup needs.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -24,13 +24,14 @@ use crate::metadata::query;
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 use crate::metadata::tier::{decode_document, encode_document};
+use crate::model::kinds::{self, DocumentKind};
 use crate::model::{Tier, TierLocation, TierProblem};
 use crate::planted::PlantedBug;
 use crate::ports::TierStore;
 use crate::store::Store;
 
 /// The kind of the documents. Their names are the classes of tiers.
-pub(super) const KIND: &str = "tier-copy";
+pub(super) const KIND: DocumentKind = kinds::TIER_COPY;
 /// The file which shows that a location is still the one that the tier was created in.
 const README: &str = "README";
 const README_TEXT: &[u8] =

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Completion, CopyVersion, ExtendedWrite, NewExtent, NewPart, PartBytes, PutVersion};
 use crate::model::WriteCondition;
+use crate::model::kinds::DocumentKind;
 
 /// One write of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +50,19 @@ pub struct DocumentWrite {
     pub sealed: bool,
     /// Its contents.
     pub bytes: Option<Vec<u8>>,
+}
+
+impl DocumentWrite {
+    /// The caller has sealed the bytes if the kind requires that.
+    pub(crate) fn new(
+        kind: DocumentKind,
+        name: &str,
+        expected_revision: Option<u64>,
+        bytes: Option<Vec<u8>>,
+    ) -> Self {
+        let (kind, sealed) = (kind.name().to_owned(), kind.is_sealed());
+        Self { kind, name: name.to_owned(), expected_revision, sealed, bytes }
+    }
 }
 
 impl Write {
