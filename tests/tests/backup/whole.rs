@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::{fs, thread};
 
-use coffer_tests::{Keys, Request, Signer, bytes_in, flip_a_byte, manage, pattern};
+use coffer_tests::{Keys, Request, Signer, Visitor, bytes_in, flip_a_byte, manage, pattern};
 use serde_json::json;
 
 use crate::backup::{Site, until};
@@ -95,6 +95,7 @@ fn secrets_come_back_only_with_their_key() {
     let (photos, anna, root) = (site.photos_in("photos"), reader(&site), site.server.keys.clone());
     fs::write(site.at("words"), "twelve letters or more\n").expect("ours");
     fs::write(site.at("wrong"), "ab".repeat(32)).expect("ours");
+    let console = Visitor::signed_in(&site.server, &root.access, &root.secret);
     site.run("backup create b", 0, "without the store key");
     site.run("backup create b --passphrase-file words", 0, "with the store key");
     site.run("backup create b", 0, "with the store key");
@@ -107,6 +108,8 @@ fn secrets_come_back_only_with_their_key() {
     site.run("restore b one --passphrase-file words", 0, "Backup 3 of");
     site.serve("one");
     assert_eq!(status_for(&site, &anna, "GET"), 200);
+    let console = Visitor::console(&site.server).with("cookie", console.cookie());
+    assert_eq!(console.ask("GET", "/api/v1/me", "").status, 401, "sessions are not restored");
 
     let said = site.run("restore b two --without-store-key", 0, "user anna of account root");
     assert!(said.contains("readonly") && said.contains(&anna.access), "{said}");
