@@ -119,6 +119,7 @@ pub(crate) async fn restore_objects(
             .await?;
         keys = open.into_iter().collect();
     }
+    super::settings::lower_quota(store, backup, from, into).await?;
     // Otherwise another backup may have the versions that this one could not give.
     if done.damaged == 0 {
         unfinished.finish(store, prefix).await?;

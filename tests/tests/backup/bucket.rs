@@ -71,6 +71,17 @@ fn nothing_that_is_there_is_replaced() {
 }
 
 #[test]
+fn a_restored_bucket_has_its_quota_even_if_it_held_more() {
+    let site = Site::new().with_photos();
+    for (copy, quota) in [("under", 10 << 20), ("over", 1_000)] {
+        site.run(&format!("bucket quota set photos {quota}"), 0, "");
+        site.run("backup create b", 0, "");
+        site.run(&format!("restore b --bucket photos --as {copy}"), 0, "Objects restored: 5.");
+        assert_eq!(site.json(&format!("bucket quota show {copy} --json"))["bytes"], quota);
+    }
+}
+
+#[test]
 fn what_was_rolled_back_since_the_backup_stays_so() {
     let site = Site::new().with_photos();
     let bad = [site.ok("PUT", "/photos/a/small", b"bad"), site.ok("DELETE", "/photos/parts", b"")];
