@@ -28,6 +28,10 @@ buckets:
         anyOf: [{type: integer}, {type: string}]
         minimum: 0
         pattern: '^[0-9]+(k|[MGTP]|[KMGTP]i)?$'
+      compression:
+        description: Which new objects are compressed. Without it, the bucket keeps the mode that it has.
+        type: string
+        enum: [default, "off", unencrypted, all]
       objectLock:
         description: Enables object lock, which can never be turned off.
         type: object
