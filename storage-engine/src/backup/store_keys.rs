@@ -8,6 +8,7 @@ use zeroize::Zeroizing;
 
 use super::repository::{Listed, if_whole};
 use super::{Backup, BackupError, Repository, Which};
+use crate::documents::DocumentKind;
 use crate::format::key_history::{KeyHistory, StoreKeys};
 use crate::format::store_key::{StoreKey, StoreKeyId};
 use crate::metadata::rows::{DocumentRow, Row};
@@ -81,7 +82,7 @@ impl Backup {
     /// Its documents of a kind, except those that its store key does not open.
     pub fn documents<'a>(
         &'a self,
-        kind: &'a str,
+        kind: DocumentKind,
         key: &'a StoreKey,
     ) -> BoxFuture<'a, Result<SavedDocuments, BackupError>> {
         Box::pin(async move {

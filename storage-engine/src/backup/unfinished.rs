@@ -15,10 +15,11 @@ use crate::bucket::Versioning;
 use crate::documents::{PutDocument, access};
 use crate::format::backup::Blob;
 use crate::metadata::tier::{decode_document, encode_document};
+use crate::model::kinds::{self, DocumentKind};
 use crate::store::Store;
 
 /// The kind of the documents. Each is named by a bucket's id and the hash of a prefix.
-const KIND: &str = "bucket-restore";
+const KIND: DocumentKind = kinds::BUCKET_RESTORE;
 
 /// The unfinished restores into one bucket that the running one may continue, itself included.
 pub(super) struct Unfinished {
@@ -105,7 +106,7 @@ impl Unfinished {
     ) -> Result<(), BackupError> {
         let name = format!("{}{}", self.stem, Blob::of(prefix.as_bytes()).name());
         let bytes = bytes.map(Into::into);
-        let put = PutDocument { kind: KIND, name, expected_revision: None, bytes, secret: false };
+        let put = PutDocument { kind: KIND, name, expected_revision: None, bytes };
         access::put(&store.urgent(), &[put]).await.map(drop).map_err(BackupError::store)
     }
 }
