@@ -10,6 +10,7 @@ use super::prune::Retention;
 use super::repository::row_files_of;
 use super::store_keys::last_with_replaced_key;
 use super::table_copy::{TableCopy, candidates};
+use super::tiers::TierCheck;
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase};
 use crate::background::index_check::{self, NotPassed};
@@ -21,7 +22,6 @@ use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::metadata::{MetadataError, query};
 use crate::model::all_groups;
-use crate::tier;
 
 /// How to make a backup.
 #[derive(Default)]
@@ -224,14 +224,13 @@ impl Snapshot {
         let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
         if summary.tiered.left_out() > 0 {
             // A backup that refers to lost pieces must not replace one that has their bytes.
-            summary.lacking += match tier::check::count_damaged(&self.store).await {
-                Ok(damaged) => damaged.max(pieces.damaged),
-                Err(problem) => {
-                    tier_problem = Some(problem);
-                    unreached = pieces.pieces.saturating_sub(pieces.damaged);
-                    pieces.pieces
-                }
-            };
+            let TierCheck { damaged, unchecked, problem } =
+                self.check_tiers(writer, &groups).await?;
+            // Those that were known to be damaged may be among the unchecked.
+            let lacking = (damaged + unchecked).max(pieces.damaged);
+            unreached = lacking - damaged.max(pieces.damaged);
+            summary.lacking += lacking;
+            tier_problem = problem;
             writer.lock().await?;
         }
         summary.written = writer.written;

@@ -10,7 +10,7 @@ use bytes::BytesMut;
 use coffer_types::{ExtentId, GroupId};
 use futures::TryStreamExt;
 
-use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
+use super::repository::{File, PACKS, PLACES, UNFINISHED, files_of, if_whole};
 use super::tiers::is_tiered;
 use super::writer::Writer;
 use super::{BackupError, Progress, Snapshot, chunks};
@@ -162,10 +162,7 @@ impl<'a, 'w> Packer<'a, 'w> {
     }
 
     async fn extents(&mut self, chunk: &Chunk) -> Result<Vec<Extent>, BackupError> {
-        let Some(table) = if_whole(self.writer.repository.table(chunk).await)? else {
-            self.writer.distrust((ROWS, chunk.rows)).await?;
-            return Err(BackupError::Changed(path((ROWS, chunk.rows))));
-        };
+        let table = self.writer.table(chunk).await?;
         let rows = table.rows().filter(|(key, row)| self.includes_tiers || !is_tiered(key, row));
         Ok(rows.map(|(key, value)| chunks::extent(key, value)).collect::<Result<_, _>>()?)
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use coffer_types::{ExtentId, Timestamp};
+use coffer_types::{ExtentId, GroupId, Timestamp};
 
 use super::chunks::Table;
 use super::prune::{self, Retention};
@@ -12,8 +12,9 @@ use super::restore::put_document;
 use super::writer::Writer;
 use super::{Backup, BackupError, Snapshot};
 use crate::documents::DocumentError;
+use crate::error::chain;
 use crate::extents::Pieces;
-use crate::format::backup::{Blob, Chunk, Manifest};
+use crate::format::backup::{Blob, Chunk, Manifest, Rows};
 use crate::index::Transaction;
 use crate::metadata::MetadataError;
 use crate::metadata::lifecycle::Source;
@@ -23,13 +24,23 @@ use crate::metadata::tables::{document_key, parse_extent_key};
 use crate::metadata::tier::{
     DamagedRow, DeletedPieceRow, StoredPiece, StoredTier, TIER, TierRow, decode_document,
 };
-use crate::model::{PieceId, TIER_CLASSES, Tier, TierCounts, TierProblem};
+use crate::model::{PieceId, TIER_CLASSES, Tier, TierCounts, TierProblem, all_groups};
 use crate::store::Store;
 use crate::tier::backups::{self, Pin, TargetContents};
+use crate::tier::check::Listing;
 
 /// Whether this row of `extents` is that of a piece.
 pub(super) fn is_tiered(key: &[u8], row: &[u8]) -> bool {
     key.starts_with(&PieceId::PREFIX) && ExtentRow::decode(row).is_ok_and(|it| it.piece().is_some())
+}
+
+/// The pieces in a chunk of `extents`.
+fn pieces_of(table: &Table) -> Result<Vec<StoredPiece>, MetadataError> {
+    let mut pieces = Vec::new();
+    for (key, value) in table.rows() {
+        pieces.extend(StoredPiece::of(parse_extent_key(key)?, &ExtentRow::decode(value)?));
+    }
+    Ok(pieces)
 }
 
 fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
@@ -38,7 +49,57 @@ fn unavailable(tier: &str, problem: &TierProblem) -> BackupError {
     ))
 }
 
+/// What the tiers have of the pieces that a backup refers to.
+#[derive(Default)]
+pub(super) struct TierCheck {
+    pub(super) damaged: u64,
+    /// Pieces whose tiers are unavailable.
+    pub(super) unchecked: u64,
+    /// The name of such a tier, and its problem.
+    pub(super) problem: Option<String>,
+}
+
 impl Snapshot {
+    /// Looks for the pieces in the rows that were copied. The store may have deleted some of them by
+    /// now, but the hold keeps their files.
+    pub(super) async fn check_tiers(
+        &self,
+        writer: &mut Writer<'_>,
+        groups: &[Rows],
+    ) -> Result<TierCheck, BackupError> {
+        let tiers = StoredTier::all(&self.store.view(GroupId::SYSTEM))?;
+        let (mut check, mut failed) = (TierCheck::default(), BTreeSet::<u8>::new());
+        for (group, rows) in all_groups().zip(groups) {
+            let mut listings = BTreeMap::new();
+            for StoredTier { tier, .. } in &tiers {
+                listings.insert(tier.class, (&tier.name, Listing::new(&self.store, tier, group)));
+            }
+            for chunk in &rows.chunks {
+                if chunk.packed.is_none() || !chunk.first.starts_with(&PieceId::PREFIX) {
+                    continue;
+                }
+                writer.lock().await?;
+                let pieces = pieces_of(&writer.table(chunk).await?)?;
+                for piece in pieces {
+                    let class = piece.piece.class;
+                    match listings.get_mut(&class) {
+                        None => check.damaged += 1,
+                        Some(_) if failed.contains(&class) => check.unchecked += 1,
+                        Some((name, listing)) => match listing.is_damaged(piece).await {
+                            Ok(is_damaged) => check.damaged += u64::from(is_damaged),
+                            Err(error) => {
+                                failed.insert(class);
+                                check.unchecked += 1;
+                                check.problem = Some(format!("{name}: {}", chain(&error)));
+                            }
+                        },
+                    }
+                }
+            }
+        }
+        Ok(check)
+    }
+
     pub(super) fn tier_counts(&self) -> Result<TierCounts, BackupError> {
         let mut counts = TierCounts::default();
         for group in self.store.data_groups() {

@@ -12,13 +12,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use coffer_types::Timestamp;
 
+use super::chunks::Table;
 use super::lineage::Lineage;
 use super::repository::{
     DAMAGED, File, LOCKS, Listed, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
 };
 use super::{BackupError, Progress, Stage};
 use crate::drive::layout::LITTER;
-use crate::format::backup::{Blob, Manifest};
+use crate::format::backup::{Blob, Chunk, Manifest};
 use crate::store::Store;
 
 const MARKER: &str = "coffer-backup";
@@ -183,6 +184,15 @@ impl<'a> Writer<'a> {
             progress.advance(file.1.len);
         }
         Ok(damaged)
+    }
+
+    /// The rows of a chunk that it counts on. If they are damaged, the next attempt writes them again.
+    pub(super) async fn table(&mut self, chunk: &Chunk) -> Result<Table, BackupError> {
+        if let Some(table) = if_whole(self.repository.table(chunk).await)? {
+            return Ok(table);
+        }
+        self.distrust((ROWS, chunk.rows)).await?;
+        Err(BackupError::Changed(path((ROWS, chunk.rows))))
     }
 
     pub(super) fn has(&self, file: File) -> bool {

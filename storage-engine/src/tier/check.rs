@@ -18,6 +18,7 @@ use crate::metadata::rows::{ExtentRow, Row};
 use crate::metadata::tables::{EXTENTS, parse_extent_key};
 use crate::metadata::tier::{self, StoredPiece, StoredTier};
 use crate::model::{PieceId, Tier, TierProblem};
+use crate::ports::TierFile;
 use crate::store::Store;
 
 /// Each node's job: examines the pieces whose reads have failed on this node.
@@ -98,7 +99,7 @@ async fn examine(
             tracing::error!(tier, file, %problem, "a tier is damaged: see `coffer object unreadable`");
         }
     }
-    Ok(is_listed(store, group, id)?)
+    Ok(is_damaged)
 }
 
 /// A piece that was deleted meanwhile does not get on the list.
@@ -128,55 +129,59 @@ pub(crate) async fn scrub(store: &Store) -> Result<u64, MetadataError> {
     Ok(damaged)
 }
 
-/// The same for a backup, which fails with the name and the problem of a tier that cannot be checked.
-pub(crate) async fn count_damaged(store: &Store) -> Result<u64, String> {
-    let mut damaged = 0;
-    let tiers = StoredTier::all(&store.view(GroupId::SYSTEM)).map_err(|error| chain(&error))?;
-    for StoredTier { tier, .. } in tiers {
-        let checked = async {
-            if status::counts(store, tier.class)?.pieces > 0 {
-                for group in store.data_groups() {
-                    check_group(store, &tier, group, &mut damaged).await?;
-                }
-            }
-            Ok::<_, WorkError>(())
-        };
-        checked.await.map_err(|error| format!("{}: {}", tier.name, chain(&error)))?;
-    }
-    Ok(damaged)
-}
-
 async fn check_group(
     store: &Store,
     tier: &Tier,
     group: GroupId,
     damaged: &mut u64,
 ) -> Result<(), WorkError> {
-    let (remote, prefix) = (store.extents().tiers().store()?, tier.piece_prefix(group));
-    let (mut files, mut listed_to) = (VecDeque::new(), Some(String::new()));
-    let mut after = None;
+    let (mut listing, mut after) = (Listing::new(store, tier, group), None);
     loop {
         let page = next_pieces(store, group, &mut after)?;
         for piece in page.into_iter().filter(|it| it.piece.class == tier.class) {
-            // Names sort like ids, so the listing is read once.
-            let name = tier.piece_name(piece.id, piece.piece.nonce);
-            while let Some(last) = listed_to.as_ref().filter(|last| **last < name) {
-                files = remote.list(&tier.location, &prefix, last).await?.into();
-                listed_to = files.back().map(|file| file.name.clone()).filter(|it| it > last);
-            }
-            while files.pop_front_if(|file| file.name < name).is_some() {}
-            let is_there = files.front().is_some_and(|it| it.name == name && it.len == piece.len);
-            // A piece that was written after its page of the listing is found by the read.
-            if !is_there || is_listed(store, group, piece.id)? {
-                let len = piece.len;
-                *damaged += u64::from(examine(store, tier, group, piece, len).await?);
-            }
+            let id = piece.id;
+            *damaged += u64::from(listing.is_damaged(piece).await? && is_listed(store, group, id)?);
         }
         jobs::progress();
         if after.is_none() {
             return Ok(());
         }
         store.world().runtime.pause().await;
+    }
+}
+
+/// The files of one group in a tier. Their names sort like the ids of pieces, so it is read once.
+pub(crate) struct Listing<'a> {
+    store: &'a Store,
+    tier: &'a Tier,
+    group: GroupId,
+    files: VecDeque<TierFile>,
+    /// The last name that was read; `None` at the end.
+    listed_to: Option<String>,
+}
+
+impl<'a> Listing<'a> {
+    pub(crate) fn new(store: &'a Store, tier: &'a Tier, group: GroupId) -> Self {
+        Self { store, tier, group, files: VecDeque::new(), listed_to: Some(String::new()) }
+    }
+
+    /// Looks for the file of a piece, and records the result. Pieces must come in the order of their ids.
+    pub(crate) async fn is_damaged(&mut self, piece: StoredPiece) -> Result<bool, WorkError> {
+        let (store, tier, group) = (self.store, self.tier, self.group);
+        let name = tier.piece_name(piece.id, piece.piece.nonce);
+        while let Some(last) = self.listed_to.as_ref().filter(|last| **last < name) {
+            let (remote, prefix) = (store.extents().tiers().store()?, tier.piece_prefix(group));
+            self.files = remote.list(&tier.location, &prefix, last).await?.into();
+            self.listed_to = self.files.back().map(|file| file.name.clone()).filter(|it| it > last);
+        }
+        while self.files.pop_front_if(|file| file.name < name).is_some() {}
+        let is_there = self.files.front().is_some_and(|it| it.name == name && it.len == piece.len);
+        if is_there && !is_listed(store, group, piece.id)? {
+            return Ok(false);
+        }
+        // A piece that was written after its page of the listing is found by the read.
+        let len = piece.len;
+        examine(store, tier, group, piece, len).await
     }
 }
 

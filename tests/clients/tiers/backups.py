@@ -185,6 +185,13 @@ class Backups(TierCase):
         with held(relay, "GET .*/packs/"):
             node.manage("POST", "backups", {"target": "target://far"}).expect(202)
             wait("progress", lambda: b"Checking the last backup" in node.manage("GET", "backups/state").body)
+            # The snapshot refers to this file, although the store no longer does when it is checked.
+            node.announced.append("is missing objects")
+            self.minio.s3.delete_object(Bucket=self.remote, Key=self.files().pop())
+            for key in bodies:
+                s3.delete_object(Bucket="data", Key=key)
+            await_tier(node, versions=0)
+        wait("it is incomplete", lambda: node.cli_json("backup", "status")["jobs"][0]["state"] == "damaged")
 
     def test_an_older_backup_runs_beside_its_original(self):
         relay = self.relay()
