@@ -66,12 +66,7 @@ impl Record {
         self.tokens.push(token);
         self.tokens.drain(..self.tokens.len().saturating_sub(TOKENS_MAX));
         let bytes = crate::encoding::append(&self, vec![VERSION]).expect("only plain fields");
-        let put = PutDocument {
-            kind: KIND,
-            name: name.to_owned(),
-            expected_revision: None,
-            bytes: Some(bytes.into()),
-        };
+        let put = PutDocument::new(KIND, name.to_owned(), Some(bytes));
         documents::access::put(store, &[put]).await.ok().map(|_| token)
     }
 }

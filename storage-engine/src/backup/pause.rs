@@ -26,12 +26,7 @@ pub(super) fn pause_jobs(system: &mut Group) -> Result<(), MetadataError> {
 
 /// Resumes all that is paused.
 pub(crate) async fn resume(store: &Store) -> Result<(), DocumentError> {
-    let removal = |part: Paused| PutDocument {
-        kind: Paused::KIND,
-        name: part.name(),
-        expected_revision: None,
-        bytes: None,
-    };
+    let removal = |part: Paused| PutDocument::new(Paused::KIND, part.name(), None);
     let removals: Vec<_> = store.paused()?.into_iter().map(removal).collect();
     if !removals.is_empty() {
         access::put(&store.urgent(), &removals).await?;

@@ -105,8 +105,7 @@ impl Unfinished {
         bytes: Option<Vec<u8>>,
     ) -> Result<(), BackupError> {
         let name = format!("{}{}", self.stem, Blob::of(prefix.as_bytes()).name());
-        let bytes = bytes.map(Into::into);
-        let put = PutDocument { kind: KIND, name, expected_revision: None, bytes };
+        let put = PutDocument::new(KIND, name, bytes);
         access::put(&store.urgent(), &[put]).await.map(drop).map_err(BackupError::store)
     }
 }

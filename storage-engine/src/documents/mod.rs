@@ -35,6 +35,13 @@ pub struct PutDocument {
     pub bytes: Option<zeroize::Zeroizing<Vec<u8>>>,
 }
 
+impl PutDocument {
+    /// Writes these bytes, or removes the document, whatever its revision.
+    pub(crate) fn new(kind: DocumentKind, name: String, bytes: Option<Vec<u8>>) -> Self {
+        Self { kind, name, expected_revision: None, bytes: bytes.map(Into::into) }
+    }
+}
+
 /// Whether a restore keeps the document whose row has this key.
 pub(crate) fn is_restored(key: &[u8]) -> bool {
     let mut dropped = DocumentKind::ALL.iter().filter(|kind| !kind.is_restored());

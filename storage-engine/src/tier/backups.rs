@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use coffer_types::{ExtentId, GroupId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{document, put_documents};
+use super::put_documents;
 use crate::documents::{self, DocumentError, PutDocument};
 use crate::format::backup::{Manifest, Summary, WriterId};
 use crate::metadata::tier::{decode_document, encode_document};
@@ -84,7 +84,7 @@ pub(crate) fn dependent(store: &Store) -> Result<DependentBackups, DocumentError
 }
 
 pub(crate) async fn pin(store: &Store, name: String, pin: &Pin) -> Result<(), DocumentError> {
-    put_documents(store, &[document(KIND, name, Some(pin.encode()))]).await.map(drop)
+    put_documents(store, &[PutDocument::new(KIND, name, Some(pin.encode()))]).await.map(drop)
 }
 
 /// What pruning has seen of a backup target.
@@ -109,14 +109,14 @@ pub(crate) async fn follow(store: &Store, target: TargetContents) -> Result<(), 
     let added = added.filter_map(|(name, pin)| Some((name, Some(foreign(pin.as_ref()?)))));
     let gone = pins.iter().filter(|(name, pin)| is_gone(name, pin)).map(|(name, _)| (name, None));
     let puts: Vec<_> =
-        added.chain(gone).map(|(name, it)| document(KIND, name.clone(), it)).collect();
+        added.chain(gone).map(|(name, it)| PutDocument::new(KIND, name.clone(), it)).collect();
     write(store, &puts).await
 }
 
 /// Gives up the backups from before a time, whose targets are no longer used. Returns their number.
 pub(crate) async fn release(store: &Store, before: Timestamp) -> Result<usize, DocumentError> {
     let old = pins(store)?.into_iter().filter(|(_, pin)| pin.time < before);
-    let puts: Vec<_> = old.map(|(name, _)| document(KIND, name, None)).collect();
+    let puts: Vec<_> = old.map(|(name, _)| PutDocument::new(KIND, name, None)).collect();
     write(store, &puts).await.map(|()| puts.len())
 }
 

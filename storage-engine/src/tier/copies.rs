@@ -19,7 +19,8 @@ use coffer_types::GroupId;
 use futures::TryStreamExt;
 use serde::{Deserialize, Serialize};
 
-use super::{WorkError, document, heartbeat, put_documents, unique_number};
+use super::{WorkError, heartbeat, put_documents, unique_number};
+use crate::documents::PutDocument;
 use crate::metadata::query;
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
@@ -115,7 +116,7 @@ pub(super) async fn claim(store: &Store, tier: &Tier) -> Result<(), TierProblem>
 /// Removes this copy's files from a tier that it no longer uses.
 pub(super) async fn leave(store: &Store, tier: &Tier) -> Result<(), WorkError> {
     let (remote, own) = (store.extents().tiers().store()?, identity(store, tier)?.markers);
-    put_documents(store, &[document(KIND, tier.class.to_string(), None)]).await?;
+    put_documents(store, &[PutDocument::new(KIND, tier.class.to_string(), None)]).await?;
     for marker in list_markers(&**remote, tier).await?.iter().filter(|it| own.contains(it)) {
         remote.remove(&tier.location, marker).await?;
     }
@@ -195,7 +196,7 @@ impl Registration {
         own.markers.extend(recent.into_iter().chain([marker.clone()]));
         own.places = places(store);
         let bytes = Some(encode_document(own));
-        put_documents(store, &[document(KIND, tier.class.to_string(), bytes)]).await?;
+        put_documents(store, &[PutDocument::new(KIND, tier.class.to_string(), bytes)]).await?;
         let body = vec![Bytes::from(own.places.join("\n") + "\n")];
         store.extents().tiers().store()?.put(&standard_class(tier), &marker, body).await?;
         (self.marker, self.age) = (Some(marker), 0);

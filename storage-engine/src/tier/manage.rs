@@ -4,7 +4,7 @@ use bytes::Bytes;
 use coffer_types::{BucketName, GroupId, ObjectKey};
 use futures::TryStreamExt;
 
-use super::{copies, document, propose, put_documents, status, unique_number};
+use super::{copies, propose, put_documents, status, unique_number};
 use crate::documents::{DocumentError, PutDocument};
 use crate::error::ErrorKind;
 use crate::metadata::command::TierCommand;
@@ -215,7 +215,8 @@ pub(crate) async fn change(store: &Store, class: u8, change: TierChange) -> Resu
 async fn resume(store: &Store, class: u8) -> Result<(), TierError> {
     let part = Paused::Tier(class);
     if store.is_paused(part)? {
-        put_documents(&store.unaudited(), &[document(Paused::KIND, part.name(), None)]).await?;
+        put_documents(&store.unaudited(), &[PutDocument::new(Paused::KIND, part.name(), None)])
+            .await?;
     }
     Ok(())
 }
@@ -252,7 +253,7 @@ pub(crate) async fn delete(store: &Store, class: u8, force: bool) -> Result<(), 
 }
 
 fn write(class: u8, revision: u64, tier: Option<&Tier>) -> PutDocument {
-    let put = document(TIER, class.to_string(), tier.map(encode_document));
+    let put = PutDocument::new(TIER, class.to_string(), tier.map(encode_document));
     PutDocument { expected_revision: Some(revision), ..put }
 }
 

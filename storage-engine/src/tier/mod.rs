@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use coffer_types::GroupId;
 
-use crate::documents::{self, DocumentError, DocumentKind, PutDocument};
+use crate::documents::{self, DocumentError, PutDocument};
 use crate::metadata::command::{TierCommand, VersionKey};
 use crate::metadata::{Command, MetadataError, Outcome};
 use crate::store::Store;
@@ -66,10 +66,6 @@ async fn propose(
 /// Writes or removes documents. They are small, and a full store needs its tiers most.
 async fn put_documents(store: &Store, puts: &[PutDocument]) -> Result<u64, DocumentError> {
     documents::access::put(&store.urgent(), puts).await
-}
-
-fn document(kind: DocumentKind, name: String, bytes: Option<Vec<u8>>) -> PutDocument {
-    PutDocument { kind, name, expected_revision: None, bytes: bytes.map(Into::into) }
 }
 
 /// A number that other copies of this store do not draw, even if they were forked with its memory.
