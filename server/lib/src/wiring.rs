@@ -140,6 +140,21 @@ pub(crate) async fn open(
     Ok(OpenStore { took: begun.elapsed(), ..store })
 }
 
+fn bucket_activity(engine: &Engine, access: &Access) -> BucketActivity {
+    let (key_service, tiers) = (engine.key_service_status(), engine.tiers());
+    let unknown =
+        [key_service.is_err().then_some("key_service"), tiers.is_err().then_some("tiers")];
+    BucketActivity {
+        lifecycle: engine.lifecycle_counters(),
+        encryption: engine.encryption_counters(),
+        store_key_overlaps: engine.store_key_status().is_ok_and(|key| key.previous.is_some()),
+        key_service: key_service.unwrap_or_default(),
+        tiers: tiers.unwrap_or_default(),
+        unknown: unknown.into_iter().flatten().collect(),
+        throttled_requests: access.throttled_requests(),
+    }
+}
+
 /// Creates everything above the engine.
 fn assemble(
     settings: &Settings,
@@ -567,16 +582,7 @@ impl OpenStore {
             providers: Box::new(move || providers.provider_status()),
             registries: Box::new(move || registries.metrics()),
             declarative: Box::new(move || declarative.declarative_stats()),
-            bucket_activity: Box::new(move || BucketActivity {
-                lifecycle: counting.lifecycle_counters(),
-                encryption: counting.encryption_counters(),
-                store_key_overlaps: counting
-                    .store_key_status()
-                    .is_ok_and(|key| key.previous.is_some()),
-                key_service: counting.key_service_status().unwrap_or_default(),
-                tiers: counting.tiers().unwrap_or_default(),
-                throttled_requests: limiter.throttled_requests(),
-            }),
+            bucket_activity: Box::new(move || bucket_activity(&counting, &limiter)),
             audit_file: None,
             site: Box::new(move || sites.led_pair()),
             alerts: Box::new(move || alerts.latest()),

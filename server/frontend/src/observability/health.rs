@@ -123,6 +123,8 @@ pub struct BucketActivity {
     pub key_service: KeyServiceStatus,
     /// The tiers.
     pub tiers: Vec<TierStatus>,
+    /// The checks of those two whose state could not be read.
+    pub unknown: Vec<&'static str>,
     /// Requests that a rate limit has rejected.
     pub throttled_requests: u64,
 }
@@ -229,6 +231,9 @@ pub(crate) struct Health {
     /// The tiers. Their problems name other servers, so they are not public.
     #[serde(skip)]
     pub(crate) tiers: Vec<TierStatus>,
+    /// See [`BucketActivity::unknown`].
+    #[serde(skip)]
+    pub(crate) unknown: Vec<&'static str>,
     /// The cluster as this node sees it; absent without peers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<ClusterHealth>,
@@ -513,7 +518,7 @@ impl Lifecycle {
         let certificate = self.certificate_health();
         let audit_file = self.audit_file();
         let jobs = self.background_jobs();
-        let BucketActivity { key_service, tiers, .. } = self.bucket_activity().unwrap_or_default();
+        let activity = self.bucket_activity().unwrap_or_default();
         let state = if self.stopping.load(Ordering::Relaxed) {
             State::Stopping
         } else if vitals.is_none() {
@@ -527,8 +532,7 @@ impl Lifecycle {
             || protection.as_ref().is_some_and(Drives::need_scrub)
             || audit_file.as_ref().is_some_and(|file| file.problem.is_some())
             || certificate.as_ref().is_some_and(|certificate| !certificate.valid)
-            || lacks_keys(&key_service)
-            || tiers.iter().any(TierStatus::has_unreadable)
+            || activity.fails_a_check()
             || cluster.as_ref().is_some_and(|cluster| !cluster.healthy)
         {
             State::Degraded
@@ -553,8 +557,9 @@ impl Lifecycle {
             jobs,
             clock_jump: status.as_ref().and_then(|it| it.clock_jump).map(|it| it.to_string()),
             providers: self.providers(),
-            key_service,
-            tiers,
+            key_service: activity.key_service,
+            tiers: activity.tiers,
+            unknown: activity.unknown,
             certificate,
             cluster,
         };

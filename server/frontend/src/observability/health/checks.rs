@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 use coffer_mgmt_api::Drives;
 use coffer_storage_engine::jobs::JobStatus;
 use coffer_storage_engine::keys::KeyServiceState;
+use coffer_storage_engine::tier::TierStatus;
 use serde::Serialize;
 
-use super::{Health, State};
+use super::{BucketActivity, Health, State};
 
 /// The result of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -39,6 +40,15 @@ impl Check {
             (None, None) => Status::Ok,
         };
         Self { name, status, message: failure.or(warning) }
+    }
+}
+
+impl BucketActivity {
+    /// Whether the tiers or the key service may keep objects from being read.
+    pub(super) fn fails_a_check(&self) -> bool {
+        super::lacks_keys(&self.key_service)
+            || self.tiers.iter().any(TierStatus::has_unreadable)
+            || !self.unknown.is_empty()
     }
 }
 
@@ -95,6 +105,9 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
         let alerted = health.tiers.iter().find(|it| coffer_transfer::tiers::alert(it).is_some());
         let warning = alerted.map(|it| format!("the tier {} needs attention", it.tier.name));
         checks.push(Check::new("tiers", failure, warning));
+    }
+    for &name in &health.unknown {
+        checks.push(Check::new(name, Some("its state cannot be read".to_owned()), None));
     }
     if let Some(file) = &health.audit_file {
         let behind = file.problem.as_ref().map(|_| "the audit file is behind".to_owned());
@@ -168,7 +181,7 @@ mod tests {
     use coffer_storage_engine::metadata::MetadataError;
 
     use crate::observability::health::tests::vitals;
-    use crate::observability::health::{Lifecycle, Vitals};
+    use crate::observability::health::{BucketActivity, Lifecycle, State, Vitals};
 
     fn failing(vitals: Vitals) -> Vec<&'static str> {
         let lifecycle = Lifecycle::begin();
@@ -200,6 +213,17 @@ mod tests {
         let failure = EngineFailure { why, restart_mends: true };
         corrupt.failure = Box::new(move || Some(failure.clone()));
         assert_eq!(failing(corrupt), ["index", "writes"]);
+    }
+
+    #[test]
+    fn a_state_that_cannot_be_read_fails_its_check() {
+        let (lifecycle, mut unread) = (Lifecycle::begin(), vitals(EngineStatus::default(), &[]));
+        unread.bucket_activity =
+            Box::new(|| BucketActivity { unknown: vec!["tiers"], ..BucketActivity::default() });
+        lifecycle.serving(unread);
+        let health = lifecycle.health();
+        assert!(matches!(health.state, State::Degraded));
+        assert_eq!(health.failing_checks, ["tiers"]);
     }
 
     #[test]
