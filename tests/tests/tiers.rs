@@ -26,7 +26,7 @@ fn in_minio() {
         ("objects.py", "Objects", 5),
         ("management.py", "Management", 6),
         ("faults.py", "Faults", 4),
-        ("backups.py", "Backups", 6),
+        ("backups.py", "Backups", 7),
         ("recovery.py", "Recovery", 6),
     ];
     run(&["minio", "mc"], &classes);
