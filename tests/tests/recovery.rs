@@ -24,5 +24,5 @@ fn restores_keep_later_attributes_and_fill_a_destination() {
 
 #[test]
 fn contents_of_replicas() {
-    event_script("replica_contents.py").passes(7, LIMIT);
+    event_script("replica_contents.py").passes(8, LIMIT);
 }

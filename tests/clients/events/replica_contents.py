@@ -21,8 +21,8 @@ EVERYONE = "http://acs.amazonaws.com/groups/global/AllUsers"
 class FlakyLink:
     """A TCP relay that cuts each connection after it has carried `limit` bytes to the server."""
 
-    def __init__(self, test, port, limit):
-        self.port, self.limit, self.carried = port, limit, []
+    def __init__(self, test, port, limit, after_piece=lambda: None):
+        self.port, self.limit, self.carried, self.after_piece = port, limit, [], after_piece
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
         test.addCleanup(self.listener.close)
@@ -43,6 +43,7 @@ class FlakyLink:
                 sink.sendall(data)
                 sizes.append(len(data))
                 left -= len(data)
+                self.after_piece()
             sink.shutdown(socket.SHUT_WR)
 
 
@@ -142,6 +143,26 @@ class TwoStores(migration.Case):
         for key, options in ("whole", {}), ("parts", {}), ("sealed", CUSTOMER):
             self.assert_same_object(bucket, key, **options)
         self.assertLess(sum(link.carried), 2 * (15 << 20))
+
+    def test_a_replica_in_transit_ends_with_its_key(self):
+        held, released = threading.Event(), threading.Event()
+
+        def hold():
+            if sum(link.carried) > 100_000:
+                held.set()
+                released.wait(20)
+
+        bucket, link = self.create(), FlakyLink(self, self.other.port, 1 << 30, hold)
+        key = self.other.user("sender", "administrator")
+        add_target(self.store, "held", link.url, key=key)
+        self.s3.put_object(Bucket=bucket, Key="late", Body=os.urandom(900_000))
+        replicate(self.store, bucket, "held")
+        self.addCleanup(self.s3.delete_bucket_replication, Bucket=bucket)
+        self.assertTrue(held.wait(20))
+        self.other.coffer("key", "disable", key.access)
+        released.set()
+        status_when(self.store, bucket, KIND, lambda it: it["error"] or it["state"] == "current")
+        self.assertEqual(versions(self.far, bucket), [])
 
     def test_acls_follow_only_if_asked(self):
         bucket = self.create(ObjectOwnership="ObjectWriter")

@@ -5,15 +5,18 @@ mod sections;
 mod transfers;
 mod validate;
 
+use std::sync::Arc;
+
 use coffer_access::acl::Acl;
 use coffer_access::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, ReplicateObject};
-use coffer_access::{AuthType, Authorized};
+use coffer_access::{AuthType, Authorized, Denied, Headers};
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::feed::{Placement, RemoteChange, VersionIdentity};
 use coffer_storage_engine::import::NEWER_REPLICA;
 use coffer_storage_engine::keys::{DefaultEncryption, EncryptionRequest};
 use coffer_storage_engine::object::delete::DeleteObject;
+use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
     ObjectError, VersionId, VersionInfo, WriteCondition, WriteOptions,
@@ -24,7 +27,7 @@ use hyper::header::{CONTENT_LENGTH, HeaderMap, HeaderValue};
 use s3s::{Body, S3Request, S3Response};
 
 use self::content::Incoming;
-use self::sections::Sections;
+use self::sections::{Recheck, Sections};
 use self::transfers::TransferId;
 pub(crate) use self::transfers::Transfers;
 use super::protocol::{self, Action, Content, GREETING, Hints, MESSAGE, Message, READY};
@@ -93,11 +96,16 @@ pub(crate) fn respond(
         }
         let bucket = api.bucket(&bucket)?;
         let allowed = asked.may(ReceiveReplicas, BucketRef::from(&bucket))?;
-        let (Message { key, version, action, hints }, body) = read_message(&asked, request).await?;
+        let (revision, copy) = (api.access.revision(), asked.with_headers(&request.headers));
+        let (message, mut body) = read_message(&asked, request).await?;
+        let Message { key, version, action, hints } = message;
         let find = asked.may(
             ReplicateObject,
             NamedVersion { bucket: &bucket, key: key.clone(), version: None }.get(),
         )?;
+        let mut recheck = recheck_after(api, revision, copy, find.input().clone());
+        recheck()?;
+        body.recheck = Some(recheck);
         let receiver = Receiver { api, asked, bucket, allowed, key, version, hints };
         let Receiver { allowed, version, .. } = &receiver;
         let is_find = matches!(action, Action::Find);
@@ -115,6 +123,24 @@ pub(crate) fn respond(
             }
         }
         Ok(S3Response::with_headers(Body::empty(), headers))
+    })
+}
+
+/// Authenticates and authorizes a request again whenever users, keys or policies have changed since
+/// `revision`. The other site of a pair has no policies, and is stopped by the write fence.
+fn recheck_after(api: &Api, mut revision: u64, asked: S3Call, object: GetObject) -> Recheck {
+    let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
+    Box::new(move || -> Result<(), Denied> {
+        access.refresh().map_err(|_| Denied::NotAllowed)?;
+        let current = access.revision();
+        if current != revision && !asked.principal.is_site() {
+            let sender = access.still_valid(&asked.principal, &asked.sent, clock.wall())?;
+            let from = (&asked.sent, &asked.headers as &dyn Headers);
+            access.authorize(&sender, from, ReceiveReplicas, object.bucket.clone())?;
+            access.authorize_or_missing(&sender, from, ReplicateObject, object.clone())?;
+            revision = current;
+        }
+        Ok(())
     })
 }
 

@@ -5,11 +5,15 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
+use coffer_access::Denied;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 
 use crate::error::BodyFailure;
+
+/// Fails once the sender of a request may no longer write.
+pub(super) type Recheck = Box<dyn FnMut() -> Result<(), Denied> + Send>;
 
 /// As a [`Body`], it ends with the current section.
 pub(super) struct Sections {
@@ -20,6 +24,8 @@ pub(super) struct Sections {
     pub(super) algorithms: Vec<ChecksumAlgorithm>,
     /// What the next section must have.
     pub(super) checksums: Vec<ChecksumValue>,
+    /// Runs when a piece has arrived, because the sender can hold any of them back.
+    pub(super) recheck: Option<Recheck>,
 }
 
 impl Sections {
@@ -30,6 +36,7 @@ impl Sections {
             remaining: 0,
             algorithms: Vec::new(),
             checksums: Vec::new(),
+            recheck: None,
         }
     }
 
@@ -62,6 +69,9 @@ impl Body for Sections {
         }
         while self.buffered.is_empty() {
             self.buffered = ready!(self.upload.as_mut().poll_piece(cx)?).ok_or(BodyFailure::Cut)?;
+        }
+        if let Some(recheck) = &mut self.recheck {
+            recheck()?;
         }
         let length = self.buffered.len().min(usize::try_from(self.remaining).unwrap_or(usize::MAX));
         self.remaining -= length as u64;
