@@ -143,10 +143,11 @@ impl Iam {
             iam.check_may_choose_ids(&create)?;
             let mut ledger = Ledger::read(&iam)?;
             let mut importer = Importer::new(&iam, &create, import.changes);
-            importer.owned = ledger.take(&import, &importer.draft.directory, importer.account.id);
+            (importer.owned, importer.deleted) =
+                ledger.take(&import, &importer.draft.directory, importer.account.id);
             importer.run(&import)?;
-            let Importer { mut draft, outcome, owned, .. } = importer;
-            let record = ledger.store(&import, owned);
+            let Importer { mut draft, outcome, owned, deleted, .. } = importer;
+            let record = ledger.store(&import, deleted.into_iter().chain(owned).collect());
             let ImportOutcome { created, updated, removed, .. } = &outcome;
             let has_changes = record.is_some() || created.len() + updated.len() > 0;
             if !dry_run && outcome.rejected.is_empty() && has_changes {
@@ -183,6 +184,8 @@ struct Importer<'a> {
     outcome: ImportOutcome,
     /// What imports from this source have created.
     owned: Entries,
+    /// The users and keys that they created, and that were deleted here since.
+    deleted: Entries,
     /// By lower-case name. This and the counts avoid a scan of the directory for each entry.
     users: HashMap<String, Arc<User>>,
     user_count: usize,
@@ -196,7 +199,7 @@ impl<'a> Importer<'a> {
         changes: Changes,
     ) -> Self {
         let account = iam.access.account(request.input().0).expect("accounts are never removed");
-        let (outcome, owned, users, user_count, key_counts) = Default::default();
+        let (outcome, owned, deleted, users, user_count, key_counts) = Default::default();
         let draft = iam.draft();
         Self {
             iam,
@@ -206,6 +209,7 @@ impl<'a> Importer<'a> {
             draft,
             outcome,
             owned,
+            deleted,
             users,
             user_count,
             key_counts,
@@ -278,6 +282,8 @@ impl<'a> Importer<'a> {
             self.owned.insert(entry.clone(), id);
         }
         match added {
+            // It undoes a revocation, so it needs the confirmation of a change.
+            Ok(Added::New) if self.deleted.contains_key(&entry) => self.outcome.updated.push(entry),
             Ok(Added::New) => self.outcome.created.push(entry),
             Ok(Added::Unchanged) => self.outcome.unchanged += 1,
             Ok(Added::Updated) => self.outcome.updated.push(entry),
@@ -303,6 +309,17 @@ impl<'a> Importer<'a> {
             Changes::Follow => return Ok(None),
         };
         Err(IamError::Invalid(format!("it already exists here, with {difference}{advice}")))
+    }
+
+    /// Whether a missing user or key stays missing, because it was deleted here.
+    fn stays_deleted(&self, entry: &str) -> Result<bool, IamError> {
+        let is_deleted = self.deleted.contains_key(entry);
+        if is_deleted && self.changes == Changes::Reject {
+            let message =
+                "it was deleted here; --skip leaves it out, and --follow creates it again";
+            return Err(IamError::Invalid(message.to_owned()));
+        }
+        Ok(is_deleted && self.changes == Changes::Report)
     }
 
     fn add_policy(&mut self, entry: &str, new: &ImportedPolicy) -> Result<Added, IamError> {
@@ -356,6 +373,9 @@ impl<'a> Importer<'a> {
         self.iam.may_attach(self.request, &named, &Attached::default(), &new.attached)?;
         if let Some(old) = self.user_named(new.name.as_str()).cloned() {
             return self.update_user(entry, &old, new);
+        }
+        if self.stays_deleted(entry)? {
+            return Ok(Added::Differing);
         }
         if self.user_count >= USERS_MAX {
             return Err(IamError::TooMany("users", USERS_MAX));
@@ -433,6 +453,9 @@ impl<'a> Importer<'a> {
             }
         }
         self.iam.check_id_free(&self.draft.directory, new.id.as_str())?;
+        if !exists && self.stays_deleted(entry)? {
+            return Ok(Added::Differing);
+        }
         if let Some(user) = self.user_named(new.id.as_str()).filter(|user| user.id != owner.id) {
             return Err(IamError::NameTaken("user", user.name.to_string()));
         }

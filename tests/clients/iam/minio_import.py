@@ -60,8 +60,16 @@ class MinioImport(IamCase):
         self.store.coffer("key", "disable", "a+b@c.com")
         self.store.coffer("key", "delete", "bob", "--yes")
         output = self.command(export.zip(), code=1)
-        self.assertRegex(output, r"(?s)Would create +key/bob.*Error +key/a\+b@c.com")
+        self.assertRegex(output, r"Error +key/a\+b@c.com")
+        self.assertRegex(output, r"Error +key/bob.*it was deleted here")
+        self.store.coffer("user", "delete", "a+b@c.com", "--yes")
+        # A run that skips them must not forget that they were deleted.
+        self.command(export.zip(), "--skip", "bob", "--skip", "a+b@c.com")
+        self.assertEqual(self.command(export.zip(), code=1).count("it was deleted here"), 2)
         self.check("bob", denied=[READ])
+        self.assertIn("--yes", self.command(export.zip(), "--follow", code=None))
+        self.command(export.zip(), "--follow", "--yes")
+        self.check("bob", [READ])
 
     def test_a_later_export_is_followed_only_if_asked(self):
         export = Export().user("stays", ALL).service_account("leaked", "stays")

@@ -45,13 +45,14 @@ impl Ledger {
         self.stored.values().any(|entries| entries.contains_key(entry))
     }
 
-    /// Takes out the entries of this import's source that still exist.
+    /// Takes out the entries of this import's source: those that still exist, and the users and keys
+    /// that were deleted here.
     pub(super) fn take(
         &mut self,
         import: &Import,
         directory: &Directory,
         account: AccountId,
-    ) -> Entries {
+    ) -> (Entries, Entries) {
         self.add_unrecorded(directory, account);
         let own = import.source.as_deref().unwrap_or(FILE);
         let keys = import.users.iter().flat_map(|user| &user.keys);
@@ -80,7 +81,10 @@ impl Ledger {
             _ => false,
         };
         let taken = self.sources.extract_if(.., is_own);
-        taken.flat_map(|(_, entries)| entries).filter(exists).collect()
+        let (existing, mut deleted): (Entries, Entries) =
+            taken.flat_map(|(_, entries)| entries).partition(exists);
+        deleted.retain(|entry, _| entry.starts_with("user/") || entry.starts_with("key/"));
+        (existing, deleted)
     }
 
     /// Releases without this record left only the description of the keys that they imported.
