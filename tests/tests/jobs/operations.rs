@@ -301,6 +301,24 @@ fn a_job_belongs_to_its_user_and_outlasts_the_key_that_started_it() {
 }
 
 #[test]
+fn a_restore_replaces_a_damaged_version_with_the_same_etag() {
+    let mut fixture = Fixture::versioned();
+    let data = pattern(1, 3 << 20);
+    // Encrypted, so that only the later version has these bytes on the drive.
+    fixture.put_with("a", &data, &[("x-amz-server-side-encryption", "AES256")]);
+    let mut rewind = on_prefix("restore", "");
+    rewind["asOf"] = checkpoint().into();
+    fixture.put("a", &data);
+    assert_ended(&fixture.root().run(&rewind), "succeeded", [0, 1, 0]);
+    fixture.server.stop();
+    flip_a_byte(&fixture.drive(), &data[3_000_000..3_000_064]);
+    fixture.restart();
+    fixture.server.announce("damaged");
+    assert_ended(&fixture.root().run(&rewind), "succeeded", [1, 0, 0]);
+    assert!(fixture.get("a").body == data, "the object is still damaged");
+}
+
+#[test]
 fn a_move_does_not_replace_an_intact_duplicate_with_a_damaged_source() {
     let mut fixture = Fixture::new();
     let data = pattern(1, 3 << 20);

@@ -7,7 +7,7 @@ use coffer_control_plane::job::{Job, Outcome};
 use coffer_mgmt_api::OnConflict;
 use coffer_storage_engine::bucket::Versioning;
 use coffer_storage_engine::object::delete::DeleteObject;
-use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
+use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo, WriteCondition};
 use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 use futures::TryStreamExt;
 
@@ -149,7 +149,9 @@ impl Step<'_> {
         }
         match client.current(key).await {
             Ok(Some(taken)) if is_same(&taken, source) => {
-                self.verify_source().await?;
+                // A copy shares the source's data without reading it, so a damaged source would take
+                // the place of an intact duplicate.
+                self.verify(None).await?;
                 Ok(if_unchanged(&taken.etag, taken.modified, taken.size))
             }
             // The denial hides a missing key from a caller who may not list it.
@@ -158,17 +160,26 @@ impl Step<'_> {
         }
     }
 
-    /// A copy shares the source's data without reading it, so a damaged source would take the place
-    /// of an intact duplicate.
-    async fn verify_source(&self) -> Result<(), OperationError> {
+    /// Reads a version of the object to its end.
+    async fn verify(&self, version: Option<VersionId>) -> Result<(), OperationError> {
         let client = &self.plan.client;
-        let mut read = client.get(client.read_of(&self.found.key, None)).await?;
+        let mut read = client.get(client.read_of(&self.found.key, version)).await?;
         while read.body.try_next().await?.is_some() {
             if self.job.should_stop() {
                 return Err(OperationError::Stopped);
             }
         }
         Ok(())
+    }
+
+    /// Whether the current version is damaged. Fails if `source` is too, as when they share data.
+    async fn can_repair(&self, source: Option<VersionId>) -> Result<bool, OperationError> {
+        use ObjectError::{Corrupt, Missing, Unreadable};
+        match self.verify(None).await {
+            Err(OperationError::Object(Corrupt | Missing | Unreadable(_))) => {}
+            other => return other.map(|()| false),
+        }
+        self.verify(source).await.map(|()| true)
     }
 
     async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
@@ -203,12 +214,13 @@ impl Step<'_> {
         let condition = match client.current(key).await? {
             None => if_absent(),
             Some(_) if only_deleted => return Ok(false),
-            Some(now)
-                if self.is_new(Some(now.position), now.modified)? || is_same(&now, &source) =>
-            {
-                return Ok(false);
+            Some(now) => {
+                let is_new = self.is_new(Some(now.position), now.modified)?;
+                if is_new || (is_same(&now, &source) && !self.can_repair(*version).await?) {
+                    return Ok(false);
+                }
+                if_unchanged(&now.etag, now.modified, now.size)
             }
-            Some(now) => if_unchanged(&now.etag, now.modified, now.size),
         };
         self.check_versioning()?;
         let (source, version, bucket) = (&source, *version, &client.bucket);
