@@ -130,9 +130,14 @@ class Commands(Case):
         create = ["create", "exposed", "--format", "files", "--bucket", "downloads"]
         self.assertIn("anyone can read", self.store.registry(*create, "--prefix", "open/", code=1))
         self.store.registry(*create, "--prefix", "open/", "--public", "true")
+        block = "bucket", "public-access", "block", "downloads"
+        self.assertIn("still has a public repository", self.store.coffer(*block, code=1))
+        self.assertIn("BlockPublicPolicy': True", str(s3.get_public_access_block(Bucket="downloads")))
+        s3.delete_public_access_block(Bucket="downloads")
         said = self.store.registry("set", "exposed", "--public", "false", warnings=True)
         self.assertIn("anyone can read", said)
         Files(self.store, "--bucket", "downloads", "--prefix", "closed/")
+        self.store.coffer(*block)
 
     def test_emptying_spares_repositories(self):
         repository = Files(self.store)

@@ -208,6 +208,14 @@ fn set_block(session: &Session, name: &BucketName, on: bool) -> Result<(), Failu
         },
     };
     session.call(name, &request)?;
+    // The setting is applied first, because it still closes the bucket's policy and ACLs.
+    let access = || session.bucket(name).ok().and_then(|bucket| bucket.access);
+    if on && access().is_some_and(|it| it.public_repository) {
+        return Err(Failure::failed(format!(
+            "Block Public Access is on, but bucket {name} still has a public repository: find it \
+             with `coffer registry list`, and run `coffer registry set NAME --public false`"
+        )));
+    }
     let state = if on { "on" } else { "off" };
     session.report(&request, &format!("Turned Block Public Access {state} for bucket {name}."))
 }
