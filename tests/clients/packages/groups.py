@@ -165,6 +165,17 @@ class Groups(OriginCase):
         change(both, members=[cache.name]).expect(409)
         change(both, members=[old.name]).expect(200)
 
+    def test_the_names_of_a_private_upstream_do_not_fall_to_a_public_one(self):
+        origin = self.origin(Npm)
+        origin.packages.published("tool", "1.0.0")
+        private, successor = origin.cache(), origin.cache()
+        # Being offline, it contacts nobody.
+        public = Npm(self.store, "--upstream", "http://origin.invalid", "--offline", "true")
+        both = group(private, public)
+        both.read("tool", "1.0.0").expect(200)
+        self.assertIn(b"such as tool", change(both, members=[public.name]).expect(409).body)
+        change(both, members=[successor.name]).expect(200)
+
     def test_quickstart_creates_three_repositories(self):
         origin = self.origin(Files)
         artifact = origin.packages.published("tool", "1")

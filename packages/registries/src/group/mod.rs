@@ -12,6 +12,7 @@ use serde::Deserialize;
 
 use self::resolve::Member;
 pub(crate) use self::resolve::{Facts, Holding, Layout, Reason, Resolution};
+use crate::cache::UPSTREAM_SECRET;
 use crate::failure::{Failure, Kind};
 use crate::package::reservation::RESERVATIONS;
 use crate::record::RECORDS;
@@ -178,8 +179,10 @@ fn served_path(cache: &Repository, name: &str) -> String {
     format!("{RESERVATIONS}served/{}/{name}", cache.name)
 }
 
-/// Rejects new terms under which the names of a removed hosted member would be requested upstream,
+/// Rejects new terms under which the private names of a removed member would be requested upstream,
 /// where anyone may have published them. A new assignment to a cache says that this is intended.
+///
+/// The names of a cache count as private if its upstream does, and may move to another such cache.
 pub(crate) async fn require_names_stay_private(
     shared: &Arc<Shared>,
     group: &Arc<Repository>,
@@ -194,9 +197,12 @@ pub(crate) async fn require_names_stay_private(
     // The commit rejects invalid members, with a better message.
     let Ok(after) = Members::of(shared, &changed) else { return Ok(()) };
     let mut names = BTreeSet::new();
-    for member in &before.hosted {
-        if !new.members.contains(&member.name) {
-            let reader = before.open(member)?;
+    let is_leaving =
+        |member: &Repository| !new.members.contains(&member.name) && is_private(shared, member);
+    for member in [&before.hosted[..], &before.caches[..]].concat() {
+        if is_leaving(&member) {
+            let (reader, served) = (before.open(&member)?, served_path(&member, ""));
+            names.extend(before.open(group)?.first(&served, usize::MAX).await?);
             names.extend(reader.first(SUMMARIES, usize::MAX).await?);
             names.extend(reader.first(FORMER, usize::MAX).await?);
         }
@@ -205,10 +211,14 @@ pub(crate) async fn require_names_stay_private(
     for name in names {
         let Resolution { caches, reason, .. } = after.resolve(&name, None).await?;
         let is_intended = has_new_assignments && matches!(reason, Reason::Assigned { .. });
-        if !is_intended
-            && !caches.is_empty()
-            && before.resolve(&name, None).await?.caches.is_empty()
-        {
+        let earlier = before.resolve(&name, None).await?.caches;
+        let is_exposed = if earlier.is_empty() {
+            !caches.is_empty()
+        } else {
+            earlier.iter().any(|it| is_leaving(&before.caches[*it]))
+                && caches.iter().any(|it| !is_private(shared, &after.caches[*it]))
+        };
+        if is_exposed && !is_intended {
             exposed.push(name);
         }
         coffer_http_common::yield_now().await;
@@ -221,6 +231,14 @@ pub(crate) async fn require_names_stay_private(
         exposed.len()
     );
     Err(Failure::new(Kind::Conflict, message))
+}
+
+/// Whether a member is hosted, or needs a secret or a private address to reach its upstream.
+fn is_private(shared: &Shared, member: &Repository) -> bool {
+    let connections = shared.access.connections(member);
+    member.kind() == RepositoryKind::Hosted
+        || connections.allow_private
+        || connections.secrets.contains_key(UPSTREAM_SECRET)
 }
 
 /// Reserves the names that were deleted by a version of Coffer without groups, as far as their
