@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import time
 import unittest
 
 from formats import Cargo, Files, Npm, Oci, Pypi
@@ -112,6 +113,23 @@ class Groups(OriginCase):
         origin.rewrite = lambda it: it.replace(b"Origin: ", b"Origin: x").replace(b"n>1", b"n>2")
         response = self.store.ask("GET", group(origin.cache()).index(package))
         self.assertIn(b"not signed", response.expect(502).body)
+
+    @for_each([Debian, Rpm])
+    def test_an_older_signed_index_is_not_signed_again(self, origin, package):
+        def record(handler):
+            response = self.store.ask("GET", handler.path)
+            old[handler.path] = reply(response.status, response.body)
+            old[handler.path](handler)
+
+        origin.packages.published(package, "1.0.0")
+        both, old, origin.behavior = group(origin.cache()), {}, record
+        self.assertEqual(both.versions(package), ["1.0.0"])
+        time.sleep(1)  # Indexes are dated in seconds.
+        origin.packages.published(package, "2.0.0")
+        origin.behavior = origin.relay
+        self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
+        origin.behavior = lambda handler: old.get(handler.path, reply(404))(handler)
+        self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
 
     def test_go_asks_nobody_about_our_modules_or_paths_below_them(self):
         origin, database = self.origin(Go), self.mock(reply(200, b"1\n"))

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, UNIX_EPOCH};
 
+use coffer_types::Timestamp;
 use futures_executor::block_on;
 
 use super::Debian;
@@ -93,7 +94,7 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
                     hosted.each_file_in_pool(&name, &mut note).await?;
                 }
                 for upstream in upstreams {
-                    suite.add(&caches[upstream.member], upstream).await?;
+                    suite.add(&caches[upstream.member], upstream, call.shared.now()).await?;
                 }
                 if suite.components.is_empty() && !caches.is_empty() {
                     return Err(Failure::not_found(format!(
@@ -109,6 +110,12 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
             })
         })
         .await
+}
+
+/// A date of a `Release`, in seconds since 1970.
+fn parse_date(text: &str) -> Option<i64> {
+    let date = jiff::fmt::rfc2822::parse(&text.replace("UTC", "+0000")).ok()?;
+    Some(date.timestamp().as_second())
 }
 
 /// Which list a package is in.
@@ -161,7 +168,12 @@ impl Suite {
     }
 
     /// Verifies an upstream's `Release`, and fetches the lists that it vouches for.
-    async fn add(&mut self, cache: &Cache, upstream: &Upstream) -> Result<(), Failure> {
+    async fn add(
+        &mut self,
+        cache: &Cache,
+        upstream: &Upstream,
+        now: Timestamp,
+    ) -> Result<(), Failure> {
         let signed =
             openpgp::verified(cache, &upstream.document, upstream.signature.as_ref()).await?;
         let is_this_suite = |it: &Release| {
@@ -171,6 +183,9 @@ impl Suite {
         let release = Release::parse(&signed).filter(is_this_suite).ok_or_else(|| {
             cache.failure(format_args!("its signed Release is not that of {}", self.name))
         })?;
+        let date = parse_date(release.get("Date")).and_then(|it| u64::try_from(it).ok());
+        let directory = format!("dists/{}/", self.name);
+        openpgp::require_not_older(cache, &directory, date.unwrap_or_default(), now).await?;
         self.inherit(&release);
         let mut directories = BTreeMap::new();
         for (component, rest) in release.files.keys().filter_map(|path| path.split_once("/binary-"))
@@ -225,11 +240,10 @@ impl Suite {
     }
 
     fn inherit(&mut self, release: &Release) {
-        let date = |text: &str| jiff::fmt::rfc2822::parse(&text.replace("UTC", "+0000")).ok();
         let ends_earlier = self
             .fields
             .get(VALID_UNTIL)
-            .is_none_or(|own| date(release.get(VALID_UNTIL)) < date(own));
+            .is_none_or(|own| parse_date(release.get(VALID_UNTIL)) < parse_date(own));
         let names = INHERITED
             .into_iter()
             .filter(|_| self.parts.is_empty())

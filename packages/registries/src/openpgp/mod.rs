@@ -3,6 +3,7 @@
 mod rsa;
 mod signer;
 
+use coffer_types::Timestamp;
 use pgp::composed::{CleartextSignedMessage, Deserializable, DetachedSignature, SignedPublicKey};
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{Signature, SignatureType};
@@ -10,8 +11,8 @@ use pgp::packet::{Signature, SignatureType};
 pub(crate) use self::signer::{
     Key, NEXT_SIGNING_SECRET, SIGNING_SECRET, Signer, generate, serve_key,
 };
-use crate::cache::{Cache, Fetch, INDEX, Item, List};
-use crate::failure::Failure;
+use crate::cache::{Cache, Fetch, INDEX, Item, List, fingerprint};
+use crate::failure::{Failure, if_readable};
 
 const PUBLIC_KEY_START: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 
@@ -101,6 +102,37 @@ pub(crate) async fn verified(
             document.fetch.item.name
         ))
     })
+}
+
+/// Rejects a verified index that is older than an earlier one from the same upstream. A group gives
+/// its own index a new date, so its clients could not notice that updates are being withheld.
+///
+/// `date` is the index's own, in seconds since 1970.
+pub(crate) async fn require_not_older(
+    cache: &Cache,
+    directory: &str,
+    date: u64,
+    now: Timestamp,
+) -> Result<(), Failure> {
+    let sources = cache.sources();
+    if sources.trust_unsigned {
+        return Ok(());
+    }
+    let upstream = fingerprint(sources.upstream.as_bytes());
+    let note = Item::list(INDEX, &format!("{directory}newest-date-{upstream}"));
+    let newest = if_readable(cache.recall::<u64>(&note).await)?.flatten().unwrap_or_default();
+    if date < newest {
+        return Err(cache.failure(format_args!(
+            "its signed index of /{directory} is older than an earlier one; if that is intended, \
+             create a new cache"
+        )));
+    }
+    // One wrong date in the future must not block all later indexes.
+    if date > newest && date <= now.as_secs() {
+        // A full drive or a standby cannot store it, and still serves the index.
+        _ = cache.remember(&note, &date).await;
+    }
+    Ok(())
 }
 
 /// The detached signature beside an upstream's index, which is fetched again when that changes.

@@ -102,7 +102,8 @@ pub(super) async fn serve(call: &Call<'_>, directory: &str) -> Result<Answer, Fa
                 let mut contents =
                     Contents { hosted, upstreams: Vec::new(), passed: BTreeMap::new() };
                 for signed in found {
-                    contents.add_upstream(&caches[signed.member], directory, signed).await?;
+                    let cache = &caches[signed.member];
+                    contents.add_upstream(cache, directory, signed, call.shared.now()).await?;
                 }
                 let (key, directory, now) = (
                     openpgp::Signer::of(call.shared, call.addressed)?,
@@ -124,14 +125,15 @@ impl Contents {
         cache: &Cache,
         directory: &str,
         signed: &Signed,
+        now: Timestamp,
     ) -> Result<(), Failure> {
         let document =
             openpgp::verified(cache, &signed.document, signed.signature.as_ref()).await?;
         let (mut primary, mut filelists) = (None, None);
-        for entry in Repomd::parse(&document)
-            .ok_or_else(|| cache.failure("its repomd.xml is not valid"))?
-            .data
-        {
+        let parsed =
+            Repomd::parse(&document).ok_or_else(|| cache.failure("its repomd.xml is not valid"))?;
+        openpgp::require_not_older(cache, directory, parsed.date(), now).await?;
+        for entry in parsed.data {
             let is_passed =
                 PASSED.contains(&&*entry.kind) && !self.passed.contains_key(&entry.kind);
             if !is_passed && !["primary", "filelists"].contains(&&*entry.kind) {

@@ -37,6 +37,7 @@ pub(super) struct Entry {
     version: Element,
     time: Element,
     format: Details,
+    timestamp: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -84,6 +85,12 @@ impl Repomd {
         let parsed: Self =
             quick_xml::de::from_str(str::from_utf8(without_bom(bytes)).ok()?).ok()?;
         parsed.get("primary").is_some().then_some(parsed)
+    }
+
+    /// The date of its newest list, in seconds since 1970, which is what dnf compares. Some have a fraction.
+    pub(super) fn date(&self) -> u64 {
+        let seconds = |it: &Entry| it.timestamp.trim().split('.').next()?.parse::<u64>().ok();
+        self.data.iter().filter_map(seconds).max().unwrap_or_default()
     }
 
     pub(super) fn get(&self, kind: &str) -> Option<&Entry> {
