@@ -182,6 +182,19 @@ class Advisories(OriginCase):
         self.store.registry("advisories", cache.name, "--clear")
         self.assertIsNone(report(cache)["loaded"])
 
+    def test_fetching_known_malware_raises_an_alert(self):
+        origin = self.origin(Npm)
+        cache = origin.cache()
+        load(cache, advisory("MAL-2026-1", "evil"), advisory("GHSA-aaaa", "tool"))
+        for name in ("tool", "evil"):
+            origin.packages.published(name, "1.0.0")
+            cache.read(name, "1.0.0").expect(200)
+        self.assertEqual(report(cache)["unacknowledged"], ["MAL-2026-1"])
+        until("an alert", lambda: "MAL-2026-1" in alerts(cache))
+        self.store.registry("advisories", cache.name, "--acknowledge")
+        cache.read("evil", "1.0.0").expect(200)
+        self.assertEqual(report(cache)["unacknowledged"], [])
+
     def test_a_feed_is_followed_and_its_failure_keeps_the_old_advisories(self):
         cache = self.filled("1.0.0", flags=["--block-severity", "high"])
         feed = self.mock(reply(200, zipped(advisory("GHSA-aaaa", "tool")), {"ETag": '"one"'}))

@@ -7,7 +7,8 @@ use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Failure, if_readable};
-use crate::store::{Expect, Reader};
+use crate::json;
+use crate::store::{Expect, Reader, Stored, Writer};
 use crate::text::iso;
 
 pub(crate) const STATE: &str = ".coffer/advisories/state";
@@ -37,6 +38,22 @@ impl State {
         };
         let state = if_readable(reader.json(STATE).await)?.flatten();
         Ok((state.map(|it| it.0).unwrap_or_default(), Expect::Tag(info.etag)))
+    }
+
+    /// Begins the alert about these advisories.
+    pub(crate) async fn add_unacknowledged(
+        writer: &Writer,
+        ids: Vec<String>,
+    ) -> Result<(), Failure> {
+        let _turn = writer.shared.turn(writer.repository(), STATE).await;
+        let (mut state, expect) = Self::read(writer).await?;
+        if ids.iter().all(|it| state.unacknowledged.contains(it)) {
+            return Ok(());
+        }
+        state.unacknowledged.extend(ids);
+        let mut commit = writer.begin();
+        commit.put_bytes(Stored::json(STATE).expecting(expect), json::bytes(&state)).await?;
+        commit.finish(&[]).await
     }
 
     /// Why the advisories cannot be relied on.

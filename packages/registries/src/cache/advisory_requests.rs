@@ -1,13 +1,15 @@
 //! The requests of a cache that are about advisories: for its feed, and audits at its upstream. They use its
-//! proxy, certificates and permission for private addresses.
+//! proxy, certificates and permission for private addresses. A download of malware is reported here too.
 
 use bytes::Bytes;
 use coffer_connectors::guarded::{GuardedRequest, GuardedResponse, Target};
+use coffer_package_types::AdvisoryProfile;
 use hyper::header::{CONTENT_TYPE, HeaderValue, IF_NONE_MATCH};
 use hyper::{HeaderMap, Method};
 
-use super::Cache;
 use super::client::RETRY;
+use super::{Cache, Item};
+use crate::advisories::{State, Table};
 use crate::failure::Failure;
 use crate::outbound::{HOPS, Peer, Sender, next_hop};
 
@@ -31,6 +33,23 @@ impl Cache {
             304 if validator.is_some() => Ok(None),
             _ => Err(peer.failure(format_args!("it responded with {}", response.status()))),
         }
+    }
+
+    /// Raises an alert if a file that was just fetched is known malware. Loading advisories does that
+    /// only for the releases that are held by then.
+    pub(crate) async fn report_malware(&self, item: &Item, file: &str) -> Result<(), Failure> {
+        let profile = AdvisoryProfile::of(self.state.repository.format);
+        if profile.ecosystem.is_none() || profile.is_descriptor(file) {
+            return Ok(());
+        }
+        let Some(table) = Table::of(&self.shared, &self.reader).await? else { return Ok(()) };
+        let mut found = table.advisories(&item.package);
+        found.retain(|it| it.malware && self.rules().is_in(&it.range, &item.version));
+        if found.is_empty() {
+            return Ok(());
+        }
+        let ids = found.into_iter().map(|it| it.id).collect();
+        State::add_unacknowledged(&self.writer()?, ids).await
     }
 
     /// Posts JSON to the upstream. `None` if the cache is offline, or the upstream has no such service.

@@ -140,7 +140,13 @@ impl Request<'_> {
                     let fetch = async {
                         cache.respond(call, self.caching.locate(cache, call, item).await?).await
                     };
-                    Box::pin(fetch).await?
+                    let response = Box::pin(fetch).await?;
+                    if call.head.method == Method::GET
+                        && let Err(error) = Box::pin(cache.report_malware(item, file)).await
+                    {
+                        tracing::info!(%error, "cannot check a download for known malware");
+                    }
+                    response
                 }
             };
             self.caching.describe_file(item, &mut response);
