@@ -187,8 +187,9 @@ class Deletions(DeclarativeCase):
 
         self.assertIn("delete 2 versions and 2 blobs", self.in_terminal("n", *keeping(2)).stderr)
         self.assertEqual(sweep(repository)["versions"], 0)
-        self.assertIn("delete 2 versions", said(*keeping(2)))
-        self.assertIn("delete 1 version and 1 blob", said(*keeping(1)))
+        self.assertIn("add --yes", self.store.registry(*keeping(2), code=2))
+        self.assertIn("delete 2 versions", said(*keeping(2), "--yes"))
+        self.assertIn("delete 1 version and 1 blob", said(*keeping(1), "--yes"))
         self.assertNotIn("delete", said(*keeping(3)))
         self.store.registry("delete", repository.name, "--objects", "keep")
         created = said("create", repository.name, "--format", "declarative", "--take-over")
@@ -198,7 +199,8 @@ class Deletions(DeclarativeCase):
         said("set", repository.name, "--allow-private-upstream")
         follow = {"url": self.store.url + source.base, "token": ROOT.token}
         self.store.manage("PUT", f"repositories/{repository.name}/follow", follow).expect(204)
-        self.assertIn("delete 1 version", said("unfollow", repository.name))
+        self.store.registry("unfollow", repository.name, code=2)
+        self.assertIn("delete 1 version", said("unfollow", repository.name, "--yes"))
         self.assertEqual(len(versions(repository, "acme/tool")), 4)
 
 

@@ -101,7 +101,9 @@ impl RegistryArgs {
             count(blobs, "blob"),
             bytes(size)
         );
-        confirm(confirmation, &warning)?;
+        // Nothing in the arguments says that this deletes, so a script has to confirm it too.
+        output::warn(&warning);
+        confirmation.ask("Continue?")?;
         confirmation.recheck(|| {
             let now = self.call_slow(name, change)?;
             Ok(now.versions <= versions && now.blobs <= blobs)
