@@ -39,6 +39,7 @@ impl AlertService {
         let failing = self.services.targets.failing(&destinations).into_iter();
         alerts.extend(failing.filter(|it| !self.has_outage(&it.name)).map(of_target));
         alerts.extend(self.services.registries.problems().into_iter().map(of_repository));
+        alerts.extend(self.of_mail());
         alerts.extend(self.services.sites.alerts(settings.lag_seconds));
         alerts.extend(self.of_engine());
         alerts.extend(self.of_reports());
@@ -65,6 +66,16 @@ impl AlertService {
             }
             _ => {}
         }
+    }
+
+    fn of_mail(&self) -> Option<Alert> {
+        // Only the leader sends such mail, so a former one would never see the repair.
+        let is_leader = self.services.engine.leader_term().is_some();
+        let error = self.services.registries.mail_problem().filter(|_| is_leader)?;
+        let message = format!("repositories cannot send mail through the relay: {error}");
+        let advice = "check the relay and the `mail` settings; the next mail that it accepts ends this alert";
+        let alert = Alert::new(AlertKind::Repository, message).about("mail".to_owned());
+        Some(Alert { advice: advice.to_owned(), ..alert })
     }
 
     fn of_engine(&self) -> Vec<Alert> {

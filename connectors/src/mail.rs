@@ -102,6 +102,18 @@ impl MailError {
             Self::Timeout => true,
         }
     }
+
+    /// Whether other messages would fail too, because the relay is unreachable, is closing down, or
+    /// rejects the login. Any other reply may concern only this recipient.
+    pub fn is_of_relay(&self) -> bool {
+        match self {
+            Self::Recipient(_) | Self::Message(_) => false,
+            Self::Smtp(error) => error
+                .status()
+                .is_none_or(|code| matches!(u16::from(code), 421 | 454 | 530 | 534 | 535 | 538)),
+            Self::Timeout => true,
+        }
+    }
 }
 
 /// Whether this is one ordinary ASCII address. Quoted names, IP literals and the `%` and `!` of

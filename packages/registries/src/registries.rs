@@ -94,6 +94,11 @@ impl Registries {
         problems::list(&self.shared)
     }
 
+    /// Why the last mail about a package or a user did not reach the relay, if it did not.
+    pub fn mail_problem(&self) -> Option<String> {
+        crate::mail::relay_error(&self.shared)
+    }
+
     /// Tests the upstream of a cache again, so that [`Self::problems`] has it if it still fails.
     pub fn retest_upstream<'a>(&'a self, repository: &'a str) -> BoxFuture<'a, ()> {
         Box::pin(async move {

@@ -192,6 +192,7 @@ class Mail(MailCase):
         self.assertEqual(self.sink.hello_name, "example.com")
         until("the failure is logged", lambda: "was not delivered" in self.store.new_log())
         self.assertEqual(self.sink.mailboxes["gone@example.com"], [])
+        self.assertNotIn("cannot send mail", self.store.coffer("alert", "list"))
 
     def test_starttls_does_not_fall_back_to_plain_text(self):
         store = Store(self.sink.settings("starttls") + 'hello_name = "out.example.net"\n')
@@ -199,6 +200,7 @@ class Mail(MailCase):
         Files(store, "--notify", "secure@example.com").published("lib", "1.0.0")
         until("the failure is logged", lambda: "STARTTLS" in store.new_log())
         self.assertEqual(self.sink.mailboxes["secure@example.com"], [])
+        self.assertIn("cannot send mail", store.coffer("alert", "list"))
         self.assertEqual(self.sink.hello_name, "out.example.net")
 
     def test_incomplete_relay_settings_are_reported(self):

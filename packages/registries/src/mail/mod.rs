@@ -4,4 +4,4 @@ mod messages;
 mod outbox;
 
 pub(crate) use self::messages::{Channel, password_reset, published, verification};
-pub(crate) use self::outbox::add_state;
+pub(crate) use self::outbox::{add_state, relay_error};

@@ -1,7 +1,7 @@
 //! Delivers mail in the background. The queue is bounded and in memory, so a restart empties it.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coffer_connectors::mail::{Mail, MailError, Mailer};
@@ -9,7 +9,7 @@ use coffer_storage_engine::ports::Runtime;
 use hyper::http::Extensions;
 use tokio::sync::Semaphore;
 
-use crate::shared::Shared;
+use crate::shared::{Shared, lock};
 use crate::usage;
 
 /// Messages that may wait in each queue.
@@ -24,6 +24,8 @@ const RETRY_DELAYS: [Duration; 3] =
 pub(super) struct Outbox {
     pub(super) codes: Queue,
     pub(super) notices: Queue,
+    /// Why the relay was unusable at the last attempt, if it was.
+    relay_error: Arc<Mutex<Option<String>>>,
 }
 
 pub(super) struct Queue {
@@ -33,6 +35,10 @@ pub(super) struct Queue {
 
 pub(crate) fn add_state(states: &mut Extensions) {
     states.insert(Arc::new(Outbox::default()));
+}
+
+pub(crate) fn relay_error(shared: &Shared) -> Option<String> {
+    lock(&shared.state::<Outbox>().relay_error).clone()
 }
 
 impl Default for Queue {
@@ -60,6 +66,7 @@ impl Queue {
             id: shared.new_id(),
             connections: Arc::clone(&self.connections),
             runtime: Arc::clone(runtime),
+            relay_error: Arc::clone(&shared.state::<Outbox>().relay_error),
         };
         // A waiting message must not keep the store open.
         let shared = Arc::downgrade(shared);
@@ -86,6 +93,7 @@ struct Delivery {
     id: String,
     connections: Arc<Semaphore>,
     runtime: Arc<dyn Runtime>,
+    relay_error: Arc<Mutex<Option<String>>>,
 }
 
 impl Delivery {
@@ -104,6 +112,9 @@ impl Delivery {
 
     async fn attempt(&self) -> Result<(), MailError> {
         let _connection = self.connections.acquire().await.expect("it is never closed");
-        Box::pin(self.mailer.send(&self.mail, &self.id)).await
+        let result = Box::pin(self.mailer.send(&self.mail, &self.id)).await;
+        let error = result.as_ref().err().filter(|it| it.is_of_relay());
+        *lock(&self.relay_error) = error.map(ToString::to_string);
+        result
     }
 }
