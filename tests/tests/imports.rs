@@ -13,7 +13,7 @@ fn from_another_store() {
 
 #[test]
 fn cut_over() {
-    import_script("cut_over.py").arg("CutOver").passes(12, LIMIT);
+    import_script("cut_over.py").arg("CutOver").passes(13, LIMIT);
 }
 
 #[test]

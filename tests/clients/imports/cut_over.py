@@ -17,7 +17,7 @@ from migration import (
     versions,
     wait,
 )
-from relay import replaced
+from relay import error, replaced
 
 # isort: split
 from terminal import confirmed
@@ -87,6 +87,23 @@ class CutOver(TwoStores):
         self.copy("--verify", code=1)
         self.copy(*WIN)
         self.assert_same()
+
+    def test_a_setting_that_is_not_imported_fails_the_verification_until_it_is_set_up(self):
+        logs = f"{self.bucket}-logs"
+
+        def enable_logging(s3):
+            s3.create_bucket(Bucket=logs)
+            status = {"LoggingEnabled": {"TargetBucket": logs, "TargetPrefix": "log/"}}
+            s3.put_bucket_logging(Bucket=self.bucket, BucketLoggingStatus=status)
+            self.addCleanup(s3.put_bucket_logging, Bucket=self.bucket, BucketLoggingStatus={})
+
+        enable_logging(self.old)
+        self.assertIn("logging configuration is not imported", findings(self.copy(), missing=False))
+        self.assertIn("logging configuration is not imported", findings(self.copy("--verify", code=1)))
+        enable_logging(self.new)
+        self.copy("--verify")
+        self.relay.spoil(r"\?notification", error(403, "AccessDenied"), times=9)
+        self.assertIn("notification configuration cannot be read", findings(self.copy("--verify", code=1)))
 
     def test_locks_are_obeyed(self):
         self.bucket += "-locked"

@@ -1,5 +1,6 @@
 //! Reports the settings that an import neither copies nor resets. A move cannot be finished while
 //! one of them is in force on only one side, since it was then forgotten or is left from a rehearsal.
+//! Any other verification fails only for one that the source has, or may have, and this store lacks.
 
 use coffer_access::SimpleSetting;
 use coffer_access::action::BucketSetting;
@@ -17,15 +18,8 @@ const UNDO: &str = "undo that, or use --accept-differences";
 type IsSet = fn(&Bucket) -> Result<bool>;
 
 pub(super) async fn report(bucket: &Bucket, state: &State) -> Result<()> {
-    let options = &bucket.run.request.options;
-    if !options.finish {
-        let left_out = ["replication", "logging", "notification"];
-        for name in &left_out[..left_out.len() - usize::from(options.minio)] {
-            if is_set_at_source(bucket, name).await.unwrap_or_default() {
-                bucket.note(None, &format!("its {name} configuration is not imported"));
-            }
-        }
-        return Ok(());
+    if !bucket.run.request.options.finish {
+        return report_missing(bucket).await;
     }
     let settings: [(&str, IsSet); 3] = [
         ("replication", replicates),
@@ -42,6 +36,30 @@ pub(super) async fn report(bucket: &Bucket, state: &State) -> Result<()> {
         bucket.warn(None, &format!("its {name} configuration {message}"));
     }
     report_protections(bucket, state)
+}
+
+async fn report_missing(bucket: &Bucket) -> Result<()> {
+    let request = &bucket.run.request;
+    let settings: [(&str, IsSet); 3] =
+        [("replication", replicates), ("logging", is_set::<Logging>), ("notification", notifies)];
+    // A move from MinIO imports the notifications when it finishes.
+    for (name, is_set_here) in &settings[..settings.len() - usize::from(request.options.minio)] {
+        let message = match is_set_at_source(bucket, name).await {
+            Ok(true) if !request.verify => {
+                bucket.note(None, &format!("its {name} configuration is not imported"));
+                continue;
+            }
+            Ok(true) if bucket.local.is_none() || !is_set_here(bucket)? => {
+                "is not imported: set it up here, or remove it at the source".to_owned()
+            }
+            Err(error) if request.verify => {
+                format!("cannot be read: {}", bucket.run.tolerate(error)?)
+            }
+            _ => continue,
+        };
+        bucket.warn(None, &format!("its {name} configuration {message}"));
+    }
+    Ok(())
 }
 
 /// MinIO has neither setting, so it has no value to which they could return.
@@ -65,6 +83,11 @@ async fn is_set_at_source(bucket: &Bucket, name: &str) -> Result<bool> {
 fn replicates(bucket: &Bucket) -> Result<bool> {
     let get = bucket.may(BucketSetting::GetReplicationConfiguration)?;
     Ok(!Feeds::new(bucket.store()).rules(&get)?.0.replication.is_empty())
+}
+
+fn notifies(bucket: &Bucket) -> Result<bool> {
+    let get = bucket.may(BucketSetting::GetBucketNotification)?;
+    Ok(!Feeds::new(bucket.store()).rules(&get)?.0.notifications.is_empty())
 }
 
 fn is_set<S: SimpleSetting>(bucket: &Bucket) -> Result<bool> {
