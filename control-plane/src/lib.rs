@@ -31,7 +31,7 @@ pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use backups::{
     BackupBook, KeptAt, LaterCredentials, RestoredPolicy, last_backups, store_last_backup,
 };
-pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy};
+pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy, WriteLocks};
 pub use changes::ChangeQueue;
 pub use iam::ensure::{Bootstrap, BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use iam::lost_key::{Forgotten, forget_secrets};

@@ -13,7 +13,7 @@ fn literals_follow_the_rules_of_each_language() {
 #[test]
 fn every_snippet_has_the_connection_and_only_the_allowed_steps() {
     let (s3, region) = ("https://s3.example.com".to_owned(), "eu-north-7".to_owned());
-    let place = Place { version: String::new(), s3, region };
+    let place = Place { version: String::new(), s3, management: String::new(), region };
     let key = Key { id: "CFKEY", secret: "$ecret%id%" };
     for client in CLIENTS {
         for (writes, lists) in [(true, false), (false, true)] {

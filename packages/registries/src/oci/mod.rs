@@ -117,7 +117,7 @@ impl Conventions for Oci {
         let mut last = path.rsplit('/');
         match (last.next(), last.next()) {
             (Some(cached::BLOBS), Some(digest)) | (Some(digest), Some(cached::BLOBS)) => {
-                crate::digest::Digest::parse(digest).is_none()
+                Digest::parse(digest).is_none()
             }
             _ => true,
         }
