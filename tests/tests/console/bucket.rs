@@ -1,10 +1,14 @@
 //! The bucket list, the object panel and a bucket's settings, in a real browser.
 
+use super::stage::{Stage, browser_with_pdf_viewer};
 use super::{plays, plays_with};
 
 #[test]
 fn object_panel() {
-    plays("panel", 3);
+    let Some(browser) = browser_with_pdf_viewer() else { return };
+    let mut stage = Stage::seeded();
+    let script = browser.script("panel", "panel", stage.server());
+    stage.play(script, 3);
 }
 
 #[test]

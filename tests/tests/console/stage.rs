@@ -30,10 +30,15 @@ pub(crate) struct Browser {
 
 /// Finds them; `None` if the test is to be skipped.
 pub(crate) fn browser() -> Option<Browser> {
-    let node = installed("bin/node");
-    // The headless shell is the same browser without its windows, and needs less CPU time.
+    let whole = browser_with_pdf_viewer()?;
+    // The headless shell has neither windows nor plugins, and needs less CPU time.
     let shell = PathBuf::from("/usr/bin/chromium-headless-shell");
-    let chromium = if shell.exists() { shell } else { client_if_any("chromium", "chromium")? };
+    Some(if shell.exists() { Browser { chromium: shell, ..whole } } else { whole })
+}
+
+pub(crate) fn browser_with_pdf_viewer() -> Option<Browser> {
+    let node = installed("bin/node");
+    let chromium = client_if_any("chromium", "chromium")?;
     let modules = installed("console/node_modules");
     let packages = modules.parent().expect("a folder in .tools").to_owned();
     Some(Browser { node, chromium, packages })
