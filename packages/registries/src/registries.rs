@@ -96,7 +96,7 @@ impl Registries {
 
     /// Why the last mail about a package or a user did not reach the relay, if it did not.
     pub fn mail_problem(&self) -> Option<String> {
-        crate::mail::relay_error(&self.shared)
+        mail::relay_error(&self.shared)
     }
 
     /// Tests the upstream of a cache again, so that [`Self::problems`] has it if it still fails.

@@ -382,7 +382,12 @@ class Unchecked(WithTwoBuckets):
         self.store.coffer("user", "show", "narrow")
 
         self.old.put_object(Bucket="zzz", Key="a/hidden", Body=b"1")
-        wait("MinIO has counted it", lambda: "counted 2" in str(imported(self.store, "minio", "old")), 120)
+
+        def is_counted():
+            time.sleep(2)  # Imports without a pause would take the processor from MinIO's scanner.
+            return "counted 2" in str(imported(self.store, "minio", "old"))
+
+        wait("MinIO has counted it", is_counted, 120)
         self.assertIn("counted 2", self.rejected("old --finish"))
         self.mc("rb --force old/zzz")
         self.assertTrue(imported(self.store, "minio", "reader", *FINISH, "--keep-bucket", "zzz")["finished"])

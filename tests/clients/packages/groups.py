@@ -181,7 +181,7 @@ class Groups(OriginCase):
         self.assertEqual(served, [["9.0.0"], [], ["1.0.0"]])
         # An earlier assignment says nothing about the names of the next member that leaves.
         change(both, members=[cache.name]).expect(409)
-        change(both, members=[old.name]).expect(200)
+        change(both, members=[old.name], assignments=[]).expect(200)
 
     def test_the_names_of_a_private_upstream_do_not_fall_to_a_public_one(self):
         origin = self.origin(Npm)

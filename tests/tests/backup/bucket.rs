@@ -77,7 +77,7 @@ fn a_restored_bucket_has_its_quota_even_if_it_held_more() {
         site.run(&format!("bucket quota set photos {quota}"), 0, "");
         site.run("backup create b", 0, "");
         site.run(&format!("restore b --bucket photos --as {copy}"), 0, "Objects restored: 5.");
-        assert_eq!(site.json(&format!("bucket quota show {copy} --json"))["bytes"], quota);
+        site.run(&format!("bucket quota show {copy} --json"), 0, &format!(r#""bytes":{quota},"#));
     }
 }
 
