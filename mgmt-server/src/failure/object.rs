@@ -101,8 +101,7 @@ impl From<ObjectError> for Failure {
             | ObjectError::ChecksumMismatchesUpload { .. }
             | ObjectError::WrongUploadSize { .. }
             | ObjectError::NoSuchPart { .. } => {
-                let title = "Invalid request";
-                Self::bad_request("invalid-request", title, error.to_string())
+                Self::bad_request("invalid-request", "Invalid request", error.to_string())
             }
         }
     }

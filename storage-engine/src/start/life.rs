@@ -283,7 +283,8 @@ fn remove_secrets(store: &Store, drive: &LocalDrive) {
     let root = drive.paths().root();
     let folder = MemberFolder { world: store.world(), root, limits: store.limits() };
     // Its replacement may be mounted there by now.
-    if !matches!(folder.content(), Ok(Content::Drive(found)) if found.drive == drive.pool().drive()) {
+    if !matches!(folder.content(), Ok(Content::Drive(found)) if found.drive == drive.pool().drive())
+    {
         return;
     }
     let serving = store.drives().serving();

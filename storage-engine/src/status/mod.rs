@@ -90,23 +90,8 @@ pub struct EngineFailure {
 
 /// Reads the statistics of a store. The cost grows with the number of buckets, not of objects.
 pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
-    let mut status = EngineStatus::default();
-    let failure = store.checkpoints().failure.get().cloned();
-    let refusal = store.refuse_if_full().err().map(|error| match error {
-        MetadataError::DriveFull if store.drives().is_many() => without_room(store),
-        error => error.to_string(),
-    });
-    let hindrance = || {
-        let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
-        Some(format!("some writes are delayed or rejected for now: {why}"))
-    };
-    let recent = || {
-        let text = "most of the latest uploads were rejected because a drive is full: delete \
-                    something or add space";
-        store.rejects_most_uploads().then(|| text.to_owned())
-    };
-    status.write_refusal =
-        failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store)).or_else(recent);
+    let mut status =
+        EngineStatus { write_refusal: write_refusal(store), ..EngineStatus::default() };
     if !store.drives().is_many() {
         status.damage = store.drives().first().shards().gone();
     }
@@ -161,6 +146,25 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         }
     }
     Ok(status)
+}
+
+/// See [`EngineStatus::write_refusal`].
+fn write_refusal(store: &Store) -> Option<String> {
+    let failure = store.checkpoints().failure.get().cloned();
+    let refusal = store.refuse_if_full().err().map(|error| match error {
+        MetadataError::DriveFull if store.drives().is_many() => without_room(store),
+        error => error.to_string(),
+    });
+    let hindrance = || {
+        let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
+        Some(format!("some writes are delayed or rejected for now: {why}"))
+    };
+    let recent = || {
+        let text = "most of the latest uploads were rejected because a drive is full: delete \
+                    something or add space";
+        store.rejects_most_uploads().then(|| text.to_owned())
+    };
+    failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store)).or_else(recent)
 }
 
 /// The size of all index files and dumps.

@@ -161,7 +161,12 @@ impl MemberFolder<'_> {
                 for root in staying {
                     let other = MemberFolder { root, ..*self };
                     if other.key(key.id()).is_err() && other.replaced_key(key.id()).is_none() {
-                        replace_file(fs, root, &format!("{STORE_KEY}.{}", key.id()), &key.encode())?;
+                        replace_file(
+                            fs,
+                            root,
+                            &format!("{STORE_KEY}.{}", key.id()),
+                            &key.encode(),
+                        )?;
                     }
                 }
             }
