@@ -51,6 +51,7 @@ pub use self::snapshot::Snapshot;
 pub use self::store_keys::SavedDocuments;
 pub use self::unreadable::Replaced;
 pub use self::verify::Verified;
+pub use self::writer::MARKER;
 pub use crate::format::backup::{Summary, Tiered};
 pub use crate::store::paused::Paused;
 

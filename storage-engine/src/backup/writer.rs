@@ -22,7 +22,8 @@ use crate::drive::layout::LITTER;
 use crate::format::backup::{Blob, Chunk, Manifest};
 use crate::store::Store;
 
-const MARKER: &str = "coffer-backup";
+/// The file that the first backup puts into its target.
+pub const MARKER: &str = "coffer-backup";
 const FORMAT: &str = "Backups of a Coffer store, format 1. `coffer restore` reads them.";
 /// A lock that was not renewed for so long has lost its writer.
 const STALE: Duration = Duration::from_mins(15);

@@ -7,14 +7,13 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use coffer_cli_common::location::Location;
+use coffer_storage_engine::backup;
 
 use super::store_key_file::flush;
 use crate::config::Settings;
 
 const MARKER_TEXT: &str = "Coffer has had a store on this machine. While this file exists, it \
     creates no new one, unless create_store is set to true.\n";
-/// The file that the first backup puts into its target.
-const BACKUP_MARKER: &str = "coffer-backup";
 
 /// Describes the first sign that there is. This blocks.
 pub(super) fn sign(settings: &Settings) -> Option<String> {
@@ -30,7 +29,7 @@ pub(super) fn sign(settings: &Settings) -> Option<String> {
         return Some(format!("{} has the audit log of one", file.display()));
     }
     match &settings.backup.target {
-        Some(Location::Directory(target)) if target.join(BACKUP_MARKER).exists() => {
+        Some(Location::Directory(target)) if target.join(backup::MARKER).exists() => {
             Some(format!("{} has backups of one", target.display()))
         }
         _ => None,
