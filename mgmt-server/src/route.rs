@@ -247,8 +247,13 @@ impl Route {
             return (self.start)(api, request)?.await;
         };
         let _exclusive = lock.write().await;
-        let of_bucket = locks.of(&placeholder);
-        let _without_s3 = of_bucket.write().await;
+        // The client chooses the condition, so it must not lock a bucket that the write is not about.
+        let is_of_bucket = head.uri.path().split('/').nth(4) == Some(placeholder.as_str());
+        let of_bucket = is_of_bucket.then(|| locks.of(&placeholder));
+        let _without_s3 = match &of_bucket {
+            Some(lock) => Some(lock.write().await),
+            None => None,
+        };
         let check = Authenticated {
             principal: request.principal.clone(),
             visit: request.visit.clone(),
