@@ -113,8 +113,11 @@ impl Delivery {
     async fn attempt(&self) -> Result<(), MailError> {
         let _connection = self.connections.acquire().await.expect("it is never closed");
         let result = Box::pin(self.mailer.send(&self.mail, &self.id)).await;
-        let error = result.as_ref().err().filter(|it| it.is_of_relay());
-        *lock(&self.relay_error) = error.map(ToString::to_string);
+        // A bad recipient or message says nothing about the relay.
+        let error = result.as_ref().err();
+        if error.is_none_or(MailError::is_of_relay) {
+            *lock(&self.relay_error) = error.map(ToString::to_string);
+        }
         result
     }
 }
