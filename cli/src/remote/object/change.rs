@@ -249,7 +249,7 @@ impl DeleteArgs {
         match self.wait.run_job(session, path, &request, self.not_found())? {
             Some(job) if job.skipped > 0 && request.counted_at.is_some() => {
                 Err(Failure::failed(format!(
-                    "skipped {} that changed after the count: run the command again for a new one",
+                    "skipped {} that changed after the count, or had gone: run the command again",
                     count(job.skipped, if of_versions { "version" } else { "object" })
                 )))
             }
