@@ -24,6 +24,7 @@ use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, BucketStats, CreateBucket, Versioning,
 };
 use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketId, BucketName, TargetName, Timestamp};
 use futures::future::BoxFuture;
@@ -329,6 +330,13 @@ impl BackupBook {
             Err(BucketError::Exists { .. }) => {
                 note_creation(engine, &name, None).await?;
                 Ok((engine.bucket(&name).map_err(refused)?, false))
+            }
+            // A note that stayed would claim the bucket that a client creates later.
+            Err(BucketError::Metadata(
+                error @ (MetadataError::Fenced(_) | MetadataError::DriveFull),
+            )) if engine.bucket(&name).is_err() => {
+                note_creation(engine, &name, None).await?;
+                Err(refused(error))
             }
             Err(error) => Err(refused(error)),
         }
