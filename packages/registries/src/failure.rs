@@ -164,6 +164,11 @@ impl Failure {
         matches!(self.cause.as_ref().and_then(|it| it.downcast_ref()), Some(ObjectError::Corrupt))
     }
 
+    fn is_out_of_reach(&self) -> bool {
+        let cause = self.cause.as_ref().and_then(|it| it.downcast_ref::<ObjectError>());
+        matches!(cause, Some(ObjectError::OutOfReach(_)))
+    }
+
     fn changed() -> Self {
         Self::new(
             Kind::Unavailable,
@@ -183,7 +188,7 @@ pub(crate) fn if_found<T>(result: Result<T, Failure>) -> Result<Option<T>, Failu
 /// `None` if stored data cannot be read, for extras whose loss must not make a response fail.
 pub(crate) fn if_readable<T>(result: Result<T, Failure>) -> Result<Option<T>, Failure> {
     match result {
-        Err(error) if error.kind == Kind::Internal => {
+        Err(error) if error.kind == Kind::Internal || error.is_out_of_reach() => {
             tracing::warn!(%error, "a response omits data that could not be read");
             Ok(None)
         }
@@ -251,7 +256,7 @@ impl From<ObjectError> for Failure {
             ObjectError::Tier(ref tier) if !tier.problem.is_damage() => Kind::Unavailable,
             ObjectError::OutOfReach(_) => {
                 let message = "the stored bytes are out of reach for now: see `coffer status`";
-                return Self::new(Kind::Unavailable, message);
+                return Self::new(Kind::Unavailable, message).caused_by(error);
             }
             ObjectError::Corrupt
             | ObjectError::Missing
