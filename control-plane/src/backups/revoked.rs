@@ -9,8 +9,9 @@ use std::sync::Arc;
 use coffer_access::directory::Directory;
 use coffer_access::documents::{remove, write};
 use coffer_access::model::entry::properties;
+use coffer_access::record::retired_root_key::RETIRED_ROOT_KEY;
 use coffer_access::record::share::SHARE;
-use coffer_access::record::{self, ACCESS_KEY, BEARER_TOKEN, SIGNING_KEY, USER};
+use coffer_access::record::{self, ACCESS_KEY, BEARER_TOKEN, ROLE, SIGNING_KEY, USER};
 use coffer_access::{Access, AccessError, AccessKey, DocumentStore, Entry, KeyOrigin, User};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::backup::{Backup, BackupError, SavedDocuments};
@@ -31,6 +32,8 @@ pub struct LaterCredentials {
     tokens: SavedDocuments,
     signing_keys: SavedDocuments,
     shares: SavedDocuments,
+    roles: SavedDocuments,
+    retired_root_keys: SavedDocuments,
 }
 
 /// A change to a document, and its description for the operator.
@@ -50,6 +53,8 @@ impl LaterCredentials {
                 tokens: backup.documents(BEARER_TOKEN, key).await?,
                 signing_keys: backup.documents(SIGNING_KEY, key).await?,
                 shares: backup.documents(SHARE, key).await?,
+                roles: backup.documents(ROLE, key).await?,
+                retired_root_keys: backup.documents(RETIRED_ROOT_KEY, key).await?,
             })
         })
     }
@@ -64,11 +69,16 @@ impl LaterCredentials {
             let directory = Access::load(engine)?.snapshot();
             let mut all = self.of_keys_and_users(&directory);
             all.extend(self.of_tokens_and_links(engine)?);
+            all.extend(self.of_roles(engine)?);
             all.sort_by(|one, other| one.1.cmp(&other.1));
             let (mut puts, lines): (Vec<_>, Vec<_>) = all.into_iter().unzip();
             let Some(root) = directory.root().filter(|_| !lines.is_empty()) else {
                 return Ok(Vec::new());
             };
+            // Otherwise outdated settings would install a root key that a rotation has replaced.
+            for (id, digests) in &self.retired_root_keys {
+                puts.push(write(RETIRED_ROOT_KEY, id, digests.clone()));
+            }
             while puts.len() > AT_ONCE {
                 let some = puts.split_off(puts.len() - AT_ONCE);
                 engine.put_documents(&some).await?;
@@ -147,6 +157,23 @@ impl LaterCredentials {
         };
         let line = format!("user {} of account {}: {what}", user.name, user.account.name);
         Some((write(USER, &user.id, record::encode_user(&limited)), line))
+    }
+
+    /// A role that was deleted stays, but its sessions end as they did then.
+    fn of_roles(&self, engine: &Engine) -> Result<Vec<Revocation>, AccessError> {
+        let mut all = Vec::new();
+        for document in engine.documents(ROLE)? {
+            let Ok(mut role) = record::decode_role(&document.bytes) else { continue };
+            let later = self.roles.get(&document.name).and_then(|it| record::decode_role(it).ok());
+            let later = later.filter(|later| later.id == role.id);
+            let generation = later.map_or(role.generation + 1, |later| later.generation);
+            if generation > role.generation {
+                role.generation = generation;
+                let put = write(ROLE, &document.name, record::encode_role(&role));
+                all.push((put, format!("role {}: sessions revoked", role.name)));
+            }
+        }
+        Ok(all)
     }
 
     fn of_tokens_and_links(&self, engine: &Engine) -> Result<Vec<Revocation>, AccessError> {

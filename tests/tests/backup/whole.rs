@@ -3,7 +3,9 @@
 use std::sync::Mutex;
 use std::{fs, thread};
 
-use coffer_tests::{Keys, Request, Signer, Visitor, bytes_in, flip_a_byte, manage, pattern};
+use coffer_tests::{
+    Keys, Launch, Request, Signer, Visitor, bytes_in, flip_a_byte, manage, pattern,
+};
 use serde_json::json;
 
 use crate::backup::{Site, until};
@@ -130,7 +132,9 @@ fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
     site.run("user create bert --password-file words", 0, "");
     site.run("user create carl --password-file words", 0, "");
     site.run("share create photos/a/small", 0, "");
+    site.run("role create deploy --trust-user anna", 0, "");
     site.run("backup create b", 0, "");
+    site.run("role revoke-sessions deploy", 0, "");
     site.run(&format!("key disable {}", leaked.access), 0, "");
     site.run(&format!("key delete {} --yes", deleted.access), 0, "");
     site.run("user set-password bert --password-file other", 0, "");
@@ -152,6 +156,11 @@ fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
     {
         assert!(said.contains(line) && !said.contains("anna"), "{said}");
     }
+    assert!(said.contains("role deploy: sessions revoked"), "{said}");
+    let mut outdated = Launch { keys: Some(root.clone()), ..Launch::on(&site.at("old")) }.start();
+    outdated.announce("rotated out");
+    assert_eq!(outdated.call(&Request::new("GET", "/photos/a/small"), b"").status, 403);
+    outdated.stop();
     site.serve("old");
     let all = [&root, &leaked, &deleted, &kept];
     assert_eq!(all.map(|keys| status_for(&site, keys, "GET")), [403, 403, 403, 200]);

@@ -90,10 +90,11 @@ impl<'a> Bootstrap<'a> {
                 None => self.create_root(store, rand).await?,
             };
             let present = self.access.keys_of(account.id, KeyOrigin::Root);
+            let given = match given {
+                Some(given) if is_retired_root_key(store, &given)? => None,
+                given => given,
+            };
             match (given, present.first()) {
-                (Some(given), Some(key)) if is_retired_root_key(store, &given)? => {
-                    Ok(ensured(key, KeyChange::Unchanged))
-                }
                 (Some(given), _) => {
                     self.free_id(store, &given).await?;
                     self.replace_key(store, account, KeyOrigin::Root, given).await
