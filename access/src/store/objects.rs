@@ -71,8 +71,10 @@ impl Store {
             properties(put.length.map(|size| ("size", size.to_string())))
         });
         let revision = self.access.revision();
-        // An account can lift every policy that restricts it, so only its key is checked again.
-        let (mut input, kept) = if principal.is_account() && put.position().is_none() {
+        // An account can lift every policy of its own bucket, so there only its key is checked again.
+        let is_owner =
+            principal.is_account() && principal.account().map(|it| it.id) == bucket.owner();
+        let (mut input, kept) = if is_owner && put.position().is_none() {
             (put.into_input(), None)
         } else {
             (put.input().clone(), Some(Box::new(put)))
