@@ -42,7 +42,8 @@ impl Directory {
         let id = UserId::parse(fields.next()?).ok()?;
         let address = fields.next()?.parse().ok()?;
         let client = Client { address, tls: fields.next()? == "https", ..Client::UNKNOWN };
-        let principal = self.principal(&Who::User(id.clone()), now);
+        // A lease that has merely run out, because its user has not signed in, revokes nothing.
+        let principal = self.principal(&Who::User(id.clone()), Timestamp::from_millis(0));
         Some((principal.or_else(|| self.stand_in_for_role(&id, now))?, client))
     }
 
