@@ -165,7 +165,7 @@ async fn claim(context: &Context, object: &Bucket) -> Result<Binding, Error> {
 /// Records the session first, so that the bucket is recognized if the response is lost.
 async fn create(context: &Context, binding: &mut Binding) -> Result<api::Bucket, Error> {
     let session = context.store.session().await?;
-    let id = session.me.session.as_ref().map(ToString::to_string).unwrap_or_default();
+    let id = session.me.session.as_ref().map_or_default(ToString::to_string);
     let mut sessions = binding.creating_sessions();
     if !sessions.contains(&id.as_str()) {
         sessions.retain(|id| !id.is_empty());

@@ -77,7 +77,7 @@ async fn retain(
 }
 
 fn take_statements(policy: &mut Value) -> Vec<Value> {
-    policy.get_mut("Statement").map(Value::take).map(into_list).unwrap_or_default()
+    policy.get_mut("Statement").map(Value::take).map_or_default(into_list)
 }
 
 /// The policy language takes a single value for a list of one.

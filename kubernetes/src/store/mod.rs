@@ -205,7 +205,7 @@ fn encode<E: Endpoint>(at: &E::At, request: &E) -> Call {
 }
 
 fn policy_call(method: Method, bucket: &BucketName, policy: Option<&Value>) -> Call {
-    let body = policy.map(Value::to_string).unwrap_or_default().into();
+    let body = policy.map_or_default(Value::to_string).into();
     Call { method, target: format!("{S3_PATH}{bucket}?policy"), if_match: None, body }
 }
 
