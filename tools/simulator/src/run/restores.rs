@@ -28,7 +28,9 @@ fn failed(error: impl Display) -> Failure {
 impl Run {
     pub(super) fn restore_all(&mut self, backups: &Backups) -> Result<(), Failure> {
         self.world.disk().make_folder(Path::new(RESTORED));
-        let key = self.world.disk().bytes_of(&self.config().drives[0].join("store.key"));
+        // A drive that has left has no key.
+        let drives = self.config().drives;
+        let key = drives.iter().find_map(|it| self.world.disk().bytes_of(&it.join("store.key")));
         let key = *StoreKey::parse(&key.unwrap_or_default()).map_err(failed)?.as_bytes();
         let list =
             async |ports| Backups::repository(&ports, Duration::ZERO).list().await.map_err(failed);

@@ -163,8 +163,8 @@ pub(super) async fn back_up_with(
 /// Restores a backup to a new drive, and starts that store beside its source.
 pub(super) async fn open_restored(source: &Process, backup: &Backup) -> Checked<Process> {
     let site = &source.site;
-    let key = site.disk().bytes_of(&site.drives()[0].join("store.key")).unwrap_or_default();
-    let key = *StoreKey::parse(&key).map_err(failed)?.as_bytes();
+    let key = site.drives().iter().find_map(|it| site.disk().bytes_of(&it.join("store.key")));
+    let key = *StoreKey::parse(&key.unwrap_or_default()).map_err(failed)?.as_bytes();
     let config = EngineConfig {
         drives: vec![site.new_roomy_drive()],
         store_key: StoreKeySource::Given(key.into()),
