@@ -22,7 +22,7 @@ class Credentials(Pair):
         self.create(second_root=ROOT)
         a, b = self.a, self.b
         self.pair()
-        # The digest of a root key would let whoever has a drive or a backup guess its secret.
+        # The digest of a root key would let the holder of a drive or a backup guess its secret.
         log = b"".join(it.read_bytes() for it in Path(b.node.drives[0], "seg").iterdir())
         self.assertEqual((b"shared-root-key" in log, b'"secret":' in log), (True, False))
         rotated = a.coffer("root-key", "rotate", "--overlap", "0s", "--yes", "--json")
