@@ -29,7 +29,7 @@ use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketId, BucketName, TargetName, Timestamp};
 use futures::future::BoxFuture;
 
-pub use self::revoked::LaterCredentials;
+pub use self::revoked::{LaterCredentials, Revoked};
 use super::targets::{Target, TargetError, Targets};
 use crate::BucketSettings;
 

@@ -29,7 +29,7 @@ pub mod tiers;
 
 pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use backups::{
-    BackupBook, KeptAt, LaterCredentials, RestoredPolicy, last_backups, store_last_backup,
+    BackupBook, KeptAt, LaterCredentials, RestoredPolicy, Revoked, last_backups, store_last_backup,
 };
 pub use buckets::{BucketDefaults, BucketSettings, SeenPolicy, WriteLocks};
 pub use changes::ChangeQueue;

@@ -141,7 +141,7 @@ pub fn decode_user(bytes: &[u8]) -> Result<UserV3, RecordError> {
 
 impl UserV3 {
     /// The account that it names.
-    pub(crate) fn account(&self) -> AccountId {
+    pub fn account(&self) -> AccountId {
         self.second.first.account
     }
 

@@ -4,40 +4,45 @@
 //! the later one, because an intruder may have chosen it. Users and keys are only disabled, because
 //! their deletion may be the reason for the restore.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use coffer_access::directory::Directory;
 use coffer_access::documents::{remove, write};
 use coffer_access::model::entry::properties;
 use coffer_access::record::retired_root_key::RETIRED_ROOT_KEY;
 use coffer_access::record::share::SHARE;
-use coffer_access::record::{self, ACCESS_KEY, BEARER_TOKEN, ROLE, SIGNING_KEY, USER};
-use coffer_access::{Access, AccessError, AccessKey, DocumentStore, Entry, KeyOrigin, User};
-use coffer_storage_engine::Engine;
+use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, ROLE, SIGNING_KEY, USER};
+use coffer_access::{AccessKey, Account, Entry, KeyOrigin, User};
+use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::backup::{Backup, BackupError, SavedDocuments};
-use coffer_storage_engine::documents::PutDocument;
+use coffer_storage_engine::documents::{DocumentKind, PutDocument};
 use coffer_storage_engine::format::store_key::StoreKey;
-use coffer_types::{AuditTopic, Timestamp};
+use coffer_types::{AccountId, AuditTopic, Timestamp, UserId};
 use futures::future::BoxFuture;
 
-/// Documents that one command changes.
-const AT_ONCE: usize = 100;
+/// What is read from both backups.
+const KINDS: &[DocumentKind] =
+    &[ACCOUNT, ACCESS_KEY, USER, BEARER_TOKEN, SIGNING_KEY, SHARE, ROLE, RETIRED_ROOT_KEY];
 
 /// The credentials in a backup that is later than the restored one.
 pub struct LaterCredentials {
     /// The moment that it shows.
     pub time: Timestamp,
-    keys: SavedDocuments,
-    users: SavedDocuments,
-    tokens: SavedDocuments,
-    signing_keys: SavedDocuments,
-    shares: SavedDocuments,
-    roles: SavedDocuments,
-    retired_root_keys: SavedDocuments,
+    documents: SavedDocuments,
+}
+
+/// The revocations that a restore repeats.
+#[derive(Default)]
+pub struct Revoked {
+    /// A line for each.
+    pub lines: Vec<String>,
+    /// The entry for the audit log, unless there are none.
+    pub entry: Option<AuditEntry>,
 }
 
 /// A change to a document, and its description for the operator.
 type Revocation = (PutDocument, String);
+type Accounts = BTreeMap<AccountId, Arc<Account>>;
 
 impl LaterCredentials {
     /// Reads them with the store key of that backup.
@@ -46,64 +51,62 @@ impl LaterCredentials {
         key: &'a StoreKey,
     ) -> BoxFuture<'a, Result<Self, BackupError>> {
         Box::pin(async move {
-            Ok(Self {
-                time: backup.summary().time,
-                keys: backup.documents(ACCESS_KEY, key).await?,
-                users: backup.documents(USER, key).await?,
-                tokens: backup.documents(BEARER_TOKEN, key).await?,
-                signing_keys: backup.documents(SIGNING_KEY, key).await?,
-                shares: backup.documents(SHARE, key).await?,
-                roles: backup.documents(ROLE, key).await?,
-                retired_root_keys: backup.documents(RETIRED_ROOT_KEY, key).await?,
-            })
+            Ok(Self { time: backup.summary().time, documents: backup.documents(KINDS, key).await? })
         })
     }
 
-    /// Repeats the revocations in a restored store that does not serve yet. Returns a line for each.
+    /// [Amends](Backup::amend) an earlier backup, which has this store key, with the revocations.
     pub fn revoke_in<'a>(
         &'a self,
-        engine: &'a Engine,
-    ) -> BoxFuture<'a, Result<Vec<String>, AccessError>> {
+        backup: &'a mut Backup,
+        key: &'a StoreKey,
+    ) -> BoxFuture<'a, Result<Revoked, BackupError>> {
         Box::pin(async move {
-            let engine = &engine.unfenced().urgent();
-            let directory = Access::load(engine)?.snapshot();
-            let mut all = self.of_keys_and_users(&directory);
-            all.extend(self.of_tokens_and_links(engine)?);
-            all.extend(self.of_roles(engine)?);
+            let saved = backup.documents(KINDS, key).await?;
+            let accounts: Accounts = (saved.of(ACCOUNT).values())
+                .filter_map(|bytes| record::decode_account(bytes).ok())
+                .map(|account| (account.id, Arc::new(account)))
+                .collect();
+            let mut all = self.of_keys_and_users(&saved, &accounts);
+            all.extend(self.of_tokens_and_links(&saved));
+            all.extend(self.of_roles(&saved));
             all.sort_by(|one, other| one.1.cmp(&other.1));
             let (mut puts, lines): (Vec<_>, Vec<_>) = all.into_iter().unzip();
-            let Some(root) = directory.root().filter(|_| !lines.is_empty()) else {
-                return Ok(Vec::new());
-            };
             // Otherwise outdated settings would install a root key that a rotation has replaced.
-            for (id, digests) in &self.retired_root_keys {
+            for (id, digests) in self.documents.of(RETIRED_ROOT_KEY) {
                 puts.push(write(RETIRED_ROOT_KEY, id, digests.clone()));
             }
-            while puts.len() > AT_ONCE {
-                let some = puts.split_off(puts.len() - AT_ONCE);
-                engine.put_documents(&some).await?;
-            }
-            let entry = Entry {
-                after: properties([("revoked credentials", lines.len().to_string())]),
-                ..Entry::new(
-                    root.id,
-                    AuditTopic::Identity,
-                    "coffer:RestoreStore",
-                    "server".to_owned(),
-                )
-            };
-            engine.commit(puts, &entry).await?;
-            Ok(lines)
+            backup.amend(puts);
+            let root = accounts.values().find(|account| account.root && !lines.is_empty());
+            let entry = root.map(|root| {
+                let (action, target) = ("coffer:RestoreStore", "server".to_owned());
+                record::encode_entry(&Entry {
+                    after: properties([("revoked credentials", lines.len().to_string())]),
+                    ..Entry::new(root.id, AuditTopic::Identity, action, target)
+                })
+            });
+            Ok(Revoked { lines, entry })
         })
     }
 
-    fn of_keys_and_users(&self, directory: &Directory) -> Vec<Revocation> {
-        let keys = directory.keys.values().filter_map(|key| self.of_key(key));
-        keys.chain(directory.users.values().filter_map(|user| self.of_user(user))).collect()
+    /// This includes the keys of closed accounts, which a start may open again. A record that does not
+    /// decode lets nobody in.
+    fn of_keys_and_users(&self, saved: &SavedDocuments, accounts: &Accounts) -> Vec<Revocation> {
+        let keys = saved.of(ACCESS_KEY).values().filter_map(|bytes| {
+            let key = record::decode_access_key(bytes).ok()?;
+            let account = Arc::clone(accounts.get(&key.account())?);
+            self.of_key(&key.of(account).ok()?)
+        });
+        let users = saved.of(USER).iter().filter_map(|(id, bytes)| {
+            let user = record::decode_user(bytes).ok()?;
+            let account = Arc::clone(accounts.get(&user.account())?);
+            self.of_user(&user.of(UserId::parse(id).ok()?, account))
+        });
+        keys.chain(users).collect()
     }
 
     fn of_key(&self, key: &AccessKey) -> Option<Revocation> {
-        let later = self.keys.get(key.id.as_str()).and_then(|bytes| {
+        let later = self.documents.of(ACCESS_KEY).get(key.id.as_str()).and_then(|bytes| {
             record::decode_access_key(bytes).ok()?.of(Arc::clone(&key.account)).ok()
         });
         let later = later.filter(|later| later.secret == key.secret && later.terms.active);
@@ -137,7 +140,7 @@ impl LaterCredentials {
     }
 
     fn of_user(&self, user: &User) -> Option<Revocation> {
-        let later = self.users.get(user.id.as_str()).and_then(|bytes| {
+        let later = self.documents.of(USER).get(user.id.as_str()).and_then(|bytes| {
             Some(record::decode_user(bytes).ok()?.of(user.id.clone(), Arc::clone(&user.account)))
         });
         let has_factor = |user: &User| user.totp.as_ref().is_some_and(|totp| totp.is_confirmed);
@@ -160,42 +163,40 @@ impl LaterCredentials {
     }
 
     /// A role that was deleted stays, but its sessions end as they did then.
-    fn of_roles(&self, engine: &Engine) -> Result<Vec<Revocation>, AccessError> {
+    fn of_roles(&self, saved: &SavedDocuments) -> Vec<Revocation> {
         let mut all = Vec::new();
-        for document in engine.documents(ROLE)? {
-            let Ok(mut role) = record::decode_role(&document.bytes) else { continue };
-            let later = self.roles.get(&document.name).and_then(|it| record::decode_role(it).ok());
+        for (name, bytes) in saved.of(ROLE) {
+            let Ok(mut role) = record::decode_role(bytes) else { continue };
+            let later = self.documents.of(ROLE).get(name);
+            let later = later.and_then(|bytes| record::decode_role(bytes).ok());
             let later = later.filter(|later| later.id == role.id);
             let generation = later.map_or(role.generation + 1, |later| later.generation);
             if generation > role.generation {
                 role.generation = generation;
-                let put = write(ROLE, &document.name, record::encode_role(&role));
+                let put = write(ROLE, name, record::encode_role(&role));
                 all.push((put, format!("role {}: sessions revoked", role.name)));
             }
         }
-        Ok(all)
+        all
     }
 
-    fn of_tokens_and_links(&self, engine: &Engine) -> Result<Vec<Revocation>, AccessError> {
+    fn of_tokens_and_links(&self, saved: &SavedDocuments) -> Vec<Revocation> {
         let mut all = Vec::new();
-        for (kind, later, what) in [
-            (BEARER_TOKEN, &self.tokens, "bearer token"),
-            (SIGNING_KEY, &self.signing_keys, "signing key"),
-            (SHARE, &self.shares, "share link"),
-        ] {
-            for document in engine.documents(kind)? {
-                let name = document.name;
-                match later.get(&name) {
-                    None => all.push((remove(kind, &name), format!("{what} {name}: deleted"))),
+        for (kind, what) in
+            [(BEARER_TOKEN, "bearer token"), (SIGNING_KEY, "signing key"), (SHARE, "share link")]
+        {
+            for (name, bytes) in saved.of(kind) {
+                match self.documents.of(kind).get(name) {
+                    None => all.push((remove(kind, name), format!("{what} {name}: deleted"))),
                     // The only changes are that a signing key gets an end, and that a link counts its uses.
-                    Some(bytes) if *bytes != document.bytes => {
-                        let put = write(kind, &name, bytes.clone());
+                    Some(later) if later != bytes => {
+                        let put = write(kind, name, later.clone());
                         all.push((put, format!("{what} {name}: limits updated")));
                     }
                     Some(_) => {}
                 }
             }
         }
-        Ok(all)
+        all
     }
 }

@@ -10,6 +10,7 @@ use coffer_types::Timestamp;
 use futures::future::BoxFuture;
 
 use super::{BackupError, SealedKey};
+use crate::documents::PutDocument;
 use crate::drive::is_media_error;
 use crate::format::FormatError;
 use crate::format::backup::{Blob, Chunk, Manifest, Places, Summary};
@@ -113,6 +114,8 @@ pub struct Backup {
     pub(super) unlocked: Option<StoreKey>,
     /// See [`Self::leave_data_in_tiers`].
     pub(super) leaves_tiered: bool,
+    /// See [`Self::amend`].
+    pub(super) amendments: Vec<PutDocument>,
 }
 
 impl Backup {
@@ -185,6 +188,7 @@ impl Repository {
                         repository: self.clone(),
                         unlocked: None,
                         leaves_tiered: false,
+                        amendments: Vec::new(),
                     });
                 }
             }

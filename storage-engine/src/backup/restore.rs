@@ -24,11 +24,12 @@ use super::plan::Plan;
 use super::tiers::{is_tiered, make_local};
 use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::commit::group_name;
-use crate::documents::is_restored;
+use crate::documents::{PutDocument, is_restored};
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
 use crate::drive::placement;
 use crate::drive::shards::ShardIndex;
+use crate::encryption::Sealer;
 use crate::extents::Layout;
 use crate::format::backup::{Blob, Summary};
 use crate::format::geometry::COPY;
@@ -37,7 +38,7 @@ use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::limits::Limits;
 use crate::metadata::rows::{DocumentRow, ExtentRow, Row};
 use crate::metadata::state_machine::{Group, StateMachines};
-use crate::metadata::tables::{DOCUMENTS, EXTENTS, TABLES};
+use crate::metadata::tables::{DOCUMENTS, EXTENTS, TABLES, document_key};
 use crate::model::all_groups;
 use crate::ports::{FileSystem, OpenMode, ShardKey, World};
 use crate::start::{self, EngineConfig, Loaded, Member};
@@ -64,6 +65,12 @@ struct Filled {
 }
 
 impl Backup {
+    /// Makes [`Self::restore_drives`] write and remove these documents, whatever their revisions. That
+    /// precedes its commit point, so the restored store can never start without these changes.
+    pub fn amend(&mut self, puts: Vec<PutDocument>) {
+        self.amendments.extend(puts);
+    }
+
     /// Makes the drives of `config` hold this backup, with the parity that their number gives, or
     /// with a parity of one if only that fits and no higher one is configured. They refuse to serve
     /// until a restore has. One that was interrupted is resumed.
@@ -197,6 +204,7 @@ impl Backup {
         super::tiers::pin_origin(system_group(&mut loaded.states), &self.manifest)?;
         super::pause::pause_jobs(system_group(&mut loaded.states))?;
         super::pause::pause_replication(&mut loaded.states, self.manifest.summary.time)?;
+        self.write_amendments(loaded);
         let Loaded { limits, members, states, identity, .. } = loaded;
         let packed = self.manifest.chunks().flat_map(|chunk| &chunk.packed);
         let bytes = packed.flat_map(|packed| &packed.packs).map(|pack| pack.len).sum();
@@ -234,6 +242,24 @@ impl Backup {
             bulk.close().await;
         }
         filled.map(|()| filling.lacking)
+    }
+
+    fn write_amendments(&self, loaded: &mut Loaded) {
+        let (sealer, rand) = (Sealer::new(loaded.key.as_bytes()), &*loaded.world.rand);
+        let system = system_group(&mut loaded.states);
+        let position = system.writer.position();
+        let mut transaction = system.writer.begin();
+        for put in &self.amendments {
+            let (key, sealed) = (document_key(put.kind, &put.name), put.kind.is_sealed());
+            let Some(bytes) = &put.bytes else {
+                transaction.remove(DOCUMENTS, &key);
+                continue;
+            };
+            let bytes = if sealed { sealer.seal(&key, bytes, rand) } else { bytes.to_vec() };
+            let row = DocumentRow { revision: position.index, sealed, bytes };
+            transaction.put(DOCUMENTS, &key, &row.encode());
+        }
+        transaction.commit(position);
     }
 
     fn row_bytes(&self) -> u64 {

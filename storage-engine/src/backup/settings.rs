@@ -1,6 +1,6 @@
 //! Restores what a bucket needs besides its objects: its settings, and its encryption keys.
 
-use coffer_types::{BucketName, GroupId};
+use coffer_types::BucketName;
 
 use super::saved::SavedBucket;
 use super::{Backup, BackupError};
@@ -9,8 +9,7 @@ use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
 use crate::metadata::lifecycle::ConfigurationRow;
 use crate::metadata::quota::used;
-use crate::metadata::rows::{DocumentRow, Row, StatsRow};
-use crate::metadata::tables::{DOCUMENTS, document_key};
+use crate::metadata::rows::StatsRow;
 use crate::store::Store;
 
 /// Gives a new bucket the settings of a saved one, and returns it as it is then. It gets the lifecycle
@@ -78,14 +77,7 @@ impl Backup {
     ) -> Result<Option<ForeignKeys>, BackupError> {
         let own = store.keys()?;
         let Some(key) = own.find(self.key_id()).or(self.unlocked.as_ref()) else { return Ok(None) };
-        let keys = self.store_keys(key).await?;
-        let (prefix, mut rows) = (document_key(KEY_DOCUMENTS, ""), Vec::new());
-        for chunk in self.chunks(GroupId::SYSTEM, DOCUMENTS, &prefix) {
-            let table = self.repository.table(chunk).await?;
-            for (key, value) in table.rows().filter(|(key, _)| key.starts_with(&prefix)) {
-                rows.push((key.to_vec(), DocumentRow::decode(value)?));
-            }
-        }
-        Ok(Some(ForeignKeys::open(&keys.sealer, rows)))
+        let saved = self.documents(&[KEY_DOCUMENTS], key).await?;
+        Ok(Some(ForeignKeys::decode(saved.of(KEY_DOCUMENTS).values())))
     }
 }

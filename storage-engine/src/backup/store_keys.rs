@@ -16,7 +16,17 @@ use crate::metadata::tables::document_key;
 use crate::store::store_keys::{HISTORY, KIND};
 
 /// The bytes of the documents of one kind, by name.
-pub type SavedDocuments = BTreeMap<String, Zeroizing<Vec<u8>>>;
+type ByName = BTreeMap<String, Zeroizing<Vec<u8>>>;
+
+/// The documents of some kinds in a backup.
+pub struct SavedDocuments(BTreeMap<DocumentKind, ByName>);
+
+impl SavedDocuments {
+    /// Those of one of the kinds that were read.
+    pub fn of(&self, kind: DocumentKind) -> &ByName {
+        self.0.get(&kind).expect("the caller has named this kind")
+    }
+}
 
 /// The newest backup that includes its store key, if a rotation has replaced that key.
 pub(super) async fn last_with_replaced_key(
@@ -79,35 +89,47 @@ impl Backup {
         Ok(later.store_keys(key).await?.find(self.key_id()).cloned())
     }
 
-    /// Its documents of a kind, except those that its store key does not open.
+    /// Its documents of these kinds, except those that its store key does not open.
     pub fn documents<'a>(
         &'a self,
-        kind: DocumentKind,
+        kinds: &'a [DocumentKind],
         key: &'a StoreKey,
     ) -> BoxFuture<'a, Result<SavedDocuments, BackupError>> {
         Box::pin(async move {
             let keys = self.store_keys(key).await?;
-            let (prefix, mut documents) = (document_key(kind, ""), SavedDocuments::new());
-            for chunk in self.chunks(GroupId::SYSTEM, DocumentRow::TABLE, &prefix) {
-                let table = self.repository.table(chunk).await?;
-                for (key, value) in table.rows() {
-                    let Some(name) = key.strip_prefix(prefix.as_slice()) else { continue };
-                    let row = DocumentRow::decode(value)?;
-                    let bytes = if row.sealed {
-                        keys.sealer.open(key, &row.bytes).ok()
-                    } else {
-                        Some(Zeroizing::new(row.bytes))
-                    };
-                    documents
-                        .extend(bytes.map(|it| (String::from_utf8_lossy(name).into_owned(), it)));
+            let mut all = BTreeMap::<DocumentKind, ByName>::new();
+            // Several kinds share a chunk, which is read only once.
+            let mut chunks = BTreeMap::new();
+            for &kind in kinds {
+                all.insert(kind, ByName::new());
+                let prefix = document_key(kind, "");
+                for chunk in self.chunks(GroupId::SYSTEM, DocumentRow::TABLE, &prefix) {
+                    chunks.insert(chunk.first.clone(), chunk);
                 }
             }
-            Ok(documents)
+            for chunk in chunks.into_values() {
+                let table = self.repository.table(chunk).await?;
+                for (kind, documents) in &mut all {
+                    let prefix = document_key(*kind, "");
+                    for (key, value) in table.rows() {
+                        let Some(name) = key.strip_prefix(prefix.as_slice()) else { continue };
+                        let row = DocumentRow::decode(value)?;
+                        let bytes = if row.sealed {
+                            keys.sealer.open(key, &row.bytes).ok()
+                        } else {
+                            Some(Zeroizing::new(row.bytes))
+                        };
+                        let name = String::from_utf8_lossy(name).into_owned();
+                        documents.extend(bytes.map(|bytes| (name, bytes)));
+                    }
+                }
+            }
+            Ok(SavedDocuments(all))
         })
     }
 
     /// Its own key with the earlier ones, which may still seal some of its secrets.
-    pub(super) async fn store_keys(&self, key: &StoreKey) -> Result<StoreKeys, BackupError> {
+    async fn store_keys(&self, key: &StoreKey) -> Result<StoreKeys, BackupError> {
         let row = self.row::<DocumentRow>(GroupId::SYSTEM, &document_key(KIND, HISTORY)).await?;
         let keys = row.and_then(|row| KeyHistory::decode(&row.bytes)?.unlock(key, None));
         Ok(keys.unwrap_or_else(|| StoreKeys::new(key.clone(), Vec::new())))

@@ -1,25 +1,19 @@
 //! Takes over keys from a backup, for objects that are restored as ciphertext.
 
 use coffer_types::{AccountId, GroupId};
+use zeroize::Zeroizing;
 
 use super::{EncryptionError, KeyAccessError, resolve, ring};
-use crate::encryption::{KeyRecord, KeySet, KeyVersion, Sealer};
-use crate::metadata::rows::DocumentRow;
+use crate::encryption::{KeyRecord, KeySet, KeyVersion};
 use crate::store::Store;
 
 /// The keys of the store that a backup was made of.
 pub(crate) struct ForeignKeys(KeySet);
 
 impl ForeignKeys {
-    /// Opens documents of the kind [`super::KEY_DOCUMENTS`], each with the key of its row.
-    pub(crate) fn open(
-        sealer: &Sealer,
-        rows: impl IntoIterator<Item = (Vec<u8>, DocumentRow)>,
-    ) -> Self {
-        Self(KeySet::new(
-            0,
-            rows.into_iter().filter_map(|(key, row)| ring::open(sealer, &key, &row)),
-        ))
+    /// Decodes documents of the kind [`super::KEY_DOCUMENTS`].
+    pub(crate) fn decode<'a>(documents: impl Iterator<Item = &'a Zeroizing<Vec<u8>>>) -> Self {
+        Self(KeySet::new(0, documents.filter_map(|bytes| KeyRecord::decode(bytes))))
     }
 }
 

@@ -58,7 +58,7 @@ pub(super) fn records(
 
 /// `None` if another store key has sealed it. Such a key counts as missing, and does not keep the
 /// others from working.
-pub(super) fn open(sealer: &Sealer, row_key: &[u8], row: &DocumentRow) -> Option<KeyRecord> {
+fn open(sealer: &Sealer, row_key: &[u8], row: &DocumentRow) -> Option<KeyRecord> {
     KeyRecord::decode(&sealer.open(row_key, &row.bytes).ok()?)
 }
 

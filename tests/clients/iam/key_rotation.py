@@ -79,8 +79,10 @@ class StoreKey(NodeCase):
         # The backup has the history, but not the handover.
         self.assertTrue(status(restored)["rotatedAt"])
         self.assertIsNone(status(restored).get("previousId"))
-        for key in (["--store-key-file", previous], ["--store-key-file", current], passphrase):
-            data.check(self.restored(target, "--number", "1", *key))
+        data.check(self.restored(target, "--number", "1", "--store-key-file", current))
+        # These do not open the later backup, so its revocations are unknown.
+        for key in (["--store-key-file", previous], passphrase):
+            data.check(self.restored(target, "--number", "1", *key, code=3))
         node.coffer("restore", target, "--number", "1", "--bucket", "vault", "--as", "copy")
         self.assertEqual(node.signed(Request("GET", "/copy/file")).body, b"secret text")
 
@@ -143,7 +145,7 @@ class Failures(NodeCase):
         self.assertIn(b"--passphrase-file", node.manage("GET", "overview").body)
         node.check()
         self.assertIn(b"is incomplete", node.manage("GET", "overview").body)
-        data.check(self.restored(target, "--number", "1", *passphrase))
+        data.check(self.restored(target, "--number", "1", *passphrase, code=3))
         node.coffer("backup", "create", target, *passphrase)
         self.assertIn("with the store key", node.coffer("backup", "create", target))
         self.assertEqual(len(list(Path(target, "backups").iterdir())), 1)

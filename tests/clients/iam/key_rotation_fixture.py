@@ -83,8 +83,8 @@ class NodeCase(unittest.TestCase):
             node.start()
         return node
 
-    def restored(self, target, *flags):
+    def restored(self, target, *flags, **options):
         node = self.node(start=False)
-        node.coffer("restore", target, *node.drives, *flags)
+        node.coffer("restore", target, *node.drives, *flags, **options)
         node.start()
         return node

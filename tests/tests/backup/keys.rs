@@ -84,7 +84,8 @@ fn a_restore_without_the_newest_key_names_the_backup_that_opens() {
     site.shell("cp data/store.key later");
     site.run("restore b new --number 1 --external-key-file later", 2, "needs another store key");
     // The first backup has no key, but the passphrase opens the same key in the second.
-    site.run("restore b new --number 1 --passphrase-file words --external-key-file out", 0, "");
+    let line = "restore b new --number 1 --passphrase-file words --external-key-file out";
+    site.run(line, 3, "backup 3: it has another store key");
     site.shell("cmp data/store.key later && test -s out && test ! -e new/store.key");
 }
 
@@ -122,7 +123,7 @@ fn the_list_and_the_status_tell_whether_backups_include_the_key() {
     // A restored store knows the backup that it came from, also if its key is off the drives.
     site.server.stop();
     site.shell("chmod 600 KEY");
-    site.run("restore b old --number 1 --external-key-file KEY", 0, "");
+    site.run("restore b old --number 1 --external-key-file KEY --keep-revoked", 0, "");
     let settings = format!("store_key_file = \"{}\"", site.at("KEY").display());
     site.server = start(Launch::on(&site.at("old")).configured(&settings));
     assert!(warning(&site).ends_with("a copy of the key on another machine"));

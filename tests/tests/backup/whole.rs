@@ -1,6 +1,8 @@
 //! The whole store comes back.
 
+use std::process::Stdio;
 use std::sync::Mutex;
+use std::time::Duration;
 use std::{fs, thread};
 
 use coffer_tests::{
@@ -120,6 +122,20 @@ fn secrets_come_back_only_with_their_key() {
     assert_eq!([status_for(&site, &anna, "GET"), status_for(&site, &root, "GET")], [403, 403]);
 }
 
+/// Kills a restore of the first backup right after its commit point.
+fn restore_and_kill(site: &Site, drive: &str) {
+    let mut command = site.command(&format!("restore b {drive} --number 1 --store-key-file KEY"));
+    let mut restore = command.stdout(Stdio::null()).spawn().expect("it starts");
+    let has = |name: &str| site.at(drive).join(name).exists();
+    while restore.try_wait().expect("ours").is_none()
+        && (!has("drive.id") || has("restore.unfinished"))
+    {
+        thread::sleep(Duration::from_millis(1));
+    }
+    restore.kill().expect("ours");
+    restore.wait().expect("ours");
+}
+
 #[test]
 fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
     let mut site = Site::new();
@@ -167,6 +183,10 @@ fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
     assert!(!site.run("share list --json", 0, "").contains(&share));
     site.run(&format!("key enable {}", deleted.access), 0, "");
     assert_eq!(status_for(&site, &deleted, "GET"), 200);
+
+    restore_and_kill(&site, "killed");
+    site.serve("killed");
+    assert_eq!(all.map(|keys| status_for(&site, keys, "GET")), [403, 403, 403, 200]);
 
     site.run("restore b exact --number 1 --store-key-file KEY --keep-revoked", 0, "");
     site.serve("exact");

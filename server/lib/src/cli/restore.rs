@@ -4,13 +4,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use coffer_access::{BackupKey, LastBackup};
-use coffer_control_plane::{LaterCredentials, store_last_backup};
+use coffer_control_plane::sites::note_restore;
+use coffer_control_plane::{Revoked, store_last_backup};
 use coffer_environment::config::{Location, Settings};
 use coffer_environment::failure::Failure;
 use coffer_environment::host::shell::quoted;
 use coffer_environment::units::{bytes, utc};
 use coffer_mgmt_api::JobState;
 use coffer_runtime::{SystemClock, system_world};
+use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::backup::{Backup, BackupError, Progress, Repository, Which};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
@@ -18,7 +20,7 @@ use coffer_storage_engine::{Engine, EngineConfig};
 use coffer_types::{Clock, Timestamp};
 
 use super::local_backup::LocalTarget;
-use super::restore_key::{KeyOptions, KeyPlace, RestoreKey};
+use super::restore_key::{KeyOptions, KeyPlace, LaterBackups, RestoreKey};
 use crate::backup::failure;
 use crate::backup::messages::{self, JobOutcome, SETTING};
 use crate::key_service::KeyServiceClient;
@@ -47,8 +49,15 @@ struct FirstStart {
     /// The parity that it lacks the space for, if any.
     withheld_parity: Option<u8>,
     has_wrapped_key: bool,
-    /// A line for each credential that it has revoked again.
-    revoked: Vec<String>,
+}
+
+/// What a restore knows about the revocations since its backup.
+struct Revocations {
+    revoked: Revoked,
+    /// Those after this time are unknown.
+    known_until: Timestamp,
+    /// See [`LaterBackups::unchecked`].
+    unchecked: Vec<String>,
 }
 
 impl StoreRestore {
@@ -60,14 +69,14 @@ impl StoreRestore {
             if self.leave_in_tiers {
                 backup.leave_data_in_tiers();
             }
-            Box::pin(self.restore_store(&repository, &backup, location, settings, progress)).await
+            Box::pin(self.restore_store(&repository, backup, location, settings, progress)).await
         })
     }
 
     async fn restore_store(
         &self,
         repository: &Repository,
-        backup: &Backup,
+        mut backup: Backup,
         source: &Location,
         mut settings: Settings,
         progress: &Progress,
@@ -75,18 +84,15 @@ impl StoreRestore {
         let key_service = KeyServiceClient::of(&settings)?;
         let key_service = key_service.as_ref();
         let mut key =
-            self.key.prepare(repository, backup, &self.drives, &mut settings, key_service).await?;
+            self.key.prepare(repository, &backup, &self.drives, &mut settings, key_service).await?;
         if key.is_earlier {
             (self.note)(
                 "This backup was made before the store key was rotated. The restored store has the \
                  earlier key: start it with that key, and rotate again.",
             );
         }
-        let later = if key.opens && !self.keep_revoked && !matches!(self.which, Which::Newest) {
-            key.later_credentials(repository, backup).await.map_err(failure)?
-        } else {
-            None
-        };
+        let mut revocations =
+            self.amend(repository, &mut backup, &mut key).await.map_err(failure)?;
         let config =
             EngineConfig { drives: self.drives.clone(), ..wiring::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
@@ -94,7 +100,7 @@ impl StoreRestore {
         let lacking = backup
             .restore_drives(accepting, writes_key, &system_world(), progress)
             .await
-            .map_err(|error| restore_failure(backup, error))?;
+            .map_err(|error| restore_failure(&backup, error))?;
         let made = backup.summary().time;
         let last = LastBackup {
             made,
@@ -106,7 +112,7 @@ impl StoreRestore {
         };
         let wrapper = key_service.filter(|_| key.place == KeyPlace::Wrapped);
         let wrapper = wrapper.map(|it| (it, &settings));
-        let started = Self::first_start(config, last, source, later.as_ref(), wrapper)
+        let started = Self::first_start(config, last, source, revocations.revoked.entry.take(), wrapper)
             .await
             .map_err(|error| Failure::from_error(&*error))?;
         if wrapper.is_some() && !started.has_wrapped_key {
@@ -122,17 +128,35 @@ impl StoreRestore {
                  1 until it has the space."
             ));
         }
-        let revoked = describe_revoked(later.map_or(made, |later| later.time), &started.revoked);
-        Ok(describe_restore(backup, &self.drives, &key, lacking, revoked))
+        Ok(describe_restore(&backup, &self.drives, &key, lacking, &revocations))
     }
 
-    /// Proves that the store opens, and removes what its key does not, or what was revoked `later`.
+    /// Makes the changes that the restored store must not start without.
+    async fn amend(
+        &self,
+        repository: &Repository,
+        backup: &mut Backup,
+        key: &mut RestoreKey,
+    ) -> Result<Revocations, BackupError> {
+        note_restore(backup, key.opening.as_ref(), SystemClock::new().wall()).await?;
+        let mut later = LaterBackups::default();
+        if key.opening.is_some() && !self.keep_revoked && !matches!(self.which, Which::Newest) {
+            later = key.later_backups(repository, backup).await?;
+        }
+        let (revoked, known_until) = match (&later.credentials, &key.opening) {
+            (Some(later), Some(key)) => (later.revoke_in(backup, key).await?, later.time),
+            _ => (Revoked::default(), backup.summary().time),
+        };
+        Ok(Revocations { revoked, known_until, unchecked: later.unchecked })
+    }
+
+    /// Proves that the store opens, removes what its key does not, and writes `entry` to the audit log.
     /// With `wrapper`, it gives the drives the wrapped key.
     async fn first_start(
         config: EngineConfig,
         last: LastBackup,
         source: &Location,
-        later: Option<&LaterCredentials>,
+        entry: Option<AuditEntry>,
         wrapper: Option<(&KeyServiceClient, &Settings)>,
     ) -> Result<FirstStart, Box<dyn std::error::Error>> {
         let (engine, _) = Engine::open(config, system_world()).await?;
@@ -140,13 +164,9 @@ impl StoreRestore {
             wrapper.connect(&engine, settings).await;
         }
         coffer_control_plane::forget_secrets(&engine).await?;
-        let revoked = match later {
-            Some(later) => later.revoke_in(&engine).await?,
-            None => Vec::new(),
-        };
-        coffer_control_plane::sites::note_restore(&engine, last.made, system_world().clock.wall())
-            .await?;
-        match store_last_backup(&engine, &source.to_string(), last).await {
+        let audited = entry.map(|entry| engine.audited(entry));
+        let source = source.to_string();
+        match store_last_backup(audited.as_ref().unwrap_or(&engine), &source, last).await {
             // A store that fills its drives is whole without this note.
             Err(DocumentError::Metadata(MetadataError::DriveFull)) => {}
             stored => stored?,
@@ -154,7 +174,7 @@ impl StoreRestore {
         let withheld_parity = engine.status()?.safety.withheld_parity;
         let has_wrapped_key = engine.store_key_if_wrapped().is_some();
         engine.close().await?;
-        Ok(FirstStart { withheld_parity, has_wrapped_key, revoked })
+        Ok(FirstStart { withheld_parity, has_wrapped_key })
     }
 }
 
@@ -188,15 +208,18 @@ fn clock_warning(made: Timestamp, now: Timestamp) -> Option<&'static str> {
 }
 
 /// What was revoked again, and from when on revocations are not known.
-fn describe_revoked(known_until: Timestamp, revoked: &[String]) -> Vec<String> {
+fn describe_revoked(revocations: &Revocations) -> Vec<String> {
     let mut lines = Vec::new();
-    if !revoked.is_empty() {
-        lines.push("A later backup shows that these were revoked or changed:".to_owned());
-        lines.extend(revoked.iter().map(|line| format!("  {line}")));
+    for (head, list) in [
+        ("A later backup shows that these were revoked or changed:", &revocations.revoked.lines),
+        ("These later backups could not be checked for revocations:", &revocations.unchecked),
+    ] {
+        lines.extend((!list.is_empty()).then(|| head.to_owned()));
+        lines.extend(list.iter().map(|line| format!("  {line}")));
     }
     lines.push(format!(
         "Credentials that were revoked after {} work again: revoke them again.",
-        utc(known_until)
+        utc(revocations.known_until)
     ));
     lines
 }
@@ -206,7 +229,7 @@ fn describe_restore(
     drives: &[PathBuf],
     key: &RestoreKey,
     lacking: u64,
-    revoked: Vec<String>,
+    revocations: &Revocations,
 ) -> JobOutcome {
     let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
     let (summary, drive) = (backup.summary(), drives.join(" "));
@@ -219,7 +242,7 @@ fn describe_restore(
         }));
     };
     list("Settings of the original server:", true);
-    if !key.opens {
+    if key.opening.is_none() {
         list(
             "The store has a new store key, and gets a new root key at its first start. Share \
              links were not restored, nor were the upstream secrets, approvals and follow settings \
@@ -228,8 +251,8 @@ fn describe_restore(
             false,
         );
     }
-    if key.opens {
-        lines.extend(revoked);
+    if key.opening.is_some() {
+        lines.extend(describe_revoked(revocations));
     }
     if backup.bytes_left_in_tiers() > 0 || summary.unreached() > 0 {
         lines.push(
@@ -257,13 +280,13 @@ fn describe_restore(
          run `coffer backup resume`, and `coffer backup create --take-over` to continue its backups."
             .to_owned(),
     );
-    if lacking == 0 {
-        return JobOutcome::new(JobState::Done, lines.join("\n"));
+    if lacking > 0 {
+        lines.push(format!(
+            "The data of some objects is missing: `coffer store check {drive}` lists them."
+        ));
     }
-    lines.push(format!(
-        "The data of some objects is missing: `coffer store check {drive}` lists them."
-    ));
-    JobOutcome::new(JobState::Damaged, lines.join("\n"))
+    let is_complete = lacking == 0 && revocations.unchecked.is_empty();
+    JobOutcome::new(if is_complete { JobState::Done } else { JobState::Damaged }, lines.join("\n"))
 }
 
 #[cfg(test)]

@@ -9,7 +9,9 @@ use coffer_environment::config::Settings;
 use coffer_environment::failure::Failure;
 use coffer_environment::host::store_key_file;
 use coffer_environment::units::utc;
-use coffer_storage_engine::backup::{Backup, BackupError, Description, Repository, Which};
+use coffer_storage_engine::backup::{
+    Backup, BackupError, Description, Repository, SealedKey, Which,
+};
 use coffer_storage_engine::format::store_key::StoreKey;
 use zeroize::Zeroizing;
 
@@ -31,8 +33,8 @@ pub struct KeyOptions {
 
 /// The key of a restored store.
 pub(super) struct RestoreKey {
-    /// Whether it opens the secrets of the backup.
-    pub(super) opens: bool,
+    /// The key, if it opens the secrets of the backup.
+    pub(super) opening: Option<StoreKey>,
     /// Whether it is an earlier key than the one that was given.
     pub(super) is_earlier: bool,
     pub(super) place: KeyPlace,
@@ -41,32 +43,65 @@ pub(super) struct RestoreKey {
     passphrase: Option<Readings>,
 }
 
+/// What the backups after the restored one say about credentials.
+#[derive(Default)]
+pub(super) struct LaterBackups {
+    /// Those of the newest that can be opened and read.
+    pub(super) credentials: Option<LaterCredentials>,
+    /// A line for each that is newer still, with the reason why it says nothing.
+    pub(super) unchecked: Vec<String>,
+}
+
 impl RestoreKey {
-    /// The credentials of the newest backup after `backup` that can be opened and read.
-    pub(super) async fn later_credentials(
+    /// Reads the backups after `backup`, from the newest back to the first that can be read.
+    pub(super) async fn later_backups(
         &mut self,
         repository: &Repository,
         backup: &Backup,
-    ) -> Result<Option<LaterCredentials>, BackupError> {
-        let (all, mut tried) = (Candidate::all(repository).await?, Vec::new());
-        for later in all.into_iter().filter(|it| it.number > backup.number) {
-            let Description { key_id, sealed_key, .. } = later.description;
-            if self.known.iter().all(|key| key.id() != key_id)
-                && let Some((passphrase, sealed)) = self.passphrase.as_ref().zip(sealed_key)
-                && !tried.contains(&sealed)
-            {
-                self.known.extend(passphrase.open(&sealed));
-                tried.push(sealed);
-            }
-            let Some(key) = self.known.iter().find(|key| key.id() == key_id) else { continue };
-            let later = repository.find(Which::Number(later.number)).await?;
-            match LaterCredentials::read(&later, key).await {
-                // That may be why an older backup is restored.
-                Err(BackupError::Damaged(_)) => {}
-                read => return read.map(Some),
+    ) -> Result<LaterBackups, BackupError> {
+        let (all, mut later) = (repository.list().await?, LaterBackups::default());
+        let mut tried = Vec::new();
+        for (number, description) in all.into_iter().filter(|it| it.0 > backup.number) {
+            let read = match description.and_then(|it| self.key_of(it, &mut tried)) {
+                Ok(key) => {
+                    let found = repository.find(Which::Number(number)).await?;
+                    LaterCredentials::read(&found, &key).await
+                }
+                Err(error) => Err(error),
+            };
+            match read {
+                Ok(credentials) => {
+                    later.credentials = Some(credentials);
+                    break;
+                }
+                Err(error @ BackupError::Target(_)) => return Err(error),
+                // That may be why an older backup is restored, so it does not stop the restore.
+                Err(error) => later.unchecked.push(format!("backup {number}: {error}")),
             }
         }
-        Ok(None)
+        Ok(later)
+    }
+
+    /// The store key of another backup. The passphrase is `tried` once on each sealed key.
+    fn key_of(
+        &mut self,
+        other: Description,
+        tried: &mut Vec<SealedKey>,
+    ) -> Result<StoreKey, BackupError> {
+        let Description { key_id, sealed_key, .. } = other;
+        if self.known.iter().all(|key| key.id() != key_id)
+            && let Some((passphrase, sealed)) = self.passphrase.as_ref().zip(sealed_key)
+            && !tried.contains(&sealed)
+        {
+            self.known.extend(passphrase.open(&sealed));
+            tried.push(sealed);
+        }
+        self.known.iter().find(|key| key.id() == key_id).cloned().ok_or_else(|| {
+            BackupError::Store(format!(
+                "it has another store key, with the ID {key_id}: to check it, restore again with \
+                 that key or its passphrase"
+            ))
+        })
     }
 }
 
@@ -135,9 +170,9 @@ impl KeyOptions {
         }
         let is_earlier = opens && found != given;
         let known: Vec<_> = [&found, &given, &configured].into_iter().flatten().cloned().collect();
-        let Some(key) = found.or(given) else {
+        let Some(key) = found.clone().or(given) else {
             return Ok(RestoreKey {
-                opens,
+                opening: None,
                 is_earlier,
                 place: KeyPlace::Unchanged,
                 known,
@@ -167,7 +202,7 @@ impl KeyOptions {
             ));
         };
         settings.store_key = Some(Zeroizing::new(*key.as_bytes()));
-        Ok(RestoreKey { opens, is_earlier, place, known, passphrase })
+        Ok(RestoreKey { opening: found, is_earlier, place, known, passphrase })
     }
 
     fn ask_for_key(&self, backup: &Backup, given: Option<&StoreKey>, all: &[Candidate]) -> Failure {
