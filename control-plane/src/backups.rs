@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, Action};
 use coffer_access::directory::each;
-use coffer_access::model::entry::{Properties, properties};
+use coffer_access::model::entry::properties;
 use coffer_access::policy::{AccountNumber, Principal};
 use coffer_access::record::{
     self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, SETTINGS,
@@ -23,8 +23,7 @@ use coffer_storage_engine::backup::{Backup, BackupError};
 use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, BucketStats, CreateBucket, Versioning,
 };
-use coffer_storage_engine::documents::DocumentError;
-use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketId, BucketName, TargetName, Timestamp};
 use futures::future::BoxFuture;
@@ -287,7 +286,8 @@ impl BackupBook {
                 enable_versioning(&engine, &mut bucket, is_new).await.map_err(refused)?;
             }
             if is_new {
-                note_creation(&engine, &name, None).await?;
+                let done = documents::remove(SETTINGS, creation_document(&name));
+                engine.put_documents(&[done]).await.map_err(refused)?;
             }
             let policy = match rules.policy_tag() {
                 _ if is_closed => RestoredPolicy::Closed,
@@ -313,31 +313,16 @@ impl BackupBook {
             let note = engine.document(SETTINGS, &creation_document(&name)).map_err(refused)?;
             let ids = note.map(|it| record::decode_settings(&it.bytes)).transpose();
             let own = record::name_of(bucket.id);
-            let is_new = ids.map_err(refused)?.is_some_and(|ids| ids.iter().all(|it| it.1 == own));
+            let is_new = ids.map_err(refused)?.is_some_and(|ids| ids.iter().any(|it| it.1 == own));
             return Ok((bucket, is_new));
         }
         if create.object_lock {
             self.access.check_no_repository(&name, create.owner).map_err(refused)?;
         }
-        note_creation(engine, &name, Some(Properties::new())).await?;
-        match engine.audited(record::encode_entry(entry)).create_bucket(create).await {
-            Ok(bucket) => {
-                // With the ID, the note says nothing about a later bucket of this name.
-                let id = properties([("bucket", record::name_of(bucket.id))]);
-                note_creation(engine, &name, Some(id)).await?;
-                Ok((bucket, true))
-            }
-            Err(BucketError::Exists { .. }) => {
-                note_creation(engine, &name, None).await?;
-                Ok((engine.bucket(&name).map_err(refused)?, false))
-            }
-            // A note that stayed would claim the bucket that a client creates later.
-            Err(BucketError::Metadata(
-                error @ (MetadataError::Fenced(_) | MetadataError::DriveFull),
-            )) if engine.bucket(&name).is_err() => {
-                note_creation(engine, &name, None).await?;
-                Err(refused(error))
-            }
+        let audited = engine.audited(record::encode_entry(entry));
+        match audited.create_noted_bucket(create, creation_note).await {
+            Ok(bucket) => Ok((bucket, true)),
+            Err(BucketError::Exists { .. }) => Ok((engine.bucket(&name).map_err(refused)?, false)),
             Err(error) => Err(refused(error)),
         }
     }
@@ -395,18 +380,10 @@ fn creation_document(bucket: &BucketName) -> String {
     format!("restore-creates/{bucket}")
 }
 
-async fn note_creation(
-    engine: &Engine,
-    bucket: &BucketName,
-    note: Option<Properties>,
-) -> Result<(), BackupError> {
-    let put = match note {
-        Some(note) => {
-            documents::write(SETTINGS, creation_document(bucket), record::encode_settings(&note))
-        }
-        None => documents::remove(SETTINGS, creation_document(bucket)),
-    };
-    engine.put_documents(&[put]).await.map(drop).map_err(refused)
+/// With the ID, the document says nothing about another bucket of this name.
+fn creation_note(name: &BucketName, id: BucketId) -> PutDocument {
+    let note = properties([("bucket", record::name_of(id))]);
+    documents::write(SETTINGS, creation_document(name), record::encode_settings(&note))
 }
 
 /// Enables it in a bucket that is new or empty. Clients that wrote to the old bucket may have written

@@ -314,6 +314,16 @@ impl Engine {
         })
     }
 
+    /// The same for a caller that has to recognize its bucket after a crash. The document that `note`
+    /// makes is written before the bucket gets its name, and stays if the creation fails.
+    pub fn create_noted_bucket(
+        &self,
+        create: CreateBucket,
+        note: bucket::create::BucketNote,
+    ) -> BoxFuture<'_, Result<BucketInfo, BucketError>> {
+        Box::pin(bucket::create::create_noted(&self.store, create, Some(note)))
+    }
+
     /// Deletes an empty bucket.
     pub fn delete_bucket<'a>(
         &'a self,

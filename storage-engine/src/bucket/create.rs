@@ -4,16 +4,30 @@
 
 use super::unfinished::CleanUpOnDrop;
 use super::{BucketError, BucketInfo, CreateBucket, Versioning};
+use crate::documents::PutDocument;
+use crate::documents::access::sealed;
 use crate::metadata::MetadataError;
-use crate::metadata::command::{BucketSetting, Command, Outcome};
+use crate::metadata::command::{BucketSetting, Command, Outcome, Write};
 use crate::metadata::query;
 use crate::metadata::rows::{BucketRow, BucketState, NameRow};
 use crate::model::{CommandActor, LockConfiguration};
 use crate::store::Store;
 use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
+/// Makes a document about the bucket with this id.
+pub(crate) type BucketNote = fn(&BucketName, BucketId) -> PutDocument;
+
 /// Creates a bucket.
 pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<BucketInfo, BucketError> {
+    create_noted(store, create, None).await
+}
+
+/// The same, and writes a document before the bucket gets its name.
+pub(crate) async fn create_noted(
+    store: &Store,
+    create: CreateBucket,
+    note: Option<BucketNote>,
+) -> Result<BucketInfo, BucketError> {
     let CreateBucket { name, owner, location, object_lock } = create;
     let lock = object_lock.then(LockConfiguration::default);
     let versioning = if object_lock { Versioning::Enabled } else { Versioning::Off };
@@ -34,6 +48,10 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
             store.propose(group, Command::SetVersioning { bucket, versioning }).await?;
             let setting = BucketSetting::Lock(lock);
             store.propose(group, Command::SetBucket { bucket, setting }).await?;
+        }
+        if let Some(note) = note {
+            let write = Write::Document(sealed(store, &note(&name, bucket)));
+            store.propose(GroupId::SYSTEM, Command::WriteBatch(vec![write])).await?;
         }
         let (wanted, place) = (name.clone(), location.clone());
         let take = Command::TakeName { name: wanted, bucket, owner, group, location: place };

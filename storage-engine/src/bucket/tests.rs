@@ -1,10 +1,11 @@
 //! A name may pass from one bucket to another; a reference to the first bucket must not lead to the
 //! second.
 
-use coffer_types::{AccountId, BucketName, ObjectKey};
+use coffer_types::{AccountId, BucketId, BucketName, ObjectKey};
 
 use super::{BucketError, BucketInfo, BucketRef, CreateBucket, Versioning};
 use super::{create, read, remove, versioning};
+use crate::documents::{PutDocument, access, kinds};
 use crate::drive::testing::{TestWorld, engine_config, small_limits};
 use crate::object::delete::{self, DeleteObject};
 use crate::object::{ObjectError, WriteCondition};
@@ -51,4 +52,29 @@ fn what_was_found_is_meant_and_not_what_has_its_name_now() {
     let gone = world.runtime.run(delete::delete(&store, what));
     assert!(matches!(gone, Err(ObjectError::NoSuchBucket(_))), "{gone:?}");
     assert_eq!(read::get(&store, &name()).expect("there"), second);
+}
+
+#[test]
+fn a_note_names_only_the_bucket_that_its_writer_has_created() {
+    fn note(name: &BucketName, id: BucketId) -> PutDocument {
+        PutDocument::new(kinds::SETTINGS, name.to_string(), Some(id.to_bytes().to_vec()))
+    }
+    let world = TestWorld::new();
+    let store = store(&world);
+    let create_noted = || {
+        let owner = AccountId::from_bytes([1; 32]);
+        let create = CreateBucket { name: name(), owner, location: None, object_lock: false };
+        world.runtime.run(create::create_noted(&store, create, Some(note)))
+    };
+    let noted = || {
+        let document = access::get(&store, kinds::SETTINGS, "bucket").expect("read");
+        document.expect("there").bytes.to_vec()
+    };
+    let first = create_noted().expect("created");
+    assert_eq!(noted(), first.id.to_bytes());
+
+    world.runtime.run(remove::remove(&store, &name().into())).expect("removed");
+    created(&world, &store, 1);
+    assert!(matches!(create_noted(), Err(BucketError::Exists { .. })));
+    assert_eq!(noted(), first.id.to_bytes());
 }

@@ -111,7 +111,8 @@ fn can_fit(store: &Store, command: &Command) -> bool {
     }
 }
 
-fn sealed(store: &Store, put: &PutDocument) -> DocumentWrite {
+/// The write of a document, sealed if its kind is.
+pub(crate) fn sealed(store: &Store, put: &PutDocument) -> DocumentWrite {
     let key = document_key(put.kind, &put.name);
     let bytes = put.bytes.as_ref().map(|bytes| {
         if put.kind.is_sealed() {
