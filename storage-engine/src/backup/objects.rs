@@ -106,6 +106,7 @@ pub(crate) async fn restore_objects(
         bytes += keys.drain(..).map(|(_, versions)| size(&versions)).sum::<u64>();
     }
     progress.begin(Stage::Bytes, bytes);
+    let over_quota = super::settings::may_exceed_quota(store, &restore).await?;
     let unfinished = Unfinished::begin(store, &restore).await?;
     let mut done = RestoredObjects::default();
     for (at, chunk) in chunks.iter().enumerate() {
@@ -114,12 +115,12 @@ pub(crate) async fn restore_objects(
         let open = keys.pop_if(|_| at + 1 < chunks.len());
         let contents = Contents::of(store, backup, from, &keys).await?;
         let memory = Semaphore::new(store.limits().pack_max);
-        Restorer { store, into, unfinished: &unfinished, contents, foreign, memory, progress }
+        let unfinished = &unfinished;
+        Restorer { store, into, over_quota, unfinished, contents, foreign, memory, progress }
             .all(&keys, &mut done)
             .await?;
         keys = open.into_iter().collect();
     }
-    super::settings::lower_quota(store, backup, from, into).await?;
     // Otherwise another backup may have the versions that this one could not give.
     if done.damaged == 0 {
         unfinished.finish(store, prefix).await?;
@@ -192,6 +193,8 @@ fn missing<'v>(
 struct Restorer<'a> {
     store: &'a Store,
     into: &'a BucketInfo,
+    /// Whether its writes may exceed the quota of that bucket.
+    over_quota: bool,
     unfinished: &'a Unfinished,
     contents: Contents<'a>,
     /// `None` if the keys of the backup cannot be opened.
@@ -310,7 +313,7 @@ impl Restorer<'_> {
             let extras = WriteExtras { attributes, encoded };
             let command =
                 Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
-            let applied = self.propose(command.with_extras(extras), small).await?;
+            let applied = self.propose(self.with_extras(command, extras), small).await?;
             Ok(applied.outcome.took_effect().then_some(VersionSeq(applied.index)))
         };
         if row.delete_marker {
@@ -401,7 +404,8 @@ impl Restorer<'_> {
             let PartRow { size, etag, crc64, checksums, .. } = saved;
             let (key, bytes) = (key.clone(), PartBytes::New(extents));
             let part = NewPart { bucket, key, upload, number, size, etag, crc64, checksums, bytes };
-            changed = self.propose(Command::PutPart(part).with_extras(extras), small).await?.index;
+            let command = self.with_extras(Command::PutPart(part), extras);
+            changed = self.propose(command, small).await?.index;
         }
         // Clients can list the upload, and could have sent parts to it. Any later one changes it.
         if !self.has_only(upload, parts)? {
@@ -491,6 +495,10 @@ impl Restorer<'_> {
             ObjectError::Body(error) => *error.downcast().expect("the error of a saved body"),
             other => BackupError::store(other),
         })
+    }
+
+    fn with_extras(&self, command: Command, extras: WriteExtras) -> Command {
+        if self.over_quota { command.over_quota_with(extras) } else { command.with_extras(extras) }
     }
 
     async fn propose(

@@ -2,14 +2,14 @@
 
 use coffer_types::BucketName;
 
-use super::saved::SavedBucket;
-use super::{Backup, BackupError};
+use super::{Backup, BackupError, RestoreObjects};
 use crate::bucket::{BucketInfo, BucketRef, quota, read};
 use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
 use crate::metadata::lifecycle::ConfigurationRow;
 use crate::metadata::quota::used;
 use crate::metadata::rows::StatsRow;
+use crate::model::topology::LEVEL;
 use crate::store::Store;
 
 /// Gives a new bucket the settings of a saved one, and returns it as it is then. It gets the lifecycle
@@ -26,7 +26,6 @@ pub(crate) async fn restore_settings(
     // Only what is needed is read, so that damage elsewhere does not prevent the restore.
     let rules: Option<ConfigurationRow> =
         if *from == into.name { backup.row(saved.info.group, &key).await? } else { None };
-    let size = if saved.row.quota.is_some() { backup.used_bytes(&saved.info).await? } else { 0 };
     let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota, compression } =
         BucketConfiguration::of(saved.row, rules.map(|row| row.rules));
     let bucket = BucketRef::from(into);
@@ -37,39 +36,28 @@ pub(crate) async fn restore_settings(
         lock: lock.or(own.lock),
         encryption: encryption.or(own.encryption),
         lifecycle: lifecycle.or(own.lifecycle),
-        // A bucket can hold more than its quota, and all of that must fit again.
-        quota: quota.map(|quota| quota.max(size)).or(own.quota),
+        quota: quota.or(own.quota),
         compression: compression.or(own.compression),
     };
     configuration::apply(store, &bucket, wanted).await.map_err(BackupError::store)?;
     read::get(store, &into.name).map_err(BackupError::store)
 }
 
-/// Lowers a quota that [`restore_settings`] has raised to make room for the objects.
-pub(super) async fn lower_quota(
+/// Whether a restore may exceed the quota of its destination: the saved bucket held more than the same
+/// quota, and all of that must fit again.
+pub(super) async fn may_exceed_quota(
     store: &Store,
-    backup: &Backup,
-    from: &SavedBucket,
-    into: &BucketInfo,
-) -> Result<(), BackupError> {
-    let bucket = BucketRef::from(into);
-    let own = quota::get(store, &bucket).map_err(BackupError::store)?.quota;
-    if let Some((saved, own)) = from.row.quota.zip(own)
-        && own > saved
-        && own == backup.used_bytes(&from.info).await?
-    {
-        quota::set(store, &bucket, Some(saved)).await.map_err(BackupError::store)?;
-    }
-    Ok(())
+    restore: &RestoreObjects<'_>,
+) -> Result<bool, BackupError> {
+    let RestoreObjects { backup, from, into, .. } = *restore;
+    let own = quota::get(store, &BucketRef::from(into)).map_err(BackupError::store)?.quota;
+    let Some(limit) = own.filter(|_| own == from.row.quota) else { return Ok(false) };
+    let stats = backup.row::<StatsRow>(from.info.group, &from.info.id.to_bytes()).await?;
+    let has_command = store.cluster().is_none_or(|cluster| cluster.topology().level >= LEVEL);
+    Ok(has_command && used(&stats.unwrap_or_default()) > limit)
 }
 
 impl Backup {
-    /// The bytes that counted against the quota of a bucket.
-    async fn used_bytes(&self, bucket: &BucketInfo) -> Result<u64, BackupError> {
-        let stats = self.row::<StatsRow>(bucket.group, &bucket.id.to_bytes()).await?;
-        Ok(used(&stats.unwrap_or_default()))
-    }
-
     /// Its encryption keys. `None` if it has another store key and was not unlocked.
     pub(super) async fn encryption_keys(
         &self,

@@ -79,6 +79,14 @@ fn a_restored_bucket_has_its_quota_even_if_it_held_more() {
         site.run(&format!("restore b --bucket photos --as {copy}"), 0, "Objects restored: 5.");
         site.run(&format!("bucket quota show {copy} --json"), 0, &format!(r#""bytes":{quota},"#));
     }
+
+    // It also has it while the restore is unfinished. Opening a link to itself fails the restore.
+    site.shell("mv b/packs hidden && ln -s packs b/packs");
+    site.run("restore b --bucket photos --as late", 1, "the target cannot be used");
+    site.run("bucket quota show late --json", 0, r#""bytes":1000,"#);
+    site.shell("rm b/packs && mv hidden b/packs");
+    site.run("restore b --bucket photos --as late", 0, "");
+    assert_eq!(site.photos_in("late"), site.photos_in("photos"));
 }
 
 #[test]

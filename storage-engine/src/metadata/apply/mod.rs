@@ -212,6 +212,14 @@ fn extended(
             upload::complete_as(tables, at, completion, key, extras)
         }
         ObjectWrite::Restore(restore) => restore::version(tables, at, restore, extras),
+        ObjectWrite::RestoreOverQuota(restore) => {
+            tables.deferred_quota = Some(restore.version.place().0);
+            restore::version(tables, at, restore, extras)
+        }
+        ObjectWrite::PartOverQuota(part) => {
+            tables.deferred_quota = Some(part.bucket);
+            upload::put_part(tables, at, part, extras)
+        }
         ObjectWrite::Replica(restore, new) => {
             replica::add(tables, at, restore, new, Extras { is_replica: true, ..extras })
         }
@@ -241,7 +249,7 @@ fn key_changed(
 pub(super) struct Tables<'tx, 'index> {
     tx: &'tx mut Transaction<'index>,
     planted: Planted,
-    /// The bucket whose quota the running batch decides at its end.
+    /// The bucket whose quota the running batch decides at its end, or the running command may exceed.
     deferred_quota: Option<BucketId>,
     /// What events name as the cause of the running command.
     cause: Cause,

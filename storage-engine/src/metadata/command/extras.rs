@@ -133,6 +133,10 @@ pub enum ObjectWrite {
     Rewrite(PutVersion),
     /// As [`Self::Replica`], at a standby: it gets no default retention that its original lacks.
     ExactReplica(Box<RestoreVersion>, Box<NewReplica>),
+    /// As [`Self::Restore`], whatever the bucket's quota. Since format 6.
+    RestoreOverQuota(Box<RestoreVersion>),
+    /// The same for [`Self::Part`].
+    PartOverQuota(NewPart),
 }
 
 impl WriteExtras {
@@ -149,12 +153,13 @@ impl ObjectWrite {
             Self::Put(put) | Self::Rewrite(put) => Command::PutVersion(put),
             Self::Copy(copy) => Command::CopyVersion(copy),
             Self::Begin(upload) => Command::BeginUpload(upload),
-            Self::Part(part) => Command::PutPart(part),
+            Self::Part(part) | Self::PartOverQuota(part) => Command::PutPart(part),
             Self::Complete(completion) => Command::CompleteUpload(completion),
             Self::CompleteAs(completion, key) => {
                 Command::CompleteUpload(Completion { key, ..completion })
             }
             Self::Restore(restore)
+            | Self::RestoreOverQuota(restore)
             | Self::Import(restore, _)
             | Self::Replica(restore, _)
             | Self::ExactReplica(restore, _) => Command::RestoreVersion(restore),
@@ -166,8 +171,10 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Rewrite(PutVersion { extents, .. })
-            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. })
+            | Self::PartOverQuota(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore)
+            | Self::RestoreOverQuota(restore)
             | Self::Import(restore, _)
             | Self::Replica(restore, _)
             | Self::ExactReplica(restore, _) => match &restore.version {
@@ -182,8 +189,10 @@ impl ObjectWrite {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Rewrite(PutVersion { extents, .. })
-            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. })
+            | Self::PartOverQuota(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
             Self::Restore(restore)
+            | Self::RestoreOverQuota(restore)
             | Self::Import(restore, _)
             | Self::Replica(restore, _)
             | Self::ExactReplica(restore, _) => match &mut restore.version {
@@ -213,6 +222,16 @@ impl Command {
             Self::CompleteUpload(completion) => ObjectWrite::Complete(completion),
             Self::RestoreVersion(restore) => ObjectWrite::Restore(restore),
             _ => unreachable!("only writes to objects and uploads have extras"),
+        };
+        Self::Extended(Box::new(ExtendedWrite { write, extras }))
+    }
+
+    /// The same, but a part or a restored version may exceed the bucket's quota.
+    pub(crate) fn over_quota_with(self, extras: WriteExtras) -> Self {
+        let write = match self {
+            Self::PutPart(part) => ObjectWrite::PartOverQuota(part),
+            Self::RestoreVersion(restore) => ObjectWrite::RestoreOverQuota(restore),
+            other => return other.with_extras(extras),
         };
         Self::Extended(Box::new(ExtendedWrite { write, extras }))
     }
