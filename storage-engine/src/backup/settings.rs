@@ -5,7 +5,7 @@ use coffer_types::BucketName;
 use super::{Backup, BackupError, RestoreObjects};
 use crate::bucket::{BucketInfo, BucketRef, quota, read};
 use crate::configuration::{self, BucketConfiguration};
-use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
+use crate::keys::{self, DefaultEncryption, ForeignKeys, KEY_DOCUMENTS};
 use crate::metadata::lifecycle::ConfigurationRow;
 use crate::metadata::quota::used;
 use crate::metadata::rows::StatsRow;
@@ -28,6 +28,12 @@ pub(crate) async fn restore_settings(
         if *from == into.name { backup.row(saved.info.group, &key).await? } else { None };
     let BucketConfiguration { versioning: _, lock, encryption, lifecycle, quota, compression } =
         BucketConfiguration::of(saved.row, rules.map(|row| row.rules));
+    // Without its key, the bucket would reject every write. Restored objects bring only their own.
+    if let Some(DefaultEncryption::Named(Some(name))) = encryption.as_ref().map(|it| &it.default)
+        && let Some(foreign) = backup.encryption_keys(store).await?
+    {
+        keys::recreate(store, into.owner, (saved.info.owner, name.as_str()), &foreign).await?;
+    }
     let bucket = BucketRef::from(into);
     let own = configuration::get(store, &bucket).map_err(BackupError::store)?;
     let wanted = BucketConfiguration {

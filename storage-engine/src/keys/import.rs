@@ -39,17 +39,40 @@ pub(crate) async fn import(
         let found = found.filter(|_| tried != Some(keys.revision));
         let KeyVersion { record: saved, key } =
             found.ok_or_else(|| EncryptionError::KeyMissing(stored.name.to_owned()))?;
-        let mut record = keys.named(owner, saved.name.as_str()).cloned().unwrap_or_else(|| {
-            // New objects get a version that the other store does not have.
-            let now = store.world().clock.wall();
-            let mut new = KeyRecord::generate(owner, saved.name.clone(), now, store.rand());
-            if let Some(secret) = saved.external_of(saved.current.id) {
-                new.bind(new.current.id, secret);
-            }
-            KeyRecord { state: saved.state, ..new }
-        });
+        let record = keys.named(owner, saved.name.as_str()).cloned();
+        let mut record = record.unwrap_or_else(|| recreated(store, owner, saved));
         record.adopt(saved, key);
         store.propose(GroupId::SYSTEM, ring::put(store, &keys, &record)).await?;
         tried = Some(keys.revision);
     }
+}
+
+/// Creates the key `name` of `owner` if the store lacks it, and `saved_owner` had it in the backup. It
+/// gets no saved version, and so opens nothing that was shredded with it.
+pub(crate) async fn recreate(
+    store: &Store,
+    owner: AccountId,
+    (saved_owner, name): (AccountId, &str),
+    foreign: &ForeignKeys,
+) -> Result<(), KeyAccessError> {
+    let Some(saved) = foreign.0.named(saved_owner, name) else { return Ok(()) };
+    for _ in 0..ring::TRIES {
+        let keys = ring::load(store)?;
+        if keys.named(owner, name).is_some() {
+            return Ok(());
+        }
+        let put = ring::put(store, &keys, &recreated(store, owner, saved));
+        store.propose(GroupId::SYSTEM, put).await?;
+    }
+    Err(EncryptionError::KeyMissing(name.to_owned()).into())
+}
+
+/// A key like a saved one. New objects get a version that the other store does not have.
+fn recreated(store: &Store, owner: AccountId, saved: &KeyRecord) -> KeyRecord {
+    let now = store.world().clock.wall();
+    let mut new = KeyRecord::generate(owner, saved.name.clone(), now, store.rand());
+    if let Some(secret) = saved.external_of(saved.current.id) {
+        new.bind(new.current.id, secret);
+    }
+    KeyRecord { state: saved.state, ..new }
 }

@@ -32,7 +32,7 @@ use coffer_types::{AccountId, BucketName, Timestamp};
 pub(crate) use self::error::KeyAccessError;
 pub use self::error::{EncryptionError, KeyError};
 pub use self::external::{ExternalKeyInfo, KeyServiceState, KeyServiceStatus, WrappedStoreKey};
-pub(crate) use self::import::{ForeignKeys, import};
+pub(crate) use self::import::{ForeignKeys, import, recreate};
 pub(crate) use self::open::{BodyOpener, Span};
 pub(crate) use self::resolve::{
     check_default, effective, for_metadata, for_part, for_read, for_write, reveal,

@@ -198,3 +198,21 @@ fn a_copy_is_closed_to_all_but_the_restoring_user_and_root() {
     site.ok("DELETE", "/copy?policy=", b"");
     assert_eq!(reads(&anna), 200);
 }
+
+#[test]
+fn a_bucket_from_another_store_gets_its_default_key_although_no_object_uses_it() {
+    let (site, other) = (Site::new(), Site::new());
+    site.server.create_bucket("vault");
+    site.run("kms create payroll", 0, "");
+    let rule = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
+        <SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>payroll</KMSMasterKeyID>\
+        </ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+    site.ok("PUT", "/vault?encryption=", rule.as_bytes());
+    let (target, words) = (site.at("b"), site.at("words"));
+    fs::write(&words, "twelve letters or more").expect("ours");
+    site.run("backup create b --passphrase-file words", 0, "");
+    let (target, words) = (target.display(), words.display());
+    other.run(&format!("restore {target} --bucket vault --passphrase-file {words}"), 0, "");
+    let put = other.ok("PUT", "/vault/new", b"new");
+    assert_eq!(put.header("x-amz-server-side-encryption"), Some("aws:kms"));
+}
