@@ -49,8 +49,9 @@ fn the_scrub_names_rot_and_the_backup_mends_it() {
     assert!(said.contains("bucket/small") && said.contains("bucket/large"), "{said}");
     site.run("status --json", 3, "\"healthy\":false");
     site.ok("DELETE", "/bucket/small", b"");
-    site.ok("DELETE", "/bucket/large", b"");
-    site.run("restore b --bucket bucket", 0, "Objects restored: 2");
+    let said = site.run("restore b --bucket bucket", 0, "Objects restored: 1");
+    assert!(said.contains("Unreadable versions repaired: 1"), "{said}");
+    assert_eq!(site.ok("GET", "/bucket/large", b"").body, large);
     site.run("scrub", 0, "corrupt extents: 0");
     site.run("audit list", 0, "coffer:BeginScrub");
 }

@@ -13,7 +13,7 @@ use coffer_mgmt_api::{
 };
 use coffer_mgmt_server::{BackupRequestError, BackupService};
 use coffer_storage_engine::backup::{
-    BackupError, BackupOptions, Progress, Repository, RestoreObjects, Which,
+    BackupError, BackupOptions, Progress, Replaced, Repository, RestoreObjects, Which,
 };
 use coffer_storage_engine::ports::Target;
 use futures::future::BoxFuture;
@@ -279,8 +279,13 @@ impl BackupService for Backups {
                 &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
             let done = service.engine.restore_objects(restore, progress).await?;
+            // An unreadable object is not "already present". Only the saved bucket has the same extents.
+            let mut repairs = Replaced::default();
+            if into.id == from.info.id {
+                repairs = service.engine.replace_unreadable(backup, into, &prefix, progress).await?;
+            }
             let settings = messages::restored_settings(&from.info, into, *policy);
-            Ok(messages::restored(backup.number, backup.summary(), &done, settings))
+            Ok(messages::restored(backup.number, backup.summary(), &done, repairs, settings))
         })
     }
 

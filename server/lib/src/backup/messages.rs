@@ -225,6 +225,7 @@ pub(super) fn restored(
     number: u64,
     summary: &Summary,
     done: &RestoredObjects,
+    repairs: Replaced,
     settings: Vec<String>,
 ) -> JobOutcome {
     let RestoredObjects { restored, same, left_out, newer, without_key, damaged, damaged_keys } =
@@ -244,12 +245,14 @@ pub(super) fn restored(
              passphrase if the store key has changed."
         )
     }));
+    let JobOutcome { state, message } = repaired(repairs);
+    text.extend((repairs != Replaced::default()).then_some(message));
     text.extend(settings);
     if restored + same + newer + damaged == 0 {
         text.push("No objects match: check the prefix, or choose an older backup.".to_owned());
     }
     if *damaged == 0 {
-        return JobOutcome::new(JobState::Done, text.join(" "));
+        return JobOutcome::new(state, text.join(" "));
     }
     let keys: Vec<_> =
         damaged_keys.iter().take(NAMED).map(coffer_types::ObjectKey::as_str).collect();
@@ -260,9 +263,13 @@ pub(super) fn restored(
 }
 
 pub(super) fn replaced(number: u64, summary: &Summary, done: Replaced) -> JobOutcome {
+    let JobOutcome { state, message } = repaired(done);
+    JobOutcome::new(state, format!("From backup {number} of {}. {message}", utc(summary.time)))
+}
+
+fn repaired(done: Replaced) -> JobOutcome {
     let Replaced { repaired, not_saved, not_written } = done;
-    let from = format!("backup {number} of {}", utc(summary.time));
-    let mut text = vec![format!("From {from}. Unreadable versions repaired: {repaired}.")];
+    let mut text = vec![format!("Unreadable versions repaired: {repaired}.")];
     text.extend(
         (not_saved > 0).then(|| {
             format!("Missing or corrupt in this backup: {not_saved}; try another backup.")
