@@ -84,7 +84,7 @@ fn damage_is_found_and_the_next_backup_mends_it() {
     flip(&files_in(&site.at("b/backups")).into_iter().max().expect("the newest"));
     site.run("restore b older --store-key-file KEY", 1, "backups/000003-");
     let said = site.run("restore b older --store-key-file KEY --number 2", 3, "Backup 2 of");
-    assert!(said.contains("revocations:") && said.contains("backup 3: the file backups/"), "{said}");
+    assert!(said.contains("for revocations:") && said.contains("backup 3: the file"), "{said}");
     site.run("backup create b", 3, "remove that file");
 }
 

@@ -112,7 +112,8 @@ impl StoreRestore {
         };
         let wrapper = key_service.filter(|_| key.place == KeyPlace::Wrapped);
         let wrapper = wrapper.map(|it| (it, &settings));
-        let started = Self::first_start(config, last, source, revocations.revoked.entry.take(), wrapper)
+        let entry = revocations.revoked.entry.take();
+        let started = Self::first_start(config, last, source, entry, wrapper)
             .await
             .map_err(|error| Failure::from_error(&*error))?;
         if wrapper.is_some() && !started.has_wrapped_key {
