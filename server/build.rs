@@ -25,8 +25,8 @@ fn main() -> Result<(), String> {
     let commit = commit.map(|commit| format!(" ({commit})")).unwrap_or_default();
     println!("cargo::rustc-env=BUILD_COFFER_VERSION={}{commit}", env!("CARGO_PKG_VERSION"));
 
-    // Tests start the unoptimised binary thousands of times, and relocating it takes half of each
-    // start. The builds that users run have no debug assertions, and keep their random addresses.
+    // Tests start the unoptimised binary thousands of times, and each start would relocate it. The
+    // builds that users run have no debug assertions, and keep their random addresses.
     let is_for_tests = env::var_os("CARGO_CFG_DEBUG_ASSERTIONS").is_some();
     if is_for_tests && env::var("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu")) {
         println!("cargo::rustc-link-arg-bins=-no-pie");
