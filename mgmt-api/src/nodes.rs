@@ -149,6 +149,9 @@ pub struct Nodes {
     /// What would make the cluster safer; absent if nothing would.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<String>,
+    /// The addresses of the nodes that run an older version; absent if none does.
+    #[serde(default, rename = "olderVersionOn", skip_serializing_if = "Vec::is_empty")]
+    pub older_version_on: Vec<String>,
 }
 
 /// One node. The figures of a node that is away are the last known ones.

@@ -184,12 +184,16 @@ fn preview_removal(session: &Session, node: &str) -> Result<(), Failure> {
     session.would_delete(format!("node {} at {}, with its shards,", found.id, name(found)))
 }
 
-/// Removing the last node with the older version ends an upgrade, which the advice says.
+/// Removing the last node with the older version ends an upgrade.
 fn warn_of_upgrade(session: &Session) {
     // Removing a node does not need the permission to list nodes.
     let Ok(list) = session.call(&(), &ListNodes::default()) else { return };
-    if let Some(advice) = list.advice.iter().find(|it| it.contains("finish the upgrade")) {
-        warn(advice);
+    if !list.older_version_on.is_empty() {
+        warn(&format!(
+            "an older version runs on {}: removing the last of these nodes finishes the upgrade, \
+             which cannot be undone",
+            list.older_version_on.join(", ")
+        ));
     }
 }
 

@@ -130,6 +130,7 @@ fn single_node(
         }],
         warnings: Vec::new(),
         advice: Vec::new(),
+        older_version_on: Vec::new(),
     })
 }
 

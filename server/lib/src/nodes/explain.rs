@@ -76,12 +76,10 @@ pub(super) fn alerts(
 }
 
 /// What would make a cluster safer, although nothing is wrong with it.
-pub(super) fn advice(node: &Node, members: &[NodeStatus]) -> Vec<String> {
+pub(super) fn advice(node: &Node, older_version_on: &[String]) -> Vec<String> {
     let (engine, mut advice) = (node.engine(), Vec::new());
-    let older = members.iter().filter(|member| node.runs_older_version(member.id));
-    let older: Vec<_> = older.map(|member| member.address.as_str()).collect();
-    if !older.is_empty() {
-        let older = older.join(", ");
+    if !older_version_on.is_empty() {
+        let older = older_version_on.join(", ");
         advice.push(format!(
             "an older version runs on {older}: upgrade or remove those nodes to finish the upgrade, which \
              cannot be undone"

@@ -68,7 +68,9 @@ impl ClusterService for ClusterAdmin {
         Box::pin(async move {
             let status = self.node.status();
             let warnings = explain::problems(&status, &self.node.engine().rebalancing());
-            let advice = explain::advice(&self.node, &status.nodes);
+            let older = status.nodes.iter().filter(|node| self.node.runs_older_version(node.id));
+            let older_version_on: Vec<_> = older.map(|node| node.address.clone()).collect();
+            let advice = explain::advice(&self.node, &older_version_on);
             let mut drives = BTreeMap::new();
             let mut scrubs = BTreeMap::new();
             if details {
@@ -98,6 +100,7 @@ impl ClusterService for ClusterAdmin {
                 tolerates: status.tolerates,
                 tolerates_zone: status.tolerates_zone,
                 advice,
+                older_version_on,
                 nodes: nodes.collect(),
                 warnings,
             }
