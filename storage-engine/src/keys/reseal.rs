@@ -1,37 +1,46 @@
-//! Encrypts the documents that an earlier store key has sealed with the current one.
+//! Encrypts documents with the current store key: those that an earlier key has sealed, and those
+//! that an earlier release has stored in plaintext although their kind is sealed by now.
 //!
 //! Each write requires the revision that was read, so any node may do this at any time.
 
 use coffer_types::GroupId;
+use zeroize::Zeroizing;
 
 use crate::encryption::Sealer;
 use crate::metadata::command::{Command, DocumentWrite, Outcome, Write};
 use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::{MetadataError, query};
+use crate::model::kinds::DocumentKind;
 use crate::store::Store;
 
 /// The bytes of one command, unless a single document is larger.
 const BATCH_BYTES: usize = 32 << 10;
 
-/// The row keys of the documents that only an earlier key opens.
+/// The row keys of the documents that only an earlier key opens, or that lack their encryption.
 pub(super) fn outdated(store: &Store) -> Result<Vec<Vec<u8>>, MetadataError> {
     let system = store.view(GroupId::SYSTEM);
     let keys = store.keys()?;
-    let mut found = Vec::new();
-    if keys.earlier.is_empty() {
-        return Ok(found);
-    }
     let current = Sealer::new(keys.current.as_bytes());
+    let mut found = Vec::new();
     let mut rows = query::with_prefix(&system, DocumentRow::TABLE, &[]);
     while let Some((key, row)) = query::next_row::<DocumentRow>(&mut rows)? {
-        if row.sealed
-            && current.open(&key, &row.bytes).is_err()
-            && keys.sealer.open(&key, &row.bytes).is_ok()
-        {
+        let is_outdated = if row.sealed {
+            !keys.earlier.is_empty()
+                && current.open(&key, &row.bytes).is_err()
+                && keys.sealer.open(&key, &row.bytes).is_ok()
+        } else {
+            has_sealed_kind(&key)
+        };
+        if is_outdated {
             found.push(key.to_vec());
         }
     }
     Ok(found)
+}
+
+fn has_sealed_kind(row_key: &[u8]) -> bool {
+    let name = row_key.split(|byte| *byte == 0).next();
+    DocumentKind::ALL.iter().any(|kind| kind.is_sealed() && Some(kind.name().as_bytes()) == name)
 }
 
 /// Returns once no document is outdated.
@@ -57,15 +66,18 @@ fn next_batch(store: &Store, pending: &mut Vec<Vec<u8>>) -> Result<Option<Comman
     let mut writes = Vec::new();
     let mut bytes = 0;
     while let Some(key) = pending.pop() {
-        let row = query::get::<DocumentRow>(&system, &key)?;
-        let Some(row) = row.filter(|row| row.sealed) else { continue };
+        let Some(row) = query::get::<DocumentRow>(&system, &key)? else { continue };
         bytes += key.len() + row.bytes.len();
         if bytes > BATCH_BYTES && !writes.is_empty() {
             pending.push(key);
             break;
         }
         let damaged = || MetadataError::Row { table: "documents" };
-        let value = keys.sealer.open(&key, &row.bytes).map_err(|_| damaged())?;
+        let value = if row.sealed {
+            keys.sealer.open(&key, &row.bytes).map_err(|_| damaged())?
+        } else {
+            Zeroizing::new(row.bytes)
+        };
         let (kind, name) =
             str::from_utf8(&key).ok().and_then(|key| key.split_once('\0')).ok_or_else(damaged)?;
         writes.push(Write::Document(DocumentWrite {

@@ -65,7 +65,8 @@ pub(crate) async fn until_missed(engine: &Engine) {
     tracing::info!("this node has missed a rotation of the store key");
 }
 
-/// The job that follows rotations, and finishes one that a crash has interrupted.
+/// The job that follows rotations, and finishes one that a crash has interrupted. After an upgrade it
+/// also encrypts the documents that the earlier release did not.
 pub(crate) struct StoreKeyJob {
     engine: Engine,
     settings: Settings,
@@ -142,12 +143,10 @@ impl StoreKeyJob {
 
     async fn step(&mut self) -> Result<(), StoreKeyError> {
         let status = self.engine.store_key_status()?;
-        if status.rotated_at.is_none() {
-            return Ok(());
-        }
         let current = Some(status.current);
         let drives = self.engine.drive_folders();
-        if status.previous.is_some() || self.written != current || self.drives != drives {
+        let is_due = status.previous.is_some() || self.written != current || self.drives != drives;
+        if status.rotated_at.is_some() && is_due {
             let configured = next_start_key(&self.settings, &self.engine).await.map(|key| key.id());
             if status.previous.is_some() && configured == current {
                 self.flush_configured_key().await?;

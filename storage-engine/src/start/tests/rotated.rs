@@ -8,7 +8,7 @@ use crate::drive::testing::{Fate, TestWorld};
 use crate::engine::{EngineConfig, StoreKeySource};
 use crate::format::identity::{FORMAT_6, ROTATED_KEY};
 use crate::keys::{StoreKeyError, store_key};
-use crate::model::kinds::USER;
+use crate::model::kinds::{DocumentKind, SITE_PROGRESS, USER};
 use crate::start::{close, open};
 use crate::store::Store;
 
@@ -105,4 +105,18 @@ fn the_previous_key_opens_the_store_only_during_the_overlap() {
     let current = store.key().id().to_string();
     let error = reopen(&store).map(drop).expect_err("retired");
     assert!(error.to_string().contains(&current), "{error}");
+}
+
+#[test]
+fn a_document_of_a_kind_that_was_not_sealed_is_sealed_without_a_rotation() {
+    let world = TestWorld::new();
+    let store = store_with_secrets(&world);
+    let earlier = DocumentKind::unlisted(SITE_PROGRESS.name(), false);
+    let put = PutDocument::new(earlier, "digest".to_owned(), Some(vec![7; 32]));
+    world.runtime.run(documents::access::put(&store, &[put])).expect("written");
+    assert_eq!(store_key::outdated_secrets(&store).expect("counted"), 1);
+    world.runtime.run(store_key::reseal_secrets(&store)).expect("sealed");
+    assert_eq!(store_key::outdated_secrets(&store).expect("counted"), 0);
+    let found = documents::access::get(&store, SITE_PROGRESS, "digest");
+    assert_eq!(*found.expect("opens").expect("exists").bytes, [7; 32]);
 }
