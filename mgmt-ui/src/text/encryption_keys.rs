@@ -53,7 +53,7 @@ texts! {
     key_service_wraps(key, version) = "Version {version} of its key {key} wraps the store key.";
     key_service_blocked(why) = "No key can be created in the key service now: {why}.";
     key_service_help = "About key services";
-    key_service_alert = "The key service needs attention.";
+    key_service_alert = "A key or the key service needs attention.";
     server_keys = "Server keys";
     server_keys_help = "How to rotate them";
     store_key_named(id) = "Store key {id}.";

@@ -157,6 +157,22 @@ impl FileSystem for OsFileSystem {
         rustix::fs::unlink(path).map_err(|errno| failure("remove", path, errno))
     }
 
+    fn erase_file(&self, path: &Path) -> io::Result<()> {
+        let writable = rustix::fs::open(path, OFlags::RDWR | OFlags::CLOEXEC, Mode::empty());
+        // The name goes first, so that a crash leaves no damaged key file.
+        self.remove_file(path)?;
+        path.parent().map_or(Ok(()), |directory| self.sync_dir(directory))?;
+        // Best effort: a full or copy-on-write file system keeps the old blocks anyway.
+        if let Ok(fd) = writable
+            && rustix::fs::fstat(&fd).is_ok_and(|stat| stat.st_nlink == 0)
+        {
+            let file = OsFile::new(fd, path.to_owned());
+            let zeroed = file.len().and_then(|len| write_zeros(&file, 0..len));
+            let _ = zeroed.and_then(|()| file.sync_data());
+        }
+        Ok(())
+    }
+
     fn exists(&self, path: &Path) -> io::Result<bool> {
         match rustix::fs::lstat(path) {
             Ok(_) => Ok(true),

@@ -89,6 +89,13 @@ pub trait FileSystem: Send + Sync + Debug + 'static {
     /// Removes a file.
     fn remove_file(&self, path: &Path) -> io::Result<()>;
 
+    /// Durably removes a file with a secret. Where possible its bytes are overwritten too, unless it
+    /// has another name.
+    fn erase_file(&self, path: &Path) -> io::Result<()> {
+        self.remove_file(path)?;
+        path.parent().map_or(Ok(()), |directory| self.sync_dir(directory))
+    }
+
     /// Whether a file or folder has this name.
     fn exists(&self, path: &Path) -> io::Result<bool>;
 

@@ -167,6 +167,13 @@ impl<'a> Folders<'a> {
         self.drives.iter().all(|(_, identity)| identity.has_marks(marks))
     }
 
+    /// The directories of the drives that have not left.
+    pub(super) fn members(&self) -> Vec<&Path> {
+        let removed = self.newest().map(|newest| newest.roster.removed).unwrap_or_default();
+        let members = self.drives.iter().filter(|(_, it)| !removed.contains(&it.drive));
+        members.map(|(root, _)| root.as_path()).collect()
+    }
+
     /// How many of the folders are drives.
     pub(super) fn drive_count(&self) -> usize {
         self.drives.len()
@@ -237,7 +244,14 @@ impl<'a> Folders<'a> {
             self.unreadable.iter().filter(|(root, _)| !is_seat(root) && roster.is_many());
         report.left_out.extend(unreadable.map(|(_, error)| why_unusable(error).1));
         let removed = self.drives.iter().filter(|(_, it)| roster.removed.contains(&it.drive));
-        report.left_out.extend(removed.map(|(root, _)| has_left(root)));
+        for (root, identity) in removed {
+            report.left_out.push(has_left(root));
+            // One that the store had to go on without may have later writes, and needs its key.
+            let seat = roster.slot(identity.drive).and_then(|slot| roster.seat(slot));
+            if seat.is_some_and(|seat| seat.left_at.is_none()) {
+                report.departed.push(root.clone());
+            }
+        }
         let unseated = self.drives.iter().filter(|(_, it)| roster.slot(it.drive).is_none());
         unseated.map(|(root, _)| root).chain(&self.empty).cloned().collect()
     }

@@ -103,6 +103,8 @@ pub struct StartReport {
     pub gone: Vec<String>,
     /// Drives and folders that are not in service, and what to do, one line each.
     pub left_out: Vec<String>,
+    /// Those of them that have left the store, and whose secrets the start erases.
+    pub departed: Vec<PathBuf>,
     /// Whether acknowledged changes were lost, and that was accepted.
     pub accepted_loss: bool,
     /// Buckets that hold something and have lost their names.

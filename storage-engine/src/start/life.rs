@@ -269,7 +269,7 @@ fn close(store: &Store, slot: Slot) {
     let close = async move {
         // While its files are open, so that it cannot be unmounted before.
         if let Some(store) = left {
-            remove_secrets(&store, &drive);
+            erase_secrets(&store, drive.paths().root());
         }
         drive.close().await;
         // What it has not written is found again by a scan.
@@ -278,22 +278,23 @@ fn close(store: &Store, slot: Slot) {
     store.world().runtime.spawn_writer("drives", Box::pin(close));
 }
 
-/// Blocks. If the store key is configured, a key file on the drive may be the configured one.
-fn remove_secrets(store: &Store, drive: &LocalDrive) {
-    let root = drive.paths().root();
+/// Erases the secrets of a drive that has left. The drives in service get its store keys. Blocks.
+pub(super) fn erase_secrets(store: &Store, root: &Path) {
     let folder = MemberFolder { world: store.world(), root, limits: store.limits() };
     // Its replacement may be mounted there by now.
-    if !matches!(folder.content(), Ok(Content::Drive(found)) if found.drive == drive.pool().drive())
-    {
+    let Ok(Content::Drive(found)) = folder.content() else { return };
+    if !store.drives().members().roster.removed.contains(&found.drive) {
         return;
     }
-    let serving = store.drives().serving();
-    let staying: Vec<_> = serving.iter().map(|it| it.paths().root().to_owned()).collect();
-    let keys = if store.local().keeps_key { folder.hand_over_keys(&staying) } else { Ok(()) };
-    if let Err(error) = keys.and(folder.remove_credentials()) {
-        let drive = root.display();
-        tracing::warn!(%drive, %error, "a drive that has left may still hold keys: erase it");
-    }
+    let staying = store.drives().serving();
+    folder.erase_secrets(store.local().keeps_key, |contents| {
+        if staying.is_empty() {
+            return Err(std::io::Error::other("no other drive is in service"));
+        }
+        staying.iter().try_for_each(|drive| {
+            MemberFolder { root: drive.paths().root(), ..folder }.keep_copy(contents)
+        })
+    });
 }
 
 /// Closes the drives that have left, and those that have failed unless they have something to

@@ -250,6 +250,11 @@ async fn open_once(
 /// Lets folders join, and copies the indexes: with one copy, the failure of its drive would end all
 /// writes until the next start. The rest is left to the background jobs.
 async fn complete_drives(store: &Store, joining: &[PathBuf], report: &mut StartReport) {
+    // The server may have crashed as they left, or they were offline then.
+    for root in report.departed.clone() {
+        let own = store.clone();
+        let _ = blocking(store.world(), move || life::erase_secrets(&own, &root)).await;
+    }
     for root in joining {
         if let Err(error) = life::add(store, root).await {
             report.left_out.push(format!("{} has not joined: {error}", root.display()));

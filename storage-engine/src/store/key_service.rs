@@ -1,7 +1,6 @@
 //! The key service of a running store, and what this node has learned from it.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -57,8 +56,6 @@ pub(crate) struct Observed {
     pub(crate) secrets: BTreeMap<SecretId, CachedSecret>,
     /// What all drives in service were last found to have.
     pub(crate) store_key: Option<WrappedKey>,
-    /// The files on those drives that hold a store key in plaintext.
-    pub(crate) plaintext_files: Vec<PathBuf>,
     /// Why the wrapped key could not be confirmed or updated. It is a rejection only if a start
     /// would fail with it.
     pub(crate) store_key_error: Option<KeyServiceError>,

@@ -109,7 +109,7 @@ class Promotion(Pair):
         key, a.node.drives = f"{a.node.drives[0]}/store.key", [f"{a.node.folder}/restored"]
         run_offline(a, "restore", "backup", *a.node.drives, "--store-key-file", key)
         a.node.environment["COFFER_STORE_KEY_FILE"] = key
-        a.cluster.announce("restored", "store_key_file is on a drive")
+        a.cluster.announce("restored")
         a.start()
         self.assertEqual(a.role(), "restored")
         self.assert_read_only(a, b, "plain")

@@ -248,10 +248,17 @@ fn erasing_a_drained_first_drive_creates_no_new_store() {
     site.run("drive add b", 0, "");
     site.until_healthy(2);
     site.shell("cp a/store.key.????????* replaced.key; touch a/credentials");
+    site.shell("echo rot > a/store.key.damaged");
     site.run("drive drain a", 0, "The drive was drained");
     site.shell("while ls a | grep -E 'store.key|credentials'; do sleep 0.1; done");
     // Older backups need the replaced key, which only the first drive had.
-    site.shell("cmp replaced.key b/store.key.????????*");
+    site.shell("cmp replaced.key b/store.key.[0-9a-f][0-9a-f][0-9a-f]*");
+    site.shell("grep rot b/store.key.damaged-*");
+    site.server.stop();
+    // As if the server had crashed when the drive left.
+    site.shell("cp b/store.key a && touch a/credentials");
+    site.serve("b a");
+    site.shell("! ls a | grep -E 'store.key|credentials'");
     site.server.stop();
     site.shell("rm -r a && mkdir a");
     refuses(&site, "a", "/b had a drive there");

@@ -55,7 +55,7 @@ pub const SETTINGS: &[Setting] = &[
             "64 hexadecimal digits (`openssl rand -hex 32`), a `store.key` moved off a drive, or a key \
              that `key_service.store_key` has wrapped. \
              Without it the first start writes a new key to `store.key` on the drive, mode 0600. \
-             With it, a start removes copies of that key from the drives. \
+             With a regular file off the drives, a start removes copies of that key from them. \
              Back it up: losing it loses all users, access keys and encrypted objects.",
         ),
     one("create_store", None, "true")

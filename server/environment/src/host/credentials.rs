@@ -19,6 +19,8 @@ use std::path::{Path, PathBuf};
 
 use coffer_access::Credentials;
 pub use coffer_cli_common::credentials_file::{CredentialsError, path, read, read_file};
+use coffer_storage_engine::drive::OsFileSystem;
+use coffer_storage_engine::ports::FileSystem;
 use zeroize::Zeroizing;
 
 use crate::config::Settings;
@@ -30,11 +32,11 @@ const TEMPORARY: &str = "credentials.tmp";
 /// What the settings mean for the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {
-    /// The store key is not wrapped, so the drives are not expected to be free of secrets.
+    /// The store key is on the drives, so they are not expected to be free of secrets.
     Accepted,
-    /// The file defeats a wrapped store key, and the root key is configured off the drives.
+    /// The file defeats an external store key, and the root key is configured off the drives.
     Avoidable,
-    /// The file defeats a wrapped store key, but may be the only copy of the root key.
+    /// The file defeats an external store key, but may be the only copy of the root key.
     OnlyCopy,
 }
 
@@ -42,7 +44,7 @@ impl Exposure {
     /// For these settings.
     pub fn of(settings: &Settings) -> Self {
         let is_on_a_drive = |file: &PathBuf| store_key_file::is_on_a_drive(file, &settings.drives);
-        if settings.key_service.as_ref().is_none_or(|service| service.store_key.is_none()) {
+        if !store_key_file::is_external(settings) {
             Self::Accepted
         } else if settings.root.is_none()
             || settings.root_key_file.as_ref().is_some_and(is_on_a_drive)
@@ -118,7 +120,7 @@ pub(crate) fn synchronize(
 /// Removes a drive's credentials file; returns whether there was one.
 pub(super) fn remove(drive: &Path) -> Result<bool, CredentialsError> {
     let path = path(drive);
-    match fs::remove_file(&path) {
+    match OsFileSystem.erase_file(&path) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(CredentialsError::Write(path, error)),

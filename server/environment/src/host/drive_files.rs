@@ -15,6 +15,7 @@ use coffer_storage_engine::{Engine, StartPhase, StartProgress};
 
 use crate::host::address_file::{Endpoints, Published};
 use crate::host::credentials::{self, CredentialsError, Exposure};
+use crate::host::store_key_file::ExposedKeys;
 use crate::jobs::{StopSignal, spawn_blocking};
 use coffer_cli_common::failure::Failure;
 
@@ -80,6 +81,8 @@ pub struct DriveFiles {
     pub configured: Option<Credentials>,
     /// Whether a file that has the configured key is removed too.
     pub exposure: Exposure,
+    /// It is kept current here, where a drive that hangs holds up nothing else.
+    pub exposed_keys: Option<ExposedKeys>,
 }
 
 type Written = BTreeMap<PathBuf, Option<Published>>;
@@ -162,6 +165,9 @@ impl DriveFiles {
     /// Fails if the only drive cannot get the credentials file.
     fn write(&self, written: &mut Written) -> Result<(), Failure> {
         let drives = self.engine.drive_folders();
+        if let Some(keys) = &self.exposed_keys {
+            keys.search(&drives);
+        }
         written.retain(|drive, _| drives.contains(drive));
         for drive in &drives {
             if let Some(published) = written.get_mut(drive) {

@@ -1,12 +1,13 @@
 //! A store key that is kept off the drives: its file, and the copies that drives still have.
 //!
-//! Losing the key loses all secrets, so a copy is removed only if it is the configured key, and the
-//! configured file is durable and does not depend on a drive. Everything here blocks.
+//! Losing the key loses all secrets. So a copy is removed only if the server can see a lasting one
+//! elsewhere, and an alert names every key file that stays. Everything here blocks.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use coffer_storage_engine::drive::OsFileSystem;
 use coffer_storage_engine::drive::layout::DrivePaths;
@@ -14,7 +15,7 @@ use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_storage_engine::ports::FileSystem;
 use zeroize::Zeroizing;
 
-use crate::config::key_of_file;
+use crate::config::{Settings, key_of_file};
 use coffer_cli_common::text_file::read_bytes;
 
 /// How the names of key files on a drive begin: the current key, replaced ones, and unfinished writes.
@@ -89,38 +90,67 @@ fn key_files(drive: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Removes the copies of the configured `key`, which comes from `file` or else from the environment,
-/// and logs what was removed and what is left.
-pub fn remove_copies(key: &StoreKey, file: Option<&Path>, drives: &[PathBuf]) {
-    if let Some(file) = file.filter(|file| is_on_a_drive(file, drives)) {
-        let file = file.display();
-        return tracing::warn!(
-            %file,
-            "store_key_file is on a drive, so a stolen drive can be decrypted: move it elsewhere"
-        );
+/// Whether the store key is configured or wrapped, so that the drives should hold no secret.
+pub(super) fn is_external(settings: &Settings) -> bool {
+    let service = settings.key_service.as_ref();
+    settings.store_key.is_some() || service.is_some_and(|service| service.store_key.is_some())
+}
+
+/// Where a start gets the store key.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// The environment.
+    Variable,
+    /// `store_key_file`, in plaintext.
+    File(PathBuf),
+    /// The key service, which has decrypted the wrapped key on the drives.
+    KeyService,
+}
+
+impl Source {
+    /// For settings with an external store key.
+    pub fn of(settings: &Settings) -> Self {
+        match settings.store_key {
+            Some(_) => settings.store_key_file.clone().map_or(Self::Variable, Self::File),
+            None => Self::KeyService,
+        }
     }
+
+    /// Whether it is a copy of its own. A variable, a pipe or one of systemd's `credentials` only
+    /// passes the key on, possibly from a drive.
+    fn is_lasting(&self, drives: &[PathBuf], credentials: Option<&Path>) -> bool {
+        match self {
+            Self::Variable => false,
+            Self::File(file) => {
+                file.is_file()
+                    && !credentials.is_some_and(|directory| file.starts_with(directory))
+                    && !is_on_a_drive(file, drives)
+            }
+            Self::KeyService => true,
+        }
+    }
+}
+
+/// Removes the copies of `key` from the drives, if its source is a lasting one.
+pub fn remove_copies(key: &StoreKey, source: &Source, drives: &[PathBuf]) {
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
-    let may_be_last = file.is_some_and(|file| is_transient(file, credentials.as_deref()));
+    if !source.is_lasting(drives, credentials.as_deref()) {
+        return;
+    }
     for copy in drives.iter().flat_map(|drive| key_files(drive)) {
         let path = copy.display();
-        if may_be_last {
-            tracing::warn!(
-                file = %path,
-                "a drive has a store key, which stays because store_key_file may be fed from it: \
-                 make sure that you have the key elsewhere, then delete this file"
-            );
-            continue;
-        }
-        let remove = || file.map_or(Ok(()), flush).and_then(|()| erase(&copy));
+        let remove = || {
+            if let Source::File(file) = source {
+                flush(file)?;
+            }
+            OsFileSystem.erase_file(&copy)
+        };
         match holds(&copy, key).and_then(|is_same| is_same.then(remove).transpose()) {
             Ok(Some(())) => tracing::info!(
                 file = %path,
                 "removed a copy of the store key from a drive: keep the configured key safe"
             ),
-            Ok(None) => tracing::warn!(
-                file = %path,
-                "a drive has another store key, which may reveal its secrets: move it elsewhere"
-            ),
+            Ok(None) => {}
             Err(error) => tracing::warn!(
                 file = %path,
                 %error,
@@ -130,30 +160,41 @@ pub fn remove_copies(key: &StoreKey, file: Option<&Path>, drives: &[PathBuf]) {
     }
 }
 
-/// Whether a file is a pipe or one of systemd's credentials, which do not show where the key is kept.
-fn is_transient(file: &Path, credentials: Option<&Path>) -> bool {
-    !file.is_file() || credentials.is_some_and(|directory| file.starts_with(directory))
+/// The files on the drives that hold a store key in plaintext, although the key is external.
+#[derive(Clone, Debug)]
+pub struct ExposedKeys {
+    /// `store_key_file`, if that is one of them.
+    configured: Option<PathBuf>,
+    found: Arc<Mutex<Vec<PathBuf>>>,
 }
 
-/// Deletes a file, and overwrites its bytes unless it has another name. The name goes first, so that
-/// a crash leaves no damaged key file.
-fn erase(path: &Path) -> io::Result<()> {
-    let writable = OpenOptions::new().write(true).open(path);
-    fs::remove_file(path)?;
-    path.parent().map_or(Ok(()), |drive| File::open(drive)?.sync_all())?;
-    // Best effort: a full or copy-on-write file system keeps the old blocks anyway.
-    if let Ok(mut file) = writable
-        && let Ok(metadata) = file.metadata()
-        && metadata.nlink() == 0
-    {
-        let mut zeros = io::repeat(0).take(metadata.len());
-        let _ = io::copy(&mut zeros, &mut file).and_then(|_| file.sync_data());
+impl ExposedKeys {
+    /// `None` if the store key belongs on the drives.
+    pub fn of(settings: &Settings) -> Option<Self> {
+        let configured = match Source::of(settings) {
+            Source::File(file) if is_on_a_drive(&file, &settings.drives) => Some(file),
+            _ => None,
+        };
+        is_external(settings).then(|| Self { configured, found: Arc::default() })
     }
-    Ok(())
+
+    pub(super) fn search(&self, drives: &[PathBuf]) {
+        let mut files: Vec<_> = drives.iter().flat_map(|drive| key_files(drive)).collect();
+        files.extend(self.configured.clone());
+        files.sort();
+        files.dedup();
+        *self.found.lock().unwrap_or_else(PoisonError::into_inner) = files;
+    }
+
+    /// What the last search found. It does not touch the drives.
+    pub fn files(&self) -> Vec<PathBuf> {
+        self.found.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::Read;
     use std::os::unix::fs::symlink;
 
     use super::*;
@@ -181,13 +222,17 @@ mod tests {
         fs::write(&earlier, key(2).encode()).expect("written");
         fs::write(drives[0].join("store.key.tmp"), key(1).encode()).expect("written");
         fs::hard_link(drives[1].join(PREFIX), &linked).expect("linked");
-        remove_copies(&key(1), Some(&file), &drives);
+        let mut open = File::open(drives[0].join(PREFIX)).expect("opened");
+        remove_copies(&key(1), &Source::File(file), &drives);
+        let mut left = Vec::new();
+        open.read_to_end(&mut left).expect("read");
+        assert!(left.iter().all(|byte| *byte == 0), "it was not overwritten");
         assert_eq!(drives.map(|drive| key_files(&drive)).concat(), [earlier]);
         assert!(holds(&linked, &key(1)).expect("read"), "another name of it was overwritten");
     }
 
     #[test]
-    fn nothing_is_removed_if_the_configured_file_depends_on_a_drive() {
+    fn nothing_is_removed_if_the_configured_key_may_depend_on_a_drive() {
         let root = tempfile::tempdir().expect("a directory");
         let drives = drives(root.path());
         let (own, inside) = (drives[0].join(PREFIX), drives[1].join("key"));
@@ -200,9 +245,10 @@ mod tests {
         fs::write(DrivePaths::new(&offline).id(), "").expect("written");
         save(&offline.join(PREFIX), &key(1)).expect("saved");
         let not_a_file = PathBuf::from("/dev/null");
-        for file in [own, inside, soft, hard, offline.join(PREFIX), not_a_file] {
-            remove_copies(&key(1), Some(&file), &drives);
-            assert!(drives.iter().all(|drive| drive.join(PREFIX).exists()), "{}", file.display());
+        let files = [own, inside, soft, hard, offline.join(PREFIX), not_a_file];
+        for source in files.map(Source::File).into_iter().chain([Source::Variable]) {
+            remove_copies(&key(1), &source, &drives);
+            assert!(drives.iter().all(|drive| drive.join(PREFIX).exists()), "{source:?}");
         }
     }
 
@@ -211,8 +257,9 @@ mod tests {
         let root = tempfile::tempdir().expect("a directory");
         let file = root.path().join("key");
         save(&file, &key(1)).expect("saved");
-        assert!(is_transient(&file, Some(root.path())));
-        assert!(!is_transient(&file, Some(Path::new("/run/credentials/coffer.service"))));
+        let source = Source::File(file);
+        assert!(!source.is_lasting(&[], Some(root.path())));
+        assert!(source.is_lasting(&[], Some(Path::new("/run/credentials/coffer.service"))));
     }
 
     #[test]

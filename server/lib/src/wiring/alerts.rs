@@ -8,6 +8,8 @@ use coffer_control_plane::Provision;
 use coffer_environment::config::Settings;
 use coffer_environment::failure::Failure;
 use coffer_environment::host::credentials::Exposure;
+use coffer_environment::host::drive_files;
+use coffer_environment::host::store_key_file::ExposedKeys;
 use coffer_mgmt_api::{Alert, AlertKind};
 use coffer_runtime::system_world;
 use coffer_transfer::TargetHealth;
@@ -20,11 +22,14 @@ impl OpenStore {
         &self,
         settings: &Settings,
         console: &str,
+        exposed_keys: Option<ExposedKeys>,
     ) -> Result<Arc<AlertService>, Failure> {
         let (provision, access) = (settings.provision.clone(), Arc::clone(&self.access));
         let root_key = (Exposure::of(settings) == Exposure::OnlyCopy).then(root_key_alert);
         let configuration = Box::new(move || {
-            provisioning_alert(&provision, &access).into_iter().chain(root_key.clone()).collect()
+            let store_key = exposed_keys.as_ref().and_then(store_key_alert);
+            let provisioning = provisioning_alert(&provision, &access);
+            [provisioning, root_key.clone(), store_key].into_iter().flatten().collect()
         });
         Ok(Arc::new(AlertService::new(Services {
             engine: self.engine.clone(),
@@ -53,5 +58,21 @@ fn provisioning_alert(provision: &Provision, access: &Access) -> Option<Alert> {
 fn root_key_alert() -> Alert {
     let message = "the drives have the root key in plaintext, in the file `credentials` or in \
                    root_key_file: put it into a root_key_file off the drives, and restart";
-    Alert::new(AlertKind::KeyService, message.into()).about("root-key".to_owned())
+    exposure_alert("root-key", message.into())
+}
+
+fn store_key_alert(keys: &ExposedKeys) -> Option<Alert> {
+    let files = Some(keys.files()).filter(|files| !files.is_empty())?;
+    let message = format!(
+        "the drives have a store key in plaintext, in {}: copy each key to a safe place, make sure \
+         that no setting is read from these files, and delete them",
+        drive_files::names(&files)
+    );
+    Some(exposure_alert("store-key", message))
+}
+
+/// A secret stays on the drives, because it may be the last copy.
+fn exposure_alert(subject: &str, message: String) -> Alert {
+    let advice = "see \"Root key and store key\" in docs/operations/settings.md".to_owned();
+    Alert { advice, ..Alert::new(AlertKind::KeyService, message) }.about(subject.to_owned())
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use coffer_environment::config::{Settings, key_of_file};
-use coffer_environment::host::store_key_file;
+use coffer_environment::host::store_key_file::{self, Source};
 use coffer_environment::text_file::read_bytes;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::format::store_key::{StoreKey, StoreKeyId};
@@ -45,15 +45,10 @@ async fn next_start_key(settings: &Settings, engine: &Engine) -> Option<StoreKey
 /// with the copies, and the next start tries again.
 pub(super) async fn remove_from_drives(settings: &Settings, engine: &Engine) {
     let Some(key) = next_start_key(settings, engine).await else { return };
-    let file = settings.store_key_file.clone().filter(|_| settings.store_key.is_some());
-    let drives = engine.drive_folders();
-    let remove = move || store_key_file::remove_copies(&key, file.as_deref(), &drives);
+    let (source, drives) = (Source::of(settings), engine.drive_folders());
+    let remove = move || store_key_file::remove_copies(&key, &source, &drives);
     if let Err(error) = tokio::task::spawn_blocking(remove).await {
         tracing::warn!(%error, "the drives were not searched for copies of the store key");
-    }
-    // The status of a wrapped key names the copies that are left.
-    if engine.store_key_if_wrapped().is_some() {
-        engine.wrap_store_key().await;
     }
 }
 

@@ -1,12 +1,12 @@
 //! The folder of one of several drives: what is in it, and opening it as a part of a known store.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use zeroize::Zeroizing;
 
 use super::identity::{Found, Search};
-use super::{CREDENTIALS, DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, replace_file};
+use super::{CREDENTIALS, DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, TEMPORARY, replace_file};
 use crate::drive::DriveRefused;
 use crate::format::identity::Identity;
 use crate::format::store_key::{StoreKey, StoreKeyId};
@@ -143,46 +143,45 @@ impl MemberFolder<'_> {
         WrappedKey::parse(&super::read_small(&*self.world.file_system, &path).ok()?)
     }
 
-    /// The files in it that hold a store key in plaintext: the current one, replaced ones, and leftovers.
-    pub(crate) fn plaintext_keys(&self) -> Vec<PathBuf> {
-        let names = self.world.file_system.list_dir(self.root).unwrap_or_default().into_iter();
-        names.filter(|name| name.starts_with(STORE_KEY)).map(|name| self.root.join(name)).collect()
+    /// Makes sure that it has the contents of another drive's key file. Older backups may need a
+    /// replaced key that only that drive has, and a damaged file may yet be repaired.
+    pub(crate) fn keep_copy(&self, contents: &[u8]) -> io::Result<()> {
+        let suffix = match StoreKey::parse(contents).map(|key| key.id()) {
+            Ok(id) if self.key(id).is_ok() || self.replaced_key(id).is_some() => return Ok(()),
+            Ok(id) => id.to_string(),
+            Err(_) => format!("damaged-{}", &blake3::hash(contents).to_hex().as_str()[..16]),
+        };
+        let name = format!("{STORE_KEY}.{suffix}");
+        replace_file(&*self.world.file_system, self.root, &name, contents)
     }
 
-    /// Removes the store keys from a drive that has left. Each is first secured on the drives that stay,
-    /// because older backups may need a replaced key that only this drive has.
-    pub(crate) fn hand_over_keys(&self, staying: &[PathBuf]) -> io::Result<()> {
+    /// Erases the secrets of a drive that has left, and logs those that stay. The store itself has the
+    /// root key. A store key file goes only if `secure` confirms that its contents are kept elsewhere.
+    /// None goes if the key is configured, because the setting may be read from that file.
+    pub(crate) fn erase_secrets(&self, keeps_key: bool, secure: impl Fn(&[u8]) -> io::Result<()>) {
         let fs = &*self.world.file_system;
-        for path in self.plaintext_keys() {
-            if let Ok(key) = StoreKey::parse(&Zeroizing::new(super::read_small(fs, &path)?)) {
-                if staying.is_empty() {
-                    return Err(io::Error::other("no other drive is in service"));
+        let erase = |name: &str, path: &Path| -> io::Result<()> {
+            if name.starts_with(STORE_KEY) {
+                if !keeps_key {
+                    return Err(io::Error::other("it may be the only copy"));
                 }
-                for root in staying {
-                    let other = MemberFolder { root, ..*self };
-                    if other.key(key.id()).is_err() && other.replaced_key(key.id()).is_none() {
-                        replace_file(
-                            fs,
-                            root,
-                            &format!("{STORE_KEY}.{}", key.id()),
-                            &key.encode(),
-                        )?;
-                    }
-                }
+                secure(Zeroizing::new(super::read_small(fs, path)?).as_slice())?;
+            } else if name.strip_suffix(TEMPORARY).unwrap_or(name) != CREDENTIALS {
+                return Ok(());
             }
-            fs.remove_file(&path)?;
+            fs.erase_file(path)
+        };
+        let warn = |path: &Path, error: &io::Error| {
+            let file = path.display();
+            tracing::warn!(%file, %error, "a drive that has left still holds a key: move it away");
+        };
+        let names = fs.list_dir(self.root).inspect_err(|error| warn(self.root, error));
+        for name in names.unwrap_or_default() {
+            let path = self.root.join(&name);
+            if let Err(error) = erase(&name, &path) {
+                warn(&path, &error);
+            }
         }
-        fs.sync_dir(self.root)
-    }
-
-    /// Removes the copy of the root key, which the store itself has too.
-    pub(crate) fn remove_credentials(&self) -> io::Result<()> {
-        let (fs, path) = (&*self.world.file_system, self.root.join(CREDENTIALS));
-        if fs.exists(&path)? {
-            fs.remove_file(&path)?;
-            fs.sync_dir(self.root)?;
-        }
-        Ok(())
     }
 
     /// Makes sure that it durably has this wrapped key.

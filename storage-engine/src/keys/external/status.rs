@@ -130,13 +130,6 @@ fn add_store_key(store: &Store, status: &mut KeyServiceStatus) {
         ),
         None => {}
     }
-    status.problems.extend(observed.plaintext_files.iter().map(|file| {
-        format!(
-            "{} holds a store key in plaintext, which may open the store: finish a rotation with \
-             `coffer store-key retire`, and move that file off the drive",
-            file.display()
-        )
-    }));
     let service_key = wrapping.service_key.clone();
     status.store_key = Some(WrappedStoreKey { service_key, version, is_rejected });
 }

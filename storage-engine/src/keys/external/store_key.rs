@@ -45,9 +45,7 @@ pub(crate) async fn keep(store: &Store) {
     let Some(config) = config(store) else { return };
     let Some(wrapping) = &config.store_key else { return };
     let result = update(store, &*config.service, wrapping).await;
-    let plaintext_files = on_each_drive(store, |folder| folder.plaintext_keys()).await;
     let mut observed = observed(store);
-    observed.plaintext_files = plaintext_files.into_iter().flatten().flatten().collect();
     match result {
         Ok(written) => {
             observed.store_key = written.or(observed.store_key.take());

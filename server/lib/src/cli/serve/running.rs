@@ -11,6 +11,7 @@ use coffer_environment::host::credentials::Exposure;
 use coffer_environment::host::drive_files::DriveFiles;
 use coffer_environment::host::shutdown::StopRequest;
 use coffer_environment::host::stdio::StreamWriter;
+use coffer_environment::host::store_key_file::ExposedKeys;
 use coffer_frontend::observability::process::Maintenance;
 use coffer_frontend::observability::supervisor;
 use coffer_frontend::reports::schedule::InventorySchedule;
@@ -48,7 +49,8 @@ impl Running {
             audit_file::check_path(path)?;
         }
         version_file::record(&store.engine.drive_folders(), store.report.formatted);
-        let alerts = store.alerts(settings, &endpoints.management)?;
+        let exposed_keys = ExposedKeys::of(settings);
+        let alerts = store.alerts(settings, &endpoints.management, exposed_keys.clone())?;
         let (api, maintenance) =
             store.management(endpoints, lifecycle, Arc::clone(requests), &alerts);
         let check_alerts = api.alert_job();
@@ -61,6 +63,7 @@ impl Running {
             access: Arc::clone(&store.access),
             configured: settings.root.clone(),
             exposure: Exposure::of(settings),
+            exposed_keys,
         };
         let remove_files = files.keep()?.boxed();
         stop.enable_graceful_stop();
