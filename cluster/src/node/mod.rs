@@ -104,6 +104,11 @@ impl Node {
         self.member.readiness()
     }
 
+    /// Whether this node has learned that it was drained or removed.
+    pub fn is_removed(&self) -> bool {
+        self.member.is_removed()
+    }
+
     /// Where a member is reached.
     pub fn peer(&self, node: NodeId) -> Option<Peer> {
         self.member.peer(node)

@@ -15,10 +15,10 @@ use std::sync::{Arc, Mutex};
 
 use coffer_storage_engine::engine::OpenError;
 use coffer_storage_engine::engine::membership::{
-    SnapshotSink, StoredNode, format_for_joining, inspect,
+    Invitation, SnapshotSink, StoredNode, format_for_joining, inspect, restore_key,
 };
 use coffer_storage_engine::jobs::JobSpec;
-use coffer_storage_engine::ports::network::{MemberId, Service, listener};
+use coffer_storage_engine::ports::network::{MemberId, Peer, Service, listener};
 use coffer_storage_engine::replica::{
     ClusterLinks, DegradedStart, DriveQuorum, Liveness, Replica, watch,
 };
@@ -35,7 +35,7 @@ use crate::membership::catch_up::CatchUp;
 use crate::membership::client::{Client, check_versions, members};
 use crate::membership::discovery::{Discovered, discover};
 use crate::membership::member::Member;
-use crate::membership::protocol::Standing;
+use crate::membership::protocol::{Request, Standing};
 use crate::membership::{leader, pings, service};
 use crate::snapshot::SnapshotServer;
 use crate::tasks::TaskGroup;
@@ -50,8 +50,13 @@ pub(super) async fn start(
     loop {
         let stored = inspect(&storage, &client.world).await?;
         if let Some(stored) = stored {
-            if stored.is_removed && !is_readmitted(&config, &client, stored).await {
-                return Err(StartError::Removed);
+            if stored.is_removed {
+                let leader = leader_if_readmitted(&config, &client, stored).await;
+                let leader = leader.ok_or(StartError::Removed)?;
+                // Without a response, opening says that the key is missing.
+                if let Ok(invitation) = client.call::<Invitation>(&leader, &Request::Invite).await {
+                    restore_key(&storage, &client.world, &invitation).await?;
+                }
             }
             if stored.is_clustered && !stored.is_upgraded {
                 // Before the drives are marked, so that the old binary can start again.
@@ -127,11 +132,15 @@ async fn open_confirmed(
 
 /// Whether the peer that is furthest knows a removed node as a member again. If that peer is only
 /// behind, the node learns of its removal once more.
-async fn is_readmitted(config: &NodeConfig, client: &Client, stored: StoredNode) -> bool {
+async fn leader_if_readmitted(
+    config: &NodeConfig,
+    client: &Client,
+    stored: StoredNode,
+) -> Option<Peer> {
     let survey = client.survey(config.other_peers().collect(), Some(stored.node)).await;
     let led = members(&survey).map(|(_, member)| member).filter(|member| member.leader.is_some());
-    led.max_by_key(|member| member.applied)
-        .is_some_and(|it| matches!(it.standing, Standing::Member { .. }))
+    let newest = led.max_by_key(|member| member.applied)?;
+    newest.leader_peer().filter(|_| matches!(newest.standing, Standing::Member { .. }))
 }
 
 async fn found(

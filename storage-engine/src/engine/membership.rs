@@ -13,7 +13,7 @@ use crate::metadata::{MetadataError, cluster};
 use crate::start::install;
 pub use crate::start::install::{
     Invitation, Readability, SnapshotError, SnapshotSink, SnapshotSource, StoredNode,
-    format_for_joining, inspect,
+    erase_secrets, format_for_joining, inspect, restore_key,
 };
 
 impl Engine {

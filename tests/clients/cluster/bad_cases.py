@@ -38,6 +38,11 @@ class Objects:
                 assert (found["VersionId"], found["Body"].read()) == expected, key
 
 
+def secrets_on(node):
+    names = (name for drive in node.drives for name in os.listdir(drive))
+    return [name for name in names if name.startswith(("store.key", "credentials"))]
+
+
 @contextmanager
 def filled_cluster(**options):
     with Cluster(**options) as cluster:
@@ -83,6 +88,7 @@ class Directories(unittest.TestCase):
             returned = cluster.add(start=False)
             returned.drives = [old]
             assert_fails(returned, "was removed from its cluster")
+            self.assertEqual(secrets_on(returned), [])
             check_carries_its_share(cluster, objects, first)
 
     def test_a_copy_is_rejected_and_a_move_is_followed(self):
@@ -226,7 +232,12 @@ class Members(unittest.TestCase):
             self.assertIn("is running", rejection)
             other.coffer("node", "drain", leader.address)
             self.assertEqual(leader.exit_code(), 0)
+            self.assertEqual(secrets_on(leader), [])
+            # As if it had crashed before it could erase them.
+            shutil.copy(f"{other.drives[0]}/store.key", leader.drives[0])
+            Path(leader.drives[0], "credentials").touch()
             assert_fails(leader, "was removed from its cluster")
+            self.assertEqual(secrets_on(leader), [])
             self.assertEqual(list(members(other, "role").values()), ["voter"] * 3)
             check_carries_its_share(cluster, objects, new)
 

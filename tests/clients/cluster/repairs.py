@@ -43,6 +43,7 @@ class Removal(unittest.TestCase):
             first.kill()
             node.coffer(*remove, "--accept-loss")
             assert_fails(first, "was removed from its cluster")
+            self.assertFalse(Path(first.drives[0], "store.key").exists())
             node.coffer("node", "readmit", removed, first.address)
             first.start()
             objects.check([node])

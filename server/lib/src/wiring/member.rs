@@ -5,12 +5,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use coffer_access::Access;
-use coffer_cluster::{Node, NodeConfig};
+use coffer_cluster::{Node, NodeConfig, StartError};
 use coffer_environment::config::{ClusterSettings, Settings};
 use coffer_environment::failure::Failure;
 use coffer_environment::host::{earlier_store, new_store};
 use coffer_frontend::routes::cluster::Router;
 use coffer_runtime::system_world;
+use coffer_storage_engine::engine::membership;
 use coffer_storage_engine::ports::network::Network;
 use coffer_storage_engine::{StartProgress, StoreKeySource};
 
@@ -50,6 +51,10 @@ pub(crate) async fn start_node(
     };
     let failure = match start(engine.clone()).await {
         Ok(node) => return Ok(node),
+        Err(StartError::Removed) => {
+            erase_secrets(settings).await;
+            return Err(Failure::of_start(&StartError::Removed));
+        }
         Err(error) => Failure::of_start(&error),
     };
     // A node that has missed a rotation catches up with the wrapped key on its drives. After that it
@@ -62,6 +67,14 @@ pub(crate) async fn start_node(
         return start(engine).await.or(Err(failure));
     }
     Err(failure)
+}
+
+/// For a node that was removed. Its store must be closed, or its jobs would write the keys again.
+pub(crate) async fn erase_secrets(settings: &Settings) {
+    let (config, world) = (super::engine_config(settings), system_world());
+    if let Err(error) = membership::erase_secrets(&config, &world).await {
+        tracing::warn!(%error, "the drives of this removed node may still hold keys: erase them");
+    }
 }
 
 /// Builds the layers above the engine. Only a cluster without a root account needs a leader for it.

@@ -1,4 +1,7 @@
-//! Finds out what a node's directories hold, and formats empty ones for an existing store.
+//! Finds out what a node's directories hold, and formats empty ones for an existing store. A node
+//! that is removed loses its secrets, and gets the store key back if it is readmitted.
+
+use std::io;
 
 use coffer_types::{NodeId, StoreId};
 use serde::{Deserialize, Serialize};
@@ -6,9 +9,10 @@ use zeroize::{Zeroize, Zeroizing};
 
 use super::markers;
 use crate::drive::layout::member::MemberFolder;
-use crate::drive::layout::{OpenDrive, joining};
+use crate::drive::layout::{OpenDrive, joining, replace_file};
 use crate::error::OpenError;
 use crate::format::identity::{CLUSTER, FORMAT_5};
+use crate::format::marker::Marker;
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 use crate::ports::World;
@@ -147,4 +151,54 @@ fn format_now(
     let given_key = config.given_key();
     let open = OpenDrive { root, given_key, limits, may_format: true, may_rebuild: false };
     joining::format(world, &open, invitation.store, &key).map_err(|error| refused(&error))
+}
+
+/// Erases the secrets on the drives of a stopped node that was removed. Its cluster has the store
+/// key, and the keys that this has replaced.
+pub async fn erase_secrets(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
+    let keeps_key = config.given_key().is_none();
+    let erase = move |folder: MemberFolder<'_>| {
+        let (fs, marker) = (&*folder.world.file_system, Marker::Removed.encode());
+        // Without it, the next start would ask for the key. A full drive must lose that all the same.
+        let _ = replace_file(fs, folder.root, markers::REMOVED, &marker);
+        folder.erase_secrets(keeps_key, |contents| {
+            StoreKey::parse(contents).map(drop).map_err(io::Error::other)
+        });
+        Ok(())
+    };
+    on_each_drive(config, world, erase).await
+}
+
+/// Gives the cluster's key to the drives of a readmitted node. One that is there stays, because a
+/// node that has missed a rotation needs the earlier key.
+pub async fn restore_key(
+    config: &EngineConfig,
+    world: &World,
+    invitation: &Invitation,
+) -> Result<(), OpenError> {
+    let sent = invitation.key.filter(|_| config.given_key().is_none());
+    let Some(key) = sent.map(|bytes| StoreKey::new(Zeroizing::new(bytes))) else { return Ok(()) };
+    let restore = move |folder: MemberFolder<'_>| {
+        if folder.any_key().is_ok() {
+            return Ok(());
+        }
+        folder.keep_key(&key).map_err(|error| refused(&error))
+    };
+    on_each_drive(config, world, restore).await
+}
+
+async fn on_each_drive(
+    config: &EngineConfig,
+    world: &World,
+    work: impl Fn(MemberFolder<'_>) -> Result<(), OpenError> + Send + 'static,
+) -> Result<(), OpenError> {
+    let (config, own_world) = (config.clone(), world.clone());
+    let run = move || -> Result<(), OpenError> {
+        let (world, limits) = (&own_world, &limits(&own_world, &config)?);
+        for root in Folders::look(world, limits, &config.drives)?.members() {
+            work(MemberFolder { world, root, limits })?;
+        }
+        Ok(())
+    };
+    blocking(world, run).await?
 }

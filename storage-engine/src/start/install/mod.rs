@@ -21,7 +21,9 @@ use std::io;
 
 pub(super) use self::apply::apply_staged;
 pub use self::export::SnapshotSource;
-pub use self::join::{Invitation, StoredNode, format_for_joining, inspect};
+pub use self::join::{
+    Invitation, StoredNode, erase_secrets, format_for_joining, inspect, restore_key,
+};
 pub(super) use self::markers::note_loss;
 pub(crate) use self::markers::{has_lost_log, mark_lost_log, mark_removed, unmark_removed};
 pub use self::recovery::Readability;

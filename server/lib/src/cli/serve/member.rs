@@ -108,6 +108,9 @@ impl Process<'_> {
             let serve = Box::pin(self.serve_store(&node, begun));
             let ending = unless_job_dies(node.engine(), serve).await?;
             let stopped = node.stop().await.map_err(|error| Failure::from_error(&error));
+            if node.is_removed() {
+                member::erase_secrets(self.settings).await;
+            }
             match ending? {
                 Ending::Node(Exit::Reopen) => stopped?,
                 Ending::Node(Exit::Failed(reason)) => return Err(Failure::failed(reason)),
