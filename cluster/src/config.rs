@@ -22,6 +22,8 @@ pub struct NodeConfig {
     pub max_level: u32,
     /// A digest of the settings that must be equal on all nodes. `None` compares nothing.
     pub settings_digest: Option<[u8; 32]>,
+    /// This node's `encryption.by_default`. All nodes encrypt if any has it.
+    pub encrypts_by_default: bool,
     /// The length of a lifecycle day, which a founder records in a new store.
     pub lifecycle_day: Option<Duration>,
     /// What shows that this empty node has had a store. It then joins, but does not found.
@@ -39,6 +41,7 @@ impl NodeConfig {
             version,
             max_level: LEVEL,
             settings_digest: None,
+            encrypts_by_default: false,
             lifecycle_day: None,
             earlier_store: None,
         }

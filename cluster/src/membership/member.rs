@@ -155,7 +155,7 @@ impl Member {
             condition: self.condition(),
             is_ready: self.readiness().is_ok(),
             is_log_full: self.replica.is_log_full(),
-            encrypts_by_default: self.engine.encrypts_by_default(),
+            encrypts_by_default: self.config.encrypts_by_default,
             location: self.location(),
         }
     }

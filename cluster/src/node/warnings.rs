@@ -82,7 +82,7 @@ pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
     found.extend(
         deferred.or_else(|| zone_problem(&topology, &records)).map(|text| (Problem::Zones, text)),
     );
-    // A node that is still starting may not have applied its settings.
+    // The previous release reports the setting only once it has started.
     let encrypts = |record: &PeerRecord| {
         record.current().filter(|report| report.is_ready).map(|report| report.encrypts_by_default)
     };
@@ -102,8 +102,8 @@ pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
         }
         if any_encrypts && encrypts(&record) == Some(false) {
             let text = format!(
-                "encryption.by_default is off on {address} but on elsewhere, so uploads through \
-                 that node may be stored unencrypted: give all nodes the same setting"
+                "encryption.by_default is off on {address} but on elsewhere, and that node \
+                 encrypts only because of the others: give all nodes the same setting"
             );
             found.insert(Problem::Encryption(node), text);
         }

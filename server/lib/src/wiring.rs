@@ -283,7 +283,10 @@ async fn configure_engine(
         engine.set_lifecycle_day(day).await.map_err(|error| Failure::from_error(&error))?;
     }
     engine.compress_by_default(settings.buckets.compression);
-    engine.encrypt_by_default(settings.buckets.encrypt_by_default);
+    // It is never turned off here, because another node may have it.
+    if settings.buckets.encrypt_by_default {
+        engine.encrypt_by_default(true);
+    }
     if let Some(key_service) = key_service {
         key_service.connect(engine, settings).await;
     }

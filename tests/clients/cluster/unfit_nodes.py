@@ -91,7 +91,7 @@ class UnfitNodes(unittest.TestCase):
             cluster.start()
             objects.check([hung])
 
-    def test_a_node_that_does_not_encrypt_by_default_is_named(self):
+    def test_a_node_without_encryption_by_default_encrypts_and_is_named(self):
         with Cluster(start=False, settings="encryption.by_default = true") as cluster:
             cluster.announce("encryption.by_default", "is offline")
             node, _, plain = cluster.nodes
@@ -99,6 +99,9 @@ class UnfitNodes(unittest.TestCase):
             cluster.start()
             for observer in (node, plain):
                 self.assertIn(f"by_default is off on {plain.address}", warnings(observer))
+            plain.signed(Request("PUT", "/data")).expect(200)
+            stored = plain.s3().put_object(Bucket="data", Key="file", Body=b"secret")
+            self.assertEqual(stored.get("ServerSideEncryption"), "AES256")
             plain.kill()
             plain.configure(cluster.settings)
             cluster.start()

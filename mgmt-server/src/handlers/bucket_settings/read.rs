@@ -64,6 +64,8 @@ impl Handled for GetBucketSettings {
             drop(asked.may_also(BucketSetting::GetBucketTagging, BucketRef::from(&bucket))?);
         }
         settings.server = api.process.server_defaults();
+        // The setting of another node counts too.
+        settings.server.encrypts |= api.store.encrypts_by_default();
         Ok(Reply::with_revision(digest(&settings), settings))
     }
 }

@@ -39,6 +39,7 @@ pub(crate) async fn start_node(
     let mut config = NodeConfig::new(cluster.peers.clone(), cluster.advertise.clone());
     config.settings_digest = Some(cluster_accounts::digest(settings));
     config.zone.clone_from(&cluster.zone);
+    config.encrypts_by_default = settings.buckets.encrypt_by_default;
     config.lifecycle_day = settings.buckets.lifecycle_day;
     config.earlier_store = new_store::obstacle_to_founding(settings);
     let mut engine = super::start_config(settings, key_service, progress).await?;
