@@ -249,7 +249,7 @@ impl<'a> Folders<'a> {
             // One that the store had to go on without may have later writes, and needs its key.
             let seat = roster.slot(identity.drive).and_then(|slot| roster.seat(slot));
             if seat.is_some_and(|seat| seat.left_at.is_none()) {
-                report.departed.push(root.clone());
+                report.departed.push((root.clone(), identity.drive));
             }
         }
         let unseated = self.drives.iter().filter(|(_, it)| roster.slot(it.drive).is_none());

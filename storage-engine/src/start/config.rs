@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use coffer_types::DriveId;
+
 use super::progress::StartProgress;
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
@@ -104,7 +106,7 @@ pub struct StartReport {
     /// Drives and folders that are not in service, and what to do, one line each.
     pub left_out: Vec<String>,
     /// Those of them that have left the store, and whose secrets the start erases.
-    pub departed: Vec<PathBuf>,
+    pub departed: Vec<(PathBuf, DriveId)>,
     /// Whether acknowledged changes were lost, and that was accepted.
     pub accepted_loss: bool,
     /// Buckets that hold something and have lost their names.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use coffer_types::NodeId;
+use coffer_types::{DriveId, NodeId};
 
 use super::StartReport;
 use super::assemble::{has_left, why_unusable};
@@ -269,7 +269,7 @@ fn close(store: &Store, slot: Slot) {
     let close = async move {
         // While its files are open, so that it cannot be unmounted before.
         if let Some(store) = left {
-            erase_secrets(&store, drive.paths().root());
+            erase_secrets(&store, drive.paths().root(), drive.pool().drive());
         }
         drive.close().await;
         // What it has not written is found again by a scan.
@@ -279,11 +279,10 @@ fn close(store: &Store, slot: Slot) {
 }
 
 /// Erases the secrets of a drive that has left. The drives in service get its store keys. Blocks.
-pub(super) fn erase_secrets(store: &Store, root: &Path) {
+pub(super) fn erase_secrets(store: &Store, root: &Path, id: DriveId) {
     let folder = MemberFolder { world: store.world(), root, limits: store.limits() };
     // Its replacement may be mounted there by now.
-    let Ok(Content::Drive(found)) = folder.content() else { return };
-    if !store.drives().members().roster.removed.contains(&found.drive) {
+    if !matches!(folder.content(), Ok(Content::Drive(found)) if found.drive == id) {
         return;
     }
     let staying = store.drives().serving();

@@ -251,9 +251,9 @@ async fn open_once(
 /// writes until the next start. The rest is left to the background jobs.
 async fn complete_drives(store: &Store, joining: &[PathBuf], report: &mut StartReport) {
     // The server may have crashed as they left, or they were offline then.
-    for root in report.departed.clone() {
+    for (root, id) in report.departed.clone() {
         let own = store.clone();
-        let _ = blocking(store.world(), move || life::erase_secrets(&own, &root)).await;
+        let _ = blocking(store.world(), move || life::erase_secrets(&own, &root, id)).await;
     }
     for root in joining {
         if let Err(error) = life::add(store, root).await {

@@ -81,7 +81,7 @@ pub struct DriveFiles {
     pub configured: Option<Credentials>,
     /// Whether a file that has the configured key is removed too.
     pub exposure: Exposure,
-    /// It is kept current here, where a drive that hangs holds up nothing else.
+    /// This job keeps it current, so that the list of alerts never waits for a drive.
     pub exposed_keys: Option<ExposedKeys>,
 }
 

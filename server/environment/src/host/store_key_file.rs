@@ -123,7 +123,7 @@ impl Source {
             Self::Variable => false,
             Self::File(file) => {
                 file.is_file()
-                    && !credentials.is_some_and(|directory| file.starts_with(directory))
+                    && credentials.is_none_or(|directory| !file.starts_with(directory))
                     && !is_on_a_drive(file, drives)
             }
             Self::KeyService => true,
