@@ -1,18 +1,19 @@
-//! What a replication rule may read, and the access control lists of its replicas.
+//! The authors of notification and replication rules, what a replication rule may read, and the
+//! access control lists of its replicas.
 
 use std::borrow::Borrow;
 use std::sync::Arc;
 
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
-use coffer_storage_engine::feed::ReplicationRule;
-use coffer_types::{AccessKeyId, AccountId, RequestId, Timestamp, UserId};
+use coffer_storage_engine::feed::{NotificationRule, ReplicationRule};
+use coffer_types::{AccessKeyId, AccountId, RequestId, TargetName, Timestamp, UserId};
 
 use super::decision::Decision;
 use super::facts::Facts;
 use super::{ApiHeaders, Headers};
 use crate::acl::{Acl, AclError, AclGrant, Grantee, ObjectAccess, Permission};
-use crate::action::UseTarget;
+use crate::action::{BucketSetting, UseTarget};
 use crate::directory::{Access, Directory};
 use crate::model::client::{Client, Sent};
 use crate::model::identity::{RoleSession, TemporaryKey, Who};
@@ -28,8 +29,8 @@ fn reads() -> [ActionName; 2] {
 }
 
 impl Principal {
-    /// The author of a replication rule that it saves: `ID,ADDRESS,SCHEME`, with the ID of its user
-    /// or role, and its connection for the conditions of policies. `None` for an account itself.
+    /// The author of a rule that it saves: `ID,ADDRESS,SCHEME`, with the ID of its user or role, and
+    /// its connection for the conditions of policies. `None` for an account itself.
     pub fn as_rule_author(&self, client: Client) -> Option<String> {
         Some(format!("{},{},{}", self.identity_id()?.as_str(), client.address, client.scheme()))
     }
@@ -84,14 +85,40 @@ impl Access {
         rule: &ReplicationRule,
         time: Timestamp,
     ) -> bool {
-        let Some(author) = &rule.options.author else { return true };
+        let prefix = rule.filter.prefix.as_deref().unwrap_or_default();
+        self.author_may(rule.options.author.as_deref(), &rule.target, time, |author, from| {
+            self.may_read_all(author, from, bucket, prefix)
+        })
+    }
+
+    /// Whether a rule's author may still use its target and set the bucket's notifications. True
+    /// for a rule without an author.
+    pub fn author_may_notify(
+        &self,
+        bucket: &BucketRef,
+        rule: &NotificationRule,
+        time: Timestamp,
+    ) -> bool {
+        self.author_may(rule.author.as_deref(), &rule.target, time, |author, from| {
+            self.if_allowed(author, from, BucketSetting::PutBucketNotification, bucket).is_ok()
+        })
+    }
+
+    fn author_may(
+        &self,
+        author: Option<&str>,
+        target: &TargetName,
+        time: Timestamp,
+        may_send: impl FnOnce(&Principal, (&Sent, &dyn Headers)) -> bool,
+    ) -> bool {
+        let Some(author) = author else { return true };
         let current = self.refresh().ok().and_then(|()| self.glance().rule_author(author, time));
         let Some((principal, client)) = current else { return false };
         let sent = Sent { id: RequestId::default(), client, time, session: None };
         let headers = ApiHeaders::default().simulated(true);
-        let prefix = rule.filter.prefix.as_deref().unwrap_or_default();
-        self.if_allowed(&principal, (&sent, &headers), UseTarget, rule.target.clone()).is_ok()
-            && self.may_read_all(&principal, (&sent, &headers), bucket, prefix)
+        let from = (&sent, &headers as &dyn Headers);
+        self.if_allowed(&principal, from, UseTarget, target.clone()).is_ok()
+            && may_send(&principal, from)
     }
 
     /// Whether the policies let a caller read every version below a prefix, present or future.

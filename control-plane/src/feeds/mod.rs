@@ -1,7 +1,7 @@
 //! Notification and replication rules, and access to the feeds that they read.
 //!
-//! Permissions are checked when a rule is added or changed. From then on a notification rule acts
-//! for the bucket. A replication rule sends only while its author may read what it covers.
+//! Permissions are checked when a rule is added or changed. From then on, the rule sends only while
+//! the user or role that did so still has them.
 
 mod filter;
 mod names;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 use coffer_access::action::{self, BucketSetting};
 use coffer_access::internal::EngineAccess;
 use coffer_access::model::entry::properties;
-use coffer_access::{ActionDenied, Authorized, Entry, Headers, Properties, Store};
+use coffer_access::{ActionDenied, Authorized, DocumentStore, Entry, Headers, Properties, Store};
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef};
 use coffer_storage_engine::feed::{
     BucketFeed, BucketFeedError, Control, Destination, FeedReader, FeedRules, NotificationRule,
@@ -22,7 +22,8 @@ use coffer_storage_engine::feed::{
 };
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::list::ListObjects;
-use coffer_types::{AuditTopic, TargetName};
+use coffer_storage_engine::replica::LEVEL;
+use coffer_types::{AuditTopic, TargetName, Timestamp};
 use futures::future::BoxFuture;
 
 pub use self::filter::KeyFilter;
@@ -119,6 +120,11 @@ impl Feeds {
         self.targets.is_current(name, target)
     }
 
+    /// Whether a rule may send, which it must not while its author lacks the permissions for it.
+    pub fn may_notify(&self, bucket: &BucketRef, rule: &NotificationRule, now: Timestamp) -> bool {
+        self.store.access.author_may_notify(bucket, rule, now)
+    }
+
     /// The settings of a feed's bucket, unless that was deleted.
     pub fn bucket(&self, of: &BucketRef) -> Option<BucketInfo> {
         self.store.bucket(of.name()).ok().filter(|bucket| Some(bucket.id) == of.id())
@@ -194,9 +200,8 @@ impl Feeds {
             other => unreachable!("{other:?} changes no rules"),
         };
         validate::check(&mut rules)?;
-        for rule in rules.notifications.iter_mut().filter(|rule| !old.notifications.contains(rule))
-        {
-            self.admit_notification(put, headers, rule)?;
+        for rule in &mut rules.notifications {
+            self.admit_notification(put, headers, rule, &old.notifications)?;
         }
         if put.action() == BucketSetting::PutReplicationConfiguration {
             for rule in &mut rules.replication {
@@ -238,13 +243,23 @@ impl Feeds {
         Ok(self.targets.get(&allowed)?.target)
     }
 
-    /// Also completes an ARN that lacks the target's kind.
+    /// Checks a rule unless it is among the `old` ones, and sets its author. Also completes an ARN
+    /// that lacks the target's kind.
     fn admit_notification(
         &self,
         put: &Proof,
         headers: &dyn Headers,
         rule: &mut NotificationRule,
+        old: &[NotificationRule],
     ) -> Result<(), FeedError> {
+        // Clients send all rules to change one, which must not revive a revoked rule.
+        rule.author = old.iter().find(|it| it.id == rule.id).and_then(|it| it.author.clone());
+        if old.contains(rule) {
+            return Ok(());
+        }
+        // The previous release would take the author for the name of an event.
+        let author = put.principal().as_rule_author(put.sent().client);
+        rule.author = author.filter(|_| self.store.engine().level() >= LEVEL);
         let target = self.usable(put, headers, &rule.target)?;
         let kind = target.kind();
         if rule.written_as.ends_with(':') {

@@ -31,7 +31,7 @@ pub(crate) fn parse_notification(
     }
     let api::NotificationRule { id, target, events, prefix, suffix, minio_names } = rule.clone();
     let written_as = format!("arn:{}:sqs::{target}:", if minio_names { "minio" } else { "coffer" });
-    NotificationRule { id, target, written_as, form: 0, events, prefix, suffix }
+    NotificationRule { id, target, written_as, form: 0, events, prefix, suffix, author: None }
 }
 
 pub(crate) fn show_replication(rule: &ReplicationRule) -> api::ReplicationRule {

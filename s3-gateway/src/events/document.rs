@@ -61,7 +61,7 @@ fn rule(
         events.pop();
     }
     let [id, prefix, suffix] = [id, prefix, suffix].map(Option::unwrap_or_default);
-    Ok(NotificationRule { id, target, written_as: arn, form, events, prefix, suffix })
+    Ok(NotificationRule { id, target, written_as: arn, form, events, prefix, suffix, author: None })
 }
 
 fn target_of(arn: &str) -> Option<TargetName> {

@@ -4,7 +4,7 @@
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-const AUTHOR: &str = "author=";
+pub(super) const AUTHOR: &str = "author=";
 const ACLS: &str = "acls";
 const FORWARDS_REPLICAS: &str = "forwards-replicas";
 const CHECKED: &str = "checked";

@@ -4,11 +4,12 @@ use coffer_types::{AccountId, BucketName, ObjectKey, TargetName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::lifecycle::Filter;
-use super::rule_options::RuleOptions;
+use super::rule_options::{AUTHOR, RuleOptions};
 use super::tags::Tag;
 
 /// Sends events to a target. The engine only stores its filter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredNotification", into = "StoredNotification")]
 pub struct NotificationRule {
     /// Unique in its bucket.
     pub id: String,
@@ -24,6 +25,38 @@ pub struct NotificationRule {
     pub prefix: String,
     /// What they must end with.
     pub suffix: String,
+    /// Whose permissions it depends on, if any. The engine does not interpret it.
+    pub author: Option<String>,
+}
+
+/// The author is the last item of `events`, so that a rule without one keeps its bytes.
+#[derive(Serialize, Deserialize)]
+struct StoredNotification {
+    id: String,
+    target: TargetName,
+    written_as: String,
+    form: u8,
+    events: Vec<String>,
+    prefix: String,
+    suffix: String,
+}
+
+impl From<StoredNotification> for NotificationRule {
+    fn from(rule: StoredNotification) -> Self {
+        let StoredNotification { id, target, written_as, form, mut events, prefix, suffix } = rule;
+        let author = events.pop_if(|last| last.starts_with(AUTHOR));
+        let author = author.map(|item| item[AUTHOR.len()..].to_owned());
+        Self { id, target, written_as, form, events, prefix, suffix, author }
+    }
+}
+
+impl From<NotificationRule> for StoredNotification {
+    fn from(rule: NotificationRule) -> Self {
+        let NotificationRule { id, target, written_as, form, mut events, prefix, suffix, author } =
+            rule;
+        events.extend(author.map(|it| format!("{AUTHOR}{it}")));
+        Self { id, target, written_as, form, events, prefix, suffix }
+    }
 }
 
 /// Copies versions to a bucket of a target.

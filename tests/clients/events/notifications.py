@@ -79,6 +79,30 @@ class Notifications(migration.Case):
         notify(writer, self.bucket)
         self.store.manage("DELETE", f"targets/{self.hook.name}").expect(204)
 
+    def test_a_rule_stops_while_its_author_lacks_the_permissions(self):
+        store, bucket, rule = self.store, self.bucket, self.hook.rule() | {"Id": "all"}
+        notify(s3_client(store.url, store.user("leaver", "administrator")), bucket, rule)
+        deny = {"Effect": "Deny", "Action": "s3:PutBucketNotification", "Resource": "*"}
+        policy = {"name": "deaf", "text": json.dumps({"Statement": deny})}
+        store.manage("POST", "policies", policy).expect(201)
+
+        def is_held(key):
+            self.put(key)
+            status_when(store, bucket, KIND, lambda it: "saved the rule" in str(it["error"]), 20)
+            return key not in self.hook.names()
+
+        store.coffer("policy", "attach", "deaf", "--user", "leaver")
+        self.assertTrue(is_held("a"))
+        store.coffer("policy", "detach", "deaf", "--user", "leaver")
+        self.assertEqual(self.delivered(), {"a": [PUT]})
+        stored = outcome(self.s3.get_bucket_notification_configuration, Bucket=bucket)
+        self.assertEqual(stored, {"QueueConfigurations": [rule]})
+        store.manage("DELETE", "users/leaver").expect(204)
+        notify(self.s3, bucket, rule)
+        self.assertTrue(is_held("b"))
+        notify(self.s3, bucket, rule | {"Id": "taken-over"})
+        self.assertEqual(self.delivered()["b"], [PUT])
+
     def test_the_message_and_the_filter(self):
         notify(self.s3, self.bucket, self.hook.rule(prefix="in/", suffix=".txt"))
         key = 'in/a b+"\u2603".txt'

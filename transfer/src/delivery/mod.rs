@@ -214,7 +214,7 @@ async fn deliver(
     let lane = deliveries.lane(&reader.reader.destination.target, target.as_ref().ok());
     let worker = Worker::new(reader, activity, lane);
     let ended = match (target, &worker.reader.reader.destination.bucket) {
-        (Ok(target), None) => notify::run(&worker, &target, &deliveries.region)
+        (Ok(target), None) => notify::run(&worker, &deliveries.feeds, &target, &deliveries.region)
             .await
             .map_err(|error| error.to_string()),
         (Ok(target), Some(bucket)) => {

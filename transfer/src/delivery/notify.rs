@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use coffer_connectors::publish::{Message, PublishError, Publisher};
-use coffer_control_plane::feeds::{Dialect, KeyFilter, PACKAGE_PUBLISHED, Publication};
+use coffer_control_plane::feeds::{Dialect, Feeds, KeyFilter, PACKAGE_PUBLISHED, Publication};
 use coffer_control_plane::targets::Target;
 use coffer_mgmt_api::DeliveryAttempt;
 use coffer_s3_gateway::events::Record;
@@ -27,6 +27,7 @@ const RETRY_POLL: Duration = Duration::from_millis(500);
 
 struct Notifier<'a> {
     worker: &'a Worker,
+    feeds: &'a Feeds,
     publisher: Publisher,
     region: &'a str,
     attempts: AttemptLog,
@@ -49,11 +50,12 @@ struct Selected<'a> {
 
 pub(super) async fn run(
     worker: &Worker,
+    feeds: &Feeds,
     target: &Target,
     region: &str,
 ) -> Result<(), InvalidTarget> {
     let publisher = targets::publisher(target)?;
-    let notifier = &Notifier { worker, publisher, region, attempts: AttemptLog::default() };
+    let notifier = &Notifier { worker, feeds, publisher, region, attempts: AttemptLog::default() };
     let handle = move |event: BucketEvent| {
         if lock(&worker.activity.finished).contains(event.number) {
             return None;
@@ -97,8 +99,20 @@ impl<'a> Notifier<'a> {
     }
 
     async fn attempt(&self, selected: &Selected<'_>, message: &Message) -> Result<(), Failure> {
-        let (Worker { activity, lane, .. }, number) = (self.worker, self.attempts.begin());
-        match self.publisher.publish_in_turn(message, &lane.limiter).await {
+        let (Worker { reader, activity, lane, .. }, number) = (self.worker, self.attempts.begin());
+        let now = activity.world.clock.wall();
+        let published = if self.feeds.may_notify(reader.feed.bucket(), selected.rule, now) {
+            self.publisher.publish_in_turn(message, &lane.limiter).await
+        } else {
+            // This counts as an outage, so that the event waits in the backlog.
+            Err(PublishError::Rejected(format!(
+                "the user or role that saved the rule {} is gone or disabled, or may no longer use \
+                 the target or set the bucket's notifications: delete the rule, or first take it \
+                 over by creating it again with another ID",
+                selected.rule.id
+            )))
+        };
+        match published {
             Ok(response) => {
                 self.attempts.accept(number);
                 activity.succeeded(selected.name, &selected.key, response, 0);

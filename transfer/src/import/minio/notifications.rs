@@ -148,6 +148,7 @@ impl Plan {
                     events,
                     prefix,
                     suffix,
+                    author: None,
                 });
             }
         }

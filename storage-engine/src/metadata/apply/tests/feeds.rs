@@ -43,8 +43,9 @@ fn rules() -> FeedRules {
         encryption_key: None,
         options: crate::model::RuleOptions::default(),
     };
+    let (events, author) = (vec![event], None);
     let notification =
-        NotificationRule { id, target, written_as, form: 2, events: vec![event], prefix, suffix };
+        NotificationRule { id, target, written_as, form: 2, events, prefix, suffix, author };
     FeedRules {
         notifications: vec![notification],
         replication: vec![replication],
@@ -123,6 +124,14 @@ fn golden_bytes() {
     let record =
         ReplicaRecord { version, remote: Some("r".to_owned()), attributes: Some(attributes) };
     assert_eq!(record.encode(), b"\x01\x01\x04\x05\x01e\x01\x01r\x01\0\0\x01\x01\0\0\0");
+}
+
+#[test]
+fn the_author_of_a_notification_rule_keeps_its_bytes() {
+    const RULE: &[u8] = b"\x01i\x01t\x01w\x02\x02\x01e\x08author=a\x01p\x01s";
+    let rule = NotificationRule { author: Some("a".to_owned()), ..rules().notifications.remove(0) };
+    assert_eq!(crate::encoding::append(&rule, Vec::new()).unwrap(), RULE);
+    assert_eq!(postcard::from_bytes::<NotificationRule>(RULE).unwrap(), rule);
 }
 
 #[test]
