@@ -82,7 +82,8 @@ pub struct CreateRole {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeRole {
-    /// The new trust policy. The sessions of principals that it no longer names end.
+    /// The new trust policy. The sessions of principals that it no longer names end, and all
+    /// sessions if it is stricter in another way.
     #[serde(default)]
     pub trust_policy: Option<String>,
     /// What it is for.

@@ -77,6 +77,17 @@ impl Principal {
         }
     }
 
+    /// Whether a caller may be both; false only if that surely cannot be.
+    pub(super) fn may_overlap(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Account(_), Self::Account(_))
+            | (Self::User(..) | Self::Role(..), Self::User(..) | Self::Role(..))
+            | (Self::Federated(_), _)
+            | (_, Self::Federated(_)) => self == other,
+            _ => true,
+        }
+    }
+
     /// The name of the issuer, if it is one.
     pub(crate) fn issuer(&self) -> Option<&str> {
         let Self::Federated(arn) = self else { return None };

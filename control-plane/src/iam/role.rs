@@ -45,7 +45,8 @@ pub enum RoleEdit {
     MaxSessionSeconds(u32),
     /// Ends all current sessions.
     RevokeSessions,
-    /// Replaces the trust policy. The sessions of principals that it no longer names end.
+    /// Replaces the trust policy. The sessions of principals that it no longer names end, and all
+    /// sessions if it is stricter in another way.
     Trust(String),
     /// Attaches a policy.
     Attach(PolicyName),
@@ -193,7 +194,11 @@ impl Inner {
             RevokeSessions => role.generation += 1,
             RoleEdit::Trust(text) => {
                 self.also(proof, action::UpdateAssumeRolePolicy, proof.input())?;
-                role.trust = parse_trust(directory, role.account, &text)?;
+                let trust = parse_trust(directory, role.account, &text)?;
+                if trust.is_stricter_than(&role.trust) {
+                    role.generation += 1;
+                }
+                role.trust = trust;
                 role.trusted_ids = trusted_ids(directory, &role.trust)?;
             }
             RoleEdit::Attach(policy) if role.policies.contains(&policy) => {}

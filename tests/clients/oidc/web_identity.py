@@ -91,6 +91,12 @@ class Quick(WebIdentityCase):
         store.coffer("role", "revoke-sessions", "ci")
         self.assertFalse(self.lists(session) or self.lists(chained))
 
+        session, own, other = self.exchange(token), "repo:acme/tool:*", "repo:acme/other:*"
+        for subjects in [own], [other, own], [other]:
+            text = json.dumps({"Statement": self.statement("StringLike", "sub", subjects)})
+            store.manage("PUT", "roles/ci", {"trustPolicy": text}).expect(200)
+            self.assertEqual(self.lists(session), own in subjects, subjects)
+
     def test_bad_tokens(self):
         self.serve()
         stranger, now = self.new_provider(), time.time()

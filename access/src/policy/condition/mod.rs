@@ -113,6 +113,14 @@ impl Condition {
         }
     }
 
+    /// Whether `other` surely holds whenever this one does. Wildcards are not compared.
+    pub(super) fn implies(&self, other: &Self) -> bool {
+        let (wide, narrow) = if self.negated { (self, other) } else { (other, self) };
+        (self.key, &self.tag, self.values) == (other.key, &other.tag, other.values)
+            && (self.if_exists, self.negated) == (other.if_exists, other.negated)
+            && wide.test.includes(&narrow.test)
+    }
+
     /// Whether it holds only for tokens that have a claim of this issuer, and each wanted pattern
     /// `is_specific` for that claim.
     pub(super) fn requires_claim(

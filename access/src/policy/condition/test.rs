@@ -53,6 +53,19 @@ impl Test {
         })
     }
 
+    /// Whether it is the same test as `other`, apart from further wanted values.
+    pub(super) fn includes(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Text(own), Self::Text(other))
+            | (Self::TextInAnyCase(own), Self::TextInAnyCase(other)) => {
+                other.iter().all(|it| own.contains(it))
+            }
+            (Self::Address(own), Self::Address(other)) => other.iter().all(|it| own.contains(it)),
+            (Self::Arn(own), Self::Arn(other)) => other.iter().all(|it| own.contains(it)),
+            _ => self == other,
+        }
+    }
+
     /// Whether a value of the request matches one of the wanted ones.
     pub(super) fn matches(&self, value: &Value<'_>, context: &Context<'_>) -> bool {
         let text = || value.text().unwrap_or_default();

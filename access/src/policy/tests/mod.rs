@@ -8,5 +8,6 @@ mod mistakes;
 mod random;
 mod reach;
 mod second;
+mod trust;
 mod warnings;
 mod world;
