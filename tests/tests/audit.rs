@@ -123,6 +123,16 @@ fn a_flood_of_refusals_or_sign_ins_pushes_no_change_out() {
     api(&server, "POST", "users", &json!({"name": "ida", "policies": ["auditor"]}));
     let auditor = Keys::made(&server, &json!({"user": "ida"}));
     assert!(remote(&server, &auditor, &["audit", "list"]).contains("user/ida"));
+
+    // What any user may do is kept apart from what administrators did.
+    let by_administrators = told(&server, &["--category", "identity"]);
+    let own = manage(&server, &auditor, "POST", "/api/v1/access-keys", r#"{"user":"ida"}"#);
+    let own = Keys::in_answer(&own).access;
+    assert_eq!(told(&server, &["--category", "identity"]), by_administrators);
+    assert_eq!(
+        told(&server, &["--category", "credentials"]),
+        [format!("iam:CreateAccessKey key/{own}")]
+    );
     for range in ["hour", "day", "month"] {
         let metrics =
             manage(&server, &auditor, "GET", &format!("/api/v1/metrics?range={range}"), "").json();

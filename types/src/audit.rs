@@ -24,11 +24,14 @@ pub enum AuditTopic {
     Objects,
     /// Writes and deletions of objects, in the buckets for which that is turned on.
     Writes,
+    /// What users change without an Allow: their own keys, tokens and second factor, and
+    /// self-registration.
+    Credentials,
 }
 
 impl AuditTopic {
     /// All of them.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Identity,
         Self::Buckets,
         Self::Settings,
@@ -37,12 +40,22 @@ impl AuditTopic {
         Self::Packages,
         Self::Objects,
         Self::Writes,
+        Self::Credentials,
     ];
 
     /// Its name in queries and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["identity", "buckets", "settings", "sessions", "refusals", "packages", "objects", "writes"]
-            [self as usize]
+        match self {
+            Self::Identity => "identity",
+            Self::Buckets => "buckets",
+            Self::Settings => "settings",
+            Self::Sessions => "sessions",
+            Self::Refusals => "refusals",
+            Self::Packages => "packages",
+            Self::Objects => "objects",
+            Self::Writes => "writes",
+            Self::Credentials => "credentials",
+        }
     }
 
     /// The topic of this name.

@@ -11,7 +11,7 @@ use crate::action::{self, Action};
 use crate::directory::{Access, Directory};
 use crate::model::client::Sent;
 use crate::model::principal::Principal;
-use crate::model::resource::{Details, Identity, Resource};
+use crate::model::resource::{Details, Identity, Resource, Subject};
 use crate::policy::Verdict;
 
 impl Access {
@@ -35,14 +35,35 @@ impl Access {
     pub fn has_allow(
         &self,
         principal: &Principal,
-        (sent, headers): (&Sent, &dyn Headers),
+        from: (&Sent, &dyn Headers),
         action: impl Action,
+        resource: Resource<'_>,
+    ) -> bool {
+        self.policies_allow(principal, from, action.name(), resource)
+    }
+
+    /// Whether anyone could have got this proof: a user for their own credentials without an Allow,
+    /// or a visitor who registers or has a mailed code.
+    pub fn is_self_service<A: Action, T: Subject>(&self, proof: &Authorized<A, T>) -> bool {
+        let (principal, resource) = (proof.principal(), proof.input().resource());
+        let Resource::Identity(_, Identity::User(owner)) = resource else { return false };
+        let from = (proof.sent(), proof.headers());
+        matches!(principal, Principal::Anonymous)
+            || (self.glance().name_of(principal).as_ref() == Some(owner)
+                && !self.policies_allow(principal, from, proof.action().name(), resource))
+    }
+
+    fn policies_allow(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        action: &str,
         resource: Resource<'_>,
     ) -> bool {
         let directory = self.snapshot();
         let facts = Facts::new(sent, headers, Details::default());
         let decision = Decision::new(&directory, principal, resource, None);
-        let verdict = decision.verdict(action.name(), resource, &facts);
+        let verdict = decision.verdict(action, resource, &facts);
         principal.is_account() || matches!(verdict, Some(Verdict::Allowed(_)))
     }
 }

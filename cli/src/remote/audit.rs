@@ -25,8 +25,8 @@ pub(crate) enum AuditCommand {
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
 pub(crate) struct ListArgs {
-    /// Filter by category: identity, buckets, objects, writes, packages, settings, sessions or refusals
-    /// (denied requests)
+    /// Filter by category: identity, credentials, buckets, objects, writes, packages, settings,
+    /// sessions or refusals (denied requests)
     #[arg(long = "category", value_name = "CATEGORY", value_parser = topic)]
     topic: Option<AuditTopic>,
     /// Filter by user, access key or session (substring match)

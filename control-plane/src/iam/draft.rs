@@ -20,6 +20,7 @@ use coffer_access::{
 };
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::engine::CommandActor;
+use coffer_storage_engine::replica::LEVEL;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp, UserId};
 use futures::future::BoxFuture;
 
@@ -254,8 +255,18 @@ impl Inner {
         target: Target<'a>,
     ) -> BoxFuture<'a, Result<(), IamError>> {
         let is_own = proof.action().name() == ChangePassword.name();
-        let topic = if is_own { AuditTopic::Sessions } else { AuditTopic::Identity };
+        let topic = if is_own { AuditTopic::Sessions } else { self.topic_of(proof) };
         Box::pin(self.commit_draft(proof.asker(), self.access.entry(topic, proof), draft, target))
+    }
+
+    /// The topic of a change to users. What every user may do has its own, so that it cannot
+    /// displace what administrators did. The previous release cannot read entries of that topic.
+    pub(super) fn topic_of<A: Action, T: Subject>(&self, proof: &Authorized<A, T>) -> AuditTopic {
+        if self.access.is_self_service(proof) && self.store.level() >= LEVEL {
+            AuditTopic::Credentials
+        } else {
+            AuditTopic::Identity
+        }
     }
 
     /// The part of [`Self::commit`] that is the same for all actions, so that it is compiled once.

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use coffer_access::action::{Action, ChangePassword, DeactivateMfaDevice};
 use coffer_access::model::identity::{Totp, Who};
 use coffer_access::{Authorized, Secret, User, UserOf};
-use coffer_types::AuditTopic;
 use futures::future::BoxFuture;
 
 use super::draft::next;
@@ -128,7 +127,7 @@ impl Inner {
         user: User,
         totp: Option<Totp>,
     ) -> Result<(), IamError> {
-        let mut entry = self.access.entry(AuditTopic::Identity, change);
+        let mut entry = self.access.entry(self.topic_of(change), change);
         let action =
             if totp.is_some() { "iam:EnableMFADevice" } else { DeactivateMfaDevice.name() };
         action.clone_into(&mut entry.action);

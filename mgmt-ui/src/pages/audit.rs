@@ -39,6 +39,7 @@ pub(crate) fn page() -> AnyView {
         text::packages,
         text::objects,
         text::audit_writes,
+        text::audit_credentials,
     ];
     let mut topics = vec![(String::new(), text::all())];
     topics.extend(AuditTopic::ALL.iter().zip(names).map(|(it, name)| (it.as_str().into(), name())));

@@ -206,6 +206,7 @@ texts! {
     not_saved = "the browser could not save the file: use `coffer audit list --json`";
     topic = "Category";
     audit_writes = "Object writes";
+    audit_credentials = "Self-service credentials";
     audit_file_behind = "The audit file is behind";
     audit_source_ip = "Source IP";
     identity = "Users, keys, policies";

@@ -63,7 +63,7 @@ def create_repositories(store):
         store.registry("create", name, "--format", name)
 
 
-def audited(store, user):
+def audited(store, user, topic="identity"):
     """The actions that changed a user, oldest first."""
-    entries = store.manage("GET", "audit?topic=identity").expect(200).json()["entries"]
+    entries = store.manage("GET", f"audit?topic={topic}").expect(200).json()["entries"]
     return [entry["action"] for entry in reversed(entries) if entry["target"] == f"user/{user}"]

@@ -117,8 +117,9 @@ class OneNode(IamCase):
         self.store.coffer("user", "reset-totp", self.name)
         user.console.call("GET", "me").expect(401)
         console_login(self.store, self.name).expect(200)
-        expected = ["iam:CreateUser", "iam:EnableMFADevice", "iam:DeactivateMFADevice"]
+        expected = ["iam:CreateUser", "iam:DeactivateMFADevice"]
         self.assertEqual(audited(self.store, self.name), expected)
+        self.assertEqual(audited(self.store, self.name, "credentials"), ["iam:EnableMFADevice"])
 
 
 class ThreeNodes(unittest.TestCase):
