@@ -14,7 +14,7 @@ fn targets() {
 #[test]
 fn notifications() {
     let mc = installed("bin/mc");
-    event_script("notifications.py").env("MC", &mc).passes(9, LIMIT);
+    event_script("notifications.py").env("MC", &mc).passes(10, LIMIT);
 }
 
 #[test]

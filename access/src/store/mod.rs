@@ -31,6 +31,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::engine::ClockHistory;
+use coffer_storage_engine::feed::Requester;
 use coffer_types::AuditTopic;
 
 use crate::action::Action;
@@ -77,19 +78,24 @@ impl Store {
 
     /// The engine, for a change that this proof allows. The log records who requested the change.
     fn changed_by<A: Action, T>(&self, proof: &Authorized<A, T>) -> Engine {
-        let (principal, sent) = (proof.principal(), proof.sent());
-        let user = self.access.glance().actor_name(principal).map(String::from);
-        let name = user.or_else(|| Some(principal.account()?.name.to_string()));
-        let requester = coffer_storage_engine::feed::Requester {
-            name: name.unwrap_or_default(),
-            address: sent.client.address.to_canonical(),
-            request: sent.id.0,
-        };
-        let engine = self.engine.asked_by(proof.asker()).requested_by(requester);
+        let engine = self.engine.asked_by(proof.asker()).requested_by(self.requester(proof));
         if proof.principal().is_site() { engine.for_primary() } else { engine }
     }
 
-    /// The same for a change that is committed together with its entry of the audit.
+    /// Whom the events of a change name.
+    fn requester<A: Action, T>(&self, proof: &Authorized<A, T>) -> Requester {
+        let (principal, sent) = (proof.principal(), proof.sent());
+        let user = self.access.glance().actor_name(principal).map(String::from);
+        let name = user.or_else(|| Some(principal.account()?.name.to_string()));
+        Requester {
+            name: name.unwrap_or_default(),
+            address: sent.client.address.to_canonical(),
+            request: sent.id.0,
+            is_form: false,
+        }
+    }
+
+    /// The engine, for a change that is committed together with its entry of the audit.
     pub(crate) fn audited<A: Action, T>(&self, proof: &Authorized<A, T>, entry: &Entry) -> Engine {
         self.changed_by(proof).audited(record::encode_entry(entry))
     }

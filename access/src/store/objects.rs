@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::engine::ObjectRead;
+use coffer_storage_engine::feed::Requester;
 use coffer_storage_engine::keys::EncryptionRequest;
 use coffer_storage_engine::multipart::PartPage;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
@@ -14,12 +15,14 @@ use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions, ObjectPage, VersionPage};
 use coffer_storage_engine::object::put::{PutDone, PutObject};
 use coffer_storage_engine::object::{ObjectError, VersionInfo};
+use coffer_storage_engine::replica::LEVEL;
 use coffer_types::ChecksumAlgorithm;
 use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action;
 use crate::authorize::{Authorized, Denied, Headers};
+use crate::documents::DocumentStore;
 use crate::model::client::Sent;
 use crate::model::entry::properties;
 use crate::model::principal::Principal;
@@ -54,7 +57,8 @@ impl<F: Fn() -> Result<(), Denied> + Send + Unpin> Body for Guarded<'_, '_, F> {
 }
 
 impl Store {
-    /// Puts an object. When this returns, data and metadata are durable.
+    /// Puts an object. When this returns, data and metadata are durable. A put without a length is
+    /// the upload of a form, and has that event.
     ///
     /// A sender can hold its last byte back until its credentials or permissions are revoked, until a
     /// repository has published a file under the same key, or until there is an object that the
@@ -67,9 +71,12 @@ impl Store {
     ) -> Result<PutDone, ObjectError> {
         let (principal, sent) = (put.principal().clone(), put.sent().clone());
         let (bucket, key) = (put.input().bucket.clone(), put.input().key.clone());
-        let engine = self.object_writer(&put, |put| {
+        let mut engine = self.object_writer(&put, |put| {
             properties(put.length.map(|size| ("size", size.to_string())))
         });
+        if put.input().length.is_none() && self.engine.level() >= LEVEL {
+            engine = engine.requested_by(Requester { is_form: true, ..self.requester(&put) });
+        }
         let revision = self.access.revision();
         // An account can lift every policy of its own bucket, so there only its key is checked again.
         let is_owner =

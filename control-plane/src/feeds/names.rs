@@ -7,8 +7,6 @@ use coffer_types::AuditTopic;
 
 /// The event for a new version or tag of a package.
 pub const PACKAGE_PUBLISHED: &str = "coffer:PackagePublished";
-/// A form's upload is a put for the engine, so this selects both.
-pub(super) const POST: &str = "s3:ObjectCreated:Post";
 
 /// Whose names and defaults a consumer expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +24,7 @@ struct Name {
     minio: &'static str,
 }
 
-const NAMES: [Name; 14] = {
+const NAMES: [Name; 16] = {
     use EventKind as Kind;
     const fn two(kind: Kind, aws: &'static str, minio: &'static str) -> Name {
         Name { kind, is_expiry: false, aws, minio }
@@ -38,6 +36,9 @@ const NAMES: [Name; 14] = {
     const MARKER: Name = one(Kind::MarkerCreated, "s3:ObjectRemoved:DeleteMarkerCreated");
     [
         one(Kind::Created(Origin::Put), "s3:ObjectCreated:Put"),
+        one(Kind::Created(Origin::Form), "s3:ObjectCreated:Post"),
+        // Rules that name only puts have always got the uploads of forms too.
+        one(Kind::Created(Origin::Form), "s3:ObjectCreated:Put"),
         one(Kind::Created(Origin::Copy), "s3:ObjectCreated:Copy"),
         one(Kind::Created(Origin::Upload), "s3:ObjectCreated:CompleteMultipartUpload"),
         REMOVED,
@@ -63,23 +64,26 @@ impl Dialect {
     /// The name under which one of these patterns selects a change.
     pub fn select(self, patterns: &[String], change: &VersionChange) -> Option<&'static str> {
         let is_expiry = change.cause == Cause::Lifecycle;
-        let name = NAMES.iter().find(|it| it.kind == change.kind && it.is_expiry == is_expiry)?;
-        // MinIO's wildcards cover more than those of AWS, but its own names work for everyone.
-        let as_minio = |pattern: &String| match self {
-            Self::Minio => covers(pattern, name.minio),
-            Self::Aws => pattern == name.minio && !is_expiry,
-        };
-        if patterns.iter().any(as_minio) {
-            return Some(name.minio);
-        }
-        patterns.iter().any(|pattern| covers(pattern, name.aws)).then_some(name.aws)
+        let mut names =
+            NAMES.iter().filter(|it| it.kind == change.kind && it.is_expiry == is_expiry);
+        names.find_map(|name| {
+            // MinIO's wildcards cover more than those of AWS, but its own names work for everyone.
+            let as_minio = |pattern: &String| match self {
+                Self::Minio => covers(pattern, name.minio),
+                Self::Aws => pattern == name.minio && !is_expiry,
+            };
+            if patterns.iter().any(as_minio) {
+                return Some(name.minio);
+            }
+            patterns.iter().any(|pattern| covers(pattern, name.aws)).then_some(name.aws)
+        })
     }
 }
 
 fn covers(pattern: &str, name: &str) -> bool {
     match pattern.strip_suffix(":*") {
         Some(group) => name.rsplit_once(':').is_some_and(|(own, _)| own == group),
-        None => pattern == name || (pattern == POST && name == NAMES[0].aws),
+        None => pattern == name,
     }
 }
 

@@ -11,7 +11,7 @@ use coffer_types::BucketName;
 
 use super::Feeds;
 use super::filter::KeyFilter;
-use super::names::{Dialect, PACKAGE_PUBLISHED, POST};
+use super::names::{Dialect, PACKAGE_PUBLISHED};
 
 /// What a bucket has, as far as its events depend on it.
 #[allow(clippy::struct_excessive_bools)] // independent facts
@@ -66,10 +66,6 @@ impl Features {
             if let Some(lack) = self.lack(event) {
                 warnings.push(format!("the event {event} is not raised while the bucket {lack}"));
             }
-        }
-        let has = |name: &str| rule.events.iter().any(|event| event == name);
-        if has(POST) && !has("s3:ObjectCreated:Put") && !has("s3:ObjectCreated:*") {
-            warnings.push(format!("the event {POST} matches every put, not only form uploads"));
         }
         warnings
     }

@@ -7,7 +7,7 @@
 //!
 //! In version 1, commands with a storage class or a location lack that field, which is their last.
 //! Version 3 is written for [`Command::Audited`] only: the entry, then the command as in version 2.
-//! Version 4 is written for [`Command::Ordered`] only, and version 5 for [`Command::Requested`].
+//! Version 4 is written for [`Command::Ordered`] only, and 5 and 6 for [`Command::Requested`].
 
 use coffer_types::{
     AccountId, BucketId, BucketName, ChecksumValue, ExtentId, GroupId, ObjectKey, PartNumber,
@@ -479,7 +479,7 @@ impl Command {
         match version {
             VERSION => whole(rest),
             ordered::ORDERED => ordered::decode(rest),
-            requested::REQUESTED => requested::decode(rest),
+            requested::REQUESTED | requested::BY_FORM => requested::decode(version, rest),
             AUDITED => {
                 let taken = postcard::take_from_bytes(rest);
                 let (entry, command) = taken.map_err(|_| CommandError::Malformed)?;

@@ -137,6 +137,8 @@ pub enum Origin {
     Copy,
     /// It was made of parts.
     Upload,
+    /// It was put in one piece by a form.
+    Form,
 }
 
 /// What happened to a version.
@@ -209,6 +211,10 @@ pub struct Requester {
     pub address: IpAddr,
     /// The id of the request.
     pub request: u64,
+    /// Whether the request is the upload of a form. A command stores that in its version, and an
+    /// event in its [`Origin`]. In a cluster, it needs level 11.
+    #[serde(skip)]
+    pub is_form: bool,
 }
 
 /// An event of a bucket's feed.

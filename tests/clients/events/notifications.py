@@ -12,6 +12,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from delivery import CHANGES, Hook, control, migration, notify, settled, status_when, tag
 from migration import ROOT, outcome, s3_client, wait
+from urllib3 import encode_multipart_formdata
 
 KIND = "notifications"
 PUT, DELETE = "s3:ObjectCreated:Put", "s3:ObjectRemoved:Delete"
@@ -150,6 +151,18 @@ class Notifications(migration.Case):
             Retention:Put LegalHold:Put Removed:DeleteMarkerCreated Removed:Delete"""
         self.assertEqual(self.delivered(), {"a": [f"s3:Object{it}" for it in expected.split()]})
         self.assertEqual(self.hook.objects()[-1]["versionId"], first)
+
+    def test_a_form_upload_is_a_post(self):
+        post = "s3:ObjectCreated:Post"
+        puts, both = Hook(self, self.store), Hook(self, self.store)
+        notify(self.s3, self.bucket, self.hook.rule([post]), puts.rule([PUT]), both.rule())
+        self.put("put")
+        fields = self.s3.generate_presigned_post(self.bucket, "form")["fields"]
+        body, kind = encode_multipart_formdata(fields | {"file": ("name", b"form")})
+        self.store.ask("POST", f"/{self.bucket}", body, {"Content-Type": kind}, None).expect(204)
+        self.assertEqual(self.delivered(), {"form": [post]})
+        self.assertEqual(puts.names(), {"put": [PUT], "form": [PUT]})
+        self.assertEqual(both.names(), {"put": [PUT], "form": [post]})
 
     def test_expiry(self):
         notify(self.s3, self.bucket, self.hook.rule(["s3:LifecycleExpiration:*", DELETE]))

@@ -163,6 +163,7 @@ impl<'c> Change<'c> {
         let origin = match (extras.is_copy, &row.parts) {
             (true, _) => Origin::Copy,
             (false, Some(_)) => Origin::Upload,
+            (false, None) if tables.requester.as_ref().is_some_and(|it| it.is_form) => Origin::Form,
             (false, None) => Origin::Put,
         };
         self.announce(tables, seq, &row, EventKind::Created(origin))?;

@@ -1,6 +1,7 @@
 //! Commands whose events name their requester.
 //!
 //! Bytes: the version 5, the [`Requester`] in postcard, then the command with its own version byte.
+//! Version 6 is the same for the upload of a form.
 
 use coffer_types::BucketId;
 
@@ -10,20 +11,24 @@ use crate::model::Requester;
 
 /// The version of [`Command::Requested`].
 pub(super) const REQUESTED: u8 = 5;
+/// Its version if [`Requester::is_form`].
+pub(super) const BY_FORM: u8 = 6;
 
 pub(super) fn encode(requester: &Requester, command: &Command) -> Vec<u8> {
-    let mut bytes = crate::encoding::append(requester, vec![REQUESTED])
-        .expect("text and numbers always encode");
+    let version = if requester.is_form { BY_FORM } else { REQUESTED };
+    let mut bytes =
+        crate::encoding::append(requester, vec![version]).expect("text and numbers always encode");
     bytes.extend(command.encode());
     bytes
 }
 
 /// Decodes what follows the version.
-pub(super) fn decode(bytes: &[u8]) -> Result<Command, CommandError> {
-    match postcard::take_from_bytes(bytes) {
+pub(super) fn decode(version: u8, bytes: &[u8]) -> Result<Command, CommandError> {
+    match postcard::take_from_bytes::<Requester>(bytes) {
         // Damaged bytes must not nest commands without bound.
-        Ok((_, [ORDERED | REQUESTED, ..])) | Err(_) => Err(CommandError::Malformed),
+        Ok((_, [ORDERED | REQUESTED | BY_FORM, ..])) | Err(_) => Err(CommandError::Malformed),
         Ok((requester, command)) => {
+            let requester = Box::new(Requester { is_form: version == BY_FORM, ..requester });
             Ok(Command::Requested(requester, Box::new(Command::decode(command)?)))
         }
     }

@@ -140,8 +140,13 @@ fn requesters_and_rejected_events_keep_their_bytes() {
     const EVENT: &[u8] = b"\0\x03\xb8\x17\xb8\x17\0\0\0\0\x01a\0\xb8\x17\x011\x09\x01";
     let mut machine = Machine::new();
     machine.write(&configure(0, rules()));
-    let requester = Requester { name: "ada".to_owned(), address: [10, 0, 0, 1].into(), request: 7 };
+    let (name, address) = ("ada".to_owned(), [10, 0, 0, 1].into());
+    let requester = Requester { name, address, request: 7, is_form: false };
     let plain = put("a", 1, 9, false);
+    let form = Box::new(Requester { is_form: true, ..requester.clone() });
+    let by_form = Command::Requested(form, Box::new(plain.clone()));
+    assert_eq!(by_form.encode(), [b"\x06", REQUESTER, &plain.encode()].concat());
+    assert_eq!(Command::decode(&by_form.encode()).unwrap(), by_form);
     let requested = Command::Requested(Box::new(requester), Box::new(plain.clone()));
     let bytes = [b"\x05", REQUESTER, &plain.encode()].concat();
     assert_eq!(requested.encode(), bytes);
