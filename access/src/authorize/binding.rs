@@ -7,7 +7,9 @@
 
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::object::ObjectError;
+use coffer_storage_engine::object::body::BodyError;
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget};
+use coffer_storage_engine::object::put::PutObject;
 use coffer_types::{Timestamp, VersionSeq};
 
 use super::headers::{Headers, RetainedHeaders};
@@ -40,6 +42,16 @@ impl<A: Action, T> Authorized<A, T> {
 
     fn retained_headers(&self) -> &dyn Headers {
         self.basis.as_ref().map_or(self.headers(), |basis| &basis.headers)
+    }
+}
+
+impl Authorized<action::PutObject, PutObject> {
+    /// The input, to execute the call. The proof keeps only what deciding again needs, so that the
+    /// headers and the metadata are not copied.
+    pub(crate) fn take_input(&mut self) -> PutObject {
+        let headers = std::mem::take(&mut self.input.headers);
+        let user_metadata = std::mem::take(&mut self.input.user_metadata);
+        PutObject { headers, user_metadata, ..self.input.clone() }
     }
 }
 
@@ -89,6 +101,22 @@ impl Access {
         };
         let current = self.current(principal, now);
         current.filter(|it| has_session && is_same(it)).ok_or(Denied::NotAllowed)
+    }
+
+    /// Authenticates the sender of a body again; `None` if no user, key or policy has changed since
+    /// `revision`, which takes only a few atomic loads to find out. It fails with [`Denied`], or
+    /// with [`crate::AccessError`] if the changes cannot be read.
+    pub fn sender_after_changes(
+        &self,
+        revision: u64,
+        (principal, sent): (&Principal, &Sent),
+        now: &dyn Fn() -> Timestamp,
+    ) -> Result<Option<Principal>, BodyError> {
+        self.refresh()?;
+        if self.revision() == revision {
+            return Ok(None);
+        }
+        Ok(Some(self.still_valid(principal, sent, now())?))
     }
 
     /// Whether `sender` may still make a write, with the policies and the version that are there

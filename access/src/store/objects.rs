@@ -21,12 +21,10 @@ use futures::future::BoxFuture;
 
 use super::Store;
 use crate::action;
-use crate::authorize::{Authorized, Denied, Headers};
+use crate::authorize::{Authorized, Headers};
 use crate::documents::DocumentStore;
-use crate::model::client::Sent;
 use crate::model::entry::properties;
-use crate::model::principal::Principal;
-use crate::model::resource::{ObjectsOf, Resource};
+use crate::model::resource::{ObjectsOf, Subject};
 
 /// A body that is refused at its end, unless `allows` agrees then.
 struct Guarded<'a, 'b, F> {
@@ -34,7 +32,7 @@ struct Guarded<'a, 'b, F> {
     allows: F,
 }
 
-impl<F: Fn() -> Result<(), Denied> + Send + Unpin> Body for Guarded<'_, '_, F> {
+impl<F: Fn() -> Result<(), BodyError> + Send + Unpin> Body for Guarded<'_, '_, F> {
     fn poll_piece(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -62,15 +60,13 @@ impl Store {
     ///
     /// A sender can hold its last byte back until its credentials or permissions are revoked, until a
     /// repository has published a file under the same key, or until there is an object that the
-    /// sender may not replace. Then the body fails with [`Denied`].
+    /// sender may not replace. Then the body fails with [`crate::Denied`].
     pub async fn put_object(
         &self,
-        put: Authorized<action::PutObject, PutObject>,
+        mut put: Authorized<action::PutObject, PutObject>,
         headers: &dyn Headers,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
-        let (principal, sent) = (put.principal().clone(), put.sent().clone());
-        let (bucket, key) = (put.input().bucket.clone(), put.input().key.clone());
         let mut engine = self.object_writer(&put, |put| {
             properties(put.length.map(|size| ("size", size.to_string())))
         });
@@ -78,41 +74,22 @@ impl Store {
             engine = engine.requested_by(Requester { is_form: true, ..self.requester(&put) });
         }
         let revision = self.access.revision();
+        let mut input = put.take_input();
+        let (principal, sent, bucket) = (put.principal(), put.sent(), &put.input().bucket);
+        self.access.attribute_write(principal, bucket, &mut input.options);
         // An account can lift every policy of its own bucket, so there only its key is checked again.
         let is_owner =
             principal.is_account() && principal.account().map(|it| it.id) == bucket.owner();
-        let (mut input, kept) = if is_owner && put.position().is_none() {
-            (put.into_input(), None)
-        } else {
-            (put.input().clone(), Some(Box::new(put)))
-        };
-        self.access.attribute_write(&principal, &bucket, &mut input.options);
-        let resource = Resource::Object(&bucket, &key, None);
-        let allows = || {
-            let renewed = self.sender_after_changes(revision, &principal, &sent)?;
-            let sender = renewed.as_ref().unwrap_or(&principal);
-            if let Some(put) = &kept
-                && (renewed.is_some() || put.position().is_some())
-            {
-                self.access.confirm(put, sender, headers).map_err(|denied| denied.cause)?;
+        let allows = || -> Result<(), BodyError> {
+            let now = || self.clock_history().now();
+            let renewed = self.access.sender_after_changes(revision, (principal, sent), &now)?;
+            let sender = renewed.as_ref().unwrap_or(principal);
+            if put.position().is_some() || (renewed.is_some() && !is_owner) {
+                self.access.confirm(&put, sender, headers).map_err(|denied| denied.cause)?;
             }
-            self.access.spares_still(sender, (&sent, headers), resource)
+            Ok(self.access.spares_still(sender, (sent, headers), put.input().resource())?)
         };
         engine.put_object(input, pin!(Guarded { body, allows })).await
-    }
-
-    /// Authenticates a sender again; `None` if no user, key or policy has changed since `revision`.
-    fn sender_after_changes(
-        &self,
-        revision: u64,
-        principal: &Principal,
-        sent: &Sent,
-    ) -> Result<Option<Principal>, Denied> {
-        self.access.refresh().map_err(|_| Denied::NotAllowed)?;
-        if self.access.revision() == revision {
-            return Ok(None);
-        }
-        self.access.still_valid(principal, sent, self.clock_history().now()).map(Some)
     }
 
     /// Receives and verifies a body that holds several objects. It becomes no object itself, and
@@ -126,8 +103,11 @@ impl Store {
     ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
         let revision = self.access.revision();
         Box::pin(async move {
-            let allows =
-                || self.sender_after_changes(revision, put.principal(), put.sent()).map(drop);
+            let allows = || {
+                let now = || self.clock_history().now();
+                let sender = (put.principal(), put.sent());
+                self.access.sender_after_changes(revision, sender, &now).map(drop)
+            };
             let body = pin!(Guarded { body, allows });
             self.engine.stage_encrypted(&put.input().0, Some(length), encryption, body).await
         })

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_access::{ActionDenied, Denied};
+use coffer_access::{AccessError, ActionDenied, Denied};
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::object::ObjectError;
@@ -105,7 +105,7 @@ pub enum VisitError {
         /// When to try again.
         retry_after: Duration,
     },
-    /// Too many passwords are being hashed.
+    /// The server has no capacity, or cannot check permissions at present.
     #[error("The server is busy. Try again in a moment.")]
     Busy,
     /// An object could not be read or written.
@@ -131,6 +131,7 @@ impl From<ObjectError> for VisitError {
             | ObjectError::IsDeleteMarker { .. } => Self::NotFound,
             // The checks at the end of an upload report through its body.
             ObjectError::Body(error) if error.is::<Denied>() => Self::Denied,
+            ObjectError::Body(error) if error.is::<AccessError>() => Self::Busy,
             ObjectError::Body(error) => match error.downcast::<Self>() {
                 Ok(error) => *error,
                 Err(error) => Self::Object(ObjectError::Body(error)),

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use coffer_access::Denied;
+use coffer_access::{AccessError, Denied};
 use s3s::BodySizeLimitExceeded;
 use s3s::stream::aws_chunked_stream::AwsChunkedStreamError;
 use s3s::stream::upload_stream::UploadStreamError;
@@ -43,6 +43,10 @@ pub(crate) fn body_failure(error: &(dyn Error + 'static)) -> Failure {
     }
     if let Some(denied) = error.downcast_ref::<Denied>() {
         return (*denied).into();
+    }
+    // The sender's permissions could not be checked again, which says nothing against them.
+    if error.is::<AccessError>() {
+        return Failure::of(Code::ServiceUnavailable);
     }
     if let Some(error) = error.downcast_ref::<UploadStreamError>() {
         return match error {

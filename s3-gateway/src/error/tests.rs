@@ -40,7 +40,8 @@ fn object_errors_have_their_codes() {
     let sum = ChecksumValue::new(ChecksumAlgorithm::Crc32, &[0; 4]).expect("four bytes");
     let modified = Timestamp::from_millis(0);
     let name = || BucketName::parse("photos").expect("valid");
-    let cases: [(ObjectError, &str, u16); 17] = [
+    let unreadable = coffer_access::AccessError::KeyTaken("key".to_owned());
+    let cases: [(ObjectError, &str, u16); 18] = [
         (ObjectError::NoSuchBucket(name()), "NoSuchBucket", 404),
         (ObjectError::NoSuchKey { delete_marker: None }, "NoSuchKey", 404),
         (ObjectError::NoSuchVersion(version), "NoSuchVersion", 404),
@@ -53,6 +54,7 @@ fn object_errors_have_their_codes() {
         (ObjectError::ChecksumMismatch { actual: sum }, "BadDigest", 400),
         (ObjectError::Body(Box::new(BodyFailure::Slow)), "RequestTimeout", 400),
         (ObjectError::Body("anything".into()), "IncompleteBody", 400),
+        (ObjectError::Body(Box::new(unreadable)), "ServiceUnavailable", 503),
         (ObjectError::TooLarge { limit: 1 }, "EntityTooLarge", 400),
         (ObjectError::Corrupt, "InternalError", 500),
         (ObjectError::Metadata(MetadataError::DriveFull), "ServiceUnavailable", 503),

@@ -9,12 +9,13 @@ use std::sync::Arc;
 
 use coffer_access::acl::Acl;
 use coffer_access::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, ReplicateObject};
-use coffer_access::{AuthType, Authorized, Denied, Headers};
+use coffer_access::{AuthType, Authorized, Headers};
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::feed::{Placement, RemoteChange, VersionIdentity};
 use coffer_storage_engine::import::NEWER_REPLICA;
 use coffer_storage_engine::keys::{DefaultEncryption, EncryptionRequest};
+use coffer_storage_engine::object::body::BodyError;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::put::PutObject;
@@ -104,7 +105,7 @@ pub(crate) fn respond(
             NamedVersion { bucket: &bucket, key: key.clone(), version: None }.get(),
         )?;
         let mut recheck = recheck_after(api, revision, copy, find.input().clone());
-        recheck()?;
+        recheck().map_err(ObjectError::Body)?;
         body.recheck = Some(recheck);
         let receiver = Receiver { api, asked, bucket, allowed, key, version, hints };
         let Receiver { allowed, version, .. } = &receiver;
@@ -130,16 +131,17 @@ pub(crate) fn respond(
 /// `revision`. The other site of a pair has no policies, and is stopped by the write fence.
 fn recheck_after(api: &Api, mut revision: u64, asked: S3Call, object: GetObject) -> Recheck {
     let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
-    Box::new(move || -> Result<(), Denied> {
-        access.refresh().map_err(|_| Denied::NotAllowed)?;
-        let current = access.revision();
-        if current != revision && !asked.principal.is_site() {
-            let sender = access.still_valid(&asked.principal, &asked.sent, clock.wall())?;
+    Box::new(move || -> Result<(), BodyError> {
+        // Read first, so that it is never newer than what has been checked.
+        let checked = access.revision();
+        let (sender, now) = ((&asked.principal, &asked.sent), || clock.wall());
+        let renewed = access.sender_after_changes(revision, sender, &now)?;
+        if let Some(sender) = renewed.filter(|it| !it.is_site()) {
             let from = (&asked.sent, &asked.headers as &dyn Headers);
             access.authorize(&sender, from, ReceiveReplicas, object.bucket.clone())?;
             access.authorize_or_missing(&sender, from, ReplicateObject, object.clone())?;
-            revision = current;
         }
+        revision = checked;
         Ok(())
     })
 }

@@ -5,7 +5,6 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use coffer_access::Denied;
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
@@ -13,7 +12,7 @@ use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use crate::error::BodyFailure;
 
 /// Fails once the sender of a request may no longer write.
-pub(super) type Recheck = Box<dyn FnMut() -> Result<(), Denied> + Send>;
+pub(super) type Recheck = Box<dyn FnMut() -> Result<(), BodyError> + Send>;
 
 /// As a [`Body`], it ends with the current section.
 pub(super) struct Sections {
