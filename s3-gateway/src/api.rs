@@ -21,18 +21,28 @@ use crate::workarounds::reread;
 /// [`crate::route::ReadRoute`].
 pub(crate) struct Operations(pub(crate) Arc<Api>);
 
+/// Marks the start of an operation, and gives the request back what was hidden from the library.
+fn begin<T>(request: &mut S3Request<T>) -> Arc<RequestState> {
+    let state = RequestState::of(&request.extensions);
+    state.begin();
+    if state.verified().is_some() {
+        reread::restore(request);
+    }
+    state
+}
+
 /// Declares the operations with their input and output. Each is implemented by the file of its name
 /// in `ops/`, except those about settings that cannot be changed: [`settings::answer`] implements
 /// all of them. Those on simple settings name their function in [`ops::simple_setting`].
 ///
-/// They, and those that replace something else which the management API edits, take their bucket's
-/// lock. Otherwise a conditional write there could undo them. Their body has arrived by then.
+/// They take their bucket's lock, and so do those marked `#[write_locks]`, which replace something
+/// else that the management API edits. Otherwise a conditional write there could undo them. Their
+/// body has arrived by then.
 macro_rules! operations {
     (
         settings { $($setting:ident($setting_input:ident) -> $setting_output:ident;)+ }
         simple { $($simple:ident($simple_input:ident) -> $simple_output:ident = $verb:ident::<$document:ident>;)+ }
-        replacing { $($replacing:ident($replacing_input:ident) -> $replacing_output:ident;)+ }
-        $($operation:ident($input:ident) -> $output:ident;)+
+        $($(#[$locks:ident])? $operation:ident($input:ident) -> $output:ident;)+
     ) => {
         #[async_trait::async_trait]
         impl S3 for Operations {
@@ -41,29 +51,12 @@ macro_rules! operations {
                     &self,
                     mut request: S3Request<$input>,
                 ) -> S3Result<S3Response<$output>> {
-                    let state = RequestState::of(&request.extensions);
-                    state.begin();
-                    if state.verified().is_some() {
-                        reread::restore(&mut request);
-                    }
+                    let state = begin(&mut request);
+                    $(
+                        let lock = self.0.bucket_settings.$locks.of(&request.input.bucket);
+                        let _shared = lock.read().await;
+                    )?
                     let operation = || ops::$operation::$operation(&self.0, request);
-                    let done = boxed_in_place(operation).await;
-                    done.map_err(|failure| failure.into_s3(&state))
-                }
-            )+
-            $(
-                async fn $replacing(
-                    &self,
-                    mut request: S3Request<$replacing_input>,
-                ) -> S3Result<S3Response<$replacing_output>> {
-                    let state = RequestState::of(&request.extensions);
-                    state.begin();
-                    if state.verified().is_some() {
-                        reread::restore(&mut request);
-                    }
-                    let lock = self.0.bucket_settings.write_locks.of(&request.input.bucket);
-                    let _shared = lock.read().await;
-                    let operation = || ops::$replacing::$replacing(&self.0, request);
                     let done = boxed_in_place(operation).await;
                     done.map_err(|failure| failure.into_s3(&state))
                 }
@@ -73,11 +66,7 @@ macro_rules! operations {
                     &self,
                     mut request: S3Request<$simple_input>,
                 ) -> S3Result<S3Response<$simple_output>> {
-                    let state = RequestState::of(&request.extensions);
-                    state.begin();
-                    if state.verified().is_some() {
-                        reread::restore(&mut request);
-                    }
+                    let state = begin(&mut request);
                     let bucket = request.input.bucket.clone();
                     let lock = self.0.bucket_settings.write_locks.of(&bucket);
                     let _shared = lock.read().await;
@@ -91,11 +80,7 @@ macro_rules! operations {
                     &self,
                     mut request: S3Request<$setting_input>,
                 ) -> S3Result<S3Response<$setting_output>> {
-                    let state = RequestState::of(&request.extensions);
-                    state.begin();
-                    if state.verified().is_some() {
-                        reread::restore(&mut request);
-                    }
+                    let state = begin(&mut request);
                     let done = settings::answer(&self.0, &request);
                     done.map_err(|failure| failure.into_s3(&state))?;
                     Ok(S3Response::new(Default::default()))
@@ -138,24 +123,22 @@ operations! {
         put_bucket_website(PutBucketWebsiteInput) -> PutBucketWebsiteOutput = put::<Website>;
         delete_bucket_website(DeleteBucketWebsiteInput) -> DeleteBucketWebsiteOutput = delete::<Website>;
     }
-    replacing {
-        delete_bucket_encryption(DeleteBucketEncryptionInput) -> DeleteBucketEncryptionOutput;
-        delete_bucket_inventory_configuration(DeleteBucketInventoryConfigurationInput) -> DeleteBucketInventoryConfigurationOutput;
-        delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput;
-        delete_bucket_ownership_controls(DeleteBucketOwnershipControlsInput) -> DeleteBucketOwnershipControlsOutput;
-        delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
-        delete_public_access_block(DeletePublicAccessBlockInput) -> DeletePublicAccessBlockOutput;
-        put_bucket_acl(PutBucketAclInput) -> PutBucketAclOutput;
-        put_bucket_encryption(PutBucketEncryptionInput) -> PutBucketEncryptionOutput;
-        put_bucket_inventory_configuration(PutBucketInventoryConfigurationInput) -> PutBucketInventoryConfigurationOutput;
-        put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput;
-        put_bucket_logging(PutBucketLoggingInput) -> PutBucketLoggingOutput;
-        put_bucket_ownership_controls(PutBucketOwnershipControlsInput) -> PutBucketOwnershipControlsOutput;
-        put_object_acl(PutObjectAclInput) -> PutObjectAclOutput;
-        put_object_lock_configuration(PutObjectLockConfigurationInput) -> PutObjectLockConfigurationOutput;
-        put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput;
-        put_public_access_block(PutPublicAccessBlockInput) -> PutPublicAccessBlockOutput;
-    }
+    #[write_locks] delete_bucket_encryption(DeleteBucketEncryptionInput) -> DeleteBucketEncryptionOutput;
+    #[write_locks] delete_bucket_inventory_configuration(DeleteBucketInventoryConfigurationInput) -> DeleteBucketInventoryConfigurationOutput;
+    #[write_locks] delete_bucket_lifecycle(DeleteBucketLifecycleInput) -> DeleteBucketLifecycleOutput;
+    #[write_locks] delete_bucket_ownership_controls(DeleteBucketOwnershipControlsInput) -> DeleteBucketOwnershipControlsOutput;
+    #[write_locks] delete_object_tagging(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
+    #[write_locks] delete_public_access_block(DeletePublicAccessBlockInput) -> DeletePublicAccessBlockOutput;
+    #[write_locks] put_bucket_acl(PutBucketAclInput) -> PutBucketAclOutput;
+    #[write_locks] put_bucket_encryption(PutBucketEncryptionInput) -> PutBucketEncryptionOutput;
+    #[write_locks] put_bucket_inventory_configuration(PutBucketInventoryConfigurationInput) -> PutBucketInventoryConfigurationOutput;
+    #[write_locks] put_bucket_lifecycle_configuration(PutBucketLifecycleConfigurationInput) -> PutBucketLifecycleConfigurationOutput;
+    #[write_locks] put_bucket_logging(PutBucketLoggingInput) -> PutBucketLoggingOutput;
+    #[write_locks] put_bucket_ownership_controls(PutBucketOwnershipControlsInput) -> PutBucketOwnershipControlsOutput;
+    #[write_locks] put_object_acl(PutObjectAclInput) -> PutObjectAclOutput;
+    #[write_locks] put_object_lock_configuration(PutObjectLockConfigurationInput) -> PutObjectLockConfigurationOutput;
+    #[write_locks] put_object_tagging(PutObjectTaggingInput) -> PutObjectTaggingOutput;
+    #[write_locks] put_public_access_block(PutPublicAccessBlockInput) -> PutPublicAccessBlockOutput;
     abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
     complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
     copy_object(CopyObjectInput) -> CopyObjectOutput;
