@@ -130,8 +130,9 @@ impl Access {
         Ok(())
     }
 
-    fn is_public_by_policy(&self, sent: &Sent, object: Resource<'_>) -> bool {
-        // The writer's own address must not make a policy for some networks look public.
+    /// Whether the bucket's policy lets anyone read an object, from any address.
+    pub fn is_public_by_policy(&self, sent: &Sent, object: Resource<'_>) -> bool {
+        // The caller's own address must not make a policy for some networks look public.
         let sent = Sent {
             client: crate::Client { address: crate::Client::UNKNOWN.address, ..sent.client },
             session: None,

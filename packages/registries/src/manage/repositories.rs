@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{
-    Denied, Headers, NewBucket, Principal, Repository, RepositorySettings, RepositoryTerms,
-    RulesError, Sent,
+    Denied, NewBucket, Repository, RepositorySettings, RepositoryTerms, Resource, RulesError,
 };
 use coffer_package_types::layout::{self, DEFAULT_BUCKET};
 use coffer_package_types::{
@@ -482,11 +481,8 @@ impl RepositoryCaller {
     fn exposure(&self, terms: &RepositoryTerms) -> Option<String> {
         let Repository { bucket, prefix, .. } = &*self.repository;
         let marker = self.marker_in(BucketRef::from(&self.shared.store.bucket(bucket).ok()?));
-        let sent = Sent { session: None, ..self.sent.clone() };
-        let from = (&sent, &self.headers as &dyn Headers);
-        let access = &self.shared.access;
-        let is_open =
-            access.if_allowed(&Principal::Anonymous, from, action::GetObject, &marker).is_ok();
+        let object = Resource::Object(&marker.bucket, &marker.key, None);
+        let is_open = self.shared.access.is_public_by_policy(&self.sent, object);
         (is_open && !terms.is_public).then(|| {
             format!(
                 "anyone can read {bucket}/{prefix} through S3, so a repository there is not private: \
