@@ -132,6 +132,11 @@ class Commands(Case):
         self.store.registry(*create, "--prefix", "open/", "--public", "true")
         block = "bucket", "public-access", "block", "downloads"
         self.assertIn("still has a public repository", self.store.coffer(*block, code=1))
+        only = {"Effect": "Allow", "Action": "s3:PutBucketPublicAccessBlock", "Resource": "*"}
+        policy = {"name": "blocker", "text": json.dumps({"Statement": only})}
+        self.store.manage("POST", "policies", policy).expect(201)
+        blocker = self.store.user("blocker", "blocker")
+        self.assertIn("cannot check", self.store.coffer(*block, key=blocker, code=1))
         self.assertIn("BlockPublicPolicy': True", str(s3.get_public_access_block(Bucket="downloads")))
         s3.delete_public_access_block(Bucket="downloads")
         said = self.store.registry("set", "exposed", "--public", "false", warnings=True)

@@ -209,8 +209,7 @@ fn set_block(session: &Session, name: &BucketName, on: bool) -> Result<(), Failu
     };
     session.call(name, &request)?;
     // The setting is applied first, because it still closes the bucket's policy and ACLs.
-    let access = || session.bucket(name).ok().and_then(|bucket| bucket.access);
-    if on && access().is_some_and(|it| it.public_repository) {
+    if on && has_public_repository(session, name)? {
         return Err(Failure::failed(format!(
             "Block Public Access is on, but bucket {name} still has a public repository: find it \
              with `coffer registry list`, and run `coffer registry set NAME --public false`"
@@ -218,4 +217,16 @@ fn set_block(session: &Session, name: &BucketName, on: bool) -> Result<(), Failu
     }
     let state = if on { "on" } else { "off" };
     session.report(&request, &format!("Turned Block Public Access {state} for bucket {name}."))
+}
+
+fn has_public_repository(session: &Session, name: &BucketName) -> Result<bool, Failure> {
+    let cause = match session.bucket(name).map(|bucket| bucket.access) {
+        Ok(Some(access)) => return Ok(access.public_repository),
+        Ok(None) => "that needs s3:GetBucketPolicyStatus".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    Err(Failure::failed(format!(
+        "Block Public Access is on, but cannot check whether bucket {name} still has a public \
+         repository: {cause}"
+    )))
 }
