@@ -1,9 +1,14 @@
 //! Runs a call on the version that its proof is bound to.
+//!
+//! A read names that version's position, and starts over if it finds another. A write gets a
+//! condition for its commit instead, and fails with a conflict.
+
+use std::convert::identity;
 
 use coffer_storage_engine::attributes::ChangeAttributes;
-use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::{ETag, ObjectError, TagCondition, WriteCondition};
 use coffer_storage_engine::tier::RestoreObject;
 use coffer_types::VersionSeq;
 
@@ -11,7 +16,7 @@ use super::Store;
 use crate::action::Action;
 use crate::authorize::Authorized;
 use crate::directory::Access;
-use crate::model::resource::Subject;
+use crate::model::resource::{Resource, Subject};
 
 /// How often a call starts over while its version keeps being replaced.
 pub(super) const ATTEMPTS_MAX: usize = 32;
@@ -45,7 +50,59 @@ impl Bindable for RestoreObject {
     }
 }
 
+/// What a write or a delete may replace. A `WRITE` grant covers only the grantee's own objects.
+pub(super) enum Replaceable {
+    Anything,
+    Nothing,
+    Only(ETag),
+}
+
+impl Replaceable {
+    /// Adds it to the condition of a call. Returns what to apply to the call's error, so that a
+    /// caller who has set no condition is not told that one failed.
+    pub(super) fn require(self, condition: &mut WriteCondition) -> fn(ObjectError) -> ObjectError {
+        let has_own = *condition != WriteCondition::default();
+        match self {
+            Self::Anything => return identity,
+            Self::Nothing => condition.if_none_match = Some(TagCondition::Any),
+            Self::Only(tag) => {
+                let tags = match &condition.if_match {
+                    Some(TagCondition::OneOf(own)) if !own.contains(&tag) => Vec::new(),
+                    _ => vec![tag],
+                };
+                condition.if_match = Some(TagCondition::OneOf(tags));
+            }
+        }
+        if has_own { identity } else { as_conflict }
+    }
+}
+
+fn as_conflict(error: ObjectError) -> ObjectError {
+    match error {
+        ObjectError::PreconditionFailed(_) | ObjectError::NothingToMatch => ObjectError::Conflict,
+        other => other,
+    }
+}
+
 impl Store {
+    /// What the proof of a write or a delete lets it replace.
+    pub(super) fn replaceable<A: Action, T: Subject>(
+        &self,
+        proof: &Authorized<A, T>,
+    ) -> Result<Replaceable, ObjectError> {
+        let (Some(position), Resource::Object(bucket, key, None)) =
+            (proof.position(), proof.input().resource())
+        else {
+            return Ok(Replaceable::Anything);
+        };
+        match self.engine.object_attributes(bucket, key, None) {
+            Ok(found) if found.position == position => Ok(Replaceable::Only(found.etag)),
+            Ok(_) => Err(ObjectError::Conflict),
+            Err(ObjectError::NoSuchKey { .. }) => Ok(Replaceable::Nothing),
+            Err(error) => Err(error),
+        }
+    }
+
     /// Runs `call` with the input of the proof.
     pub(super) async fn bound<A: Action, T: Bindable, R, F>(
         &self,

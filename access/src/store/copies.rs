@@ -34,7 +34,8 @@ impl Store {
             self.access.attribute_write(target.principal(), &to.bucket, &mut to.options);
             let engine = self
                 .object_writer(target, |_| properties([("source", source.resource().target())]));
-            engine.copy_object(source, to).await
+            let report = self.replaceable(target)?.require(&mut to.condition);
+            engine.copy_object(source, to).await.map_err(report)
         };
         let may_all = |bucket| self.access.has_full_control(target.principal(), bucket);
         let to = target.input();

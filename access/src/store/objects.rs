@@ -75,6 +75,7 @@ impl Store {
         }
         let revision = self.access.revision();
         let mut input = put.take_input();
+        let report = self.replaceable(&put)?.require(&mut input.condition);
         let (principal, sent, bucket) = (put.principal(), put.sent(), &put.input().bucket);
         self.access.attribute_write(principal, bucket, &mut input.options);
         // An account can lift every policy of its own bucket, so there only its key is checked again.
@@ -89,7 +90,7 @@ impl Store {
             }
             Ok(self.access.spares_still(sender, (sent, headers), put.input().resource())?)
         };
-        engine.put_object(input, pin!(Guarded { body, allows })).await
+        engine.put_object(input, pin!(Guarded { body, allows })).await.map_err(report)
     }
 
     /// Receives and verifies a body that holds several objects. It becomes no object itself, and
@@ -147,12 +148,19 @@ impl Store {
     ) -> Result<DeleteDone, ObjectError> {
         let input = delete.input();
         let bypass = input.bypass_governance.then(|| self.bypass_entry(&delete, &input.bucket));
-        let Some(entry) = bypass.flatten().map(Box::new) else {
-            let engine = self.object_writer(&delete, |_| Vec::new());
-            return engine.delete_object(delete.into_input()).await;
+        let entry = bypass.flatten().map(Box::new);
+        let engine = match &entry {
+            Some(entry) => self.audited(&delete, entry),
+            None => self.object_writer(&delete, |_| Vec::new()),
         };
-        let engine = self.audited(&delete, &entry);
-        Box::pin(engine.delete_object(delete.into_input())).await.inspect(|_| entry.log())
+        let replaceable = self.replaceable(&delete)?;
+        let mut input = delete.into_input();
+        let report = replaceable.require(&mut input.condition);
+        let done = engine.delete_object(input).await.map_err(report)?;
+        if let Some(entry) = entry {
+            entry.log();
+        }
+        Ok(done)
     }
 
     /// A page of current objects.

@@ -149,7 +149,10 @@ impl Store {
         let engine = self.object_writer(&complete, |complete| {
             properties([("parts", complete.parts.len().to_string())])
         });
-        engine.complete_upload(complete.into_input()).await
+        let replaceable = self.replaceable(&complete)?;
+        let mut input = complete.into_input();
+        let report = replaceable.require(&mut input.condition);
+        engine.complete_upload(input).await.map_err(report)
     }
 
     /// Drops an open upload and its parts.

@@ -5,7 +5,7 @@ use coffer_types::{ObjectKey, UploadId, VersionSeq};
 use crate::bucket::BucketRef;
 use crate::metadata::command::{Command, Outcome, SetAttribute};
 use crate::metadata::query;
-use crate::model::EncryptionInfo;
+use crate::model::{ETag, EncryptionInfo};
 use crate::object::{self, ObjectError, VersionId, find};
 use crate::store::Store;
 
@@ -24,6 +24,8 @@ pub struct FoundAttributes {
     pub version: VersionId,
     /// Its position in the log, which tells two null versions of a key apart.
     pub position: VersionSeq,
+    /// Its entity tag.
+    pub etag: ETag,
     /// Its attributes; empty if it has none.
     pub attributes: Attributes,
 }
@@ -63,7 +65,8 @@ pub(crate) fn get(
     let target = find::target(store, bucket)?;
     let found = find::version(&target, key, version)?;
     let row = query::attributes(target.key(key), found.seq)?.unwrap_or_default();
-    Ok(FoundAttributes { version: found.id(), position: found.seq, attributes: row.attributes })
+    let (version, etag) = (found.id(), found.row.etag.to_etag());
+    Ok(FoundAttributes { version, position: found.seq, etag, attributes: row.attributes })
 }
 
 /// The attributes of an open upload.
@@ -107,7 +110,8 @@ pub(crate) async fn change(
         drop(target);
         match store.commit(group, command).await? {
             Outcome::AttributesSet(attributes) => {
-                return Ok(FoundAttributes { version: id, position, attributes: *attributes });
+                let (etag, attributes) = (found.row.etag.to_etag(), *attributes);
+                return Ok(FoundAttributes { version: id, position, etag, attributes });
             }
             Outcome::VersionGone => {}
             rejected => return Err(object::refusal(rejected, &bucket)),

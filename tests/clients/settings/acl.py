@@ -8,6 +8,7 @@ import datetime
 import json
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import botocore
 from botocore.exceptions import ClientError
@@ -247,6 +248,26 @@ class Enabled(Bucket):
             ROOT.get_bucket_policy_status(Bucket=self.bucket)["PolicyStatus"]["IsPublic"]
         )
 
+    def race_with_the_owner(self):
+        """In either order of the two requests, the owner's object stays."""
+        OTHER.put_object(**self.at("source"))
+        calls = [
+            OTHER.put_object,
+            OTHER.delete_object,
+            lambda **at: OTHER.copy_object(**at, CopySource=self.at("source")),
+        ]
+        with ThreadPoolExecutor(1) as pool:
+            for number in range(36):
+                at = self.at(f"race-{number}")
+                if number % 2:
+                    OTHER.put_object(**at, Body=b"earlier")
+                grantee = pool.submit(calls[number % 3], **at)
+                ROOT.put_object(**at, Body=b"owner")
+                if error := grantee.exception():
+                    code = error.response["Error"]["Code"]
+                    self.assertIn(code, ["AccessDenied", "OperationAborted"])
+                self.assertEqual(ROOT.get_object(**at)["Body"].read(), b"owner")
+
     def test_write_covers_only_the_grantees_own_objects_and_uploads(self):
         self.put("a")
         theirs = {
@@ -267,6 +288,7 @@ class Enabled(Bucket):
         }
         self.assertEqual(OTHER.list_parts(**own)["Initiator"]["ID"], OTHER_ID)
         OTHER.abort_multipart_upload(**own)
+        self.race_with_the_owner()
         ROOT.put_bucket_acl(Bucket=self.bucket, ACL="public-read-write")
         ANONYMOUS.put_object(**self.at("dropped"))
         self.assertEqual(self.readers("dropped"), {"root"})

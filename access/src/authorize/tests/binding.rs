@@ -4,7 +4,7 @@ use std::future::ready;
 use std::sync::Mutex;
 
 use coffer_storage_engine::attributes::{Attributes, FoundAttributes, UploadAttributes};
-use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_storage_engine::object::{ETag, ObjectError, VersionId};
 use coffer_types::{UploadId, VersionSeq};
 
 use super::*;
@@ -33,7 +33,8 @@ impl Slot {
         let attributes =
             Attributes { access: Some(encode_access(&access)), ..Attributes::default() };
         let (version, position) = (VersionId::Null, VersionSeq(position));
-        self.state().current = Some(FoundAttributes { version, position, attributes });
+        let etag = ETag::new("tag");
+        self.state().current = Some(FoundAttributes { version, position, etag, attributes });
     }
 
     fn current(&self) -> Result<FoundAttributes, ObjectError> {
