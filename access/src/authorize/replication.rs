@@ -29,8 +29,8 @@ fn reads() -> [ActionName; 2] {
 }
 
 impl Principal {
-    /// The author of a rule that it saves: `ID,ADDRESS,SCHEME`, with the ID of its user or role, and
-    /// its connection for the conditions of policies. `None` for an account itself.
+    /// The author of a rule that it saves: `ID,ADDRESS,SCHEME`, with the ID of its user or role,
+    /// and its connection for the conditions of policies. `None` for an account itself.
     pub fn as_rule_author(&self, client: Client) -> Option<String> {
         Some(format!("{},{},{}", self.identity_id()?.as_str(), client.address, client.scheme()))
     }
