@@ -4,7 +4,7 @@ pub use coffer_package_types::ChangeRepository;
 use coffer_package_types::{
     CleanupRules, PackageLine, RepositoryKind, RepositorySettings, RepositoryStatus, Setup, Sources,
 };
-use coffer_types::{BucketName, PackageFormat, RepositoryName, Timestamp};
+use coffer_types::{AccountName, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Lists the repositories of the caller's account that the caller can access.
@@ -118,6 +118,15 @@ pub struct DeleteRepository {
     /// Only check that it could be done, and change nothing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub dry_run: bool,
+}
+
+/// Reserves a name that no repository has for an account, such as that of a deleted repository.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ReserveRepositoryName {
+    /// The only account that may then create a repository of this name.
+    pub account: AccountName,
 }
 
 /// Counts what deleting a repository would affect.

@@ -236,7 +236,7 @@ fn community() {
 
 #[test]
 fn rights() {
-    package_script("rights.py").passes(4, LIMIT);
+    package_script("rights.py").passes(5, LIMIT);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use coffer_package_types::layout::DEFAULT_BUCKET;
 use coffer_package_types::{CleanupRules, RepositoryKind, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -62,6 +63,22 @@ pub struct PackageOf {
 }
 
 impl Repository {
+    /// Stands for a name that no repository has, to authorize a request about it. It is never stored.
+    pub fn placeholder(name: RepositoryName, owner: AccountId) -> Self {
+        let terms = RepositoryTerms {
+            is_public: false,
+            may_replace: false,
+            largest_file: 0,
+            hosts: Vec::new(),
+            settings: RepositorySettings::default(),
+            sources: Sources::default(),
+            cleanup: CleanupRules::default(),
+        };
+        let bucket = BucketName::parse(DEFAULT_BUCKET).expect("a valid name");
+        let (prefix, created) = (format!("{name}/"), Timestamp::default());
+        Self { name, owner, format: PackageFormat::Files, bucket, prefix, created, terms }
+    }
+
     /// Whether it is hosted, a cache or a group.
     pub fn kind(&self) -> RepositoryKind {
         self.terms.sources.kind()

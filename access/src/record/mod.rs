@@ -24,6 +24,7 @@
 //! | `report_status`, the report's serial number in hexadecimal | 1 |
 //! | `repository`, its name | 5 |
 //! | `repository_connections`, the repository's name | 1 |
+//! | `repository_name`, the name of a deleted repository | 1 |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 |
 //! | `settings`, `last-start`, `provisioned/` and a bucket, user or key, or `alerts/` and a name | 1 |
@@ -84,7 +85,9 @@ pub(crate) use self::object_access::{access_of, encode_access};
 pub use self::policy::{decode_policy, encode_policy};
 pub use self::policy_history::{decode_history, encode_history};
 pub use self::rate_limits::{decode_rate_limits, encode_rate_limits};
-pub use self::repository::{decode_repository, encode_repository};
+pub use self::repository::{
+    decode_name_holder, decode_repository, encode_name_holder, encode_repository,
+};
 pub use self::role::{decode_role, encode_role};
 pub use self::session::{decode_session, encode_session};
 pub use self::settings::{decode_settings, encode_settings};
@@ -94,7 +97,7 @@ pub use self::user::{decode_user, encode_user};
 pub use coffer_storage_engine::documents::kinds::{
     ACCESS_KEY, ACCOUNT, ACME, BACKUP, BACKUP_REMOTE, BEARER_TOKEN, BUCKET_RULES, CONNECTIONS,
     DELETED_DEFAULT, ENTITY_DETAILS, GROUP, LINK, POLICY, POLICY_HISTORY, RATE_LIMITS, REPOSITORY,
-    RESTORE, ROLE, SESSION, SETTINGS, SIGNING_KEY, USER,
+    REPOSITORY_NAME, RESTORE, ROLE, SESSION, SETTINGS, SIGNING_KEY, USER,
 };
 
 /// The setting that blocks public access, in the name of a [`DELETED_DEFAULT`]. Earlier releases wrote

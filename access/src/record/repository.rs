@@ -8,6 +8,8 @@
 //!
 //! Version 3 adds a text: a JSON array of the sources and the clean-up rules. Versions 4 and 5 have
 //! the same layout, with more formats and more keys in that text.
+//!
+//! `repository_name`, version 1: the account for which the name is reserved: 32 bytes.
 
 use coffer_package_types::{CleanupRules, Sources};
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
@@ -30,6 +32,16 @@ struct RepositoryV1 {
     may_replace: bool,
     largest_file: u64,
     hosts: Vec<String>,
+}
+
+/// Encodes the account for which a name is reserved.
+pub fn encode_name_holder(account: AccountId) -> Zeroizing<Vec<u8>> {
+    super::encode(1, &account)
+}
+
+/// Decodes the account for which a name is reserved.
+pub fn decode_name_holder(bytes: &[u8]) -> Result<AccountId, RecordError> {
+    super::decode(bytes)
 }
 
 /// Encodes a repository.
@@ -126,5 +138,12 @@ mod tests {
         repository.terms.sources.http_caching = true;
         let encoded = encode_repository(&repository);
         assert_eq!((encoded[0], decode_repository(&encoded).expect("version 5")), (5, repository));
+    }
+
+    #[test]
+    fn golden_bytes_of_a_reserved_name() {
+        let (account, golden) = (AccountId::from_bytes([7; 32]), [&[1][..], &[7; 32]].concat());
+        assert_eq!(*encode_name_holder(account), golden);
+        assert_eq!(decode_name_holder(&golden).expect("decodes"), account);
     }
 }

@@ -1,6 +1,7 @@
 //! Creating, changing and deleting repositories.
 
 mod connections;
+mod names;
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use coffer_access::{
 };
 use coffer_package_types::RepositoryKind;
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::{AuditTopic, BucketName, RepositoryName};
+use coffer_types::{AccountName, AuditTopic, BucketName, RepositoryName};
 use futures::future::BoxFuture;
 
 use crate::changes::ChangeQueue;
@@ -29,6 +30,18 @@ pub enum RepositoryError {
     /// Another one has the name.
     #[error("a repository is already named {0}: choose another name")]
     NameTaken(RepositoryName),
+    /// Another account has deleted a repository of that name, or was given the name.
+    #[error(
+        "the name {0} is reserved for another account: choose another name, or ask an \
+         administrator of the root account to run `coffer registry reserve`"
+    )]
+    Reserved(RepositoryName),
+    /// A name cannot be reserved while a repository has it.
+    #[error("the repository {0} exists, and its name stays with its account until it is deleted")]
+    InUse(RepositoryName),
+    /// A name was to be reserved for an unknown account.
+    #[error("there is no account {0}")]
+    NoAccount(AccountName),
     /// Its keys would be those of another one.
     #[error("these keys belong to the repository {0}: choose another prefix or bucket")]
     Overlaps(RepositoryName),
@@ -85,8 +98,10 @@ impl Repositories {
 
     /// Whether the repository of this proof could be created now.
     pub fn check_new_repository(&self, create: &Proof) -> Result<(), RepositoryError> {
-        check_no_lock(&self.changes.access, &create.input().repository)?;
-        check(&self.changes.access.snapshot().repositories, None, Some(&create.input().repository))
+        let new = &create.input().repository;
+        check_no_lock(&self.changes.access, new)?;
+        check(&self.changes.access.snapshot().repositories, None, Some(new))?;
+        self.check_reservation(new)
     }
 
     /// Stores the repository of this proof as a new one, with its secrets.
@@ -121,7 +136,7 @@ impl Repositories {
         })
     }
 
-    /// Removes a repository with its connections. Its objects stay.
+    /// Removes a repository with its connections. Its objects stay, and its account keeps the name.
     pub fn delete_repository(&self, delete: Proof) -> BoxFuture<'_, Result<(), RepositoryError>> {
         Box::pin(async move {
             let old = Some(Arc::clone(&delete.input().repository));
@@ -140,7 +155,7 @@ impl Repositories {
     ) -> Result<(), RepositoryError> {
         let _exclusive = self.changes.access.lock_or_repository.lock().await;
         if old.is_none() {
-            check_no_lock(&self.changes.access, &proof.input().repository)?;
+            self.check_new_repository(&proof)?;
         }
         let all = Arc::clone(&self.changes.access.snapshot().repositories);
         check(&all, old.as_deref(), new.as_deref())?;
@@ -152,7 +167,11 @@ impl Repositories {
         let is_deleted = new.is_none();
         let mut puts = match &new {
             Some(new) => vec![documents::write(REPOSITORY, name, record::encode_repository(new))],
-            None => [REPOSITORY, CONNECTIONS].map(|kind| documents::remove(kind, name)).into(),
+            None => vec![
+                documents::remove(REPOSITORY, name),
+                documents::remove(CONNECTIONS, name),
+                names::reservation(name, proof.input().repository.owner),
+            ],
         };
         let before = self.changes.access.connections(&proof.input().repository);
         let mut connections = RepositoryConnections::clone(&before);

@@ -6,7 +6,7 @@ use coffer_access::action::ManageSite;
 use coffer_access::record::site::{
     PAIR, SITE, SITE_BUCKET, SITE_PROGRESS, decode_site, encode_site,
 };
-use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, SIGNING_KEY};
+use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, REPOSITORY_NAME, SIGNING_KEY};
 use coffer_access::{
     AccessKey, Authorized, Credentials, DocumentStore, Entry, KeyOrigin, Server, documents,
 };
@@ -165,9 +165,10 @@ impl Sites {
         if self.store.access.snapshot().keys.values().any(|key| key.origin == KeyOrigin::Made) {
             return reject("a standby must be empty, and it has access keys");
         }
-        // A start makes accounts, their keys and signing keys by itself.
-        for kind in snapshot::kinds().filter(|it| ![ACCOUNT, ACCESS_KEY, SIGNING_KEY].contains(it))
-        {
+        // A start makes accounts, their keys and signing keys by itself, and no command removes the
+        // name of a deleted repository.
+        let ignored = [ACCOUNT, ACCESS_KEY, SIGNING_KEY, REPOSITORY_NAME];
+        for kind in snapshot::kinds().filter(|it| !ignored.contains(it)) {
             if !self.engine.documents(kind)?.is_empty() {
                 return reject(&format!(
                     "a standby must be empty, and it has records of the kind {kind}"

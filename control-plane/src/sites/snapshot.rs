@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_access::record::{self, ACCESS_KEY, BUCKET_RULES};
+use coffer_access::record::{self, ACCESS_KEY, BUCKET_RULES, REPOSITORY_NAME};
 use coffer_access::setting::reports::{Inventories, Logging, Route};
 use coffer_access::{BucketRules, KeyLineage, SettingField};
 use coffer_storage_engine::attributes::LockConfiguration;
@@ -25,6 +25,8 @@ pub(super) const BUCKETS: &str = "buckets";
 /// Begins the name of a bucket's section, which has the one item [`SETTINGS`].
 pub(super) const BUCKET: &str = "bucket/";
 pub(super) const SETTINGS: &str = "settings";
+/// A site below this level rejects the section of [`REPOSITORY_NAME`].
+const REPOSITORY_NAME_LEVEL: u32 = 11;
 
 /// All kinds of document that only the primary may change.
 pub(super) fn kinds() -> impl Iterator<Item = DocumentKind> {
@@ -105,8 +107,12 @@ impl Sites {
         let mut root_key = None;
         let peer_level = self.observed().peer.as_ref().map(|peer| peer.level);
         let omits_lineage = peer_level.is_some_and(|level| level < KeyLineage::LEVEL);
+        let omits_names = peer_level.is_some_and(|level| level < REPOSITORY_NAME_LEVEL);
         let (view, mut sections) = (self.engine.document_view(), Sections::new());
         for kind in kinds().filter(|kind| *kind != BUCKET_RULES) {
+            if kind == REPOSITORY_NAME && omits_names {
+                continue;
+            }
             let mut section = Section::new();
             for document in view.documents(kind)? {
                 let bytes = if kind == ACCESS_KEY && omits_lineage {

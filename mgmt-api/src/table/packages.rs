@@ -13,8 +13,8 @@ use crate::{
     GetImage, GetPackage, GetPackageDownloads, GetPackageRelations, GetRepositoryContents,
     GetRepositorySources, GetRepositoryUsage, ListPackages, ListRepositories, Needs, Packages,
     PurgeRepository, PutCategory, ReindexRepository, ReleasePackageName, Repositories, Repository,
-    RepositoryContents, RestorePackage, SearchPackages, SetRepositoryReplica, TestUpstreams,
-    VerifyRepository, YankPackage,
+    RepositoryContents, ReserveRepositoryName, RestorePackage, SearchPackages,
+    SetRepositoryReplica, TestUpstreams, VerifyRepository, YankPackage,
 };
 
 endpoints! {
@@ -28,6 +28,8 @@ endpoints! {
         Needs::Action("coffer:AdministerRepository"), "Promote a read-only replica, or demote a repository to one";
     DeleteRepository: Delete "/api/v1/repositories/{repository}", RepositoryName => 204 (),
         Needs::Action("coffer:AdministerRepository"), "Delete a repository";
+    ReserveRepositoryName: Put "/api/v1/repositories/{repository}/reservation", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "As the root account, reserve an unused name for an account";
     GetRepositoryContents: Get "/api/v1/repositories/{repository}/contents", RepositoryName => 200 RepositoryContents,
         Needs::Action("coffer:AdministerRepository"), "Count what deleting a repository would affect";
     VerifyRepository: Post "/api/v1/repositories/{repository}/verify", RepositoryName => 200 Checked,

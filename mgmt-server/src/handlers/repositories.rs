@@ -5,8 +5,8 @@ use std::sync::Arc;
 use coffer_mgmt_api::{
     ChangeRepository, CleanUpRepository, CreateRepository, DeleteRepository, GetRepositoryContents,
     GetRepositorySources, LeftObjects, ListRepositories, PurgeRepository, ReindexRepository,
-    ReleasePackageName, Repositories, Repository, RepositoryContents, SetRepositoryReplica,
-    TestUpstreams, VerifyRepository,
+    ReleasePackageName, Repositories, Repository, RepositoryContents, ReserveRepositoryName,
+    SetRepositoryReplica, TestUpstreams, VerifyRepository,
 };
 use coffer_package_registries::{
     Caller, Check, Contents, Disposal, NewRepository, Registries, Saved,
@@ -66,6 +66,14 @@ impl Handled for DeleteRepository {
             .dry_run_if(asked.what.dry_run)
             .delete(&asked.caller(), &asked.at, disposal)
             .await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for ReserveRepositoryName {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let caller = asked.caller();
+        api.registries.reserve_name(&caller, &asked.at, asked.what.account).await?;
         Ok(Reply::new(()))
     }
 }

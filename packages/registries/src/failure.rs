@@ -328,6 +328,7 @@ impl From<RepositoryError> for Failure {
     fn from(error: RepositoryError) -> Self {
         match error {
             RepositoryError::Store(error) => error.into(),
+            other @ RepositoryError::NoAccount(_) => Self::not_found(other.to_string()),
             other => Self::new(Kind::Conflict, other.to_string()),
         }
     }

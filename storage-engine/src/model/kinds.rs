@@ -106,6 +106,7 @@ kinds! {
     TARGET            "target"                  Sealed  Copied   Kept;
     CONNECTIONS       "repository_connections"  Sealed  Copied   Kept;
     REPOSITORY        "repository"              Plain   Copied   Kept;
+    REPOSITORY_NAME   "repository_name"         Plain   Copied   Kept;
     KEY_DOCUMENTS     "encryption-key"          Sealed  Adapted  Kept;
     BUCKET_RULES      "bucket_rules"            Plain   Adapted  Kept;
     DELETED_DEFAULT   "deleted-default"         Plain   Local    Kept;

@@ -258,6 +258,29 @@ class Matrix(Case):
         self.store.manage("DELETE", f"access-keys/{key.access}").expect(204)
         self.store.send(pull).expect(401)
 
+    def test_the_name_of_a_deleted_repository_stays_with_its_account(self):
+        def create(key):
+            new = {"name": "gone", "format": "files", "bucket": key.access.lower()}
+            return self.store.manage("POST", "repositories", new, key)
+
+        def delete(key):
+            self.store.manage("DELETE", "repositories/gone", key=key).expect(204)
+
+        def reserve(account, key=ROOT):
+            return self.store.manage("PUT", "repositories/gone/reservation", {"account": account}, key)
+
+        for _ in ["new", "again"]:
+            create(ROOT).expect(201)
+            reserve("other").expect(409)
+            delete(ROOT)
+            self.assertIn(b"reserved for another account", create(OTHER).expect(409).body)
+        reserve("other", OTHER).expect(403)
+        reserve("nobody").expect(404)
+        self.store.registry("reserve", "gone", "other")
+        create(OTHER).expect(201)
+        delete(OTHER)
+        create(ROOT).expect(409)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -14,6 +14,7 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
     let name = format!("repository-{number}");
     match line.name.as_str() {
         "ListRepositories" => return (String::new(), String::new()),
+        "ReserveRepositoryName" => return (name, json!({ "account": "root" }).to_string()),
         "GetImage" => return (with_image(server, &name), String::new()),
         "GetAdvisories" | "ChangeAdvisories" => {
             let sources = json!({ "upstream": "https://registry.invalid", "offline": true });

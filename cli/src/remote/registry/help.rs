@@ -13,7 +13,7 @@ struct Task {
 
 #[rustfmt::skip]
 const TASKS: [Task; 9] = [
-    Task { heading: "Repositories", commands: &["create", "quickstart", "list", "show", "set", "delete"] },
+    Task { heading: "Repositories", commands: &["create", "quickstart", "list", "show", "set", "delete", "reserve"] },
     Task { heading: "Caches and groups", commands: &["status", "test", "advisories", "release-name"] },
     Task { heading: "Packages", commands: &["search", "package", "image", "graph", "copy", "yank", "unpublish", "restore", "forget"] },
     Task { heading: "Access", commands: &["token", "owner", "namespace", "trust"] },

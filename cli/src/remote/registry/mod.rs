@@ -32,7 +32,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use coffer_cli_common::failure::Failure;
 use coffer_mgmt_api::{CreateRepository, Endpoint};
-use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
+use coffer_types::{AccountName, BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
 use self::aliases::AliasCommand;
@@ -149,6 +149,15 @@ enum Command {
         /// Show what would be deleted, and change nothing
         #[arg(long)]
         dry_run: bool,
+    },
+    /// Give the name of a deleted repository to another account; only for the root account
+    Reserve {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// The only account that may then create a repository of this name
+        #[arg(value_parser = AccountName::parse)]
+        account: AccountName,
     },
     /// Write a hosted repository of any format to a tar file, while it stays in use
     Export(RepositoryExportArgs),
@@ -379,6 +388,7 @@ impl RegistryArgs {
             Command::Delete { name, objects, confirmation, .. } => {
                 self.delete(name, objects.as_deref(), *confirmation)
             }
+            Command::Reserve { name, account } => self.reserve(name, account),
             Command::Export(export) => {
                 self.in_session(|session| export.run(session, self.find(&export.name)?))
             }

@@ -6,10 +6,11 @@ use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count};
 use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, Endpoint, GetRepositorySources, ListRepositories,
-    PurgeRepository, ReindexRepository, Repository, SetRepositoryReplica, VerifyRepository,
+    PurgeRepository, ReindexRepository, Repository, ReserveRepositoryName, SetRepositoryReplica,
+    VerifyRepository,
 };
 use coffer_package_types::{Capabilities, Checked, RepositoryKind};
-use coffer_types::RepositoryName;
+use coffer_types::{AccountName, RepositoryName};
 
 use super::lists::{self, EditOptions};
 use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line, settings};
@@ -147,6 +148,15 @@ impl RegistryArgs {
         let changed = self.call(name, &SetRepositoryReplica { replica })?;
         let role = if replica { "a read-only replica" } else { "writable at this site" };
         self.print(&changed, || format!("Repository {name} is {role}.\n"))
+    }
+
+    pub(super) fn reserve(
+        &self,
+        name: &RepositoryName,
+        account: &AccountName,
+    ) -> Result<(), Failure> {
+        self.call(name, &ReserveRepositoryName { account: account.clone() })?;
+        self.done(&format!("Reserved the name {name} for the account {account}."))
     }
 
     pub(super) fn verify(&self, name: &RepositoryName) -> Result<(), Failure> {

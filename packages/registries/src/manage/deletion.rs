@@ -6,15 +6,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_access::Repository;
 use coffer_access::action::AdministerRepository;
+use coffer_access::{Denied, Repository};
 use coffer_storage_engine::backoff::Backoff;
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::lifecycle::{Filter, LifecycleRules};
 use coffer_storage_engine::object::list::{ListEntry, ObjectSummary};
 use coffer_storage_engine::object::{ObjectError, ReadCondition};
 use coffer_storage_engine::replica::LeaderTerm;
-use coffer_types::RepositoryName;
+use coffer_types::{AccountName, RepositoryName};
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 
@@ -22,7 +22,7 @@ use super::Caller;
 use super::repositories::is_empty;
 use crate::failure::{Failure, Kind};
 use crate::registries::{Registries, format_of};
-use crate::store::{Reader, SUMMARIES, Writer};
+use crate::store::{Reader, RepositoryCaller, SUMMARIES, Writer};
 
 const PAGE: usize = 1_000;
 /// The pauses while a bucket has too many deletions in progress.
@@ -100,6 +100,23 @@ impl Registries {
             if let Some(writer) = objects.filter(|_| !matches!(disposal, Disposal::Keep { .. })) {
                 drop_in_task(writer).await?;
             }
+            Ok(())
+        })
+    }
+
+    /// Reserves a name that no repository has for an account, whichever account had it before.
+    pub fn reserve_name<'a>(
+        &'a self,
+        caller: &'a Caller,
+        name: &'a RepositoryName,
+        account: AccountName,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let root = self.shared.access.root().ok_or(Denied::NotRoot)?;
+            let placeholder = Arc::new(Repository::placeholder(name.clone(), root.id));
+            let asker = RepositoryCaller::new(&self.shared, placeholder, caller.sender());
+            let proof = asker.authorize(AdministerRepository, None)?;
+            self.shared.repositories.reserve_name(proof, account).await?;
             Ok(())
         })
     }
