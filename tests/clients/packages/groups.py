@@ -192,6 +192,10 @@ class Groups(OriginCase):
         both = group(private, public)
         both.read("tool", "1.0.0").expect(200)
         self.assertIn(b"such as tool", change(both, members=[public.name]).expect(409).body)
+        # Neither a secret nor a private address shows that an upstream is private.
+        change(public, upstreamSecret="only-for-the-rate-limit").expect(200)
+        for other in public, self.origin(Npm).cache():
+            self.assertIn(b"such as tool", change(both, members=[other.name]).expect(409).body)
         change(both, members=[successor.name]).expect(200)
 
     def test_quickstart_creates_three_repositories(self):

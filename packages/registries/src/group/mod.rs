@@ -182,7 +182,8 @@ fn served_path(cache: &Repository, name: &str) -> String {
 /// Rejects new terms under which the private names of a removed member would be requested upstream,
 /// where anyone may have published them. A new assignment to a cache says that this is intended.
 ///
-/// The names of a cache count as private if its upstream does, and may move to another such cache.
+/// The names of a cache count as private if its upstream may be. They can move only to a cache of the
+/// same upstream, because public registries also take secrets, and have mirrors at private addresses.
 pub(crate) async fn require_names_stay_private(
     shared: &Arc<Shared>,
     group: &Arc<Repository>,
@@ -197,8 +198,9 @@ pub(crate) async fn require_names_stay_private(
     // The commit rejects invalid members, with a better message.
     let Ok(after) = Members::of(shared, &changed) else { return Ok(()) };
     let mut names = BTreeSet::new();
-    let is_leaving =
-        |member: &Repository| !new.members.contains(&member.name) && is_private(shared, member);
+    let is_leaving = |member: &Repository| {
+        !new.members.contains(&member.name) && may_be_private(shared, member)
+    };
     for member in [&before.hosted[..], &before.caches[..]].concat() {
         if is_leaving(&member) {
             let (reader, served) = (before.open(&member)?, served_path(&member, ""));
@@ -215,8 +217,11 @@ pub(crate) async fn require_names_stay_private(
         let is_exposed = if earlier.is_empty() {
             !caches.is_empty()
         } else {
-            earlier.iter().any(|it| is_leaving(&before.caches[*it]))
-                && caches.iter().any(|it| !is_private(shared, &after.caches[*it]))
+            earlier.iter().map(|it| &before.caches[*it]).any(|old| {
+                let upstream = &old.terms.sources.upstream;
+                is_leaving(old)
+                    && caches.iter().any(|it| after.caches[*it].terms.sources.upstream != *upstream)
+            })
         };
         if is_exposed && !is_intended {
             exposed.push(name);
@@ -234,7 +239,7 @@ pub(crate) async fn require_names_stay_private(
 }
 
 /// Whether a member is hosted, or needs a secret or a private address to reach its upstream.
-fn is_private(shared: &Shared, member: &Repository) -> bool {
+fn may_be_private(shared: &Shared, member: &Repository) -> bool {
     let connections = shared.access.connections(member);
     member.kind() == RepositoryKind::Hosted
         || connections.allow_private
