@@ -2,6 +2,8 @@
 
 import json
 import pathlib
+import subprocess
+import tempfile
 import time
 import unittest
 
@@ -9,6 +11,7 @@ from formats import Cargo, Files, Npm, Oci, Pypi
 from mock_upstream import reply
 from more_formats import CACHEABLE, Debian, Go, Helm, Maven, Rpm, stored_version
 from relayed import OriginCase, change, delete, for_each, group
+from store import until
 
 # For each format: patterns that are rejected, that get a warning, and that get neither.
 PATTERNS = {
@@ -130,6 +133,67 @@ class Groups(OriginCase):
         self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
         origin.behavior = lambda handler: old.get(handler.path, reply(404))(handler)
         self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
+        self.store.stop()
+        self.store.start()
+        self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
+        self.assertEqual(self.store.ask("GET", both.index(package)).headers["Coffer-Cache"], "stale")
+
+    def test_a_signature_ends_with_its_key(self):
+        def gpg(*arguments, data=b"", at="20200101T000000"):
+            options = ["--batch", "--homedir", home, "--passphrase", "", "--faked-system-time", f"{at}!"]
+            done = subprocess.run(["gpg", *options, *arguments], input=data, capture_output=True, check=True)
+            return done.stdout
+
+        def generate(name, usage, lifetime):
+            said = gpg("--status-fd", "1", "--quick-generate-key", name, "ed25519", usage, lifetime)
+            return said.decode().partition("KEY_CREATED P ")[2].split()[0]
+
+        def sign(*options):
+            origin.behavior = reply(200, gpg(*options, "--clearsign", data=release))
+
+        def export():
+            return gpg("--armor", "--export").decode()
+
+        def check(status, keys=None):
+            change(cache, upstreamKeys=keys or export()).expect(200)
+            response = self.store.ask("GET", both.index("")).expect(status)
+            self.assertEqual(b"has expired or is revoked" in response.body, status == 502)
+
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        self.addCleanup(subprocess.run, ["gpgconf", "--homedir", home, "--kill", "all"], check=False)
+        release = f"Suite: stable\nSHA256:\n {'0' * 64} 0 other\n".encode()
+        expired, parent = generate("expired", "sign", "1y"), generate("parent", "cert", "never")
+        gpg("--quick-add-key", parent, "ed25519", "sign", "1y")
+        origin, hosted = self.mock(reply(404)), Debian(self.store)
+        hosted.published("tool", "1.0.0")
+        cache = Debian(self.store, "--upstream", origin.url, "--allow-private-upstream", "--list-ttl", "0")
+        change(cache, upstreamKeys=export()).expect(200)
+        both = group(hosted, cache)
+        for key in parent, expired:
+            sign("-u", key)
+            check(502)
+
+        earlier = export()
+        gpg("--quick-set-expire", expired, "never", at="20200102T000000")
+        check(200, earlier + export())
+        sign("-u", parent, "-u", expired)
+        check(200, earlier + export())
+        sign("-u", expired, "--default-sig-expire", "1d")
+        check(502)
+
+        earlier = export()
+        revocation = pathlib.Path(home, "openpgp-revocs.d", f"{expired}.rev").read_bytes()
+        sign("-u", expired)
+        gpg("--import", data=revocation.replace(b":-----BEGIN", b"-----BEGIN"))
+        check(502, earlier + export())
+
+        # An index that was generated in time does not outlast the signature either.
+        now = time.strftime("%Y%m%dT%H%M%S", time.gmtime())
+        brief = generate("brief", "sign", "never")
+        signed = gpg("-u", brief, "--default-sig-expire", "seconds=3", "--clearsign", data=release, at=now)
+        origin.behavior = reply(200, signed)
+        change(cache, upstreamKeys=export()).expect(200)
+        until("the signature has expired", lambda: self.store.ask("GET", both.index("")).status == 502)
 
     def test_go_asks_nobody_about_our_modules_or_paths_below_them(self):
         origin, database = self.origin(Go), self.mock(reply(200, b"1\n"))

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, UNIX_EPOCH};
 
-use coffer_types::Timestamp;
 use futures_executor::block_on;
 
 use super::Debian;
@@ -15,6 +14,7 @@ use crate::facts::FileFacts;
 use crate::failure::{Failure, if_found};
 use crate::index::{
     Allowance, Build, Compressed, Files, Gzipped, Head, Hosted, IndexFile, Inputs, Selector,
+    Signed,
 };
 use crate::openpgp;
 use crate::record::File;
@@ -30,14 +30,7 @@ const VALID_UNTIL: &str = "Valid-Until";
 /// What a list takes beside its contents: its paths, and its lines in three forms of `Release`.
 const LIST_OVERHEAD: usize = 3 << 10;
 
-/// A cache that has the suite.
-struct Upstream {
-    member: usize,
-    document: List,
-    signature: Option<List>,
-}
-
-/// One of its lists of packages.
+/// One of an upstream's lists of packages.
 struct Part {
     member: usize,
     cache: Cache,
@@ -64,7 +57,7 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
     let mut upstreams = Vec::new();
     for (member, cache) in inputs.caches.iter().enumerate() {
         if let Some(document) = if_found(release(cache, &directory, "InRelease").await)? {
-            upstreams.push(Upstream { member, document, signature: None });
+            upstreams.push(Signed { member, document, signature: None });
         } else if let Some(document) = if_found(release(cache, &directory, "Release").await)? {
             let signature = if_found(
                 cache
@@ -75,11 +68,11 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
                     )?)
                     .await,
             )?;
-            upstreams.push(Upstream { member, document, signature });
+            upstreams.push(Signed { member, document, signature });
         }
     }
-    let lists = upstreams.iter().map(|it| &it.document).collect();
-    let (upstreams, caches) = (&upstreams, &inputs.caches);
+    let lists = Signed::lists(&upstreams);
+    let (upstreams, inputs, caches) = (&upstreams, &inputs, &inputs.caches);
     inputs
         .respond(lists, |hosted| {
             Box::pin(async move {
@@ -94,7 +87,8 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
                     hosted.each_file_in_pool(&name, &mut note).await?;
                 }
                 for upstream in upstreams {
-                    suite.add(&caches[upstream.member], upstream, call.shared.now()).await?;
+                    let text = inputs.verify(upstream, date_of).await?;
+                    suite.add(&caches[upstream.member], upstream.member, &text).await?;
                 }
                 if suite.components.is_empty() && !caches.is_empty() {
                     return Err(Failure::not_found(format!(
@@ -116,6 +110,12 @@ pub(super) async fn serve(call: &Call<'_>, suite: &str) -> Result<Answer, Failur
 fn parse_date(text: &str) -> Option<i64> {
     let date = jiff::fmt::rfc2822::parse(&text.replace("UTC", "+0000")).ok()?;
     Some(date.timestamp().as_second())
+}
+
+/// When a `Release` was made, in the same unit; 0 if it does not say.
+fn date_of(text: &[u8]) -> u64 {
+    let date = Release::parse(text).and_then(|it| parse_date(it.get("Date")));
+    date.and_then(|it| u64::try_from(it).ok()).unwrap_or_default()
 }
 
 /// Which list a package is in.
@@ -167,25 +167,15 @@ impl Suite {
         Some(Place::new(component, architecture))
     }
 
-    /// Verifies an upstream's `Release`, and fetches the lists that it vouches for.
-    async fn add(
-        &mut self,
-        cache: &Cache,
-        upstream: &Upstream,
-        now: Timestamp,
-    ) -> Result<(), Failure> {
-        let signed =
-            openpgp::verified(cache, &upstream.document, upstream.signature.as_ref()).await?;
+    /// Fetches the lists that an upstream's verified `Release` vouches for.
+    async fn add(&mut self, cache: &Cache, member: usize, text: &[u8]) -> Result<(), Failure> {
         let is_this_suite = |it: &Release| {
             let names = ["Suite", "Codename"].map(|field| it.get(field));
             names.contains(&&*self.name) || names == ["", ""]
         };
-        let release = Release::parse(&signed).filter(is_this_suite).ok_or_else(|| {
+        let release = Release::parse(text).filter(is_this_suite).ok_or_else(|| {
             cache.failure(format_args!("its signed Release is not that of {}", self.name))
         })?;
-        let date = parse_date(release.get("Date")).and_then(|it| u64::try_from(it).ok());
-        let directory = format!("dists/{}/", self.name);
-        openpgp::require_not_older(cache, &directory, date.unwrap_or_default(), now).await?;
         self.inherit(&release);
         let mut directories = BTreeMap::new();
         for (component, rest) in release.files.keys().filter_map(|path| path.split_once("/binary-"))
@@ -228,13 +218,7 @@ impl Suite {
                 ))
             })?;
             self.components.insert(component.clone());
-            self.parts.push(Part {
-                member: upstream.member,
-                cache: cache.clone(),
-                component,
-                architecture,
-                list,
-            });
+            self.parts.push(Part { member, cache: cache.clone(), component, architecture, list });
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use super::hosted::Pools;
 use super::pieces::IndexFile;
 use super::selector::UpstreamPart;
+use super::trust::Trust;
 use super::usage::Usage;
 use crate::changes::RepositoryKey;
 use crate::shared::lock;
@@ -39,6 +40,7 @@ pub(super) struct Generation {
     pub(super) lists: Vec<coffer_storage_engine::object::ETag>,
     /// When a hidden release is old enough to appear.
     pub(super) until: Option<Timestamp>,
+    pub(super) trust: Trust,
     pub(super) upstream: Option<Arc<UpstreamPart>>,
     pub(super) files: Files,
 }

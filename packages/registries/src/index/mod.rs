@@ -12,11 +12,12 @@ mod hosted;
 mod memory;
 mod pieces;
 mod selector;
+mod trust;
 mod usage;
 mod zstd_json;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use coffer_access::Repository;
@@ -30,6 +31,7 @@ use sha2::{Digest, Sha256};
 
 use self::memory::{Download, Generation, Key};
 use self::selector::Names;
+use self::trust::Trust;
 use crate::cache::{Cache, List};
 use crate::changes::RepositoryKey;
 use crate::failure::Failure;
@@ -48,6 +50,7 @@ pub(crate) use self::hosted::Hosted;
 pub(crate) use self::memory::{Files, Indexes};
 pub(crate) use self::pieces::{IndexFile, Pieces};
 pub(crate) use self::selector::Selector;
+pub(crate) use self::trust::Signed;
 pub(crate) use self::usage::publish;
 pub(crate) use self::zstd_json::ZstdJson;
 
@@ -72,6 +75,8 @@ pub(crate) struct Inputs<'a> {
     members: Members<'a>,
     hosted: Vec<Reader>,
     pub(crate) caches: Vec<Cache>,
+    /// What [`Self::verify`] has found.
+    trust: Mutex<Trust>,
 }
 
 /// The part of a generation that runs on a thread.
@@ -101,6 +106,7 @@ impl<'a> Inputs<'a> {
                 .map(|it| Cache::open(call, open(it)?))
                 .collect::<Result<_, _>>()?,
             members,
+            trust: Mutex::default(),
         })
     }
 
@@ -124,7 +130,8 @@ impl<'a> Inputs<'a> {
         let lists: Vec<_> = lists.into_iter().map(|it| it.info.etag.clone()).collect();
         let previous =
             shared.state::<Indexes>().newest(&self.key, shared.config.world.clock.monotonic());
-        let newest = previous.clone().filter(|it| it.stamp == stamp);
+        let newest =
+            previous.clone().filter(|it| it.stamp == stamp && it.trust.holds_at(shared.now()));
         if let Some(current) = &newest
             && current.lists == lists
             && current.until.is_none_or(|until| shared.now() < until)
@@ -144,6 +151,7 @@ impl<'a> Inputs<'a> {
             }
             (build, _) => build?,
         };
+        let trust = self.save_trust().await;
         let is_current = |it: &Arc<Generation>| it.until.is_none_or(|until| shared.now() < until);
         let earlier = previous.filter(is_current).and_then(|it| it.upstream.clone());
         let mut selector =
@@ -158,7 +166,8 @@ impl<'a> Inputs<'a> {
             let (files, _guard) = (build(&mut selector, &mut allowance)?, guard);
             allowance.check()?;
             let (until, upstream) = (selector.until(), selector.into_upstream());
-            let generation = Arc::new(Generation { key, stamp, lists, until, upstream, files });
+            let generation =
+                Arc::new(Generation { key, stamp, lists, until, trust, upstream, files });
             shared
                 .state::<Indexes>()
                 .insert(Arc::clone(&generation), shared.config.world.clock.monotonic());
@@ -193,6 +202,9 @@ impl<'a> Inputs<'a> {
         let response = self.send(file.clone()).await;
         if self.call.asker.repository.kind() == RepositoryKind::Cache {
             return response;
+        }
+        for (member, failure) in &generation.trust.outdated {
+            self.caches[*member].note_unusable(failure);
         }
         self.caches.iter().try_fold(response?, |response, cache| cache.finish(Ok(response)))
     }

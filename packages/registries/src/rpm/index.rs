@@ -15,7 +15,7 @@ use crate::cache::{Cache, List};
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind, if_found};
 use crate::index::{
-    Allowance, Build, Compressed, Files, Hosted, IndexFile, Inputs, Selector, Tail,
+    Allowance, Build, Compressed, Files, Hosted, IndexFile, Inputs, Selector, Signed, Tail,
 };
 use crate::openpgp;
 use crate::service::{Answer, Call};
@@ -24,12 +24,6 @@ const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 const NAMESPACE: &str = "http://linux.duke.edu/metadata";
 /// The lists that are taken unchanged from the first upstream that has them.
 const PASSED: [&str; 4] = ["group", "group_gz", "modules", "updateinfo"];
-
-struct Signed {
-    member: usize,
-    document: List,
-    signature: Option<List>,
-}
 
 struct Upstream {
     member: usize,
@@ -94,16 +88,17 @@ pub(super) async fn serve(call: &Call<'_>, directory: &str) -> Result<Answer, Fa
     if found.is_empty() && !directory.is_empty() {
         return Err(Failure::no_path());
     }
-    let lists = found.iter().map(|it| &it.document).collect();
-    let (found, caches) = (&found, &inputs.caches);
+    let lists = Signed::lists(&found);
+    let (found, inputs) = (&found, &inputs);
     inputs
         .respond(lists, |hosted| {
             Box::pin(async move {
                 let mut contents =
                     Contents { hosted, upstreams: Vec::new(), passed: BTreeMap::new() };
                 for signed in found {
-                    let cache = &caches[signed.member];
-                    contents.add_upstream(cache, directory, signed, call.shared.now()).await?;
+                    let text = inputs.verify(signed, date_of).await?;
+                    let cache = &inputs.caches[signed.member];
+                    contents.add_upstream(cache, signed.member, directory, &text).await?;
                 }
                 let (key, directory, now) = (
                     openpgp::Signer::of(call.shared, call.addressed)?,
@@ -118,21 +113,22 @@ pub(super) async fn serve(call: &Call<'_>, directory: &str) -> Result<Answer, Fa
         .await
 }
 
+fn date_of(text: &[u8]) -> u64 {
+    Repomd::parse(text).as_ref().map_or(0, Repomd::date)
+}
+
 impl Contents {
-    /// Verifies an upstream's `repomd.xml`, and fetches the lists that it vouches for.
+    /// Fetches the lists that an upstream's verified `repomd.xml` vouches for.
     async fn add_upstream(
         &mut self,
         cache: &Cache,
+        member: usize,
         directory: &str,
-        signed: &Signed,
-        now: Timestamp,
+        text: &[u8],
     ) -> Result<(), Failure> {
-        let document =
-            openpgp::verified(cache, &signed.document, signed.signature.as_ref()).await?;
         let (mut primary, mut filelists) = (None, None);
         let parsed =
-            Repomd::parse(&document).ok_or_else(|| cache.failure("its repomd.xml is not valid"))?;
-        openpgp::require_not_older(cache, directory, parsed.date(), now).await?;
+            Repomd::parse(text).ok_or_else(|| cache.failure("its repomd.xml is not valid"))?;
         for entry in parsed.data {
             let is_passed =
                 PASSED.contains(&&*entry.kind) && !self.passed.contains_key(&entry.kind);
@@ -153,12 +149,7 @@ impl Contents {
             }
         }
         let primary = primary.expect("a valid repomd.xml has one");
-        self.upstreams.push(Upstream {
-            member: signed.member,
-            cache: cache.clone(),
-            primary,
-            filelists,
-        });
+        self.upstreams.push(Upstream { member, cache: cache.clone(), primary, filelists });
         Ok(())
     }
 
