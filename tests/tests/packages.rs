@@ -136,7 +136,7 @@ fn promotion() {
 
 #[test]
 fn groups() {
-    package_script("groups.py").passes(20, LIMIT);
+    package_script("groups.py").passes(21, LIMIT);
 }
 
 #[test]

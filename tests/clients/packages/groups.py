@@ -1,5 +1,6 @@
 """Groups: who owns a name, rules for upstream releases, permissions and signatures."""
 
+import gzip
 import json
 import pathlib
 import subprocess
@@ -7,6 +8,7 @@ import tempfile
 import time
 import unittest
 
+from archives import sha256
 from formats import Cargo, Files, Npm, Oci, Pypi
 from mock_upstream import reply
 from more_formats import CACHEABLE, Debian, Go, Helm, Maven, Rpm, stored_version
@@ -324,6 +326,28 @@ class Groups(OriginCase):
         self.assertEqual([both.versions("bad"), both.versions("other")], [[], ["1.0"]])
         both.published("tool", "1.0")
         self.assertEqual(both.versions("other"), [])
+
+    def test_an_rpm_at_another_address_comes_through_the_cache(self):
+        artifact = Rpm(self.store).artifact("tool", "1.0", b"")
+        elsewhere, name = self.mock(reply(200, artifact)), "tool-1.0-1.noarch.rpm"
+        primary = (
+            '<metadata><package><name>tool</name><arch>noarch</arch><version ver="1.0" rel="1"/>'
+            f'<checksum type="sha256">{sha256(artifact)}</checksum>'
+            f'<location xml:base="{elsewhere.url}/files" href="{name}"/></package></metadata>'
+        ).encode()
+        repomd = (
+            f'<repomd><data type="primary"><checksum type="sha256">{sha256(primary)}</checksum>'
+            '<location href="repodata/primary.xml"/></data></repomd>'
+        ).encode()
+        files = {"/repodata/repomd.xml": reply(200, repomd), "/repodata/primary.xml": reply(200, primary)}
+        origin = self.mock(lambda handler: files.get(handler.path, reply(404))(handler))
+        both = group(Rpm(self.store, "--upstream", origin.url, "--allow-private-upstream", "--trust-unsigned"))
+        index = self.store.ask("GET", both.index("tool")).expect(200).body.decode()
+        path = next(it for it in index.split('"') if it.endswith("primary.xml.gz"))
+        listed = gzip.decompress(self.store.ask("GET", f"{both.base}/{path}").expect(200).body)
+        self.assertRegex(listed.decode(), f'<location +href="{name}"')
+        self.assertEqual(self.store.ask("GET", f"{both.base}/{name}").expect(200).body, artifact)
+        self.assertEqual([it.path for it in elsewhere.seen], [f"/files/{name}"])
 
     def offline_cache(self, kind, *flags):
         upstream = "--upstream", self.mock(reply(404)).url, "--allow-private-upstream"

@@ -213,8 +213,19 @@ impl Cache {
         catalog: Catalog,
         key: &str,
     ) -> Result<Option<Listed>, Failure> {
+        self.find_in(list, "application/jsonl", catalog, key).await
+    }
+
+    /// The same with a table of another content type, which also names it.
+    pub(crate) async fn find_in(
+        &self,
+        list: &List,
+        content_type: &str,
+        catalog: Catalog,
+        key: &str,
+    ) -> Result<Option<Listed>, Failure> {
         let lines = move |bytes: &[u8], _: &mut Rules| table(catalog, bytes, Self::DERIVED_MAX);
-        let table = self.derive(list, "application/jsonl", lines).await?;
+        let table = self.derive(list, content_type, lines).await?;
         let start = format!(r#"{{"key":{},"#, json::raw(&key));
         let search = move |table: &[u8]| {
             let line = &table[memchr::memmem::find(table, start.as_bytes())?..];

@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use rpm_version::Evr;
 
 use super::Rpm;
-use super::repodata::{Entry, Repomd, each_package};
+use super::repodata::{Entry, Repomd, each_package, split_base};
 use crate::cache::{Cache, Fetch, INDEX, IndexEntry, Item, Listed, Removal};
 use crate::conventions::Conventions;
 use crate::failure::{Failure, if_found};
@@ -15,6 +15,8 @@ use crate::service::{Answer, Call};
 use crate::text::{is_word, split_at_version};
 
 pub(super) const REPOMD: &str = "repodata/repomd.xml";
+/// The type of the table of files. Those of earlier releases have another, and lack the URLs.
+const TABLE: &str = "application/x-ndjson";
 
 impl Caching for Rpm {
     fn route(&self, path: &[&str]) -> Option<Route> {
@@ -74,10 +76,15 @@ impl Caching for Rpm {
                     && let Some(primary) = stored.get("primary")
                     && let Some(list) =
                         if_found(cache.list(data_file(cache, directory, primary)?).await)?
-                    && let Some(Listed { checksum, published, .. }) =
-                        cache.find(&list, catalog, href).await?
+                    && let Some(Listed { checksum, published, url, .. }) =
+                        cache.find_in(&list, TABLE, catalog, href).await?
                 {
-                    return Ok(Fetch { checksum, published, ..fetch });
+                    let target = if url.is_empty() {
+                        fetch.target.clone()
+                    } else {
+                        cache.link(&fetch.target, &url)?
+                    };
+                    return Ok(Fetch { target, checksum, published, ..fetch });
                 }
             }
             Ok(fetch)
@@ -133,13 +140,10 @@ pub(super) fn is_superseded(version: &str, listed: &[String]) -> bool {
 }
 
 pub(crate) fn catalog(bytes: &[u8], add: &mut dyn FnMut(Listed)) -> Option<()> {
-    each_package(bytes, &mut |it, _| {
-        add(Listed {
-            checksum: it.sum(),
-            published: it.published(),
-            key: it.location.href,
-            url: String::new(),
-        });
+    each_package(bytes, &mut |it, text| {
+        let base = split_base(text).map(|(base, _)| base.trim_end_matches('/'));
+        let url = base.map(|base| format!("{base}/{}", it.location.href)).unwrap_or_default();
+        add(Listed { checksum: it.sum(), published: it.published(), key: it.location.href, url });
     })
     .ok()
 }

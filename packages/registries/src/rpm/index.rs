@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use super::Rpm;
 use super::cached::{REPOMD, data_file, is_superseded, repomd};
 use super::entries::Entries;
-use super::repodata::{Entry, Repomd, each_package};
+use super::repodata::{Entry, Repomd, each_package, split_base};
 use crate::cache::{Cache, List};
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind, if_found};
@@ -221,7 +221,9 @@ impl Contents {
             // Hashed, because an upstream chooses their length.
             let mut ids = HashSet::new();
             upstream.each_admitted(selector, &mut |it, text| {
-                allowance.compress(&mut primary, text);
+                // dnf would send its credentials for this group to the other address.
+                let local = split_base(text).map(|it| it.1);
+                allowance.compress(&mut primary, local.as_deref().unwrap_or(text));
                 count += 1;
                 ids.insert(Sha256::digest(&it.checksum.text));
             })?;

@@ -126,6 +126,16 @@ impl Entry {
     }
 }
 
+/// For a package that is at another address than its list: that address, and its XML without it.
+pub(super) fn split_base(package: &str) -> Option<(&str, String)> {
+    const ATTRIBUTE: &str = "xml:base=";
+    let element = package.find("<location")?;
+    let start = element + package[element..].split('>').next()?.find(ATTRIBUTE)?;
+    let (quote, rest) = package[start + ATTRIBUTE.len()..].split_at_checked(1)?;
+    let (base, after) = rest.split_once(quote)?;
+    Some((base, [&package[..start], after].concat()))
+}
+
 /// Passes each package of a list, which may be compressed, with its XML.
 pub(super) fn each_package(
     mut packed: &[u8],
