@@ -312,5 +312,5 @@ fn readmes() {
 
 #[test]
 fn site_pages() {
-    package_script("site_pages.py").passes(16, LIMIT);
+    package_script("site_pages.py").passes(17, LIMIT);
 }

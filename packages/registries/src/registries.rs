@@ -179,6 +179,10 @@ impl Registries {
                 answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
             service::guard(&mut answer, &mount);
+            if service::has_browser_key(&head) {
+                // A script must not find in the browser's cache what it may not request.
+                service::vary(&mut answer, "Sec-Fetch-Dest, Sec-Fetch-Mode");
+            }
             answer.extensions_mut().insert(Outcome { operation, code });
             // A download with a token has already named the key that signed it.
             answer.extensions_mut().get_or_insert(actor);
@@ -195,6 +199,9 @@ impl Registries {
         actor: &mut Actor,
     ) -> Result<Answer, Failure> {
         let path = mount.segments(head.uri.path())?;
+        if !site::is_suggestions(mount, head) {
+            service::reject_scripts(head)?;
+        }
         // A browser goes on sending a key that is not verified yet, or was revoked.
         let credentials = if site::is_account_page(mount, head) {
             service::Credentials::ANONYMOUS

@@ -153,6 +153,21 @@ class Site(Case):
             self.assertNotIn(ROOT.secret, page.text)
             self.assertEqual(page.headers["Cache-Control"], "private, no-cache")
 
+    def test_a_script_of_the_same_origin_cannot_use_the_browsers_key(self):
+        def sent(mode):
+            basic = f"Basic {b64(ROOT.token.encode())}"
+            return {"Authorization": basic, "Sec-Fetch-Site": "same-origin", "Sec-Fetch-Mode": mode}
+
+        repository = Files(self.store)
+        repository.published("tool", "1.0.0")
+        site = f"{repository.base}/-/web"
+        for path in repository.download("tool", "1.0.0"), f"{site}/packages/tool":
+            self.store.ask("GET", path, headers=sent("cors")).expect(403)
+            opened = self.store.ask("GET", path, headers=sent("navigate")).expect(200)
+            self.assertIn("Sec-Fetch-Mode", opened.headers["Vary"])
+        self.assertEqual(opened.headers["Cross-Origin-Opener-Policy"], "same-origin")
+        self.store.ask("GET", f"{site}/suggest?q=t", headers=sent("cors")).expect(200)
+
     def test_pages_show_only_what_the_key_may_read(self):
         repository = Zig(self.store)
         base = repository.release("acme/open", "1.0.0", topics=["net"])

@@ -112,6 +112,26 @@ fn refuse_forms(head: &Parts) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Whether a browser has sent this with a key that it may have added by itself. Browsers identify
+/// themselves like this only over HTTPS and to localhost.
+pub(crate) fn has_browser_key(head: &Parts) -> bool {
+    let scheme = head.headers.get(header::AUTHORIZATION).and_then(|it| it.as_bytes().get(..6));
+    head.headers.contains_key("sec-fetch-site")
+        && scheme.is_some_and(|it| it.eq_ignore_ascii_case(b"basic "))
+}
+
+/// HTML objects in buckets have the origin of the repositories, so their scripts could read packages
+/// with the key that a visitor has given to a repository's pages. Those need only links and images.
+pub(crate) fn reject_scripts(head: &Parts) -> Result<(), Failure> {
+    let has = |name: &str, value: &str| head.headers.get(name).is_some_and(|it| it == value);
+    let is_for_page = has("sec-fetch-mode", "navigate") || has("sec-fetch-dest", "image");
+    if has_browser_key(head) && has("sec-fetch-site", "same-origin") && !is_for_page {
+        let message = "a script cannot use the key that the browser keeps: send a Bearer token";
+        return Err(Failure::new(Kind::Denied, message));
+    }
+    Ok(())
+}
+
 /// Credentials that do not work.
 struct Rejected {
     /// The access key that they name, if any.

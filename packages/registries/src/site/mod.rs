@@ -62,6 +62,11 @@ pub(crate) fn is_account_page(mount: &Mount, head: &Parts) -> bool {
     is_page(mount, head) && raw_segments(mount, head).take(3).eq(["-", "web", "account"])
 }
 
+/// Whether a request is for the suggestions of the search field, which a script of the pages fetches.
+pub(crate) fn is_suggestions(mount: &Mount, head: &Parts) -> bool {
+    is_page(mount, head) && raw_segments(mount, head).eq(["-", "web", "suggest"])
+}
+
 /// Not decoded, so that a path which fails to decode still gets an error page.
 fn raw_segments<'h>(mount: &Mount, head: &'h Parts) -> Skip<Split<'h, char>> {
     head.uri.path().split('/').skip(mount.skipped_segments())
@@ -106,6 +111,10 @@ pub(crate) async fn serve(
         service::full(page.status, html.into())
     };
     document::add_headers(&mut response);
+    if service::has_browser_key(call.head) {
+        // An HTML object of the same origin could otherwise open the page in a window, and read it.
+        service::set(&mut response, "cross-origin-opener-policy", "same-origin");
+    }
     Ok(response)
 }
 
