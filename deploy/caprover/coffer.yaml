@@ -13,6 +13,7 @@ services:
       COFFER_S3_URL: https://$$cap_appname.$$cap_root_domain
       COFFER_MANAGEMENT_URL: https://$$cap_console_domain
       COFFER_TRUSTED_PROXIES: $$cap_proxy_network
+      COFFER_PROXY_SECRET: $$cap_proxy_secret
     caproverExtra:
       containerHttpPort: "9000"
 
@@ -37,6 +38,11 @@ caproverOneClickApp:
       label: Subnet of CapRover's nginx
       description: Shown by `docker network inspect captain-overlay-network`.
       validRegex: /^[0-9.]+\/[0-9]+$/
+    - id: $$cap_proxy_secret
+      label: Proxy secret
+      description: It goes into the nginx configuration, and tells nginx from other apps in its subnet.
+      defaultValue: $$cap_gen_random_hex(32)
+      validRegex: /^[A-Za-z0-9]{32,}$/
     - id: $$cap_access_key
       label: Root access key
       defaultValue: $$cap_gen_random_hex(20)

@@ -1,5 +1,6 @@
 """deploy/caprover without CapRover: a server with the app's variables, behind its nginx block."""
 
+import json
 import re
 import secrets
 import urllib.error
@@ -36,10 +37,10 @@ class CapRover(Case):
         self.assertEqual(service["volumes"], ["s3-data:/data"])
         return service["environment"]
 
-    def proxy(self):
+    def proxy(self, secret):
         ports = {"9000": self.s3.split(":")[1], "9001": self.console.split(":")[1]}
         block = re.sub("900[01]", lambda port: ports[port[0]], (EXAMPLE / "nginx.conf").read_text())
-        block = replaced(block, {"<%-s.localDomain%>": "127.0.0.1"})
+        block = replaced(block, {"<%-s.localDomain%>": "127.0.0.1", "PROXY-SECRET": secret})
         address = f"127.0.0.1:{free_port()}"
         kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
         paths = "".join(f"{kind}_temp_path {kind};" for kind in kinds)
@@ -54,7 +55,7 @@ class CapRover(Case):
     def test_s3_and_the_console_are_published_and_the_metrics_are_not(self):
         environment = self.environment()
         self.serve(env=environment)
-        url = self.proxy()
+        url = self.proxy(environment["COFFER_PROXY_SECRET"])
         key = {
             "AWS_ACCESS_KEY_ID": environment["COFFER_ROOT_ACCESS_KEY"],
             "AWS_SECRET_ACCESS_KEY": environment["COFFER_ROOT_SECRET_KEY"],
@@ -67,3 +68,16 @@ class CapRover(Case):
         self.assertIn("<html", get(Request(url, headers={"Host": CONSOLE})))
         for hidden in (f"{url}/-/metrics", Request(f"{url}/metrics", headers={"Host": CONSOLE})):
             self.assertRaisesRegex(urllib.error.HTTPError, "404", get, hidden)
+
+        # Only nginx can say who its client is, although the whole subnet is in the settings.
+        statement = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject"}
+        statement["Resource"] = "arn:aws:s3:::metrics/*"
+        statement["Condition"] = {"IpAddress": {"aws:SourceIp": "203.0.113.7"}}
+        policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+        run(*aws[:-1], "s3api", "put-bucket-policy", "--bucket", "metrics", "--policy", policy, env=key)
+        direct = [f"http://{self.s3}" if word == url else word for word in aws]
+        signed = run(*direct, "presign", name, env=key).strip()
+        claim = {"X-Forwarded-For": "203.0.113.7"}
+        self.assertEqual(get(Request(signed, headers=claim)), body)
+        claim["Coffer-Proxy-Secret"] = environment["COFFER_PROXY_SECRET"]
+        self.assertRaisesRegex(urllib.error.HTTPError, "403", get, Request(signed, headers=claim))

@@ -10,8 +10,8 @@ use zeroize::Zeroizing;
 use super::layers::{Layers, Origin};
 use super::minio;
 use super::table::{
-    OTHER_VARIABLES, PROVISION_KEYS_VARIABLE, REMOTE_VARIABLES, ROOT_ACCESS_VARIABLE,
-    ROOT_SECRET_VARIABLE, SETTINGS, STORE_KEY_VARIABLE, Setting,
+    OTHER_VARIABLES, PROVISION_KEYS_VARIABLE, PROXY_SECRET_VARIABLE, REMOTE_VARIABLES,
+    ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SETTINGS, STORE_KEY_VARIABLE, Setting,
 };
 
 const PREFIX: &str = "COFFER_";
@@ -29,6 +29,8 @@ pub(crate) struct SecretVariables {
     pub(crate) root_secret: Option<Secret>,
     /// The access keys of provisioned users.
     pub(crate) provision_keys: Option<Secret>,
+    /// What trusted proxies send with each request.
+    pub(crate) proxy_secret: Option<Secret>,
 }
 
 /// A value without the line ending that an environment file with CRLF, or a secret that was made
@@ -120,6 +122,7 @@ fn take_secret(secrets: &mut SecretVariables, name: &str, value: String) {
         ROOT_ACCESS_VARIABLE => secrets.root_access = given,
         ROOT_SECRET_VARIABLE => secrets.root_secret = given.map(Secret::new),
         PROVISION_KEYS_VARIABLE => secrets.provision_keys = given.map(Secret::new),
+        PROXY_SECRET_VARIABLE => secrets.proxy_secret = given.map(Secret::new),
         _ => {}
     }
 }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use coffer_access::Credentials;
+use coffer_access::{Credentials, Secret};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_control_plane::{BootstrapAccount, Provision};
 use coffer_storage_engine::audit::Retention;
@@ -146,6 +146,8 @@ pub struct Settings {
     pub oauth: OAuthSettings,
     /// Proxies that are trusted to say which client sent a request.
     pub trusted_proxies: Vec<Network>,
+    /// What they must send to be trusted, if their address is not enough.
+    pub proxy_secret: Option<Secret>,
     /// TLS, on both ports.
     pub tls: Option<TlsFiles>,
     /// TLS on both ports, with a certificate by ACME.

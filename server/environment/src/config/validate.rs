@@ -85,6 +85,7 @@ pub(super) fn settings(
         cluster,
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
+        proxy_secret: secrets.proxy_secret.clone(),
         tls: tls(&mut layers),
         acme: super::AcmeSettings::parse(&mut layers),
         traces: super::TraceSettings::parse(&mut layers),

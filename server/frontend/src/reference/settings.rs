@@ -96,6 +96,10 @@ fn describe(name: &str) -> &'static str {
         "COFFER_PROVISION_KEYS" => {
             "Access keys to create once, like the lines of `provision.keys_file`, separated by commas."
         }
+        "COFFER_PROXY_SECRET" => {
+            "If set, an address in `trusted_proxies` is trusted only for requests that have this \
+             value in the header `Coffer-Proxy-Secret`."
+        }
         "COFFER_ENDPOINT" => {
             "URL of the management port for commands that call a running server, like \
              `--endpoint`. The server ignores all variables in this table."

@@ -411,7 +411,8 @@ fn addresses(endpoints: &Endpoints) -> Addresses {
 
 /// How both ports learn where requests come from.
 fn client_resolver(settings: &Settings, tls: bool) -> Arc<ClientResolver> {
-    Arc::new(ClientResolver { tls, proxies: settings.trusted_proxies.clone() })
+    let (proxies, secret) = (settings.trusted_proxies.clone(), settings.proxy_secret.clone());
+    Arc::new(ClientResolver { tls, proxies, secret })
 }
 
 /// What the start message says about the console. It has a link only for a terminal,

@@ -10,14 +10,14 @@
 //! Both ports call this once for each request, before anything else reads it. If a trusted proxy
 //! changed the `Host`, it is set back to the one that the client sent and signed. The
 //! `X-Forwarded-*` headers of any other sender are ignored; without trusted proxies they are not
-//! even read.
+//! even read. Where a proxy shares its addresses with other programs, it also sends a secret.
 //!
 //! `Forwarded` (RFC 7239) is not read: proxies that write `X-Forwarded-*` pass it on as the client
 //! sent it, so a client could claim anything with it.
 
 use std::net::{IpAddr, SocketAddr};
 
-use coffer_access::{Client, TlsVersion};
+use coffer_access::{Client, Secret, TlsVersion};
 use coffer_types::Network;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use hyper::http::uri::Authority;
@@ -26,6 +26,7 @@ use hyper::{Request, Uri};
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+const PROXY_SECRET: HeaderName = HeaderName::from_static("coffer-proxy-secret");
 
 /// What the ports need to know to find the sender of a request.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +35,8 @@ pub struct ClientResolver {
     pub tls: bool,
     /// Proxies that may say who a client is.
     pub proxies: Vec<Network>,
+    /// What they must send to be trusted, if their address is not enough.
+    pub secret: Option<Secret>,
 }
 
 impl ClientResolver {
@@ -44,7 +47,7 @@ impl ClientResolver {
         let address = peer.ip().to_canonical();
         let tls_version = request.extensions().get::<TlsVersion>().copied();
         let direct = Client { address, port: Some(peer.port()), tls: self.tls, tls_version };
-        if self.proxies.is_empty() || !self.trusts(address) {
+        if self.proxies.is_empty() || !self.take_secret(request) || !self.trusts(address) {
             return direct;
         }
         let headers = request.headers();
@@ -79,6 +82,14 @@ impl ClientResolver {
             send_to(request, host);
         }
         client
+    }
+
+    /// Whether the request has the secret, if one is needed. Its header is removed, because the
+    /// schema of a repository can show a request's headers to its client.
+    fn take_secret<B>(&self, request: &mut Request<B>) -> bool {
+        let sent = request.headers_mut().remove(PROXY_SECRET);
+        let sent = sent.as_ref().and_then(|value| value.to_str().ok()).map(Secret::new);
+        self.secret.is_none() || self.secret == sent
     }
 
     fn trusts(&self, address: IpAddr) -> bool {

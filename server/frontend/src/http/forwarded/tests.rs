@@ -5,7 +5,7 @@ use super::*;
 /// The sender as the log names it, its scheme, and the `Host` that the request has afterwards.
 fn seen(proxies: &[&str], peer: &str, headers: &[(&str, &str)]) -> (String, &'static str, String) {
     let proxies = proxies.iter().map(|text| Network::parse(text).expect("a network")).collect();
-    let client_resolver = ClientResolver { tls: false, proxies };
+    let client_resolver = ClientResolver { tls: false, proxies, secret: None };
     let mut request = Request::get("/a?b").header("host", "inside:9000");
     for (name, value) in headers {
         request = request.header(*name, *value);
@@ -86,9 +86,30 @@ fn scheme_and_host_are_those_that_the_first_proxy_heard() {
 }
 
 #[test]
+fn a_secret_tells_a_proxy_from_its_neighbors() {
+    let proxies = vec![Network::parse("10.0.0.0/8").expect("a network")];
+    let client_resolver = ClientResolver { tls: false, proxies, secret: Some(Secret::new("ours")) };
+    for (peer, secret, expected) in [
+        ("10.0.0.2:5000", Some("ours"), "203.0.113.7"),
+        ("10.0.0.2:5000", Some("theirs"), "10.0.0.2:5000"),
+        ("10.0.0.2:5000", None, "10.0.0.2:5000"),
+        ("192.0.2.1:5000", Some("ours"), "192.0.2.1:5000"),
+    ] {
+        let mut request = Request::get("/").header("x-forwarded-for", "203.0.113.7");
+        if let Some(secret) = secret {
+            request = request.header("coffer-proxy-secret", secret);
+        }
+        let mut request = request.body(()).expect("a request");
+        let client = client_resolver.client(&mut request, peer.parse().expect("an address"));
+        assert_eq!(client.to_string(), expected);
+        assert!(!request.headers().contains_key("coffer-proxy-secret"));
+    }
+}
+
+#[test]
 fn a_target_with_a_host_gets_the_one_that_the_client_sent() {
     let proxies = vec![Network::parse("10.0.0.2").expect("a network")];
-    let client_resolver = ClientResolver { tls: true, proxies };
+    let client_resolver = ClientResolver { tls: true, proxies, secret: None };
     let request = Request::get("http://inside:9000/a?b").header("x-forwarded-host", "outside");
     let mut request = request.body(()).expect("a request");
     let peer = SocketAddr::from(([10, 0, 0, 2], 5_000));
@@ -100,7 +121,7 @@ fn a_target_with_a_host_gets_the_one_that_the_client_sent() {
 #[test]
 fn the_tls_version_of_a_proxy_is_not_that_of_its_client() {
     let proxies = vec![Network::parse("10.0.0.0/8").expect("a network")];
-    let client_resolver = ClientResolver { tls: true, proxies };
+    let client_resolver = ClientResolver { tls: true, proxies, secret: None };
     let version = |peer: &str, headers: &[(&str, &str)]| {
         let mut request = Request::get("/").extension(TlsVersion::V1_3);
         for (name, value) in headers {
