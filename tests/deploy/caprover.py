@@ -74,10 +74,12 @@ class CapRover(Case):
         statement["Resource"] = "arn:aws:s3:::metrics/*"
         statement["Condition"] = {"IpAddress": {"aws:SourceIp": "203.0.113.7"}}
         policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
-        run(*aws[:-1], "s3api", "put-bucket-policy", "--bucket", "metrics", "--policy", policy, env=key)
+        put_policy = [*aws[:-1], "s3api", "put-bucket-policy", "--bucket", "metrics"]
+        run(*put_policy, "--policy", policy, env=key)
         direct = [f"http://{self.s3}" if word == url else word for word in aws]
-        signed = run(*direct, "presign", name, env=key).strip()
+        run(*aws, "cp", "-", "s3://metrics/small", input="text", env=key)
+        signed = run(*direct, "presign", "s3://metrics/small", env=key).strip()
         claim = {"X-Forwarded-For": "203.0.113.7"}
-        self.assertEqual(get(Request(signed, headers=claim)), body)
+        self.assertEqual(get(Request(signed, headers=claim)), "text")
         claim["Coffer-Proxy-Secret"] = environment["COFFER_PROXY_SECRET"]
         self.assertRaisesRegex(urllib.error.HTTPError, "403", get, Request(signed, headers=claim))

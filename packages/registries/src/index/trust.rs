@@ -87,7 +87,8 @@ impl Inputs<'_> {
         match if_readable(cache.recall::<Accepted>(&note).await)?.flatten() {
             Some(newest) if date < newest.date => {
                 let failure = cache.failure(format_args!(
-                    "its {name} is older than an earlier one; if that is intended, create a new cache"
+                    "its {name} is older than an earlier one; if that is intended, create a \
+                     new cache"
                 ));
                 if newest.keys != keys || newest.expires <= now {
                     return Err(failure);
