@@ -73,17 +73,25 @@ async fn list_markers(remote: &dyn TierStore, tier: &Tier) -> Result<Vec<String>
     Ok(files.into_iter().map(|file| file.name).collect())
 }
 
+/// Shows that a file can be read, at the least cost.
+pub(super) async fn read_first_byte(
+    remote: &dyn TierStore,
+    tier: &Tier,
+    name: &str,
+) -> Result<(), TierProblem> {
+    remote.get(&tier.location, name, 0..1).await?.try_next().await.map(drop)
+}
+
 /// Fails unless the tier's server responds, and has the tier's files.
 pub(super) async fn probe(remote: &dyn TierStore, tier: &Tier) -> Result<(), TierProblem> {
     let name = tier.directory() + README;
-    let read = async { remote.get(&tier.location, &name, 0..1).await?.try_next().await };
-    match read.await {
+    match read_first_byte(remote, tier, &name).await {
         Err(TierProblem::Missing) => Err(TierProblem::Unavailable(format!(
             "its bucket no longer has {name}: check that the target {} still leads to the same \
              server; if only that file was deleted, run `coffer tier claim {}`",
             tier.location.target, tier.name
         ))),
-        result => result.map(drop),
+        result => result,
     }
 }
 

@@ -114,8 +114,20 @@ impl Transfer<'_> {
             check_space(store, units.iter().map(|unit| unit.range.len()).sum())?;
             None
         };
-        let (ready, skipped, failure) = self.move_all(units, reserved_at, nonce).await;
+        let (mut ready, skipped, mut failure) = self.move_all(units, reserved_at, nonce).await;
         self.failures.skipped = skipped.or(self.failures.skipped.take());
+        // A tier can go on accepting files that its key may no longer read, or decrypt.
+        if let Some(Swap { range, to: Replacement::Piece { id, .. } }) =
+            ready.first().map(|it| &it.swap)
+        {
+            let remote = store.extents().tiers().store()?;
+            let name = self.tier.piece_name(*id, nonce);
+            if let Err(problem) = copies::read_first_byte(&**remote, self.tier, &name).await {
+                let rejected = self.reject(range.version.clone(), "cannot be read", problem).await;
+                failure = rejected.err().or(failure);
+                ready.clear();
+            }
+        }
         if !ready.is_empty() {
             // A backup would have to retain the local bytes, and is aborted if those are too many.
             while reserved_at.is_some()
@@ -182,14 +194,23 @@ impl Transfer<'_> {
         let piece = Piece { class, nonce, is_first, block_len, checksums };
         let stored = StoredPiece { id, len: unit.range.len(), piece: piece.clone() };
         if let Err(problem) = put_verified(self.store, self.tier, stored, body.list).await {
-            self.probe().await?;
-            let version = unit.range.version;
-            let Some(name) = self.name_of(&version)? else { return Ok(None) };
-            let why = format!("the upload of {name} has failed: {problem}");
-            return Err(WorkError::Rejected { version, why });
+            return self.reject(unit.range.version, "has failed", problem).await.map(|()| None);
         }
         let swap = Swap { range: unit.range, to: Replacement::Piece { id, crc64, piece } };
         Ok(Some(Ready { swap, written: None }))
+    }
+
+    /// Fails with the error for an upload that is of no use, unless its version was deleted meanwhile.
+    async fn reject(
+        &self,
+        version: VersionKey,
+        what: &str,
+        problem: TierProblem,
+    ) -> Result<(), WorkError> {
+        self.probe().await?;
+        let Some(name) = self.name_of(&version)? else { return Ok(()) };
+        let why = format!("the upload of {name} {what}: {problem}");
+        Err(WorkError::Rejected { version, why })
     }
 
     async fn download(&self, unit: Unit) -> Result<Option<Ready>, WorkError> {

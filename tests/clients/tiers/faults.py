@@ -146,10 +146,16 @@ class Faults(TierCase):
         relay = self.relay()
         node, s3 = self.store_with_tier(relay.url)
         node.announced.extend([*OUTAGE, DAMAGED, "returns other bytes than were stored"])
+        spoil(relay, "^GET .*/data/", error(403, "AccessDenied"))
         bodies = {"a": put(s3, "a")}
-        await_tier(node, versions=1)
-        # MinIO verifies the checksum, so the upload is not read back.
-        self.assertEqual([it for it in relay.seen if it.startswith("GET") and "/data/" in it], [])
+        shown = await_tier(node, state="failing", versions=0, queued=1)
+        self.assertRegex(str(shown["problems"]), "cannot be read.*AccessDenied")
+        # MinIO verifies the checksum, so only one byte of the upload is read back.
+        lengths = []
+        relay.faults = {"^GET .*/data/": [lambda it: (lengths.append(len(it.body)), it)[1]] * 100}
+        await_tier(node, state="healthy", versions=1)
+        relay.faults.clear()
+        self.assertEqual(lengths, [1])
         for change in flipped, truncated, shortened:
             relay.spoil("^GET .*/data/", change)
             self.assert_reads(s3, bodies)
