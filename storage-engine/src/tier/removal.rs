@@ -19,7 +19,7 @@ use crate::store::Store;
 
 const REQUESTS_AT_ONCE: usize = 16;
 /// How many pages without a removal are read for each group and heartbeat. Backups can keep millions
-/// of rows waiting.
+/// of rows waiting, and so can a key that may not delete.
 const IDLE_PAGES_MAX: usize = 10;
 
 /// Walks through the deleted pieces of a tier again and again.
@@ -30,6 +30,8 @@ pub(super) struct Remover {
 }
 
 struct Due {
+    /// The key of its row.
+    key: Vec<u8>,
     id: ExtentId,
     nonce: u64,
     deleted_at: u64,
@@ -49,8 +51,8 @@ impl Remover {
             while idle_pages < IDLE_PAGES_MAX && store.world().clock.monotonic() < deadline {
                 let due = self.next_page(store, tier, group)?;
                 let due = without_backups(store, group, due)?;
-                idle_pages += usize::from(due.is_empty());
-                failure = remove(store, tier, group, &due).await?.or(failure);
+                let has_removed = self.remove(store, tier, group, &due, &mut failure).await?;
+                idle_pages += usize::from(!has_removed);
                 if !self.cursors.contains_key(&group) {
                     break;
                 }
@@ -84,13 +86,54 @@ impl Remover {
             if now.since(row.time) >= wait
                 && view.row::<GcRow>(&gc_key(row.position, id))?.is_none()
             {
-                due.push(Due { id, nonce: row.piece.nonce, deleted_at: row.position });
+                let (key, nonce) = (key.to_vec(), row.piece.nonce);
+                due.push(Due { key, id, nonce, deleted_at: row.position });
             }
             if number == page_len {
                 self.cursors.insert(group, key.to_vec());
             }
         }
         Ok(due)
+    }
+
+    /// Returns whether any file was removed, and sets `failure` to why the tier has kept one. Fails if
+    /// the tier is down.
+    async fn remove(
+        &mut self,
+        store: &Store,
+        tier: &Tier,
+        group: GroupId,
+        due: &[Due],
+        failure: &mut Option<TierProblem>,
+    ) -> Result<bool, WorkError> {
+        let remote = store.extents().tiers().store()?;
+        let (mut removed, mut tried) = (Vec::new(), 0);
+        for some in due.chunks(REQUESTS_AT_ONCE) {
+            let removed_before = removed.len();
+            let names: Vec<_> = some.iter().map(|it| tier.piece_name(it.id, it.nonce)).collect();
+            let requests: Vec<_> =
+                names.iter().map(|it| remote.remove(&tier.location, it)).collect();
+            for (piece, result) in some.iter().zip(join_all(requests).await) {
+                match result {
+                    Ok(()) => removed.push(piece.id),
+                    Err(problem) => *failure = Some(problem),
+                }
+            }
+            tried += some.len();
+            // The tier may be down. If it is not, the next page begins after these files.
+            if removed.len() == removed_before && tried < due.len() {
+                self.cursors.insert(group, due[tried - 1].key.clone());
+                break;
+            }
+        }
+        let (has_removed, has_kept) = (!removed.is_empty(), removed.len() < tried);
+        if has_removed {
+            propose(store, group, tier.class, TierCommand::Forget(removed)).await?;
+        }
+        if has_kept {
+            copies::probe(&**remote, tier).await?;
+        }
+        Ok(has_removed)
     }
 }
 
@@ -110,36 +153,4 @@ fn without_backups(
     let pins = backups::pins(store)?;
     due.retain(|piece| !pins.values().any(|pin| pin.covers(group, piece.id, piece.deleted_at)));
     Ok(due)
-}
-
-/// Returns why the last file that the tier kept was not removed. Fails if the tier is down.
-async fn remove(
-    store: &Store,
-    tier: &Tier,
-    group: GroupId,
-    due: &[Due],
-) -> Result<Option<TierProblem>, WorkError> {
-    let remote = store.extents().tiers().store()?;
-    let (mut removed, mut failure) = (Vec::new(), None);
-    for some in due.chunks(REQUESTS_AT_ONCE) {
-        let removed_before = removed.len();
-        let names: Vec<_> = some.iter().map(|it| tier.piece_name(it.id, it.nonce)).collect();
-        let requests: Vec<_> = names.iter().map(|it| remote.remove(&tier.location, it)).collect();
-        for (piece, result) in some.iter().zip(join_all(requests).await) {
-            match result {
-                Ok(()) => removed.push(piece.id),
-                Err(problem) => failure = Some(problem),
-            }
-        }
-        if removed.len() == removed_before {
-            break;
-        }
-    }
-    if !removed.is_empty() {
-        propose(store, group, tier.class, TierCommand::Forget(removed)).await?;
-    }
-    if failure.is_some() {
-        copies::probe(&**remote, tier).await?;
-    }
-    Ok(failure)
 }

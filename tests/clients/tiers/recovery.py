@@ -119,20 +119,23 @@ class Recovery(TierCase):
         unreadable = node.coffer("object", "unreadable", code=3)
         self.assertEqual([key in unreadable for key in bodies], [True, False], unreadable)
 
-    def test_a_file_that_cannot_be_deleted_holds_up_no_other(self):
+    def test_files_that_cannot_be_deleted_hold_up_no_others(self):
         relay = self.relay()
         node, s3 = self.store_with_tier(relay.url)
         node.announced.extend(OUTAGE)
         # New buckets go to different groups, whose files are removed one group after the other.
-        buckets = "data", "second"
+        buckets, keys = ("data", "second"), [str(it) for it in range(18)]
         s3.create_bucket(Bucket="second")
         for bucket in buckets:
-            put(s3, "a", 1000, Bucket=bucket)
-        await_tier(node, versions=2)
-        spoil(relay, f"^DELETE .*{min(self.files())}", error(403, "AccessDenied"))
+            for key in keys:
+                put(s3, key, 1000, Bucket=bucket)
+        await_tier(node, versions=36)
+        # As many as are requested at once.
+        kept = "|".join(sorted(self.files())[:16])
+        spoil(relay, f"^DELETE .*({kept})", error(403, "AccessDenied"))
         for bucket in buckets:
-            s3.delete_object(Bucket=bucket, Key="a")
-        await_tier(node, state="failing", versions=0, deletedFiles=1)
+            s3.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": it} for it in keys]})
+        await_tier(node, state="failing", versions=0, deletedFiles=16)
 
     def test_few_reads_wait_for_a_tier_that_hangs(self):
         relay = self.relay()
