@@ -12,9 +12,7 @@ use crate::metadata::tier::is_tiered;
 use crate::model::topology::LEVEL;
 use crate::object::copy::source::{Source, from_source};
 use crate::object::copy::{CopySource, NewMetadata};
-use crate::object::{
-    ChecksumKind, ETag, ObjectError, ReadCondition, ReadOptions, WriteCondition, find,
-};
+use crate::object::{ChecksumKind, ObjectError, ReadCondition, ReadOptions, WriteCondition, find};
 use crate::store::Store;
 
 /// A copy that has no key yet. It has the metadata of its source, and is encrypted as a new body of
@@ -75,21 +73,14 @@ pub(crate) async fn stage_copy(
     Ok(StagedCopy { metadata, bytes })
 }
 
-/// Only a [`Change::Move`] shares bytes in a tier, so a [`Change::Copy`] of them becomes a put. A move
-/// that need not or may not share any becomes a copy first.
+/// Only a [`Change::Move`] shares bytes in a tier, so a [`Change::Copy`] of them becomes a put.
 pub(super) async fn read_from_tier(
     store: &Store,
     bucket: &BucketRef,
     change: &mut Change,
 ) -> Result<(), ObjectError> {
-    if let Change::Move { key, from } = change
-        && !may_stay_in_tier(store, bucket, from, key)?
-    {
-        let (key, from, condition) = (key.clone(), from.clone(), WriteCondition::default());
-        *change = Change::Copy { key, from, etag: None, metadata: None, condition };
-    }
-    let Change::Copy { key, from, etag, metadata, condition } = change else { return Ok(()) };
-    let Some(version) = tiered_version(store, bucket, from, etag.as_ref())? else { return Ok(()) };
+    let Some(version) = tiered_source(store, bucket, change)? else { return Ok(()) };
+    let Change::Copy { key, from, metadata, condition, .. } = change else { return Ok(()) };
     let from = CopySource {
         bucket: bucket.clone(),
         key: from.clone(),
@@ -104,34 +95,34 @@ pub(super) async fn read_from_tier(
     Ok(())
 }
 
-/// Whether the current version of `from` has a class that allows a tier, also under the key `to`. The
-/// previous release cannot apply such a move.
-fn may_stay_in_tier(
+/// The source of a copy, if it is in a tier and has the entity tag. A move that need not or may not
+/// share any bytes there becomes a copy first.
+fn tiered_source(
     store: &Store,
     bucket: &BucketRef,
-    from: &ObjectKey,
-    to: &ObjectKey,
-) -> Result<bool, ObjectError> {
-    let target = find::target(store, bucket)?;
-    let Ok(find::Found { row, .. }) = find::version(&target, from, None) else { return Ok(false) };
-    Ok(row.class != 0
-        && store.cluster().is_none_or(|cluster| cluster.topology().level >= LEVEL)
-        && !store.residents()?.has(target.bucket, to, &row))
-}
-
-/// The current version of a key, if it is in a tier and has the entity tag.
-fn tiered_version(
-    store: &Store,
-    bucket: &BucketRef,
-    key: &ObjectKey,
-    etag: Option<&ETag>,
+    change: &mut Change,
 ) -> Result<Option<VersionSeq>, ObjectError> {
-    let target = find::target(store, bucket)?;
-    let Ok(find::Found { seq, row, .. }) = find::version(&target, key, None) else {
+    let (Change::Move { key, from } | Change::Copy { key, from, .. }) = &*change else {
         return Ok(None);
     };
-    let is_meant = etag.is_none_or(|etag| *etag == row.etag.to_etag());
-    Ok((is_meant && is_tiered(&target.view, target.bucket, &row)?).then_some(seq))
+    let target = find::target(store, bucket)?;
+    let found = find::version(&target, from, None).ok();
+    if matches!(&*change, Change::Move { .. }) {
+        // The previous release cannot apply a move.
+        if let Some(find::Found { row, .. }) = &found
+            && row.class != 0
+            && store.cluster().is_none_or(|cluster| cluster.topology().level >= LEVEL)
+            && !store.residents()?.has(target.bucket, key, row)
+        {
+            return Ok(None);
+        }
+        let (key, from, condition) = (key.clone(), from.clone(), WriteCondition::default());
+        *change = Change::Copy { key, from, etag: None, metadata: None, condition };
+    }
+    let Some(find::Found { seq, row, .. }) = found else { return Ok(None) };
+    let is_other =
+        matches!(&*change, Change::Copy { etag: Some(etag), .. } if *etag != row.etag.to_etag());
+    Ok((!is_other && is_tiered(&target.view, target.bucket, &row)?).then_some(seq))
 }
 
 impl StagedCopy {

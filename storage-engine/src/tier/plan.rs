@@ -27,6 +27,8 @@ pub(super) struct Goal {
     pub(super) direction: Direction,
     pub(super) piece_max: u64,
     pub(super) residents: Residents,
+    /// Whether only resident versions come back.
+    pub(super) is_for_residents: bool,
 }
 
 /// A range that becomes one extent.
@@ -37,10 +39,9 @@ pub(super) struct Unit {
 }
 
 /// A version that exists, and that the goal applies to.
-pub(super) struct Candidate {
-    pub(super) bucket: BucketId,
-    pub(super) row: VersionRow,
-    is_resident: bool,
+struct Candidate {
+    bucket: BucketId,
+    row: VersionRow,
 }
 
 impl Goal {
@@ -50,10 +51,11 @@ impl Goal {
         direction: Direction,
     ) -> Result<Self, MetadataError> {
         let piece_max = PIECE_FRAGMENTS * store.limits().fragment_max as u64;
-        Ok(Self { class, direction, piece_max, residents: store.residents()? })
+        let residents = store.residents()?;
+        Ok(Self { class, direction, piece_max, residents, is_for_residents: false })
     }
 
-    pub(super) fn candidate(
+    fn candidate(
         &self,
         view: &IndexView,
         version: &[u8],
@@ -66,9 +68,13 @@ impl Goal {
         let exists = query::bucket(view, bucket)?.is_some_and(|it| seq > it.floor(&key));
         let is_resident = self.residents.has(bucket, &key, &row);
         let applies = self.may_apply(&row)
-            && (self.direction == Direction::Back
-                || (!is_resident && view.row::<RestoreRow>(&RestoreRow::key(version))?.is_none()));
-        Ok((exists && applies).then_some(Candidate { bucket, row, is_resident }))
+            && match self.direction {
+                Direction::Back => is_resident || !self.is_for_residents,
+                Direction::Out => {
+                    !is_resident && view.row::<RestoreRow>(&RestoreRow::key(version))?.is_none()
+                }
+            };
+        Ok((exists && applies).then_some(Candidate { bucket, row }))
     }
 
     /// A version can be in the tier of an earlier class, but never if it has the standard one.
@@ -86,7 +92,7 @@ impl Goal {
         version: &[u8],
         from_part: u16,
     ) -> Result<Option<(Vec<Unit>, u16)>, MetadataError> {
-        let Some(Candidate { bucket, row, .. }) = self.candidate(view, version)? else {
+        let Some(Candidate { bucket, row }) = self.candidate(view, version)? else {
             return Ok(None);
         };
         let Some(parts) = &row.parts else {
@@ -166,9 +172,7 @@ impl Goal {
                 };
                 let row = VersionRow::decode(&value)?;
                 if goal.may_apply(&row) && goal.has_work(&view, &key)? {
-                    let is_resident = goal.candidate(&view, &key)?.is_some_and(|it| it.is_resident);
-                    let (key, size) = (key.to_vec(), row.stored_size);
-                    page.versions.push(ScannedVersion { key, size, is_resident });
+                    page.versions.push(ScannedVersion { key: key.to_vec(), size: row.stored_size });
                 }
                 (*key).clone_into(page.next.get_or_insert_default());
             }
@@ -181,7 +185,6 @@ impl Goal {
 pub(super) struct ScannedVersion {
     pub(super) key: VersionKey,
     pub(super) size: u64,
-    pub(super) is_resident: bool,
 }
 
 /// A page of a scan. It can be empty although more follow.

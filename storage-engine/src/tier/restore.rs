@@ -86,7 +86,7 @@ pub(super) async fn bring_back_residents(
     goal: &Goal,
     scanned: &mut BTreeSet<Vec<u8>>,
 ) -> Result<(), MetadataError> {
-    let back = Goal { direction: Direction::Back, ..goal.clone() };
+    let back = Goal { direction: Direction::Back, is_for_residents: true, ..goal.clone() };
     let stems: Vec<_> = goal.residents.stems().collect();
     for (group, stem) in &stems {
         let may_have_any = !scanned.contains(stem)
@@ -96,11 +96,9 @@ pub(super) async fn bring_back_residents(
             let page = back.scan(store, *group, stem, after).await?;
             let until = store.lifecycle().day().after(store.world().clock.wall(), RESIDENT_DAYS);
             for version in page.versions {
-                if version.is_resident {
-                    // Uploads wait for this, so a full drive must not reject it.
-                    let command = TierCommand::Restore { version: version.key, until };
-                    propose(&store.urgent(), *group, goal.class, command).await?;
-                }
+                // Uploads wait for this, so a full drive must not reject it.
+                let command = TierCommand::Restore { version: version.key, until };
+                propose(&store.urgent(), *group, goal.class, command).await?;
             }
             next = page.next;
         }
