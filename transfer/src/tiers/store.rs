@@ -81,13 +81,22 @@ fn problem(error: S3Error) -> TierProblem {
 }
 
 /// Whether the server rejects an upload with a wrong checksum. It must have accepted one with a right
-/// checksum before. Fails if the response does not tell.
+/// checksum before. Fails if another attempt may tell more.
 pub(super) async fn test_checksums(client: &S3Client, key: &str) -> Result<bool, S3Error> {
     let mut headers = HeaderMap::new();
     headers.insert("content-md5", WRONG_MD5);
     match client.put(key, &headers, &[Bytes::from_static(b"coffer test")]).await {
-        Ok(_) => client.delete(key).await.map(|()| false),
+        Ok(_) => {
+            // The result stands, and the next test replaces the file.
+            let _ = client.delete(key).await;
+            Ok(false)
+        }
         Err(error) if is_wrong_digest(&error) => Ok(true),
+        Err(error @ S3Error::Rejected(_))
+            if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::InvalidInput) =>
+        {
+            Ok(false)
+        }
         Err(error) => Err(error),
     }
 }
