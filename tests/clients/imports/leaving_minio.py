@@ -398,7 +398,11 @@ class Leftovers(WithTwoBuckets):
     def test_what_was_created_here_during_the_move_has_to_be_deleted_or_kept(self):
         self.new.create_bucket(Bucket="older")
         self.store.coffer("user", "create", "older")
+        self.mc(f"admin user add old tester {key_of('tester').secret}")
         imported(self.store, "minio", "old")
+        # The tester of the rehearsal has only the name of the imported one.
+        self.mc("admin user remove old tester")
+        self.store.coffer("user", "delete", "tester", "--yes")
         for bucket in "rehearsed", "shared":
             self.new.create_bucket(Bucket=bucket)
             self.new.put_object(Bucket=bucket, Key="test", Body=b"rehearsal")

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use coffer_access::directory::Directory;
 use coffer_access::record::target::IMPORT_STATE;
-use coffer_access::{AccessKey, documents};
+use coffer_access::{AccessKey, User, documents};
 use coffer_storage_engine::documents::PutDocument;
 use coffer_types::{AccountId, GroupName, PolicyName};
 
@@ -40,9 +40,10 @@ impl Ledger {
         Ok(Self { sources: stored.clone(), stored })
     }
 
-    /// Whether an import from any source has created an entry of this name.
-    pub(super) fn has(&self, entry: &str) -> bool {
-        self.stored.values().any(|entries| entries.contains_key(entry))
+    /// Whether an import from any source has created this user, and not just one of its name.
+    pub(super) fn has(&self, user: &User) -> bool {
+        let (entry, id) = (format!("user/{}", user.name), user.id.to_string());
+        self.stored.values().any(|entries| entries.get(&entry) == Some(&id))
     }
 
     /// Takes out the entries of this import's source: those that still exist, and the users and keys

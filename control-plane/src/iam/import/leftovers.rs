@@ -23,7 +23,7 @@ impl Iam {
             user.account.id == account
                 && user.external.is_none()
                 && user.registration.is_none()
-                && !ledger.has(&format!("user/{}", user.name))
+                && !ledger.has(user)
         };
         let is_older = |id: &UserId| {
             directory.users.get(id).is_some_and(|it| is_local(it) && it.created < since)
