@@ -37,7 +37,25 @@ struct Plan {
     rows: usize,
 }
 
+/// A commit with new bytes, or with a copy that was staged, ends an upload.
 pub(crate) async fn commit(
+    store: &Store,
+    bucket: &BucketRef,
+    changes: Vec<Change>,
+) -> Result<(), CommitError> {
+    let is_upload = changes
+        .iter()
+        .any(|it| matches!(it, Change::Put { .. } | Change::Part { .. } | Change::Refer { .. }));
+    let result = propose(store, bucket, changes).await;
+    match &result {
+        Ok(()) if is_upload => store.count_upload(None),
+        Err(CommitError::Failed(error)) if is_upload => store.count_upload(Some(error.kind())),
+        _ => {}
+    }
+    result
+}
+
+async fn propose(
     store: &Store,
     bucket: &BucketRef,
     mut changes: Vec<Change>,

@@ -25,6 +25,9 @@ pub use drives::{DriveReport, DriveState, Safety};
 pub struct EngineStatus {
     /// Why writes are refused or have to wait; `None` if they are accepted.
     pub write_refusal: Option<String>,
+    /// Whether most of the latest uploads were rejected for lack of space. That may be due to one
+    /// client's large uploads, so it does not mean that others would be.
+    pub rejects_most_uploads: bool,
     /// Segment files that are missing, and damaged versions that were found since startup and still
     /// exist: one sentence each.
     pub damage: Vec<String>,
@@ -96,6 +99,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         status.damage = store.drives().first().shards().gone();
     }
     status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
+    status.rejects_most_uploads = store.rejects_most_uploads();
     status.packed_extents = store.maintenance().packed.load(Ordering::Relaxed);
     status.clock_jump = store.clock_history().alert();
     status.drives = drives::reports(store);
@@ -159,12 +163,7 @@ fn write_refusal(store: &Store) -> Option<String> {
         let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
         Some(format!("some writes are delayed or rejected for now: {why}"))
     };
-    let recent = || {
-        let text = "most of the latest uploads were rejected because a drive is full: delete \
-                    something or add space";
-        store.rejects_most_uploads().then(|| text.to_owned())
-    };
-    failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store)).or_else(recent)
+    failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store))
 }
 
 /// The size of all index files and dumps.

@@ -3,7 +3,7 @@
 use coffer_mgmt_api::{Alert, AlertKind, Drives, Severity};
 use coffer_storage_engine::keys::KeyServiceStatus;
 
-use crate::observability::health::{BackupHealth, Health};
+use crate::observability::health::{BackupHealth, Health, MOST_UPLOADS_REJECTED};
 
 const EPHEMERAL: &str = "this server is ephemeral: all data is deleted when it stops";
 const SLOWED: &str = "writes are slowed down until the indexes have caught up";
@@ -74,6 +74,10 @@ fn of_key_service(status: &KeyServiceStatus) -> Option<Alert> {
 /// The engine's message says what to do, unless it is about space.
 fn writes_refused(why: String) -> Alert {
     let alert = Alert::new(AlertKind::WritesRefused, why);
+    // One client can cause this, with an upload that does not fit.
+    if alert.message == MOST_UPLOADS_REJECTED {
+        return Alert { severity: Severity::Warning, ..alert };
+    }
     if alert.message.contains("full") {
         return alert;
     }
@@ -200,6 +204,15 @@ mod tests {
     fn an_unreadable_status_is_not_taken_for_one_drive() {
         let unreadable = Health { protection: None, ..health(EngineStatus::default(), &[]) };
         assert_eq!(kinds(&unreadable), ["noBackup"]);
+    }
+
+    #[test]
+    fn uploads_that_do_not_fit_fail_a_check_but_are_not_critical() {
+        let status = EngineStatus { rejects_most_uploads: true, ..EngineStatus::default() };
+        let report = health(status, &[]);
+        assert_eq!(report.failing_checks, ["free_space", "writes"]);
+        let alerts = of_health(&report, false, 85);
+        assert_eq!((&*alerts[0].kind, alerts[0].severity), ("writesRefused", Severity::Warning));
     }
 
     #[test]

@@ -511,7 +511,7 @@ impl Lifecycle {
         let status = status.and_then(Result::ok);
         let failure = vitals.and_then(|vitals| (vitals.failure)());
         let has_failed = failure.is_some();
-        let refusal = || status.as_ref().and_then(|status| status.write_refusal.clone());
+        let refusal = || status.as_ref().and_then(write_refusal_of);
         let write_refusal = failure.map(|failure| failure.why).or_else(refusal);
         let protection = status.as_ref().map(coffer_mgmt_server::shown_drives);
         let is_exposed = protection.as_ref().is_some_and(|it| it.redundancy.is_some() && !it.safe);
@@ -568,6 +568,15 @@ impl Lifecycle {
         health.failing_checks = failing.map(|check| check.name).collect();
         health
     }
+}
+
+/// What the report says about writes if only the latest uploads show a lack of space.
+pub(super) const MOST_UPLOADS_REJECTED: &str =
+    "most of the latest uploads were rejected because a drive is full: delete something or add space";
+
+fn write_refusal_of(status: &EngineStatus) -> Option<String> {
+    let recent = || status.rejects_most_uploads.then(|| MOST_UPLOADS_REJECTED.to_owned());
+    status.write_refusal.clone().or_else(recent)
 }
 
 /// Whether objects cannot be read because the key service is out of reach. A revocation is deliberate.

@@ -74,7 +74,11 @@ fn a_drive_that_is_full_for_large_objects_alone_says_so_until_space_is_back() {
 fn a_store_says_for_a_while_that_it_has_rejected_most_uploads() {
     let world = TestWorld::new();
     let store = opened(&world);
-    let is_reported = || crate::status::read(&store).expect("read").write_refusal.is_some();
+    let is_reported = || {
+        let status = crate::status::read(&store).expect("read");
+        assert_eq!(status.write_refusal, None, "there is space for other uploads");
+        status.rejects_most_uploads
+    };
     let count = |error, uploads| (0..uploads).for_each(|_| store.count_upload(error));
     count(Some(ErrorKind::Full), 2);
     count(Some(ErrorKind::Invalid), 5);
