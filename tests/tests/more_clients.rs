@@ -532,7 +532,7 @@ fn replication_to_minio_and_garage() {
     let Some(script) = with_other_stores(coffer_tests::event_script("to_other_stores.py")) else {
         return;
     };
-    script.passes(13, 2 * LIMIT);
+    script.passes(14, 2 * LIMIT);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 import unittest
 
-from delivery import control, migration, replicate, settled, status_when
+from delivery import control, error, migration, replicate, settled, status_when
 from ledger import check_ledger, crashes, elections
 from other_stores import OtherStore
 from replication_cases import KIND, AnyDestination
@@ -47,6 +47,26 @@ class ToMinio(AnyDestination, OtherStore):
             *(s3.head_object(Bucket=bucket, Key="a")["ETag"] for s3 in (self.far, self.s3))
         )
 
+    def test_a_lock_that_is_not_confirmed_is_not_current(self):
+        for name, response, cause in [
+            ("retention", error(404, "NoSuchObjectLockConfiguration"), "does not keep"),
+            ("legal-hold", error(403, "AccessDenied"), "s3:GetObjectLegalHold"),
+        ]:
+            bucket = self.create(ObjectLockEnabledForBucket=True)
+            replicate(self.store, bucket, "far")
+            self.addCleanup(self.relay.faults.clear)
+            self.relay.spoil(f"^GET /{bucket}/a.*{name}", response, 1000)
+            # Tags that the key may not read count as kept.
+            self.relay.spoil(f"^GET /{bucket}/a.*tagging", error(403, "AccessDenied"), 1000)
+            lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockLegalHoldStatus": "ON"}
+            self.put("a", Tagging="x=y", ObjectLockRetainUntilDate=migration.in_days(1), **lock)
+            status = status_when(self.store, bucket, KIND, lambda it: it["failed"])
+            self.assertIn(cause, status["failures"][0]["error"])
+            self.assertEqual((status["state"], self.status_of("a")), ("failing", "FAILED"))
+            del self.relay.faults[f"^GET /{bucket}/a.*{name}"]
+            control(self.store, bucket, KIND, "retry")
+            self.assert_same(bucket)
+
     def test_crashes(self):
         check_ledger(self, [self.store], self.url, crashes(*[self.store] * 5))
 
@@ -76,6 +96,12 @@ class ToGarage(OtherStore):
             }
 
         self.assertEqual(objects(self.old), objects(s3))
+        s3.put_object(Bucket="plain", Key="tagged", Body=b"1", Tagging="x=y")
+        status = status_when(self.store, "plain", KIND, lambda it: it["failed"])
+        self.assertIn("does not keep", status["failures"][0]["error"])
+        self.assertIn("tagged", objects(self.old))
+        s3.delete_object_tagging(Bucket="plain", Key="tagged")
+        settled(self.store, "plain")
         s3.put_object(Bucket="plain", Key="secret", Body=b"1", ServerSideEncryption="AES256")
         status_when(self.store, "plain", KIND, lambda it: it["failed"])
         self.assertNotIn("secret", objects(self.old))

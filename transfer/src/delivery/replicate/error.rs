@@ -40,6 +40,12 @@ pub(super) enum ReplicationError {
         "the destination does not confirm that it encrypts, so encrypted versions stay here until a retry is requested"
     )]
     Unencrypted,
+    #[error("the destination has the version, but does not keep its `{0}`")]
+    NotKept(&'static str),
+    #[error(
+        "the lock of the replica cannot be confirmed: allow the target's key s3:GetObjectRetention and s3:GetObjectLegalHold"
+    )]
+    HiddenLock,
     #[error(
         "the destination lacks a version below newer ones, and cannot insert it: delete the key's versions there, and all are sent again"
     )]

@@ -314,10 +314,12 @@ impl<'a> Run<'a> {
         if sends_acl {
             self.send_acl(version).await?;
         }
-        // A Coffer store may have had it already, with older attributes, which are then sent again.
-        let may_differ = self.plain.is_none()
-            && self.may_be_there()
-            && version.attributes != SharedAttributes::default();
+        // Attributes that may differ are sent again.
+        let may_differ = match self.plain {
+            Some(object) => !object.has_kept(&id, &version.attributes).boxed().await,
+            // A Coffer store may have had it already, with older ones.
+            None => self.may_be_there() && version.attributes != SharedAttributes::default(),
+        };
         let attributes = (!may_differ).then(|| version.attributes.clone());
         self.store(version, Some(id), attributes).await
     }
@@ -339,6 +341,8 @@ impl<'a> Run<'a> {
         if attributes.as_ref() == Some(&version.attributes) || stays {
             return Ok(());
         }
+        // Tags that fail must not hold back a lock.
+        let mut outcome = Ok(());
         for (mut change, time) in
             content::changes(&attributes.unwrap_or_default(), &version.attributes)
         {
@@ -351,9 +355,12 @@ impl<'a> Run<'a> {
                 *bypass_governance = true;
                 result = self.change(&identity, &id, &change, time).boxed().await.or(result);
             }
-            result?;
-            self.note("Attributes", &id, 0);
+            if result.is_ok() {
+                self.note("Attributes", &id, 0);
+            }
+            outcome = outcome.and(result);
         }
+        outcome?;
         self.store(version, Some(id), Some(version.attributes.clone())).await
     }
 
@@ -427,7 +434,11 @@ impl<'a> Run<'a> {
                     && (removed != VersionId::Null || current.version.as_deref() == newest.remote())
             }
         };
-        if is_right { Ok(()) } else { self.add(&mut newest, rule, None).await }
+        if is_right {
+            return Ok(());
+        }
+        self.add(&mut newest, rule, None).await?;
+        self.update_attributes(&mut newest).await
     }
 
     pub(super) async fn store(

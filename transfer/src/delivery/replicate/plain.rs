@@ -6,22 +6,26 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use coffer_connectors::s3::{S3Document, S3Error, Write};
+use coffer_s3_gateway::foreign;
 use coffer_s3_gateway::replication::plain::{attribute_request, upload_headers};
 use coffer_s3_gateway::replication::protocol::Content;
-use coffer_storage_engine::attributes::AttributeChange;
-use coffer_storage_engine::feed::VersionIdentity;
+use coffer_storage_engine::attributes::{AttributeChange, Tag};
+use coffer_storage_engine::feed::{SharedAttributes, VersionIdentity};
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{VersionId, VersionInfo};
+use coffer_types::Timestamp;
 use futures::{StreamExt, TryStreamExt, stream};
 use hyper::Method;
 use hyper::header::{HeaderMap, HeaderValue};
 use quick_xml::escape::escape;
 
+use super::content::changes;
+use super::error::ReplicationError::NotKept;
 use super::error::{ReplicationError, Result};
 use super::matching::{self, NO_COPY};
 use super::remote::Remote;
-use crate::source::header;
 use crate::source::xml::Element;
+use crate::source::{self, Address, header};
 
 /// The largest object in one piece, and the largest part.
 pub(super) const PIECE_MAX: u64 = 5 << 30;
@@ -83,24 +87,77 @@ impl Object<'_> {
         unless_missing(self.send(Method::DELETE, &query, HeaderMap::new(), Bytes::new()).await)
     }
 
+    /// Whether a new replica has the tags and locks of its upload. Some stores ignore those headers.
+    pub(super) async fn has_kept(self, id: &str, attributes: &SharedAttributes) -> bool {
+        let none = SharedAttributes { changed: attributes.changed, ..SharedAttributes::default() };
+        for (change, _) in changes(&none, attributes) {
+            if self.confirm(id, &change).await.is_err() {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Fails unless the replica has the change afterwards.
     pub(super) async fn change(self, id: &str, change: &AttributeChange) -> Result<()> {
-        let has_ended = change
-            .retention()
-            .is_some_and(|it| it.until <= self.remote.worker.activity.world.clock.wall());
-        let Some((name, document)) =
-            attribute_request(change).filter(|_| !has_ended && id != NO_COPY)
-        else {
-            return Ok(());
-        };
+        let Some((name, document)) = self.request(id, change) else { return Ok(()) };
         let mut headers = HeaderMap::new();
         if let AttributeChange::Retention { bypass_governance: true, .. } = change {
             headers.insert("x-amz-bypass-governance-retention", HeaderValue::from_static("true"));
         }
         let mut query = vec![(name, "")];
-        query.extend(
-            (self.remote.traits().is_versioned || id != "null").then_some(("versionId", id)),
-        );
-        unless_missing(self.send(Method::PUT, &query, headers, document).await)
+        query.extend(self.version(id).map(|id| ("versionId", id)));
+        let write = async move {
+            // A store that does not know the subresource could take the document for the object.
+            if self.has(id, name, &document).await? == Some(true) {
+                return Ok(());
+            }
+            match self.send(Method::PUT, &query, headers, document).await {
+                Err(error) if matches!(error.rejection(), Some((501, _))) => Err(NotKept(name)),
+                Err(error) => Err(error),
+                Ok(_) => self.confirm(id, change).await,
+            }
+        };
+        unless_missing(Box::pin(write).await)
+    }
+
+    /// The subresource and the document of a change, unless there is nothing to send.
+    fn request(self, id: &str, change: &AttributeChange) -> Option<(&'static str, Bytes)> {
+        let now = self.remote.worker.activity.world.clock.wall();
+        let has_ended = change.retention().is_some_and(|it| it.until <= now);
+        attribute_request(change).filter(|_| !has_ended && id != NO_COPY)
+    }
+
+    /// The id that requests name a version by.
+    fn version(self, id: &str) -> Option<&str> {
+        (self.remote.traits().is_versioned || id != "null").then_some(id)
+    }
+
+    /// A store that has a permission for reading tags supports them, so only a lock has to be seen.
+    async fn confirm(self, id: &str, change: &AttributeChange) -> Result<()> {
+        let Some((name, document)) = self.request(id, change) else { return Ok(()) };
+        let is_lock = change.retention().is_some()
+            || matches!(change, AttributeChange::LegalHold(hold) if hold.is_on);
+        match self.has(id, name, &document).await? {
+            Some(false) => Err(NotKept(name)),
+            None if is_lock => Err(ReplicationError::HiddenLock),
+            Some(true) | None => Ok(()),
+        }
+    }
+
+    /// Whether a subresource says the same as a document; `None` if the key may not read it.
+    async fn has(self, id: &str, name: &'static str, document: &[u8]) -> Result<Option<bool>> {
+        let address = Address { key: self.key, version: self.version(id) };
+        let found = match self.remote.bucket.attribute(address, name).await {
+            Err(S3Error::Rejected(it)) if it.status == 403 => return Ok(None),
+            other => other?,
+        };
+        let wanted = Element::parse(document)?;
+        // Any other document is the object itself. Some stores begin the name with `ObjectLock`.
+        if found.as_ref().is_some_and(|it| !it.name.ends_with(wanted.name.as_str())) {
+            return Err(NotKept(name));
+        }
+        Ok(Some(meaning(&found.unwrap_or_default()) == meaning(&wanted)))
     }
 
     async fn in_parts(
@@ -235,7 +292,16 @@ fn add_md5(headers: &mut HeaderMap, digest: [u8; 16]) {
     );
 }
 
-fn unless_missing(result: Result<S3Document>) -> Result<()> {
+/// What a document of tags, of a legal hold or of a retention says. Some stores keep only the seconds
+/// of a date.
+fn meaning(root: &Element) -> (Vec<Tag>, bool, String, Option<u64>) {
+    let (mut tags, mode) = (source::tags(root), root.text("Mode").trim().to_ascii_uppercase());
+    tags.sort();
+    let until = foreign::date(root.text("RetainUntilDate").trim()).filter(|_| !mode.is_empty());
+    (tags, root.text("Status").trim() == "ON", mode, until.map(Timestamp::as_secs))
+}
+
+fn unless_missing<T>(result: Result<T>) -> Result<()> {
     match result {
         Err(error) if !matches!(error.rejection(), Some((404, "NoSuchKey" | "NoSuchVersion"))) => {
             Err(error)
