@@ -24,6 +24,11 @@ fn clients_go_on_while_nodes_fail() {
 }
 
 #[test]
+fn a_paused_node_does_not_blame_the_others() {
+    cluster_script("failures.py").arg("Pause").passes(1, LIMIT);
+}
+
+#[test]
 fn a_node_that_is_cut_off_serves_nothing_and_catches_up() {
     if cluster_script("namespaces.py").start().wait().is_ok_and(|status| status.success()) {
         cluster_script("failures.py").arg("CutOff.test_the_leader").passes(1, LIMIT);

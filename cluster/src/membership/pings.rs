@@ -1,6 +1,8 @@
 //! Every node pings every other, for ever, and tells its engine who is up.
 
 use std::collections::btree_map::Entry;
+use std::future::pending;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,11 +62,11 @@ fn publish(member: &Member) {
 }
 
 async fn keep_pinging(member: Arc<Member>, node: NodeId) {
-    let mut pinger = Pinger { member: &member, node, heard_at: None };
+    let mut pinger = Pinger { member: &member, node, silence: None };
     while let Some(peer) = member.peer(node) {
         if let Err(error) = pinger.session(&peer).await {
             pinger.note_failure(&peer, error);
-            member.sleep(pinger.timeout().min(PING_EVERY)).await;
+            pinger.wait(PING_EVERY, pending::<()>()).await;
         }
     }
 }
@@ -72,30 +74,45 @@ async fn keep_pinging(member: Arc<Member>, node: NodeId) {
 struct Pinger<'a> {
     member: &'a Member,
     node: NodeId,
-    /// `None` while the node is away.
-    heard_at: Option<Duration>,
+    /// For how long this process has waited since the node's last response; `None` while it is away.
+    silence: Option<Duration>,
 }
 
 impl Pinger<'_> {
-    /// The time until the node is away. If this process was paused, the node still gets a chance.
+    /// The time until the node is away, but enough for one attempt.
     fn timeout(&self) -> Duration {
-        let silence = self.heard_at.map(|at| self.member.now().saturating_sub(at));
-        AWAY_AFTER.saturating_sub(silence.unwrap_or_default()).max(PING_EVERY)
+        AWAY_AFTER.saturating_sub(self.silence.unwrap_or_default()).max(PING_EVERY)
+    }
+
+    /// The result of `work`, or `None` after `limit`. It waits in steps, and a step that ends late
+    /// counts no more than the others: a process that was paused has learned nothing about its peers.
+    async fn wait<T>(&mut self, limit: Duration, work: impl Future<Output = T>) -> Option<T> {
+        let mut work = pin!(work);
+        let (member, mut left) = (self.member, limit);
+        while !left.is_zero() {
+            let (began, step) = (member.now(), left.min(PING_EVERY));
+            let result = timeout(&*member.client.world.runtime, step, work.as_mut()).await;
+            let took = if result.is_some() { member.now().saturating_sub(began) } else { step };
+            self.silence = self.silence.map(|silence| silence + took.min(step));
+            if result.is_some() {
+                return result;
+            }
+            left = left.saturating_sub(step);
+        }
+        None
     }
 
     /// Pings on one channel until that fails, or the node moves or is removed.
     async fn session(&mut self, peer: &Peer) -> Result<(), NetworkError> {
         let member = self.member;
-        let runtime = &*member.client.world.runtime;
         let open = member.client.network.open(peer, Service::Membership);
-        let mut channel =
-            timeout(runtime, self.timeout(), open).await.ok_or_else(no_response)??;
+        let mut channel = self.wait(self.timeout(), open).await.ok_or_else(no_response)??;
         while member.peer(self.node).as_ref() == Some(peer) {
             let asked_at = member.now();
-            let response = timeout(runtime, self.timeout(), exchange(member, &mut channel)).await;
+            let response = self.wait(self.timeout(), exchange(member, &mut channel)).await;
             self.note_response(peer, response.ok_or_else(no_response)??, asked_at);
             // Reading meanwhile notices at once when the node stops.
-            if let Some(frame) = timeout(runtime, PING_EVERY, channel.receive_frame()).await {
+            if let Some(frame) = self.wait(PING_EVERY, channel.receive_frame()).await {
                 return Err(frame.err().unwrap_or(NetworkError::Malformed));
             }
         }
@@ -107,7 +124,7 @@ impl Pinger<'_> {
         // A node that is behind may know of this node's removal, but not of its readmission.
         let is_behind = pong.report.epoch < member.topology().epoch;
         member.engine.note_drive_report(self.node, &pong.drives);
-        if self.heard_at.replace(member.now()).is_none() {
+        if self.silence.replace(Duration::ZERO).is_none() {
             tracing::info!(node = %self.node, address = peer.address, "a node is up");
         }
         if let Some(record) = lock(&member.peers).get_mut(&self.node) {
@@ -138,11 +155,11 @@ impl Pinger<'_> {
         let now = self.member.now();
         // A connection may break while both nodes are fine. Every other error comes from the peer.
         let is_silence = matches!(error, NetworkError::Unreachable(_));
-        if is_silence && self.heard_at.is_some_and(|at| now < at + AWAY_AFTER) {
+        if is_silence && self.silence.is_some_and(|silence| silence < AWAY_AFTER) {
             return;
         }
         if let Some(record) = lock(&self.member.peers).get_mut(&self.node) {
-            if self.heard_at.take().is_some() {
+            if self.silence.take().is_some() {
                 let reason = advice(&error);
                 tracing::info!(node = %self.node, address = peer.address, reason, "a node is offline");
             }

@@ -197,6 +197,33 @@ class Failover(Outages):
         self.freeze(self.cluster.leader(), seconds=0)
 
 
+class Pause(unittest.TestCase):
+    def test_a_leader_that_wakes_up_does_not_take_the_others_for_offline(self):
+        with Cluster(3) as cluster:
+            prepare(cluster)
+            leader, followers = cluster.leader(), cluster.followers()
+            # More than the buffers of its connection hold, so that it goes on after the pause.
+            body = content("film", 32 << 20)
+            put(leader, "film", body).expect(200)
+            download = leader.s3().get_object(Bucket=BUCKET, Key="film")["Body"]
+            known = len(leader.log())
+            leader.freeze()
+            wait("it is offline", lambda: all(is_away(leader, it) for it in followers))
+            # The others are slow to respond, as under load, but for less than makes them offline.
+            for node in followers:
+                node.freeze()
+            leader.thaw()
+            late = threading.Timer(1.8, lambda: [node.thaw() for node in followers])
+            late.start()
+            try:
+                time.sleep(0.6)
+                self.assertTrue(download.read() == body)
+            finally:
+                late.join()
+            cluster.wait_healthy()
+            self.assertNotIn("a node is offline", leader.log()[known:])
+
+
 class FullLoad(Outages):
     CLIENTS, PAUSE = 16, 0
 
