@@ -58,6 +58,10 @@ fn publish(member: &Member) {
     let own = PeerState { is_log_full: member.replica.is_log_full(), ..PeerState::default() };
     liveness.insert(member.id.node, own);
     member.liveness.set(liveness);
+    // The last report of a node that is away counts too.
+    let mut reports = peers.values().filter_map(|peer| peer.report.as_ref());
+    let any_encrypts = reports.any(|report| report.encrypts_by_default);
+    member.engine.encrypt_by_default(member.config.encrypts_by_default || any_encrypts);
     member.raft.avoid_leading(is_own_clock_wrong(&peers) || member.replica.is_hung());
 }
 

@@ -64,6 +64,23 @@ class StoreKey(NodeCase):
         self.assertEqual(list(Path(node.drives[0]).glob("store.key*")), [])
         self.assertNotIn(Path(file).read_text(), node.log() + node.coffer("audit", "list", "--json"))
 
+    def test_a_key_that_may_be_the_last_copy_stays_and_is_named(self):
+        node = self.node()
+        file = Path(node.drives[0], "store.key")
+        node.kill()
+        node.environment["COFFER_STORE_KEY"] = file.read_bytes()[16:48].hex()
+        node.environment = {k: v for k, v in node.environment.items() if "_ROOT_" not in k}
+        node.start()
+
+        def alerts():
+            listed = node.manage("GET", "alerts").expect(200).json()["alerts"]
+            return {it["id"]: it["message"] for it in listed}
+
+        self.assertIn("store.key", wait("an alert", lambda: alerts().get("keyService:store-key")))
+        self.assertIn("keyService:root-key", alerts())
+        file.unlink()
+        wait("the alert ends", lambda: "keyService:store-key" not in alerts())
+
     def test_backups_stay_restorable(self):
         node, target = self.node(), str(self.directory / "backups")
         node.announced.append("--passphrase-file")
