@@ -572,6 +572,8 @@ pub(crate) const CONFIG_VARIABLE: &str = "COFFER_CONFIG";
 pub(crate) const STORE_KEY_VARIABLE: &str = "COFFER_STORE_KEY";
 /// Access keys for the users in `provision.users`.
 pub(crate) const PROVISION_KEYS_VARIABLE: &str = "COFFER_PROVISION_KEYS";
+/// What trusted proxies send with each request.
+pub(crate) const PROXY_SECRET_VARIABLE: &str = "COFFER_PROXY_SECRET";
 /// Variables that belong to no key of the file: secrets, and where the file is.
 pub const OTHER_VARIABLES: &[&str] = &[
     CONFIG_VARIABLE,
@@ -579,6 +581,7 @@ pub const OTHER_VARIABLES: &[&str] = &[
     ROOT_ACCESS_VARIABLE,
     ROOT_SECRET_VARIABLE,
     PROVISION_KEYS_VARIABLE,
+    PROXY_SECRET_VARIABLE,
 ];
 /// Variables of the commands that talk to a running server. They are not settings of a server, but
 /// may be set when one is started from the same shell.
