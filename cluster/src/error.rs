@@ -19,6 +19,10 @@ pub enum StartError {
         "this node was removed from its cluster: empty its directories to let it join as a new node"
     )]
     Removed,
+    /// Its drives say so, but no peer confirms it. The marker may have outlasted a readmission, or
+    /// the cluster may be gone, so the node must keep its keys.
+    #[error("{}", StartError::Removed)]
+    MarkedRemoved,
     /// Another process runs as the same node, at this address.
     #[error(
         "this node's directories are a copy of the node that is running at {0}: start a new node \

@@ -51,8 +51,7 @@ pub(super) async fn start(
         let stored = inspect(&storage, &client.world).await?;
         if let Some(stored) = stored {
             if stored.is_removed {
-                let leader = leader_if_readmitted(&config, &client, stored).await;
-                let leader = leader.ok_or(StartError::Removed)?;
+                let leader = leader_if_readmitted(&config, &client, stored).await?;
                 // Without a response, opening says that the key is missing.
                 if let Ok(invitation) = client.call::<Invitation>(&leader, &Request::Invite).await {
                     restore_key(&storage, &client.world, &invitation).await?;
@@ -130,17 +129,21 @@ async fn open_confirmed(
     }
 }
 
-/// Whether the peer that is furthest knows a removed node as a member again. If that peer is only
-/// behind, the node learns of its removal once more.
+/// The leader, if the peer that is furthest knows a removed node as a member again. If that peer is
+/// only behind, the node learns of its removal once more.
 async fn leader_if_readmitted(
     config: &NodeConfig,
     client: &Client,
     stored: StoredNode,
-) -> Option<Peer> {
+) -> Result<Peer, StartError> {
     let survey = client.survey(config.other_peers().collect(), Some(stored.node)).await;
     let led = members(&survey).map(|(_, member)| member).filter(|member| member.leader.is_some());
-    let newest = led.max_by_key(|member| member.applied)?;
-    newest.leader_peer().filter(|_| matches!(newest.standing, Standing::Member { .. }))
+    let newest = led.max_by_key(|member| member.applied).ok_or(StartError::MarkedRemoved)?;
+    match newest.standing {
+        Standing::Member { .. } => newest.leader_peer().ok_or(StartError::MarkedRemoved),
+        Standing::Removed => Err(StartError::Removed),
+        Standing::Duplicate { .. } | Standing::Unknown => Err(StartError::MarkedRemoved),
+    }
 }
 
 async fn found(

@@ -171,7 +171,7 @@ impl Supervisor {
         );
         let node = match Box::pin(start).await {
             Ok(node) => node,
-            Err(StartError::Removed) => return Some(Exit::Removed),
+            Err(StartError::Removed | StartError::MarkedRemoved) => return Some(Exit::Removed),
             Err(error) => return Some(Exit::Failed(format!("at the start: {}", describe(&error)))),
         };
         node.engine().start_scrubbing(None);
