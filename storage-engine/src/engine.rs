@@ -18,6 +18,8 @@ mod maintenance;
 pub mod membership;
 mod quotas;
 mod site;
+#[cfg(test)]
+mod tests;
 mod tiers;
 
 use std::collections::BTreeMap;
@@ -431,6 +433,11 @@ impl Engine {
         upload
     }
 
+    /// What was staged counts as accepted only with its commit.
+    fn counted_if_failed<T>(&self, staged: Result<T, ObjectError>) -> Result<T, ObjectError> {
+        staged.inspect_err(|error| self.store.count_upload(Some(error.kind())))
+    }
+
     /// Receives a body for a commit to this bucket, before its key is known.
     pub fn stage<'a>(
         &'a self,
@@ -451,7 +458,8 @@ impl Engine {
     ) -> BoxFuture<'a, Result<Staged, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
-            self.counted(changes::stage(&self.store, bucket, length, encryption, body).await)
+            let staged = changes::stage(&self.store, bucket, length, encryption, body).await;
+            self.counted_if_failed(staged)
         })
     }
 
@@ -464,7 +472,7 @@ impl Engine {
     ) -> BoxFuture<'a, Result<StagedCopy, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.stage");
-            changes::stage_copy(&self.store, from, bucket).await
+            self.counted_if_failed(changes::stage_copy(&self.store, from, bucket).await)
         })
     }
 
@@ -549,7 +557,7 @@ impl Engine {
     ) -> BoxFuture<'_, Result<CopyDone, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_object");
-            object::copy::copy(&self.store, source, target).await
+            self.counted(object::copy::copy(&self.store, source, target).await)
         })
     }
 
@@ -591,7 +599,7 @@ impl Engine {
     ) -> BoxFuture<'_, Result<PartDone, ObjectError>> {
         Box::pin(async move {
             let _span = tracing::trace_span!(target: STORE_SPANS, "store.copy_part");
-            multipart::part::copy(&self.store, source, copy).await
+            self.counted(multipart::part::copy(&self.store, source, copy).await)
         })
     }
 
