@@ -132,7 +132,7 @@ class Comparison:
                 require(response and response.status == 404, "an unpublished version is gone", what)
             elif response or not may_fail:
                 require(response and response.status == 200, READABLE, what)
-                wanted = repositories.artifact(format, version, package)
+                wanted = repositories.artifact(format, version, package.source)
                 require(response.body == wanted, RIGHT_BYTES, what)
 
     def check_rights(self):
@@ -148,19 +148,18 @@ class Comparison:
         for key, credential in model.credentials.items():
             if key not in disabled:
                 for name in model.buckets:
-                    self.check_access(key, credential.user, name)
+                    self.check_access(key, credential, name)
 
-    def check_access(self, key, user, name):
+    def check_access(self, key, credential, name):
         bucket = self.model.buckets[name]
         path = f"/{name}/{min(filter(bucket.current, bucket.keys), default='absent')}"
         status = self.store.retry(lambda: self.store.request("HEAD", path, key=key)).status
-        what = f"{user} gets {status} for {path}"
-        if user in self.model.denied_users(name):
-            rule = (
-                "a copy has no more rights than its original" if bucket.is_copy else "a Deny holds"
-            )
-            require(status == 403, rule, what)
-        elif not bucket.is_copy:
+        what = f"{credential.role or credential.user} gets {status} for {path}"
+        if bucket.is_copy:
+            require(status == 403, "a restored copy is closed to users", what)
+        elif self.model.denies(credential, name):
+            require(status == 403, "a Deny holds", what)
+        else:
             # Without its key, an object with SSE-C gives 400.
             require(status in (200, 400, 404), "a valid key works", what)
 

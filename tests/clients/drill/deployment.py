@@ -3,12 +3,14 @@
 import functools
 import http.client
 import json
+import os
 import shutil
 import subprocess
+import tomllib
 from collections import namedtuple
 from pathlib import Path
 
-from fixtures import COFFER, ROOT, Cluster, Request
+from fixtures import COFFER, ROOT, Cluster, Key, Request
 from outcomes import Failure, Unavailable, eventually, require
 
 Shape = namedtuple("Shape", "nodes drives parity")
@@ -22,6 +24,9 @@ SETTINGS = {
     "COFFER_BACKUP_KEEP": str(BACKUPS_KEPT),
 }
 COMMAND_TIMEOUT = 180
+# All that servers and commands get from the environment: `RUST_BACKTRACE`, for example, or the
+# switches of an instrumented build.
+INHERITED = {name: it for name, it in os.environ.items() if name.startswith(("RUST_", "DRILL_"))}
 
 
 class Result(namedtuple("Result", "code command stdout stderr")):
@@ -55,7 +60,8 @@ class Deployment:
 
     def __init__(self, shape, root=lambda: ROOT, settings=SETTINGS):
         self.shape, self.root, self.turn, self.commands = shape, root, 0, []
-        self.cluster = Cluster(shape.nodes, shape.drives, environment=settings, start=False)
+        environment = INHERITED | settings
+        self.cluster = Cluster(shape.nodes, shape.drives, environment=environment, start=False)
         # The drill's faults cause warnings and errors, so `check_processes` looks only for panics.
         self.cluster.announce("")
         self.nodes = self.cluster.nodes
@@ -101,6 +107,11 @@ class Deployment:
             return next((node for node in self.up() if node.address in addresses), None)
 
         return eventually("a node leads", find) if self.is_cluster else self.nodes[0]
+
+    def generated_root_key(self):
+        path = Path(self.nodes[0].drives[0], "credentials")
+        eventually("a generated root key is written to the drives", path.exists)
+        return Key(*tomllib.loads(path.read_text())["user"].split(":", 1))
 
     def add_node(self):
         node = self.cluster.add(start=False)
@@ -178,7 +189,7 @@ class Deployment:
 
     def launch(self, *arguments):
         """Starts a command, and does not wait for it."""
-        environment = {
+        environment = INHERITED | {
             "COFFER_ENDPOINT": f"http://127.0.0.1:{self.entry.management}",
             "COFFER_ACCESS_KEY": self.root().access,
             "COFFER_SECRET_KEY": self.root().secret,

@@ -11,6 +11,7 @@ from relay import Relay, error
 # isort: split
 from archives import b64, pattern
 from formats import Files, Npm
+from sessions import Session
 
 __all__ = [
     "COFFER",
@@ -21,6 +22,7 @@ __all__ = [
     "Npm",
     "Relay",
     "Request",
+    "Session",
     "b64",
     "error",
     "pattern",

@@ -2,18 +2,21 @@
 
 `COFFER` names the binary. A seed decides the deployment and the steps, but not the timing of the
 servers. After each step, `checks.py` compares the store with `model.py`. Each operation in
-`operations/` checks that its own exit code was true. A run ends with a restore of its newest
-complete backup.
+`operations/` checks that its own exit code was true. A run ends with restores of its two
+newest complete backups.
 
 The steps of a failing seed are written to a file, and shrunk there. `--replay` runs such a file.
 """
 
 import argparse
 import contextlib
+import functools
 import sys
 import tempfile
 import time
+import traceback
 from collections import Counter, namedtuple
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 import operations
@@ -28,26 +31,40 @@ OUTCOMES = ("done", "interrupted", "skipped")
 Failed = namedtuple("Failed", "failure steps applied logs")
 
 
-def run(setup, steps, counts, verbose=False):
+def say(text):
+    """One write, so that the lines of parallel seeds do not mix."""
+    print(f"{text}\n", end="", flush=True)
+
+
+def perform(world, step):
+    """Any error, such as an unreadable response, fails only its own seed, and can be replayed."""
+    try:
+        return world.step(step)
+    except Failure:
+        raise
+    except Exception as error:
+        raise Failure(type(error).__name__, traceback.format_exc()) from error
+
+
+def run(setup, steps, counts, log=lambda line: None):
     """Returns None if all steps pass."""
     with contextlib.ExitStack() as cleanup:
         world, applied = World(setup, cleanup), []
         for number, step in enumerate(steps, 1):
             started = time.monotonic()
             try:
-                outcome = world.step(step)
+                outcome = perform(world, step)
             except Failure as failure:
                 logs = [node.log() for node in world.store.nodes]
                 return Failed(failure, steps[:number], [*applied, step], logs)
             applied += [step] * (outcome != "skipped")
             counts[step["op"], outcome] += 1
-            if verbose:
-                print(f"{number:4} {time.monotonic() - started:6.2f} s  {outcome:11} {step}")
+            log(f"{number:4} {time.monotonic() - started:6.2f} s  {outcome:11} {step}")
     return None
 
 
 def report(name, setup, failed, options):
-    print(f"{name} FAILED at step {len(failed.steps)}, {failed.steps[-1]}\n{failed.failure}")
+    say(f"{name} FAILED at step {len(failed.steps)}, {failed.steps[-1]}\n{failed.failure}")
     options.output.mkdir(parents=True, exist_ok=True)
     for number, log in enumerate(failed.logs):
         (options.output / f"{name}.node-{number}.log").write_text(log)
@@ -61,7 +78,7 @@ def report(name, setup, failed, options):
     for simpler in shrink(setup, failed, fails, options.shrink):
         path = options.output / f"{name}.shrunk.jsonl"
         path.write_text(step_table.dumps(*simpler))
-    print(f"To run these steps again: --replay {path}\n{path.read_text()}")
+    say(f"To run these steps again: --replay {path}\n{path.read_text()}")
 
 
 def print_counts(counts, names):
@@ -82,6 +99,7 @@ def parse_options():
     add, names = parser.add_argument, {"type": lambda text: text.split(","), "default": []}
     add("--seeds", type=seed_range, default="0..3", help="N, or FIRST..END without END")
     add("--steps", type=int, default=100, help="for each seed")
+    add("--jobs", type=int, default=1, help="how many seeds run at once")
     add("--shape", choices=step_table.SHAPES, help="by default, seeds take turns")
     add("--only", **names, help="operations or their groups, separated by commas")
     add("--without", **names, help="the same; without `kill`, no step is interrupted")
@@ -101,24 +119,32 @@ def plans(options):
     if options.replay:
         yield f"replay-{options.replay.stem}", *step_table.loads(options.replay.read_text())
         return
-    closing = [{"op": name} for name in operations.CLOSING if name in options.names]
+    closing = [step for step in operations.CLOSING if step["op"] in options.names]
     for seed in options.seeds:
         setup, steps = step_table.generate(seed, options.steps, options.names, options.shape)
         yield f"seed-{seed}", setup, steps + closing
 
 
+def run_plan(options, plan):
+    """Returns its name, whether it has passed, and its counts."""
+    (name, setup, steps), counts, started = plan, Counter(), time.monotonic()
+    if failed := run(setup, steps, counts, lambda line: options.verbose and say(f"{name} {line}")):
+        report(name, setup, failed, options)
+    else:
+        seconds = time.monotonic() - started
+        say(f"{name} passed: {len(steps)} steps on {setup.shape} in {seconds:.0f} s")
+    return name, not failed, counts
+
+
 def main():
-    sys.stdout.reconfigure(line_buffering=True)
     options, counts, failures = parse_options(), Counter(), []
-    for name, setup, steps in plans(options):
-        started = time.monotonic()
-        if failed := run(setup, steps, counts, options.verbose):
-            failures.append(name)
-            report(name, setup, failed, options)
-        else:
-            seconds = time.monotonic() - started
-            print(f"{name} passed: {len(steps)} steps on {setup.shape} in {seconds:.0f} s")
+    with ProcessPoolExecutor(options.jobs) as pool:
+        each = pool.map if options.jobs > 1 else map
+        for name, has_passed, own in each(functools.partial(run_plan, options), plans(options)):
+            counts += own
+            failures += [name] * (not has_passed)
     print_counts(counts, [] if options.replay else options.names)
+    sys.stdout.flush()
     if failures:
         sys.exit(f"FAILED: {', '.join(failures)}")
 

@@ -5,7 +5,7 @@ import itertools
 import pickle
 from dataclasses import dataclass, field
 
-from fixtures import ROOT, Key, pattern
+from fixtures import ROOT, Key, Session, pattern
 
 new_serial = itertools.count().__next__
 
@@ -62,7 +62,7 @@ class Bucket:
     keys: dict[str, list[Version]] = field(default_factory=dict)
     # The users whom the bucket denies.
     denied: set[str] = field(default_factory=set)
-    # A copy may have fewer rights than its original, so only its denials are checked.
+    # It was restored under another name, which closes it to all users.
     is_copy: bool = False
 
     def add(self, key, version):
@@ -96,8 +96,10 @@ class User:
 @dataclass
 class Credential:
     user: str
-    # The key that created this one, without a policy that allowed it.
+    # The key that obtained this one, and with which it ends.
     parent: Key | None = None
+    # Set for a session. Its role may read every bucket, also those that deny its user.
+    role: str | None = None
 
 
 @dataclass
@@ -106,9 +108,12 @@ class Model:
     # By format, and then by version.
     repositories: dict[str, dict[str, Package]] = field(default_factory=dict)
     users: dict[str, User] = field(default_factory=dict)
-    credentials: dict[Key, Credential] = field(default_factory=dict)
-    revoked: list[Key] = field(default_factory=list)
-    root: Key = ROOT
+    credentials: dict[Key | Session, Credential] = field(default_factory=dict)
+    revoked: list[Key | Session] = field(default_factory=list)
+    # Those of them that a change of a trust policy has ended.
+    distrusted: list[Session] = field(default_factory=list)
+    # None until a restored store has generated one.
+    root: Key | None = ROOT
     has_tier: bool = False
     has_kms_key: bool = False
 
@@ -137,6 +142,21 @@ class Model:
         for child in [it for it, about in self.credentials.items() if about.parent == key]:
             self.revoke(child)
 
-    def denied_users(self, bucket):
-        by_own_policy = {name for name, user in self.users.items() if bucket in user.denied}
-        return self.buckets[bucket].denied | by_own_policy
+    def repeat_revocations(self, later):
+        """What a restore does if there is a later backup, which has this model."""
+        for name, user in self.users.items():
+            user.enabled &= name in later.users and later.users[name].enabled
+        for key in later.revoked:
+            if key in later.distrusted:
+                # Policies are as in the restored backup, so the session may work again.
+                self.credentials.pop(key, None)
+            elif key in self.credentials:
+                self.revoke(key)
+        if later.root != self.root:
+            self.revoked.append(self.root)
+            self.root = None
+
+    def denies(self, credential, bucket):
+        user = credential.user
+        is_denied = user in self.buckets[bucket].denied or bucket in self.users[user].denied
+        return is_denied and not credential.role

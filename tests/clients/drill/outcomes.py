@@ -41,9 +41,11 @@ def choose(candidates, index):
 
 def eventually(rule, find, details=lambda: "timed out", limit=60):
     """Waits for background work, and returns the first true result of `find`."""
-    deadline = time.monotonic() + limit
+    started = time.monotonic()
     while not (found := find()):
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - started
+        if waited > limit:
             raise Failure(rule, details())
-        time.sleep(0.05)
+        # Each attempt takes CPU time from the work that it waits for.
+        time.sleep(min(0.02 + waited / 8, 1))
     return found

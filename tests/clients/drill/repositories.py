@@ -1,6 +1,9 @@
 """The drill's package repositories: one for each format, with the versions of one package."""
 
+import functools
+
 from fixtures import Files, Npm
+from model import content
 
 PACKAGE = "tool"
 BUCKET = "packages"
@@ -24,9 +27,11 @@ class ExistingNpm(Existing, Npm):
 FORMATS = {"files": ExistingFiles(), "npm": ExistingNpm()}
 
 
-def artifact(format, version, package):
-    return FORMATS[format].artifact(PACKAGE, version, package.body)
+@functools.lru_cache(maxsize=64)
+def artifact(format, version, source):
+    """Each step compares every package, and an archive is slow to build."""
+    return FORMATS[format].artifact(PACKAGE, version, content(*source))
 
 
 def upload(format, version, package):
-    return FORMATS[format].upload(PACKAGE, version, artifact(format, version, package))
+    return FORMATS[format].upload(PACKAGE, version, artifact(format, version, package.source))

@@ -26,8 +26,8 @@ class World:
         self.planned_kill, self.kills = None, 0
 
         self.backups, self.running_backup = [], None
-        # How many more backups may share a rotten file, and whether the next must take over.
-        self.rotten_backups, self.is_restored = 0, False
+        # Whether the next backup may share a rotten file, and whether it must take over.
+        self.may_share_rot, self.is_restored = False, False
         self.is_tier_lost, self.needs_repair = False, False
         # Files in the tier that this copy of the store cannot know about.
         self.foreign_files = set()

@@ -28,4 +28,9 @@ __all__ = [
 ]
 
 # The last steps of each seed, so that no fault goes unnoticed because the run ended first.
-CLOSING = ("count_tier_files", "practise_restore", "read_everything")
+CLOSING = (
+    {"op": "count_tier_files"},
+    {"op": "practise_restore"},
+    {"op": "practise_restore", "age": 1},
+    {"op": "read_everything"},
+)

@@ -1,10 +1,10 @@
-"""Users, their keys, and policies. Each user may read every bucket that does not deny it."""
+"""Users, their keys and sessions, and policies. Each user may read every bucket that does not deny it."""
 
 import json
 
 import s3
 from deployment import expect
-from fixtures import Key
+from fixtures import Key, Session
 from model import Credential, User
 from outcomes import Skipped, choose
 from steps import operation
@@ -14,6 +14,8 @@ from .objects import BUCKETS, ensure_bucket
 INDEXES = (0, 1, 2)
 # Each step tries every key on every bucket.
 KEYS_MAX = 4
+# The further keys and sessions that users may obtain.
+DERIVED_MAX = 2
 
 
 def new_key(world):
@@ -47,19 +49,66 @@ def create_key(world, user):
     add_key(world, ensure_user(world, user))
 
 
-@operation(1, index=INDEXES)
+def access_keys(model):
+    return {key: it for key, it in model.credentials.items() if not it.role}
+
+
+def choose_parent(model, index):
+    """A key that can obtain another, and its user."""
+    if len(model.credentials) >= KEYS_MAX + DERIVED_MAX:
+        raise Skipped
+    keys = access_keys(model).items()
+    return choose([(key, it.user) for key, it in keys if model.users[it.user].enabled], index)
+
+
+@operation(2, index=INDEXES)
 def create_own_key(world, index):
-    model = world.model
-    usable = [key for key, it in model.credentials.items() if model.users[it.user].enabled]
-    parent = choose(usable, index)
-    user = model.credentials[parent].user
+    parent, user = choose_parent(world.model, index)
     created = expect(world.store.manage("POST", "access-keys", {"user": user}, parent), 201).json()
-    model.credentials[Key(created["accessKey"], created["secretKey"])] = Credential(user, parent)
+    key = Key(created["accessKey"], created["secretKey"])
+    world.model.credentials[key] = Credential(user, parent)
+    return key
+
+
+@operation(1, killable=True, index=INDEXES)
+def replace_own_key(world, index):
+    """A key that deletes its creator takes that one's place."""
+    model, new = world.model, create_own_key(world, index)
+    old = model.credentials[new].parent
+    with world.change():
+        model.credentials[new].parent = model.credentials[old].parent
+        model.revoke(old)
+        expect(world.store.manage("DELETE", f"access-keys/{old.access}", key=new), 204)
+
+
+@operation(1.5, index=INDEXES)
+def assume_role(world, index):
+    """Each session has a role of its own."""
+    parent, user = choose_parent(world.model, index)
+    role = f"role-{next(world.numbers)}"
+    world.store.run("role", "create", role, "--trust-user", user, "--policy", "readonly")
+    request = {"role": role, "sessionName": "drill"}
+    issued = expect(world.store.manage("POST", "role-sessions", request, parent), 201).json()
+    session = Session(issued["accessKey"], issued["secretKey"], issued["sessionToken"])
+    world.model.credentials[session] = Credential(user, parent, role)
+
+
+@operation(1.5, killable=True, index=INDEXES, how=("revoke-sessions", "delete", "set"))
+def end_session(world, index, how):
+    model = world.model
+    session, role = choose([(key, it.role) for key, it in model.credentials.items() if it.role], index)
+    # Trust in the account needs an Allow as well, which no user has.
+    flags = {"delete": ["--yes"], "set": ["--trust-account"]}.get(how, [])
+    with world.change():
+        model.revoke(session)
+        if how == "set":
+            model.distrusted.append(session)
+        world.store.run("role", how, role, *flags)
 
 
 @operation(2, killable=True, index=INDEXES, how=("disable", "delete"))
 def revoke_key(world, index, how):
-    key = choose(world.model.credentials, index)
+    key = choose(access_keys(world.model), index)
     with world.change():
         world.model.revoke(key)
         world.store.run("key", how, key.access, *(["--yes"] if how == "delete" else []))

@@ -1,19 +1,24 @@
 """Making, pruning and verifying backups, and damaging their files."""
 
+import contextlib
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from subprocess import Popen
 
 import s3
-from deployment import BACKUPS_KEPT, expect, wait_for
+from deployment import expect, wait_for
 from fixtures import ROOT
 from model import Model
 from other_store import BACKUP_BUCKET
-from outcomes import Skipped, eventually, require
+from outcomes import Failure, Skipped, eventually, require
 from steps import operation
 
 from .objects import BUCKETS, SIZES
 from .tiers import await_moves, move_by_rule
+
+# How many complete backups are newer than the one that is restored.
+AGES = (0, 1)
 
 
 @dataclass
@@ -88,10 +93,11 @@ def list_backups(world):
 
 def conclude(world):
     backup, world.running_backup = world.running_backup, None
+    follows_rot = world.backups and world.backups[-1].is_rotten
     result, listed = wait_for(backup.command), list_backups(world)
     backup.number = max(listed.keys() - {it.number for it in world.backups}, default=0)
     if not was_disturbed(world, backup):
-        has_damage = backup.model.doubtful() or world.is_tier_lost or world.rotten_backups
+        has_damage = backup.model.doubtful() or world.is_tier_lost or world.may_share_rot
         allowed = (0, 3) if has_damage or world.is_tier_down else (0,)
         require(result.code in allowed, "a backup succeeds", result.output)
     require(backup.number or result.code != 0, "a successful backup is listed", result.output)
@@ -100,15 +106,15 @@ def conclude(world):
         backup.is_complete = (
             not listed[backup.number]["problem"] if is_unknown else result.code == 0
         )
-        backup.is_rotten = world.rotten_backups > 0
-        world.rotten_backups = max(world.rotten_backups - 1, 0)
+        backup.is_rotten, world.may_share_rot = world.may_share_rot, False
         world.backups.append(backup)
         world.is_restored = False
     if last := newest_complete(world):
         require(last.number in listed, "pruning keeps the newest complete backup", list(listed))
     world.backups = [it for it in world.backups if it.number in listed]
-    if backup.is_complete and (doubtful := backup.model.doubtful()):
-        # The backup claims to have these too.
+    doubtful = backup.model.doubtful()
+    if backup.is_complete and (doubtful or (follows_rot and not backup.is_rotten)):
+        # The backup claims to be whole in spite of the damage.
         for stored in doubtful:
             stored.doubtful = False
         world.perform("practise_restore")
@@ -143,7 +149,12 @@ def start_slow_backup(world, include_tiers, moves):
     command = world.running_backup.command
     eventually("a backup begins", lambda: world.other.backup_stalls.is_set() or command.poll())
     if moves:
+        uploaded = world.other.tier_files()
         move_by_rule(world, BUCKETS[0], any_size=False)
+        # A move may wait for the backup, before or after its upload. If not, it gets time to end.
+        with contextlib.suppress(Failure):
+            eventually("an upload", lambda: world.other.tier_files() - uploaded, limit=5)
+            time.sleep(1)
         # A later delete would excuse an abort.
         finish_backup(world)
 
@@ -163,7 +174,7 @@ def flipped(data):
 
 @operation(1, after=("finish_backup",))
 def rot_backup(world):
-    """Flips a bit in the largest file of object data. A full cycle of backups must replace it."""
+    """Flips a bit in the largest file of object data. The second backup after that is intact."""
     if not world.backups:
         raise Skipped
     if world.setup.backup_target == "directory":
@@ -180,7 +191,8 @@ def rot_backup(world):
         expect(store.request("PUT", path, flipped(s3.read(store, path).body)), 200)
     for backup in world.backups:
         backup.is_rotten = True
-    world.rotten_backups = BACKUPS_KEPT
+    # A backup checks the files of its predecessor, but may also reuse those of an interrupted one.
+    world.may_share_rot = True
 
 
 @operation(1, after=("finish_backup",))
@@ -192,7 +204,10 @@ def verify_backups(world):
     allowed = (0, 3) if may_find_damage else (0,)
     require(result.code in allowed, "intact backups pass verification", result.output)
     # From now on, a backup must not reuse a damaged file.
-    world.rotten_backups = 0
-    if result.code == 0:
+    world.may_share_rot = False
+    if result.code == 0 and any(it.is_rotten for it in world.backups):
+        # That is true only if none of them needs the damaged file.
         for backup in world.backups:
             backup.is_rotten = False
+        for age in AGES:
+            world.perform("practise_restore", age=age)

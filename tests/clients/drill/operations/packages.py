@@ -1,4 +1,4 @@
-"""Publishing and withdrawing packages."""
+"""Publishing and withdrawing packages. None of this needs their tier."""
 
 import repositories
 from deployment import expect
@@ -32,7 +32,7 @@ def publish(world, format, size):
         expect(world.store.send(repositories.upload(format, version, package)), 200, 201)
 
 
-@operation(2, killable=True, after=("end_outages",), index=INDEXES)
+@operation(2, killable=True, index=INDEXES)
 def unpublish(world, index):
     format, version, package = choose_package(world, index, published=True)
     with world.change():
@@ -40,7 +40,7 @@ def unpublish(world, index):
         world.store.run("registry", "unpublish", format, PACKAGE, version)
 
 
-@operation(1, killable=True, after=("end_outages",), index=INDEXES)
+@operation(1, killable=True, index=INDEXES)
 def restore_package(world, index):
     format, version, package = choose_package(world, index, published=False)
     with world.change():

@@ -6,19 +6,23 @@ import dataclasses
 import s3
 from checks import Comparison
 from deployment import Deployment, Shape, wait_for
+from fixtures import Key
 from model import Bucket, new_serial
 from outcomes import Failure, Skipped, choose, require
 from s3 import CLASS
 from steps import operation
 
-from .backups import await_idle, location, newest_complete
+from .backups import AGES, await_idle, location, newest_complete
 from .objects import BUCKETS
 from .tiers import await_moves
 
 # Backups refer to the tier, and the server runs one job at a time.
 READY = ("end_outages", "finish_backup")
-RESTORES = "the newest complete backup restores"
-AGES = (0, 1)
+RESTORES = "a complete backup restores"
+EXPIRE_ALL = (
+    "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"
+    "<Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>"
+)
 
 
 def restore_into(world, age, wanted, suffix):
@@ -40,8 +44,8 @@ def restore_into(world, age, wanted, suffix):
     result = store.attempt("restore", *location(world, store), *flags)
     if into not in world.model.buckets:
         require(result.code == 0, "a bucket restores", result.output)
-        denied = backup.model.denied_users(name) if suffix else set(saved.denied)
-        world.model.buckets[into] = Bucket(saved.versioned, denied=denied, is_copy=bool(suffix))
+        created = Bucket(saved.versioned, denied=set(saved.denied), is_copy=bool(suffix))
+        world.model.buckets[into] = created
     bucket, listed = world.model.buckets[into], s3.list_versions(store, into)
     # The server may reject a restore that would hide objects, but no other.
     has_conflict = bucket.versioned and any(map(bucket.current, saved.keys))
@@ -81,14 +85,30 @@ def restore_as(world, age, bucket, both):
         restore_into(world, age + 1, bucket, "-copy")
 
 
-def restore_store(world, backup, store):
-    """Restores into the first node, which in a cluster then founds it with the empty ones."""
+def restore_store(world, backup, store, keep_revoked=False):
+    """Restores into the first node, which in a cluster then founds it with the empty ones.
+
+    Returns the result of the command, and the model of that store.
+    """
+    model, newest = backup.model.copy(), world.backups[-1]
     source, *flags = location(world, store)
-    flags += ["--number", backup.number, "--store-key-file", store.file("key", backup.store_key)]
-    restore = ["restore", source, *store.nodes[0].drives, *flags]
-    # The model has the rights of this backup alone. The last release lacks the flag.
-    result = store.attempt(*restore, "--keep-revoked")
-    return store.attempt(*restore) if "unexpected argument" in result.output else result
+    # The newest store key opens the earlier backups too.
+    flags += ["--number", backup.number, "--store-key-file", store.file("key", newest.store_key)]
+    if keep_revoked:
+        flags.append("--keep-revoked")
+    elif newest is not backup:
+        model.repeat_revocations(newest.model)
+    return store.attempt("restore", source, *store.nodes[0].drives, *flags), model
+
+
+def start_restored(store, model):
+    """Its settings still have the first root key, which it must not take for a replaced one."""
+    store.start()
+    model.root = model.root or store.generated_root_key()
+
+
+def is_paused(store):
+    return store.get("backups/state").get("paused", False)
 
 
 def check_restored(store, model):
@@ -96,23 +116,26 @@ def check_restored(store, model):
         Comparison(store, model).run()
     except Failure as failure:
         raise Failure(f"{failure.rule} after a restore", failure.details) from failure
+    require(is_paused(store), "a restored store is paused", "its status does not say so")
 
 
-@operation(1, after=READY, drives=(1, 4))
-def practise_restore(world, drives):
+@operation(1, after=READY, age=AGES, drives=(1, 4), keep_revoked=(False, False, True))
+def practise_restore(world, age, drives, keep_revoked):
     """The copy runs beside the original, and has the objects and rights of the backup."""
-    if not (backup := newest_complete(world)):
-        raise Skipped
+    backup = choose([it for it in reversed(world.backups) if it.is_complete], age)
     has_tier = backup.model.has_tier
     await_moves(world)
     files = world.other.tier_files() if has_tier else set()
-    with contextlib.closing(Deployment(Shape(1, drives, 0), lambda: backup.model.root)) as copy:
-        result = restore_store(world, backup, copy)
+    with contextlib.closing(Deployment(Shape(1, drives, 0), lambda: model.root)) as copy:
+        result, model = restore_store(world, backup, copy, keep_revoked)
         if result.code != 0:
             require(backup.is_rotten, RESTORES, result.output)
             return
-        copy.start()
-        check_restored(copy, backup.model)
+        start_restored(copy, model)
+        # If the copy ran its rules, the comparison would miss objects.
+        for name in model.buckets:
+            s3.configure(copy, f"/{name}?lifecycle", EXPIRE_ALL)
+        check_restored(copy, model)
     if has_tier:
         world.foreign_files |= world.other.tier_files() - files
     if world.model.has_tier and not world.is_tier_lost:
@@ -128,21 +151,19 @@ def recover(world):
     lost = world.model
     world.store.kill(world.store.up())
     world.store = store = world.deploy()
-    result = restore_store(world, backup, store)
+    result, model = restore_store(world, backup, store)
     require(result.code == 0, RESTORES, result.output)
-    world.model = model = backup.model.copy()
-    world.root, world.is_restored, world.packed = model.root, True, []
-    newer = [lost.root, *lost.credentials, *lost.revoked]
+    start_restored(store, model)
+    world.model, world.root, world.is_restored, world.packed = model, model.root, True, []
+    newer = [it for it in (lost.root, *lost.credentials, *lost.revoked) if isinstance(it, Key)]
     model.revoked += [
         it for it in newer if it not in (model.root, *model.credentials, *model.revoked)
     ]
     if lost.has_tier or model.has_tier:
         world.foreign_files |= world.other.tier_files() - backup.tier_files
-    store.start()
     check_restored(store, model)
-    # The last release pauses nothing, and exits with 2 because it lacks this command.
-    result = store.attempt("backup", "resume")
-    require(result.code in (0, 2), "a valid command succeeds", result.output)
+    store.run("backup", "resume")
+    require(not is_paused(store), "a resumed store runs", "its status says that it is paused")
     world.needs_repair = bool(model.doubtful())
     if model.has_tier:
         # The original may have lost or deleted the tier since.

@@ -1,13 +1,11 @@
 """Moving data to the tier and back."""
 
-import time
-
 import repositories
 import s3
 from deployment import expect
 from fixtures import ROOT
 from other_store import TIER_BUCKET
-from outcomes import Skipped, choose, eventually
+from outcomes import Skipped, choose, eventually, require
 from repositories import FORMATS, PACKAGE
 from s3 import CLASS
 from steps import operation
@@ -39,13 +37,11 @@ def await_tier(world, rule, condition, limit=60):
 
 
 def await_moves(world):
-    """Waits until the tier has what belongs there, unless a fault keeps that from happening."""
+    """Waits until the tier has what belongs there, unless a fault or a backup holds that up."""
     model = world.model
     if not model.has_tier or world.is_tier_down or world.is_tier_lost or model.doubtful():
         return
     if world.running_backup:
-        # Moves may wait for the backup. If they do not, they get the time to disturb it.
-        time.sleep(3)
         return
     versions = [it for bucket in model.buckets.values() for _, it in bucket.objects()]
     due = sum(1 for it in versions if it.cold and it.body and not it.is_recalled)
@@ -97,13 +93,18 @@ def transition(world, index, any_size):
     move_by_rule(world, choose(sorted(world.model.buckets), index), any_size)
 
 
-@operation(1, after=NEEDS_TIER, any_size=(False, False, True))
+@operation(1, after=NEEDS_TIER, any_size=(False, True))
 def transition_packages(world, any_size):
     # A rule also reaches the files of unpublished versions, under keys that the model lacks.
     for packages in world.model.repositories.values():
         for package in packages.values():
             package.cold |= not package.published
     move_by_rule(world, repositories.BUCKET, any_size)
+    files = current_objects(world.model, repositories.BUCKET)
+    for key, rows in s3.list_versions(world.store, repositories.BUCKET).items():
+        is_file = key in files or "/.coffer/deleted/" in key
+        stays = rows[-1].storage_class != CLASS
+        require(is_file or stays, "a repository's metadata stays on the drives", key)
 
 
 @operation(1, after=(*NEEDS_TIER, "finish_backup"), killable=True, index=INDEXES)
