@@ -96,7 +96,9 @@ def assume_role(world, index):
 @operation(1.5, killable=True, index=INDEXES, how=("revoke-sessions", "delete", "set"))
 def end_session(world, index, how):
     model = world.model
-    session, role = choose([(key, it.role) for key, it in model.credentials.items() if it.role], index)
+    session, role = choose(
+        [(key, it.role) for key, it in model.credentials.items() if it.role], index
+    )
     # Trust in the account needs an Allow as well, which no user has.
     flags = {"delete": ["--yes"], "set": ["--trust-account"]}.get(how, [])
     with world.change():
