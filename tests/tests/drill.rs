@@ -23,15 +23,15 @@ fn run(shape: &str, seed: u32, steps: u32) {
 
 #[test]
 fn on_one_drive() {
-    run("one-drive", 15, 40);
+    run("one-drive", 953, 40);
 }
 
 #[test]
 fn on_six_drives() {
-    run("six-drives", 94, 25);
+    run("six-drives", 285, 25);
 }
 
 #[test]
 fn in_a_cluster() {
-    run("three-nodes", 86, 20);
+    run("three-nodes", 308, 20);
 }
