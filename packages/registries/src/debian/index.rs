@@ -13,8 +13,7 @@ use crate::conventions::Conventions;
 use crate::facts::FileFacts;
 use crate::failure::{Failure, if_found};
 use crate::index::{
-    Allowance, Build, Compressed, Files, Gzipped, Head, Hosted, IndexFile, Inputs, Selector,
-    Signed,
+    Allowance, Build, Compressed, Files, Gzipped, Head, Hosted, IndexFile, Inputs, Selector, Signed,
 };
 use crate::openpgp;
 use crate::record::File;

@@ -198,9 +198,8 @@ pub(crate) async fn require_names_stay_private(
     // The commit rejects invalid members, with a better message.
     let Ok(after) = Members::of(shared, &changed) else { return Ok(()) };
     let mut names = BTreeSet::new();
-    let is_leaving = |member: &Repository| {
-        !new.members.contains(&member.name) && may_be_private(shared, member)
-    };
+    let is_leaving =
+        |member: &Repository| !new.members.contains(&member.name) && may_be_private(shared, member);
     for member in [&before.hosted[..], &before.caches[..]].concat() {
         if is_leaving(&member) {
             let (reader, served) = (before.open(&member)?, served_path(&member, ""));

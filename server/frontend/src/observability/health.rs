@@ -571,8 +571,7 @@ impl Lifecycle {
 }
 
 /// What the report says about writes if only the latest uploads show a lack of space.
-pub(super) const MOST_UPLOADS_REJECTED: &str =
-    "most of the latest uploads were rejected because a drive is full: delete something or add space";
+pub(super) const MOST_UPLOADS_REJECTED: &str = "most of the latest uploads were rejected because a drive is full: delete something or add space";
 
 fn write_refusal_of(status: &EngineStatus) -> Option<String> {
     let recent = || status.rejects_most_uploads.then(|| MOST_UPLOADS_REJECTED.to_owned());

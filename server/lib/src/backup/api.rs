@@ -282,7 +282,8 @@ impl BackupService for Backups {
             // An unreadable object is not "already present". Only the saved bucket has the same extents.
             let mut repairs = Replaced::default();
             if into.id == from.info.id {
-                repairs = service.engine.replace_unreadable(backup, into, &prefix, progress).await?;
+                repairs =
+                    service.engine.replace_unreadable(backup, into, &prefix, progress).await?;
             }
             let settings = messages::restored_settings(&from.info, into, *policy);
             Ok(messages::restored(backup.number, backup.summary(), &done, repairs, settings))
