@@ -108,9 +108,14 @@ class Deployment:
 
         return eventually("a node leads", find) if self.is_cluster else self.nodes[0]
 
-    def generated_root_key(self):
+    def start_without_root_key(self):
+        """Returns the key that the store has or generates."""
+        for node in self.nodes:
+            del node.environment["COFFER_ROOT_ACCESS_KEY"]
+            del node.environment["COFFER_ROOT_SECRET_KEY"]
+        self.start()
         path = Path(self.nodes[0].drives[0], "credentials")
-        eventually("a generated root key is written to the drives", path.exists)
+        eventually("the root key is written to the drives", path.exists, limit=20)
         return Key(*tomllib.loads(path.read_text())["user"].split(":", 1))
 
     def add_node(self):

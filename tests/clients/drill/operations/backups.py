@@ -93,7 +93,7 @@ def list_backups(world):
 
 def conclude(world):
     backup, world.running_backup = world.running_backup, None
-    follows_rot = world.backups and world.backups[-1].is_rotten
+    follows_rot = any(it.is_rotten for it in world.backups[-1:])
     result, listed = wait_for(backup.command), list_backups(world)
     backup.number = max(listed.keys() - {it.number for it in world.backups}, default=0)
     if not was_disturbed(world, backup):

@@ -102,9 +102,10 @@ def restore_store(world, backup, store, keep_revoked=False):
 
 
 def start_restored(store, model):
-    """Its settings still have the first root key, which it must not take for a replaced one."""
-    store.start()
-    model.root = model.root or store.generated_root_key()
+    if model.root:
+        store.start()
+    else:
+        model.root = store.start_without_root_key()
 
 
 def is_paused(store):
@@ -126,12 +127,13 @@ def practise_restore(world, age, drives, keep_revoked):
     has_tier = backup.model.has_tier
     await_moves(world)
     files = world.other.tier_files() if has_tier else set()
-    with contextlib.closing(Deployment(Shape(1, drives, 0), lambda: model.root)) as copy:
+    with contextlib.closing(Deployment(Shape(1, drives, 0))) as copy:
         result, model = restore_store(world, backup, copy, keep_revoked)
         if result.code != 0:
             require(backup.is_rotten, RESTORES, result.output)
             return
         start_restored(copy, model)
+        copy.root = lambda: model.root
         # If the copy ran its rules, the comparison would miss objects.
         for name in model.buckets:
             s3.configure(copy, f"/{name}?lifecycle", EXPIRE_ALL)
