@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketRef;
-use coffer_types::UserId;
+use coffer_types::{ObjectKey, UserId};
 
 use super::facts::Facts;
 use super::grants::Grants;
@@ -162,6 +162,17 @@ impl<'a> Decision<'a> {
         let said = self.policies.bucket.map(|policy| policy.evaluate(&request));
         matches!(said, Some(policy::Decision::Allow(_)))
             && policy::decide(&self.policies, &request).is_allowed()
+    }
+
+    /// Whether the policy of a bucket lets the caller read a key, with the right headers and
+    /// transport.
+    pub(super) fn may_read(&self, bucket: &BucketRef, key: &ObjectKey, facts: &Facts<'_>) -> bool {
+        let (name, object) = (action::GetObject.name(), Resource::Object(bucket, key, None));
+        let action = ActionName::find(name).expect("it is in the table");
+        let values = KeyValues::new(facts, self.directory, name, object, self.principal);
+        let target = Target::Object(bucket.name().as_str(), key.as_str());
+        let request = Request { action, target, context: self.context(&values) };
+        self.policies.bucket.is_some_and(|policy| policy.may_admit(&request))
     }
 
     /// Whether the caller's policies may allow anything in a repository of the own account.

@@ -5,7 +5,9 @@ use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::WriteOptions;
 use coffer_types::{AccountId, ObjectKey};
 
+use super::decision::Decision;
 use super::facts::Facts;
+use super::stored::Stored;
 use crate::acl::{
     Acl, AclError, AclRequest, AclTarget, CannedAcl, Grantee, ObjectAccess, Ownership,
 };
@@ -110,7 +112,7 @@ impl Access {
         let is_owner_only = bucket.owner().is_some_and(|owner| request.is_owner_only(owner));
         let is_true = is_owner_only
             || (*request == AclRequest::Canned(CannedAcl::PublicRead)
-                && self.is_public_by_policy(sent, Resource::Object(bucket, key, None)));
+                && self.allows_plain_read(sent, Resource::Object(bucket, key, None)));
         if is_true { Ok(()) } else { Err(AclError::Disabled) }
     }
 
@@ -120,24 +122,35 @@ impl Access {
         &self,
         sent: &Sent,
         bucket: &BucketRef,
-        key: &ObjectKey,
+        (key, attributes): (&ObjectKey, &Attributes),
         request: &AclRequest,
     ) -> Result<(), AclError> {
-        let is_private = bucket.owner().is_some_and(|owner| request.is_owner_only(owner));
-        if is_private && self.is_public_by_policy(sent, Resource::Object(bucket, key, None)) {
+        let owner = self.effective_access(bucket, attributes).acl.owner;
+        // The bucket's policy does not open the objects of other accounts.
+        if bucket.owner() == Some(owner)
+            && !request.expand(owner, owner).is_shared()
+            && self.is_public_by_policy(sent, Resource::Object(bucket, key, None))
+        {
             return Err(AclError::PublicByPolicy);
         }
         Ok(())
     }
 
-    /// Whether the bucket's policy lets anyone read an object, from any address.
+    /// Whether the bucket's policy lets anyone read an object, from any address. It does not matter
+    /// if that takes TLS or a certain `Referer` or `User-Agent`.
     pub fn is_public_by_policy(&self, sent: &Sent, object: Resource<'_>) -> bool {
-        // The caller's own address must not make a policy for some networks look public.
-        let sent = Sent {
-            client: crate::Client { address: crate::Client::UNKNOWN.address, ..sent.client },
-            session: None,
-            ..sent.clone()
-        };
+        let Resource::Object(bucket, key, _) = object else { return false };
+        let (sent, stored) = (from_anywhere(sent), Stored::new(self.lookup(), object));
+        let facts = Facts { stored: Some(&stored), ..Facts::new(&sent, &(), Details::default()) };
+        let (directory, anyone) = (self.glance(), Principal::Anonymous);
+        let rules = directory.rules_of(object).filter(|rules| rules.reaches_outsiders());
+        let decision = Decision::new(&directory, &anyone, object, rules);
+        decision.may_read(bucket, key, &facts)
+    }
+
+    /// Whether the bucket's policy allows an anonymous read, without regard to headers and tags.
+    fn allows_plain_read(&self, sent: &Sent, object: Resource<'_>) -> bool {
+        let sent = from_anywhere(sent);
         let facts = Facts::new(&sent, &(), Details::default());
         self.decide(&Principal::Anonymous, action::GetObject.name(), object, &facts).is_ok()
     }
@@ -190,6 +203,15 @@ impl Access {
         } else {
             ObjectAccess::private(owner)
         }
+    }
+}
+
+/// The caller's own address must not make a policy for some networks look public.
+fn from_anywhere(sent: &Sent) -> Sent {
+    Sent {
+        client: crate::Client { address: crate::Client::UNKNOWN.address, ..sent.client },
+        session: None,
+        ..sent.clone()
     }
 }
 

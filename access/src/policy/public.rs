@@ -7,10 +7,11 @@ use coffer_types::Network;
 
 use super::Policy;
 use super::condition::{Condition, Test, Values};
+use super::effect::Effect;
 use super::glob::{Text, glob};
 use super::names::Key;
 use super::pattern::Pattern;
-use super::request::ANONYMOUS;
+use super::request::{ANONYMOUS, Request};
 use super::statement::Statement;
 
 impl Policy {
@@ -21,6 +22,14 @@ impl Policy {
     /// See "The meaning of public" in AWS's page on blocking public access.
     pub fn is_public(&self) -> bool {
         self.statements().iter().any(Statement::is_public)
+    }
+
+    /// Whether it allows a request, if its sender chooses the right headers and transport.
+    pub(crate) fn may_admit(&self, request: &Request<'_>) -> bool {
+        let has = |effect: Effect| {
+            self.statements().iter().any(|it| it.effect() == effect && it.applies_at_best(request))
+        };
+        has(Effect::Allow) && !has(Effect::Deny)
     }
 }
 
@@ -40,6 +49,15 @@ const GROUPS: [&str; 8] = [
 ];
 
 impl Condition {
+    /// Whether it is about something that every client chooses, or about a network that is too wide
+    /// to keep the public out.
+    pub(super) fn is_up_to_client(&self) -> bool {
+        if let (Key::SourceIp, Test::Address(networks)) = (self.key, &self.test) {
+            return !networks.iter().all(|network| is_narrow(*network));
+        }
+        matches!(self.key, Key::Referer | Key::UserAgent | Key::SecureTransport | Key::TlsVersion)
+    }
+
     /// Whether only a known group fulfils it.
     pub(super) fn names_a_known_group(&self) -> bool {
         let names_groups = match self.key {

@@ -229,6 +229,18 @@ impl Statement {
             && self.conditions.iter().all(|condition| condition.holds(context))
     }
 
+    /// Whether it applies to a request whose sender tries to get in, and so meets or evades the
+    /// conditions that any client can.
+    pub(super) fn applies_at_best(&self, request: &Request<'_>) -> bool {
+        let context = &request.context;
+        let allows = self.effect == Effect::Allow;
+        let holds = |it: &Condition| if it.is_up_to_client() { allows } else { it.holds(context) };
+        self.actions.has(request.action)
+            && self.resources.iter().any(|one| one.matches(request)) != self.except_resources
+            && self.includes(context)
+            && self.conditions.iter().all(holds)
+    }
+
     /// Whether it allows the request of this caller, or of the caller's whole account.
     pub(super) fn trusts(&self, request: &Request<'_>) -> bool {
         let context = &request.context;

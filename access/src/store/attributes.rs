@@ -130,7 +130,7 @@ impl Store {
         found: FoundAttributes,
     ) -> Result<VersionId, ObjectAclError> {
         let SetObjectAcl { bucket, key, version, acl: request } = put.input().clone();
-        self.access.check_hides(put.sent(), &bucket, &key, &request)?;
+        self.access.check_hides(put.sent(), &bucket, (&key, &found.attributes), &request)?;
         let (Some(id), Some(bucket_owner), true) =
             (bucket.id(), bucket.owner(), self.access.has_acls(&bucket))
         else {

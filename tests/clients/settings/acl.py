@@ -154,6 +154,38 @@ class Disabled(Bucket):
         self.set_ownership("ObjectWriter")
         self.assertEqual(len(ROOT.get_object_acl(**self.at("open/a"))["Grants"]), 1)
 
+    def test_a_private_list_fails_if_anyone_can_meet_the_conditions(self):
+        self.block(BlockPublicAcls=True)
+        self.put("a", Tagging="public=yes")
+        rejected = ("AccessControlListNotSupported", 400, ROOT.put_object_acl)
+
+        def allow(condition=None):
+            return self.statement("Allow", "GetObject", condition, "*")
+
+        def deny(condition):
+            return self.statement("Deny", "GetObject", condition, "*")
+
+        for statements in [
+            [allow({"StringLike": {"aws:Referer": "https://site.example/*"}})],
+            [allow({"StringEquals": {"s3:ExistingObjectTag/public": "yes"}})],
+            [allow({"Bool": {"aws:SecureTransport": "true"}})],
+            [allow({"IpAddress": {"aws:SourceIp": "0.0.0.0/0"}})],
+            [allow(), deny({"Bool": {"aws:SecureTransport": "false"}})],
+        ]:
+            self.set_policy(*statements)
+            self.refused(*rejected, **self.at(), ACL="private")
+        for statements in [
+            [allow({"StringEquals": {"s3:ExistingObjectTag/public": "no"}})],
+            [allow({"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}})],
+            [allow(), deny({"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}})],
+        ]:
+            self.set_policy(*statements)
+            ROOT.put_object_acl(**self.at(), ACL="private")
+        self.set_policy(allow())
+        self.set_ownership("BucketOwnerPreferred")
+        for private in [{"ACL": "bucket-owner-read"}, {"AccessControlPolicy": document()}]:
+            self.refused(*rejected, **self.at(), **private)
+
     def test_create_bucket_checks_its_settings_first(self):
         new = {"Bucket": self.bucket[:50] + "-new"}
         writer = {**new, "ObjectOwnership": "ObjectWriter"}

@@ -85,7 +85,7 @@ fn boto3_sees_lists_ownership_and_conditions_enforced() {
     let member = fixture.user(&fixture.server.keys, "member");
     let guest = fixture.user(&other, "guest");
     let script = client_script("settings/acl.py", &fixture.server).keys("OTHER_", &other);
-    script.keys("MEMBER_", &member).keys("GUEST_", &guest).passes(19, LIMIT);
+    script.keys("MEMBER_", &member).keys("GUEST_", &guest).passes(20, LIMIT);
     fixture.server.stop();
 }
 
