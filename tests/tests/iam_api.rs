@@ -58,7 +58,7 @@ fn a_key_is_created_with_a_given_id_and_secret() {
 
 #[test]
 fn keys_end_with_the_key_that_created_them() {
-    iam_script("key_lineage.py").passes(4, LIMIT);
+    iam_script("key_lineage.py").passes(5, LIMIT);
 }
 
 #[test]

@@ -24,19 +24,9 @@ impl Inner {
         create: &Authorized<action::CreateAccessKey, T>,
         replaced: &[AccessKeyId],
     ) -> Result<KeyLineage, IamError> {
-        let signer = match create.principal() {
-            // The keys in the configuration are administrators', and are never disabled.
-            Principal::Holder(key) if key.origin == KeyOrigin::Made => key,
-            _ => return Ok(KeyLineage::default()),
-        };
-        // The key may have been revoked while the request waited for its turn.
-        let signer = draft
-            .key(signer.id)
-            .filter(|current| current.secret == signer.secret && current.terms == signer.terms)
-            .ok_or(IamError::Changed)?;
-        if self.store.level() < KeyLineage::LEVEL {
+        let Some(signer) = self.creator(draft, create.principal())? else {
             return Ok(KeyLineage::default());
-        }
+        };
         let has_allow = self.access.has_allow(
             create.principal(),
             (create.sent(), create.headers()),
@@ -51,6 +41,25 @@ impl Inner {
             Some(signer.id)
         };
         Ok(KeyLineage { creator: Some(signer.id), ends_with })
+    }
+
+    /// The key to record as the creator of one that `caller` adds.
+    pub(super) fn creator(
+        &self,
+        draft: &Draft,
+        caller: &Principal,
+    ) -> Result<Option<Arc<AccessKey>>, IamError> {
+        let signer = match caller {
+            // The keys in the configuration are administrators', and are never disabled.
+            Principal::Holder(key) if key.origin == KeyOrigin::Made => key,
+            _ => return Ok(None),
+        };
+        // The key may have been revoked while the request waited for its turn.
+        let signer = draft
+            .key(signer.id)
+            .filter(|current| current.secret == signer.secret && current.terms == signer.terms)
+            .ok_or(IamError::Changed)?;
+        Ok((self.store.level() >= KeyLineage::LEVEL).then_some(signer))
     }
 }
 

@@ -9,8 +9,8 @@ use coffer_access::model::account::LastUse;
 use coffer_access::model::credentials::draw_id;
 use coffer_access::policy::Principal;
 use coffer_access::{
-    AccessKey, Account, Attached, Authorized, Entity, Grant, GroupOf, KeyTerms, Labels, ListUsers,
-    NewUser, Secret, Subject, User, UserOf, action,
+    AccessKey, Account, Attached, Authorized, Entity, Grant, GroupOf, KeyLineage, KeyTerms, Labels,
+    ListUsers, NewUser, Secret, Subject, User, UserOf, action,
 };
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName};
 use futures::future::BoxFuture;
@@ -185,10 +185,15 @@ impl Inner {
             password,
             ..self.new_user(account, name.clone())
         });
-        let key = with_key.then(|| {
-            self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
-        });
-        let key = key.transpose()?;
+        let key = if *with_key {
+            let creator = self.creator(&draft, create.principal())?.map(|key| key.id);
+            let lineage = KeyLineage { creator, ends_with: None };
+            let owner = Some(user.id.clone());
+            let key = self.add_key(&mut draft, named.account, owner, KeyTerms::default())?;
+            Some(draft.put_key(AccessKey { lineage, ..AccessKey::clone(&key) }))
+        } else {
+            None
+        };
         self.label_new(&create, &mut draft, Entity::User(name.clone()), labels)?;
         self.commit(&create, draft, Target::User(name)).await?;
         Ok(CreatedUser { info: with_details(&self.access.snapshot(), &[user]).remove(0), key })

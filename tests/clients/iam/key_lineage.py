@@ -66,6 +66,14 @@ class Lineage(IamCase):
         self.assertIn(f"still work: {latest.access}.", output)
         self.assertEqual(self.working(boss, latest), [False, True])
 
+    def test_the_first_key_of_a_new_user_is_named(self):
+        boss = self.store.user(f"{self.name}-boss", "administrator")
+        user = {"name": f"{self.name}-new", "createKey": True}
+        self.store.manage("POST", "users", user, boss).expect(201)
+        result = json.loads(self.store.coffer("key", "disable", boss.access, "--json"))
+        (named,) = result["stillActive"]
+        self.assertIn(named, self.store.coffer("key", "list", "--user", user["name"]))
+
 
 if __name__ == "__main__":
     unittest.main()
