@@ -11,7 +11,9 @@ use coffer_access::documents::{remove, write};
 use coffer_access::model::entry::properties;
 use coffer_access::record::retired_root_key::RETIRED_ROOT_KEY;
 use coffer_access::record::share::SHARE;
-use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, ROLE, SIGNING_KEY, USER};
+use coffer_access::record::{
+    self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, ROLE, SETTINGS, SIGNING_KEY, USER,
+};
 use coffer_access::{AccessKey, Account, Entry, KeyOrigin, User};
 use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::backup::{Backup, BackupError, SavedDocuments};
@@ -21,8 +23,20 @@ use coffer_types::{AccountId, AuditTopic, Timestamp, UserId};
 use futures::future::BoxFuture;
 
 /// What is read from both backups.
-const KINDS: &[DocumentKind] =
-    &[ACCOUNT, ACCESS_KEY, USER, BEARER_TOKEN, SIGNING_KEY, SHARE, ROLE, RETIRED_ROOT_KEY];
+const KINDS: &[DocumentKind] = &[
+    ACCOUNT,
+    ACCESS_KEY,
+    USER,
+    BEARER_TOKEN,
+    SIGNING_KEY,
+    SHARE,
+    ROLE,
+    RETIRED_ROOT_KEY,
+    SETTINGS,
+];
+
+/// With an ID, the name of the marker that keeps a start from creating a declared key again.
+const KEY_MARKER: &str = "provisioned/key/";
 
 /// The credentials in a backup that is later than the restored one.
 pub struct LaterCredentials {
@@ -70,6 +84,7 @@ impl LaterCredentials {
             let mut all = self.of_keys_and_users(&saved, &accounts);
             all.extend(self.of_tokens_and_links(&saved));
             all.extend(self.of_roles(&saved));
+            all.extend(self.of_declared_keys(&saved, &accounts));
             all.sort_by(|one, other| one.1.cmp(&other.1));
             let (mut puts, lines): (Vec<_>, Vec<_>) = all.into_iter().unzip();
             // Otherwise outdated settings would install a root key that a rotation has replaced.
@@ -160,6 +175,34 @@ impl LaterCredentials {
         };
         let line = format!("user {} of account {}: {what}", user.name, user.account.name);
         Some((write(USER, &user.id, record::encode_user(&limited)), line))
+    }
+
+    /// The next start would create a key that was declared after the restored backup, without the
+    /// limits that it has got since.
+    fn of_declared_keys(&self, saved: &SavedDocuments, accounts: &Accounts) -> Vec<Revocation> {
+        let mut all = Vec::new();
+        for (name, marker) in self.documents.of(SETTINGS) {
+            if let Some(id) = name.strip_prefix(KEY_MARKER)
+                && !saved.of(SETTINGS).contains_key(name)
+                && !saved.of(ACCESS_KEY).contains_key(id)
+                && self.unlimited_key(id, accounts).is_none()
+            {
+                let put = write(SETTINGS, name, marker.clone());
+                all.push((put, format!("access key {id}: not provisioned again")));
+            }
+        }
+        all
+    }
+
+    /// A user's key, if it works and has neither an expiry nor a policy.
+    fn unlimited_key(&self, id: &str, accounts: &Accounts) -> Option<AccessKey> {
+        let key = record::decode_access_key(self.documents.of(ACCESS_KEY).get(id)?).ok()?;
+        let account = accounts.get(&key.account())?;
+        let key = key.of(Arc::clone(account)).ok()?;
+        let owner = key.user.clone()?;
+        let user = record::decode_user(self.documents.of(USER).get(owner.as_str())?).ok()?;
+        let works = key.terms.active && user.of(owner, Arc::clone(account)).active;
+        (works && key.terms.ends.is_none() && key.terms.policy.is_none()).then_some(key)
     }
 
     /// A role that was deleted stays, but its sessions end as they did then.

@@ -1,5 +1,6 @@
 """Buckets, users and keys from the `provision.*` settings."""
 
+import shutil
 import unittest
 from pathlib import Path
 
@@ -90,6 +91,27 @@ class OneNode(Provisioning):
         self.store.new_log()
         self.assertEqual(working(declare("s3cr3t-3")[0], APP), [True, False])
         self.assertNotIn(b"key app-key: ", self.store.manage("GET", "alerts").expect(200).body)
+
+    def test_an_older_backup_does_not_bring_revoked_keys_back(self):
+        store, (drive,) = self.store, self.store.drives
+        backups, store_key = f"{store.folder}/backups", f"{store.folder}/store.key"
+        store.coffer("backup", "create", backups)
+        keys = [Key(f"{name}-key", f"s3cr3t-{name}") for name in ["kept", "gone", "off", "left"]]
+        entries = [f"app={key.token}" for key in keys[:3]] + [f"late={keys[3].token}"]
+        users = "app,late=readonly"
+        self.restart({"COFFER_PROVISION_USERS": users, "COFFER_PROVISION_KEYS": ",".join(entries)})
+        store.coffer("key", "delete", "gone-key", "--yes")
+        store.coffer("key", "disable", "off-key")
+        store.coffer("user", "disable", "late")
+        store.coffer("backup", "create", backups)
+        store.stop()
+        shutil.copy(f"{drive}/store.key", store_key)
+        shutil.rmtree(drive)
+        Path(drive).mkdir(0o700)
+        store.coffer("restore", backups, drive, "--store-key-file", store_key, "--number", "1")
+        store.start()
+        store.new_log()
+        self.assertEqual([listing(store, key) for key in keys], [None] + ["InvalidAccessKeyId"] * 3)
 
     def test_files_add_a_key_but_change_no_existing_user(self):
         self.store.user("anna", "readonly")
