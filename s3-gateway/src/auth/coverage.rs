@@ -77,6 +77,9 @@ const UNSIGNED_BY_VERSION_2: [&str; 19] = [
     "session",
 ];
 
+/// Headers that belong to one of those parameters, and so show that it was removed.
+const OF_NEWER: [&str; 2] = ["x-amz-object-attributes", "x-amz-rename-source"];
+
 /// Settings of which `id`, which version 2 does not cover, selects one.
 const SELECTED_BY_ID: [&str; 3] = ["analytics", "inventory", "metrics"];
 
@@ -197,7 +200,8 @@ fn check_version_2_headers(headers: &HeaderMap) -> Result<(), Failure> {
             return Err(not_covered(&format!("the header {name} if it is repeated")));
         }
     }
-    match headers.keys().find(|name| name.as_str().starts_with(MINIO_PREFIX)) {
+    let is_uncovered = |name: &str| name.starts_with(MINIO_PREFIX) || OF_NEWER.contains(&name);
+    match headers.keys().find(|name| is_uncovered(name.as_str())) {
         Some(name) => Err(not_covered(&format!("the header {name}"))),
         None => Ok(()),
     }

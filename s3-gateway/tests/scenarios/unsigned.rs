@@ -282,7 +282,10 @@ async fn version_2_rejects_what_its_string_to_sign_cannot_tell_apart() {
         typed_twice = typed_twice.query("content-type", "text/html");
     }
     let list = |name, resource| in_query(main.get("/photos").query(name, ""), "GET", resource, 60);
+    // What remains of a URL for GetObjectAttributes without `attributes`.
+    let attributes = main.get("/photos/a").query("x-amz-object-attributes", "ETag");
     for draft in [
+        in_query(attributes, "GET", "x-amz-object-attributes:ETag\n/photos/a", 60),
         get("a&versionId=1", "a&versionId=1"),
         typed_twice,
         list("prefix", "/photos"),
