@@ -512,7 +512,7 @@ impl Engine {
         object::find::first_existing(&self.store, bucket, keys)
     }
 
-    /// Whether a read or the scrub has found a version damaged since startup. Nothing is read.
+    /// Whether a version is known to be damaged, on the drives or in its tier. Nothing is read.
     pub fn is_damaged(&self, get: GetObject) -> Result<bool, ObjectError> {
         object::get::is_damaged(&self.store, get)
     }

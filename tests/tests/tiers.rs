@@ -27,7 +27,7 @@ fn in_minio() {
         ("management.py", "Management", 6),
         ("faults.py", "Faults", 4),
         ("backups.py", "Backups", 7),
-        ("recovery.py", "Recovery", 6),
+        ("recovery.py", "Recovery", 7),
     ];
     run(&["minio", "mc"], &classes);
 }

@@ -229,6 +229,23 @@ pub(crate) fn is_damaged(source: &impl Source, id: ExtentId) -> Result<bool, Met
         && source.row::<DamagedRow>(&DamagedRow::key(&id.to_bytes()))?.is_some())
 }
 
+/// Whether a file of a version is known to be missing or corrupt in its tier.
+pub(crate) fn has_damaged_piece(
+    view: &IndexView,
+    bucket: BucketId,
+    row: &VersionRow,
+) -> Result<bool, MetadataError> {
+    if row.class == 0 {
+        return Ok(false);
+    }
+    for run in query::stored_runs(view, bucket, row)? {
+        if is_damaged(view, run.extent)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Whether any row has a key with this prefix.
 pub(crate) fn has_rows(source: &impl Source, prefix: &[u8]) -> Result<bool, MetadataError> {
     Ok(source.below(LIFECYCLE_DUE, prefix, None).next().transpose()?.is_some())

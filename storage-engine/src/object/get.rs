@@ -19,7 +19,7 @@ use crate::keys::{self, Span};
 use crate::lifecycle;
 use crate::metadata::bucket_feed;
 use crate::metadata::tables::version_key;
-use crate::metadata::tier::restore_status;
+use crate::metadata::tier::{has_damaged_piece, restore_status};
 use crate::model::{Expiration, ReadOptions};
 use crate::ports::ReadError;
 use crate::store::Store;
@@ -158,10 +158,13 @@ pub(crate) fn expiration_of_new(
     describe(&target, key.clone(), found, None).ok()?.expiration
 }
 
-/// Whether a read or the scrub has found the version damaged since startup.
+/// Whether a read or the scrub has found the version damaged: in its tier, or on the drives since startup.
 pub(crate) fn is_damaged(store: &Store, get: GetObject) -> Result<bool, ObjectError> {
     let target = find::target(store, &get.bucket)?;
     let found = find::version(&target, &get.key, get.version)?;
+    if has_damaged_piece(&target.view, target.bucket, &found.row)? {
+        return Ok(true);
+    }
     let info = target.info(get.key, found)?;
     Ok(store.failed_reads().has(&damage_name(&get.bucket, &info)))
 }

@@ -22,7 +22,9 @@ from tier_fixture import (
 )
 
 # isort: split
-from relay import error
+from archives import digest
+from formats import Files, Oci
+from relay import Response, error
 
 
 def put_parts(s3, key):
@@ -75,6 +77,30 @@ class Recovery(TierCase):
         await_tier(node, state="healthy")
         node.coffer("backup", "create")
         self.assertIn("not checked", node.coffer("backup", "verify"))
+
+    def test_a_push_and_a_cache_replace_the_files_that_a_tier_has_lost(self):
+        node, s3 = self.store_with_tier()
+        node.announced.extend([DAMAGED, "does not have the bytes of this object"])
+        images, layer, file = Oci(node), b"l" * MIB, b"f" * MIB
+        node.send(images.blob_upload("app", layer)).expect(201)
+        upstream = self.relay()
+        spoil(upstream, "", lambda _: Response(200, {"content-length": MIB}, file))
+        cache = Files(node, "--upstream", upstream.url, "--allow-private-upstream")
+        cache.read("tool", "1.0.0").expect(200)
+        node.coffer("bucket", "lifecycle", "add", "packages", "--transition", f"{CLASS}=0", "--yes")
+        await_tier(node, versions=2, queued=0)
+        s3.delete_bucket_lifecycle(Bucket="packages")
+        for key in self.files():
+            self.minio.s3.delete_object(Bucket=self.remote, Key=key)
+        node.coffer("scrub", code=3)
+
+        with self.subTest("cache"):
+            self.assertTrue(cache.read("tool", "1.0.0").expect(200).body == file)
+        # Clients push only the layers that HEAD does not find.
+        path = images.blob("app", digest(layer))
+        node.ask("HEAD", path).expect(404)
+        node.send(images.blob_upload("app", layer)).expect(201)
+        self.assertTrue(node.ask("GET", path).expect(200).body == layer)
 
     def test_a_backup_from_a_later_position_of_another_copy_keeps_its_files(self):
         node, s3 = self.store_with_tier(COFFER_BACKUP_TARGET=self.target)

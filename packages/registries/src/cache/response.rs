@@ -25,8 +25,11 @@ impl Cache {
         item: &Item,
     ) -> Result<Option<Answer>, Failure> {
         let lifetime = if item.is_moving { Lifetime::Moving } else { Lifetime::OfVersion };
-        let found = match call.artifact(&self.reader, &item.path(), lifetime).await {
+        let path = item.path();
+        let found = match call.artifact(&self.reader, &path, lifetime).await {
             Err(failure) if failure.is_damage() => None,
+            // The damage may be in a tier, or so far into the file that the response would begin.
+            _ if self.reader.0.is_damaged(&path) => None,
             found => found?,
         };
         let published = found
