@@ -19,7 +19,7 @@ fn root_key() {
 
 #[test]
 fn after_failures() {
-    iam_script("key_rotation.py").arg("Failures").passes(6, LIMIT);
+    iam_script("key_rotation.py").arg("Failures").passes(7, LIMIT);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 use super::packs::Packer;
 use super::prune::Retention;
 use super::repository::row_files_of;
-use super::store_keys::last_with_replaced_key;
+use super::store_keys::last_with_key;
 use super::table_copy::{TableCopy, candidates};
 use super::tiers::TierCheck;
 use super::writer::Writer;
@@ -49,7 +49,7 @@ pub struct Made {
     pub summary: Summary,
     /// Whether it has the store key, under a passphrase.
     pub has_key: bool,
-    /// If it lacks the key because that was rotated: the last backup that includes its own.
+    /// If it lacks the key because that has changed: the last backup that includes its own.
     pub last_with_key: Option<u64>,
     /// Why older backups were not removed, if they were not.
     pub not_pruned: Option<BackupError>,
@@ -124,11 +124,10 @@ impl Snapshot {
             Some(last) => writer.lineage.follow(&last.writer, listed[0].number)?,
             None => None,
         };
-        let keys = self.store.last_keys();
         let mut retention = Retention {
             keep: options.keep,
             protected: link.map_or(0, |link| link.protected),
-            last_with_key: last_with_replaced_key(repository, &listed, &keys).await?,
+            last_with_key: last_with_key(repository, &listed).await?,
         };
         writer.look().await?;
         let damaged_files = match &last {

@@ -28,21 +28,17 @@ impl SavedDocuments {
     }
 }
 
-/// The newest backup that includes its store key, if a rotation has replaced that key.
-pub(super) async fn last_with_replaced_key(
+/// The newest backup that includes its store key. The store may not know that key: a reset replaces
+/// it, and so does the restore of a backup from before a rotation.
+pub(super) async fn last_with_key(
     repository: &Repository,
     newest_first: &[Listed],
-    keys: &StoreKeys,
 ) -> Result<Option<u64>, BackupError> {
-    if keys.earlier.is_empty() {
-        return Ok(None);
-    }
     for listed in newest_first {
         if let Some(manifest) = if_whole(repository.manifest(*listed).await)?
             && manifest.sealed_key.is_some()
         {
-            let is_replaced = keys.earlier.iter().any(|key| key.id().0 == manifest.key);
-            return Ok(is_replaced.then_some(listed.number));
+            return Ok(Some(listed.number));
         }
     }
     Ok(None)

@@ -168,6 +168,23 @@ class Failures(NodeCase):
         self.assertEqual(len(list(Path(target, "backups").iterdir())), 1)
         data.check(self.restored(target, *passphrase))
 
+    def test_a_store_that_is_restored_with_an_earlier_key_keeps_that_backup_too(self):
+        node, target = self.node(), str(self.directory / "backups")
+        data = Secrets(node)
+        passphrase = ["--passphrase-file", write_secret(self.directory / "passphrase")]
+        node.coffer("backup", "create", target, *passphrase)
+        rotate(node)
+        node.coffer("backup", "create", target, *passphrase)
+        node.kill()
+        node = self.node(start=False, COFFER_BACKUP_KEEP="1")
+        node.announced.append("--passphrase-file")
+        node.coffer("restore", target, *node.drives, "--number", "1", *passphrase)
+        node.start()
+        for flags in ["--take-over"], []:
+            said = node.coffer("backup", "create", target, *flags, code=3)
+            self.assertIn("newer than backup 2", said)
+        data.check(self.restored(target, "--number", "2", *passphrase, code=3))
+
     def test_kills_during_rotations(self):
         node = self.node(drives=3)
         data, seen = Secrets(node), set()

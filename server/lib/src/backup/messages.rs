@@ -131,7 +131,7 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
     }
     if let Some(last) = last_with_key {
         text.push(format!(
-            "The store key was rotated, so the passphrase restores nothing newer than backup \
+            "The store key has changed, so the passphrase restores nothing newer than backup \
              {last}: run `coffer backup create` once with --passphrase-file."
         ));
     }
