@@ -42,6 +42,18 @@ class Coffer(Command):
 
 
 class Buckets(Coffer):
+    def test_sync_spares_what_a_pattern_of_rsync_names(self):
+        self.coffer("bucket create B")
+        self.put("uploads/a.jpg")
+        for name in "index.html", ".git/config":
+            self.file(f"site/{name}", 1)
+        sync = "object sync ./site B --delete --exclude .git/ --exclude"
+        for typed in "uploads", "a.jpg", "/uploads/*", "./uploads/", "**/uploads/**", "*.tmp,uploads/*":
+            self.fails(f"{sync} {typed}", "nothing was changed")
+        self.coffer(f"{sync} uploads/ --exclude *.tmp")
+        keys = [it["Key"] for it in S3.list_objects_v2(**self.at)["Contents"]]
+        self.assertEqual(keys, ["index.html", "uploads/a.jpg"])
+
     def test_tags_and_cors(self):
         self.coffer("bucket create B")
         self.coffer("bucket tags set B team=web empty= sum=a=b")

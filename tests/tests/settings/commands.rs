@@ -14,7 +14,7 @@ fn commands_change_what_s3_clients_see() {
     client_script("settings/commands.py", &server)
         .env("COFFER", Path::new(coffer().get_program()))
         .text("COFFER_ENDPOINT", &format!("http://{}", server.management))
-        .passes(15, Duration::from_mins(2));
+        .passes(16, Duration::from_mins(2));
     server.stop();
 }
 

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use coffer_cli_common::failure::Failure;
 use wildmatch::WildMatch;
 
 use crate::output::warn;
@@ -20,13 +21,15 @@ impl<'a> Excludes<'a> {
 
     /// Whether a pattern matches the whole name.
     pub(super) fn matches(&self, name: &str) -> bool {
-        self.mark(|pattern| WildMatch::new(pattern).matches(name))
+        self.mark(|pattern| glob(pattern).matches(name))
     }
 
     /// Whether a pattern matches everything that a directory can hold, so that it need not be read.
     pub(super) fn covers(&self, directory: &str) -> bool {
         let start = format!("{directory}/");
-        self.mark(|pattern| pattern.ends_with('*') && WildMatch::new(pattern).matches(&start))
+        self.mark(|pattern| {
+            (pattern.ends_with('*') || names_directory(pattern)) && glob(pattern).matches(&start)
+        })
     }
 
     fn mark(&self, applies: impl Fn(&str) -> bool) -> bool {
@@ -47,4 +50,43 @@ impl<'a> Excludes<'a> {
             ));
         }
     }
+
+    /// Fails if a pattern that matches nothing was probably meant to spare one of these names.
+    pub(super) fn check_deletions(&self, names: &[&str]) -> Result<(), Failure> {
+        for (pattern, _) in self.0.iter().filter(|(_, is_used)| !is_used.get()) {
+            let readings: Vec<_> = pattern.split(',').flat_map(other_readings).collect();
+            if let Some(name) = names.iter().find(|name| readings.iter().any(|it| it.matches(name)))
+            {
+                return Err(Failure::failed(format!(
+                    "--exclude {pattern:?} seems meant for {name:?}, but --delete would remove \
+                     that: nothing was changed"
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// `*/` is different: it matches only the markers of folders.
+fn names_directory(pattern: &str) -> bool {
+    pattern.ends_with('/') && !pattern.ends_with("*/")
+}
+
+fn glob(pattern: &str) -> WildMatch {
+    let contents = if names_directory(pattern) { "*" } else { "" };
+    WildMatch::new(&format!("{pattern}{contents}"))
+}
+
+/// What a pattern matches in rsync or in a `.gitignore`, roughly.
+fn other_readings(pattern: &str) -> Vec<WildMatch> {
+    let pattern = pattern.trim();
+    let path = pattern.trim_start_matches("**/").trim_start_matches("./").trim_start_matches('/');
+    if path.is_empty() {
+        return Vec::new();
+    }
+    let mut readings = vec![glob(path), glob(&format!("{path}/*"))];
+    if pattern.starts_with("**/") || !pattern.trim_end_matches('/').contains('/') {
+        readings.extend([glob(&format!("*/{path}")), glob(&format!("*/{path}/*"))]);
+    }
+    readings
 }

@@ -94,6 +94,7 @@ impl SyncArgs {
             warn_if_suspended(session, &folder.bucket, &folder.key);
         }
         if failures.is_empty() && !extra.is_empty() {
+            excludes.check_deletions(&extra)?;
             self.confirm_deletion(session, &route, &source, extra.len())?;
         }
         session.clean_up_on_interrupt()?;
