@@ -41,6 +41,9 @@ pub enum RefusedCredentials {
          unset and let the first start generate them"
     )]
     WellKnownSecretKey,
+    /// The secret is a reference such as `${NAME}`, which anybody can read in a Compose file.
+    #[error("the secret key is a variable that was not replaced; give its value instead")]
+    VariableAsSecretKey,
     /// The secret is the access key.
     #[error("the secret key must differ from the access key; choose another one")]
     SameAsAccessKey,
@@ -119,6 +122,9 @@ impl Credentials {
         if is_well_known(secret) {
             return Err(RefusedCredentials::WellKnownSecretKey);
         }
+        if is_variable(secret) {
+            return Err(RefusedCredentials::VariableAsSecretKey);
+        }
         if !(8..=128).contains(&secret.len()) || !printable(secret) {
             return Err(RefusedCredentials::SecretKey);
         }
@@ -141,6 +147,16 @@ pub fn is_temporary_key(id: &str) -> bool {
 
 fn is_well_known(text: &str) -> bool {
     WELL_KNOWN.iter().any(|known| text.eq_ignore_ascii_case(known))
+}
+
+/// Whether the whole text refers to a variable. A random secret may contain any of these characters.
+fn is_variable(text: &str) -> bool {
+    let is_name = |name: &str| {
+        name.contains('_') && name.chars().all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'))
+    };
+    let brackets = [("${", "}"), ("$(", ")"), ("{{", "}}")];
+    brackets.into_iter().any(|(open, close)| text.starts_with(open) && text.ends_with(close))
+        || text.strip_prefix('$').is_some_and(is_name)
 }
 
 /// A new id: the prefix and 18 characters of `A-Z0-9` (93 bits).

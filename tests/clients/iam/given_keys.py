@@ -45,6 +45,9 @@ class GivenKeys(Case):
             self.create(400, malformed)
         for secret in ("short", "password", None):
             self.create(400, "mine", secret)
+        for variable in ("${APP_SECRET:?}", "$(APP_SECRET)", "$APP_SECRET", "{{app.secret}}"):
+            self.create(400, "mine", variable)
+        self.create(201, "random", "${x7_Qp(2$Lm")
         self.create(201, "mine", by=self.store.user("boss", "administrator"))
         for taken in ("mine", ROOT.access, TENANT.access, "Plain"):
             self.create(409, taken)

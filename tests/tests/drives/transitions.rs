@@ -219,7 +219,7 @@ fn an_empty_mount_point_becomes_no_store_if_anything_shows_an_earlier_one() {
     let mut site = Site::on("a");
     site.run("backup create backups", 0, "");
     let signs = [
-        (format!("store_marker = {:?}", site.at("marker")), "records that there was one"),
+        (format!("store_marker = {:?}", site.at("state/marker")), "records that there was one"),
         (format!("backup.target = {:?}", site.at("backups")), "has backups of one"),
         (format!("audit.file = {:?}", site.at("audit.log")), "has the audit log of one"),
         ("create_store_until = 1".to_owned(), "first start (create_store_until) is over"),
@@ -234,6 +234,9 @@ fn an_empty_mount_point_becomes_no_store_if_anything_shows_an_earlier_one() {
         fs::write(site.at("sign.toml"), setting).expect("the directory is ours");
         refuses(&site, "a --config sign.toml", message);
     }
+    // This is what an unset variable leaves in a Compose file.
+    fs::write(site.at("sign.toml"), format!("create_store = \"\"\n{}", signs[0].0)).expect("ours");
+    refuses(&site, "a --config sign.toml", signs[0].1);
     site.shell("[ -z \"$(ls a)\" ]");
     site.settings = format!("create_store = true\n{}", signs[0].0);
     site.serve("a");

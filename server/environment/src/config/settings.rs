@@ -93,6 +93,8 @@ pub struct Settings {
     pub overridden_drives: Vec<PathBuf>,
     /// Whether a start with only empty directories creates a new store.
     pub create_store: bool,
+    /// Whether that has a value, and is not merely the default. An empty variable is no value.
+    pub is_create_store_set: bool,
     /// From when on it does not, in seconds since the epoch.
     pub create_store_until: Option<usize>,
     /// The file that records that there has been a store.

@@ -57,6 +57,7 @@ pub(super) fn settings(
         drives: layers.drives(&mut warnings),
         overridden_drives: layers.overridden_drives(),
         create_store: layers.value("create_store", value::switch),
+        is_create_store_set: layers.written("create_store").is_some_and(|it| it.texts != [""]),
         create_store_until: layers.optional("create_store_until", value::count),
         store_marker: layers.path("store_marker"),
         accept_loss: layers.value("accept_loss", value::switch),
@@ -219,6 +220,7 @@ fn root(layers: &mut Layers, secrets: &SecretVariables) -> Option<Credentials> {
             }
             RefusedCredentials::SecretKey
             | RefusedCredentials::WellKnownSecretKey
+            | RefusedCredentials::VariableAsSecretKey
             | RefusedCredentials::SameAsAccessKey => ROOT_SECRET_VARIABLE,
         };
         layers.problem(Origin::Variable(variable.to_owned()), refused.to_string());

@@ -39,7 +39,9 @@ pub(super) fn sign(settings: &Settings) -> Option<String> {
 /// Records that the store exists. A failure only loses the protection, so the start goes on.
 pub fn record(settings: &Settings) {
     let Some(marker) = settings.store_marker.as_ref().filter(|it| !it.exists()) else { return };
-    if let Err(error) = fs::write(marker, MARKER_TEXT).and_then(|()| flush(marker)) {
+    let folder = marker.parent().map_or(Ok(()), fs::create_dir_all);
+    let written = folder.and_then(|()| fs::write(marker, MARKER_TEXT));
+    if let Err(error) = written.and_then(|()| flush(marker)) {
         tracing::warn!(
             "cannot write the store_marker {} ({error}), so an unmounted disk could become a new store",
             marker.display()

@@ -101,8 +101,7 @@ pub fn obstacle_to_founding(settings: &Settings) -> Option<String> {
 
 /// Whether `create_store` is true, and not merely by default.
 fn is_requested(settings: &Settings) -> bool {
-    settings.create_store
-        && settings.shown.iter().any(|it| it.key == "create_store" && it.source.is_some())
+    settings.create_store && settings.is_create_store_set
 }
 
 /// Whether one of these drives belongs to a node of a cluster.
