@@ -19,5 +19,5 @@ fn cut_over() {
 #[test]
 fn leaving_minio() {
     let [minio, mc] = ["conda/minio/bin/minio", "bin/mc"].map(installed);
-    import_script("leaving_minio.py").env("MINIO", &minio).env("MC", &mc).passes(8, 3 * LIMIT);
+    import_script("leaving_minio.py").env("MINIO", &minio).env("MC", &mc).passes(10, 3 * LIMIT);
 }

@@ -421,6 +421,40 @@ class Leftovers(WithTwoBuckets):
         self.assertTrue(imported(self.store, "minio", "old", *FINISH, *kept)["finished"])
         self.new.head_object(Bucket="rehearsed", Key="test")
 
+    def test_access_that_existing_users_got_during_the_move_has_to_be_kept(self):
+        self.store.coffer("user", "create", "older")
+        self.mc(f"admin user add old app {key_of('app').secret}")
+        self.mc("admin group add old team app")
+        imported(self.store, "minio", "old")
+        self.store.coffer("group", "add-user", "team", "older")
+        password = {"password": "only-for-the-rehearsal"}
+        self.store.manage("PUT", "users/app/password", password).expect(200, 204)
+
+        report = imported(self.store, "minio", "old", *FINISH, code=1)
+        self.assertIn("['password/app', 'user/older'] these were", findings(report))
+        kept = ["--keep=password/app", "--keep=user/older"]
+        self.assertTrue(imported(self.store, "minio", "old", *FINISH, *kept)["finished"])
+
+
+class Recreated(WithTwoBuckets):
+    # A scan before the deletions would leave counts that fail the finish.
+    MINIO: ClassVar = {"MINIO_SCANNER_SPEED": "slowest"}
+
+    def test_a_bucket_that_was_created_anew_keeps_its_objects_until_it_is_named(self):
+        self.old.put_object(Bucket="aaa", Key="outdated", Body=b"1")
+        imported(self.store, "minio", "old")
+        time.sleep(1)
+        self.mc("rb --force old/zzz")
+        self.old.create_bucket(Bucket="zzz")
+        self.old.put_object(Bucket="zzz", Key=".keep", Body=b"")
+        # Neither a deletion nor a later setting makes a bucket a new one.
+        self.old.delete_object(Bucket="aaa", Key="outdated")
+        self.mc("tag set old/aaa a=b")
+        self.assertIn("--keep-bucket zzz", self.rejected("old --finish"))
+        self.assertTrue(imported(self.store, "minio", "old", *FINISH, "--keep-bucket", "zzz")["finished"])
+        self.new.head_object(Bucket="zzz", Key="a")
+        self.assertEqual(outcome(self.new.get_object, Bucket="aaa", Key="outdated"), "NoSuchKey")
+
 
 class RehearsedExpiry(WithTwoBuckets):
     ENVIRONMENT: ClassVar = {"COFFER_LIFECYCLE_DAY": "1 s"}

@@ -3,7 +3,8 @@
 //! This runs only after the source's listing was read to its end once. It then walks both listings
 //! side by side, and asks the source about each candidate, so that a listing with gaps or in another
 //! order deletes nothing. Nor does a bucket that is empty at the source, unless the request names it:
-//! people empty a bucket there to free space once it has moved.
+//! people empty a bucket there to free space once it has moved. The same holds for the versions from
+//! before MinIO's bucket was created anew, which a setup script or an application may do.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,7 @@ use coffer_storage_engine::object::list::{ListEntry, ListVersions};
 use coffer_storage_engine::object::{
     ObjectError, TagCondition, VersionId, VersionInfo, WriteCondition,
 };
-use coffer_types::ObjectKey;
+use coffer_types::{ObjectKey, Timestamp};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::compare::is_held;
@@ -35,7 +36,16 @@ const KEYS_AT_ONCE: usize = 32;
 pub(super) async fn run(bucket: &Bucket) -> Result<()> {
     let mut listing = bucket.source.list(bucket.traits.is_versioned, false);
     let mut theirs = if bucket.traits.is_deleted { None } else { listing.next().await? };
-    let is_spared = theirs.is_none() && !bucket.run.deletes_bucket(&bucket.name);
+    let (spared_before, cause) = if bucket.run.deletes_bucket(&bucket.name) {
+        (0, "")
+    } else if theirs.is_none() {
+        (u64::MAX, "the source has emptied this bucket")
+    } else if bucket.traits.is_minio {
+        let created = bucket.run.source.minio_creation(&bucket.name).await?;
+        (created.map_or(0, Timestamp::as_secs), "the source has created this bucket anew")
+    } else {
+        (0, "")
+    };
     let (mut after, mut has_spared) = (None, false);
     loop {
         let (newest, next) = newest_versions(bucket, after).await?;
@@ -46,14 +56,14 @@ pub(super) async fn run(bucket: &Bucket) -> Result<()> {
             }
             let same = theirs.iter().filter(|it| it.key == key.as_bytes());
             let listed = same.flat_map(|it| &it.versions).map(|it| it.id().to_string()).collect();
-            checks.push(check_key(bucket, key, listed, is_spared));
+            checks.push(check_key(bucket, key, listed, spared_before));
         }
         let spared: Vec<bool> =
             stream::iter(checks).buffer_unordered(KEYS_AT_ONCE).try_collect().await?;
         has_spared |= spared.contains(&true);
         if next.is_none() {
             if has_spared {
-                report_spared(bucket, "the source has emptied this bucket");
+                report_spared(bucket, cause);
             }
             return Ok(());
         }
@@ -92,25 +102,28 @@ pub(super) async fn newest_versions(
     Ok((keys.collect(), page.next.map(|(key, _)| key)))
 }
 
-/// Returns whether `is_spared` has saved an imported version.
+/// Spares the imported versions from before a second of the source's clock, and returns whether that
+/// has saved any.
 async fn check_key(
     bucket: &Bucket,
     key: ObjectKey,
     listed: BTreeSet<String>,
-    is_spared: bool,
+    spared_before: u64,
 ) -> Result<bool> {
     let mut stored = bucket.history(&key)?;
     // The import of a key that the source lists has done this.
     if listed.is_empty() {
         stored = local_writes::make_way(bucket, &key, &[], stored).await?;
     }
-    if is_spared {
-        return Ok(stored.iter().any(|it| it.is_imported));
-    }
+    let mut has_spared = false;
     // Oldest first, so that an interruption does not leave an old version current.
     for stored in stored.into_iter().rev() {
         let id = stored.info.version.to_string();
         if !stored.is_imported || listed.contains(&id) {
+            continue;
+        }
+        if stored.info.modified.as_secs() < spared_before {
+            has_spared = true;
             continue;
         }
         let has_id = bucket.traits.is_versioned || stored.info.version != VersionId::Null;
@@ -130,7 +143,7 @@ async fn check_key(
             }
         }
     }
-    Ok(false)
+    Ok(has_spared)
 }
 
 async fn is_gone(bucket: &Bucket, of: Address<'_>, stored: &VersionInfo) -> Result<bool> {

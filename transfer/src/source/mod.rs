@@ -14,6 +14,7 @@ use coffer_connectors::s3::{
 };
 use coffer_control_plane::targets::Target;
 use coffer_mgmt_api::signature::{Signer, Unsigned};
+use coffer_s3_gateway::foreign;
 use coffer_storage_engine::attributes::Tag;
 use coffer_storage_engine::ports::World;
 use coffer_types::{BucketName, Timestamp};
@@ -85,6 +86,20 @@ impl Source {
             }
         }
         Err(S3Error::invalid(&"it is not a complete list of buckets"))
+    }
+
+    /// When a bucket was created, if the target's key may know. Other stores change that date later.
+    pub(crate) async fn minio_creation(
+        &self,
+        bucket: &BucketName,
+    ) -> Result<Option<Timestamp>, S3Error> {
+        let list = match self.0.document(Read::default()).await {
+            Err(S3Error::Rejected(it)) if it.status == 403 => return Ok(None),
+            other => Element::parse(&other?.body)?,
+        };
+        let mut buckets = list.all("Buckets").flat_map(|all| &all.children);
+        let found = buckets.find(|it| it.text("Name") == bucket.as_str());
+        Ok(found.and_then(|it| foreign::date(it.text("CreationDate").trim())))
     }
 
     pub(crate) fn bucket(&self, name: BucketName) -> SourceBucket {

@@ -11,7 +11,8 @@ use crate::iam::{Iam, IamError};
 impl Iam {
     /// The users, keys, roles and tokens that were created since then, and by no import. They are
     /// named like `user/anna`. Users who sign up or in by themselves are left out, and so are the keys
-    /// of imported and of new users.
+    /// of imported and of new users. An older user who was changed since then counts as new. So does
+    /// the password of an imported user, as `password/anna`, since no import sets or resets one.
     pub fn created_since(
         &self,
         _: &Authorized<action::ImportBuckets, Server>,
@@ -37,8 +38,11 @@ impl Iam {
         let now = self.0.now();
         let tokens =
             directory.tokens.values().filter(|it| it.account == account && it.expires > now);
+        let with_password = directory.users.values().filter(|it| it.has_password());
+        let passwords = with_password.filter(|it| it.account.id == account && ledger.has(it));
         let all = users
-            .map(|it| (it.created, format!("user/{}", it.name)))
+            .map(|it| (it.changed, format!("user/{}", it.name)))
+            .chain(passwords.map(|it| (it.changed, format!("password/{}", it.name))))
             .chain(keys.map(|it| (it.created, format!("key/{}", it.id))))
             .chain(directory.roles_in(account).map(|it| (it.created, format!("role/{}", it.name))))
             .chain(tokens.map(|it| (it.created, format!("token/{}", it.id))));

@@ -12,8 +12,8 @@ use crate::import::error::Result;
 use crate::import::report::Severity;
 use crate::source::Address;
 
-const LEFT_OVER: &str = "these were created here after the first import, and the source does not have \
-    them: delete them, or name them with --keep";
+const LEFT_OVER: &str = "these were created or changed here after the first import, and the source \
+    does not have them: delete them, or name them with --keep";
 
 /// When the move from this server began. Its first import records that.
 pub(super) async fn began(run: &Run, deployment: &str, earlier: &Earlier) -> Result<Timestamp> {
