@@ -259,7 +259,7 @@ class Members(OriginCase):
 
     def test_protected_tags_survive_a_clean_up(self):
         images = Oci(self.store)
-        for seed, tag in enumerate(["stable-1", "1", "2", "3"]):
+        for seed, tag in enumerate(["stable-1", "1.0", "2.0", "3.0"]):
             images.published("app", tag, seed)
 
         def remaining(*flags):
@@ -268,7 +268,9 @@ class Members(OriginCase):
             return images.versions("app")
 
         self.assertEqual(len(remaining("--protect-read-days", "1")), 4)
-        self.assertEqual(remaining("--protect-read-days", "0", "--protect", "stable-*"), ["3", "stable-1"])
+        foreign = remaining("--protect-read-days", "0", "--protect", "stable-.*,1.x")
+        self.assertEqual(foreign, ["1.0", "3.0", "stable-1"])
+        self.assertEqual(remaining("--protect", "stable-*"), ["3.0", "stable-1"])
 
 
 if __name__ == "__main__":

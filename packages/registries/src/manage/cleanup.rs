@@ -12,9 +12,9 @@ use coffer_storage_engine::jobs::{self, Step};
 use coffer_types::RepositoryName;
 use futures::future::BoxFuture;
 
-use super::Caller;
+use super::{Caller, patterns};
 use crate::cache::contents::{self, CachedVersion};
-use crate::cache::{LISTS, is_like, is_release};
+use crate::cache::{LISTS, is_release};
 use crate::cleanup::{Candidate, Class, Verdict, judge};
 use crate::failure::{Failure, Kind};
 use crate::json;
@@ -258,7 +258,7 @@ impl Run<'_> {
         let sources = &self.writer.repository().terms.sources;
         let period = Duration::from_hours(24 * u64::from(sources.protect_read_days));
         (candidate.class != Class::Untagged
-            && sources.protect.iter().any(|it| is_like(it, &candidate.version)))
+            && sources.protect.iter().any(|it| patterns::protects(it, &candidate.version)))
             || !(period.is_zero() || self.writer.shared.clock_history().has_elapsed(*used, period))
     }
 

@@ -8,7 +8,7 @@ use coffer_types::quantity::parse_duration;
 use coffer_types::{PackageFormat, Timestamp};
 
 use crate::advisories::Exception;
-use crate::cache::split_pattern;
+use crate::cache::{is_like, split_pattern};
 use crate::digest::Digest;
 use crate::failure::{Failure, quoted};
 use crate::ranges::{self, Comparison};
@@ -195,6 +195,16 @@ pub(super) fn version(text: &str) -> Result<String, Failure> {
         "{} is not a version or tag with * as the only wildcard",
         quoted(text)
     )))
+}
+
+/// Whether a pattern for [versions](version) protects this one. A miss would delete it, so the
+/// pattern is also read as npm's `1.x`, and as a regular expression such as `v.*`.
+pub(super) fn protects(pattern: &str, version: &str) -> bool {
+    // `1.*` must not cover 10.0.
+    let has_number = pattern.contains(|it: char| it.is_ascii_digit());
+    is_like(pattern, version)
+        || is_like(&without_x_range(pattern), version)
+        || (!has_number && is_like(&pattern.replace(".*", "*"), version))
 }
 
 /// Rejects an entry that is the rest of a list of versions, as `NAME@1.0,1.1` leaves it.
