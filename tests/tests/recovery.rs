@@ -19,7 +19,7 @@ fn restores_destroy_nothing_at_another_store() {
 
 #[test]
 fn restores_keep_later_attributes_and_fill_a_destination() {
-    event_script("recovery.py").arg("BetweenCofferStores").passes(4, LIMIT);
+    event_script("recovery.py").arg("BetweenCofferStores").passes(5, LIMIT);
 }
 
 #[test]

@@ -19,6 +19,7 @@ use super::{Backup, BackupError, Progress, Stage};
 use crate::bucket::{BucketInfo, Versioning};
 use crate::encryption::DataKey;
 use crate::keys::{self, ForeignKeys};
+use crate::lifecycle::{Expiry, Rule, rules};
 use crate::metadata::command::{
     Command, Completion, Encoded, NewPart, NewUpload, Outcome, PartBytes, PutVersion,
     RestoreVersion, Restored, WriteExtras,
@@ -108,12 +109,14 @@ pub(crate) async fn restore_objects(
     progress.begin(Stage::Bytes, bytes);
     let over_quota = super::settings::may_exceed_quota(store, &restore).await?;
     let unfinished = Unfinished::begin(store, &restore).await?;
-    let mut done = RestoredObjects::default();
+    let dated = rules_past_their_date(store, into)?;
+    let (mut done, mut expiry) = (RestoredObjects::default(), None);
     for (at, chunk) in chunks.iter().enumerate() {
         backup.histories(from, (chunk, &stem), &mut keys).await?;
         // The next chunk may have more versions of the last key.
         let open = keys.pop_if(|_| at + 1 < chunks.len());
         let contents = Contents::of(store, backup, from, &keys).await?;
+        expiry = expiry.or_else(|| describe_expiry(&dated, &keys, &contents));
         let memory = Semaphore::new(store.limits().pack_max);
         let unfinished = &unfinished;
         Restorer { store, into, over_quota, unfinished, contents, foreign, memory, progress }
@@ -124,8 +127,38 @@ pub(crate) async fn restore_objects(
     // Otherwise another backup may have the versions that this one could not give.
     if done.damaged == 0 {
         unfinished.finish(store, prefix).await?;
+        if let Some(expiry) = expiry {
+            return Err(BackupError::Store(expiry));
+        }
     }
     Ok(done)
+}
+
+/// Days count from the restore, but a date that has passed expires a restored object at once.
+fn rules_past_their_date(store: &Store, into: &BucketInfo) -> Result<Vec<Rule>, BackupError> {
+    let now = store.world().clock.wall();
+    let all = rules::get(store, &into.into()).map_err(BackupError::store)?;
+    let mut dated = all.map_or_else(Vec::new, |it| it.rules().to_vec());
+    dated.retain(|it| it.is_enabled && matches!(it.expiry, Some(Expiry::Date(at)) if at <= now));
+    Ok(dated)
+}
+
+/// A message about the first of these objects that one of those rules expires.
+fn describe_expiry(dated: &[Rule], keys: &[History], contents: &Contents<'_>) -> Option<String> {
+    keys.iter().find_map(|(key, versions)| {
+        let current = versions.first().filter(|it| !it.row.delete_marker)?;
+        let tags = contents.attributes(current).map_or(&[][..], |it| &it.tags);
+        let rule = dated.iter().find(|Rule { filter, .. }| {
+            key.as_str().starts_with(filter.key_prefix()) && filter.accepts(current.row.size, tags)
+        })?;
+        Some(format!(
+            "the date of the lifecycle rule {:?} has passed, so it expires restored objects such as \
+             {:?} at once; the others stay. Delete the rule and restore again, or restore under \
+             another name (--as)",
+            rule.id,
+            key.as_str()
+        ))
+    })
 }
 
 fn size(versions: &[SavedVersion]) -> u64 {

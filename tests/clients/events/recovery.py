@@ -223,6 +223,22 @@ class BetweenCofferStores(Stores):
         migration.wait("the object expires", lambda: not self.current(self.s3, "local"))
         migration.wait("the alert ends", lambda: "backup resume" not in self.store.coffer("alert", "list"))
 
+    def test_a_restore_fails_if_a_rule_expires_its_objects_at_once(self):
+        self.s3.create_bucket(Bucket="local")
+        for key in "old/a", "other":
+            self.s3.put_object(Bucket="local", Key=key, Body=b"1")
+        backup = f"{self.store.folder}/backup"
+        self.store.coffer("backup", "create", backup)
+        self.s3.delete_object(Bucket="local", Key="other")
+        rule = "bucket lifecycle add local --id mistake --prefix old/ --expire-date 2020-01-01"
+        self.store.coffer(*rule.split())
+        migration.wait("it expires", lambda: not self.current(self.s3, "local"))
+        restore = ["restore", backup, "--bucket", "local"]
+        self.assertRegex(self.store.coffer(*restore, code=1), "mistake.*old/a")
+        self.s3.head_object(Bucket="local", Key="other")
+        self.store.coffer(*restore, "--prefix", "other")
+        self.store.coffer(*restore, "--as", "rescued")
+
     def test_a_restored_bucket_leaves_later_tags_and_acls(self):
         for s3, bucket in (self.s3, "flat"), (self.far, "copy-of-flat"):
             s3.delete_public_access_block(Bucket=bucket)
