@@ -38,6 +38,8 @@ SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
 DRILL_SEEDS          ?= 50
 DRILL_STEPS          ?= 100
+# A seed waits for timers much of the time.
+DRILL_JOBS           ?= $(shell echo $$(($(JOBS) + 1)))
 FUZZ_SECONDS         ?= 120
 
 help:
@@ -327,7 +329,7 @@ soak-cluster: toolchain $(CHECKER)
 # in $(TARGET)/drill, for `--replay`.
 drill: build-server $(VENV)/.installed
 	COFFER=$(TARGET)/debug/coffer $(VENV)/bin/python -B tests/clients/drill/main.py \
-	  --seeds 0..$(DRILL_SEEDS) --steps $(DRILL_STEPS) --output $(TARGET)/drill $(DRILL_FLAGS)
+	  --seeds 0..$(DRILL_SEEDS) --steps $(DRILL_STEPS) --jobs $(DRILL_JOBS) --output $(TARGET)/drill $(DRILL_FLAGS)
 
 # All fuzz targets, or those that ONLY names. An input that fails is kept in tools/fuzz/artifacts/.
 fuzz: toolchain
