@@ -393,6 +393,9 @@ async fn ensure_accounts(
         }
     }
     let valid = Credentials { access_key: root.access_key, secret: root.secret };
+    if root.change == KeyChange::Generated && settings.root.is_some() {
+        write_only_copy(engine, &valid);
+    }
     // Its other accounts are those of the primary.
     if access.is_standby() {
         return Ok(valid);
@@ -402,6 +405,16 @@ async fn ensure_accounts(
         .await
         .map_err(|error| Failure::from_error(&error))?;
     Ok(valid)
+}
+
+/// Writes a root key that was generated because the configured one is outdated. Nobody else has it,
+/// and the drives otherwise get no credentials file while a key is configured.
+fn write_only_copy(engine: &Engine, key: &Credentials) {
+    for drive in engine.drive_folders() {
+        if let Err(error) = credentials::synchronize(&drive, key, false) {
+            tracing::warn!(%error, "a drive lacks the credentials file");
+        }
+    }
 }
 
 /// The accounts' records are lost, but every bucket still names its owner. Of the owners that are

@@ -177,6 +177,7 @@ fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
     outdated.announce("rotated out");
     assert_eq!(outdated.call(&Request::new("GET", "/photos/a/small"), b"").status, 403);
     outdated.stop();
+    assert!(site.at("old/credentials").exists(), "the generated root key is in no file");
     site.serve("old");
     let all = [&root, &leaked, &deleted, &kept];
     assert_eq!(all.map(|keys| status_for(&site, keys, "GET")), [403, 403, 403, 200]);

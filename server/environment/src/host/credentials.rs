@@ -92,7 +92,7 @@ fn write_durably(drive: &Path, path: &Path, root: &Credentials) -> io::Result<()
 
 /// Makes a drive's file agree with the root account's valid key. A key that is `configured`
 /// is not written down, and a file with another one is removed, because it misleads.
-pub(crate) fn synchronize(
+pub fn synchronize(
     drive: &Path,
     valid: &Credentials,
     configured: bool,
