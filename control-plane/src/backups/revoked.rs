@@ -19,6 +19,7 @@ use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::backup::{Backup, BackupError, SavedDocuments};
 use coffer_storage_engine::documents::{DocumentKind, PutDocument};
 use coffer_storage_engine::format::store_key::StoreKey;
+use coffer_storage_engine::keys::{KEY_DOCUMENTS, disabled_since};
 use coffer_types::{AccountId, AuditTopic, Timestamp, UserId};
 use futures::future::BoxFuture;
 
@@ -33,6 +34,7 @@ const KINDS: &[DocumentKind] = &[
     ROLE,
     RETIRED_ROOT_KEY,
     SETTINGS,
+    KEY_DOCUMENTS,
 ];
 
 /// With an ID, the name of the marker that keeps a start from creating a declared key again.
@@ -84,6 +86,7 @@ impl LaterCredentials {
             let mut all = self.of_keys_and_users(&saved, &accounts);
             all.extend(self.of_tokens_and_links(&saved));
             all.extend(self.of_roles(&saved));
+            all.extend(self.of_encryption_keys(&saved, &accounts));
             all.extend(self.of_declared_keys(&saved, &accounts));
             all.sort_by(|one, other| one.1.cmp(&other.1));
             let (mut puts, lines): (Vec<_>, Vec<_>) = all.into_iter().unzip();
@@ -141,7 +144,18 @@ impl LaterCredentials {
                 let mut limited = key.clone();
                 let what = if let Some(later) = later {
                     limited.terms.ends = key.terms.ends.into_iter().chain(later.terms.ends).min();
-                    "expires earlier"
+                    match (&key.terms.policy, later.terms.policy) {
+                        (None, Some(policy)) => {
+                            limited.terms.policy = Some(policy);
+                            "restricted as in the later backup"
+                        }
+                        // A key has one policy, and either of the two may allow more.
+                        (Some(own), Some(policy)) if *own != policy => {
+                            limited.terms.active = false;
+                            "disabled, because its policy was changed"
+                        }
+                        _ => "expires earlier",
+                    }
                 } else {
                     limited.terms.active = false;
                     "disabled"
@@ -205,7 +219,19 @@ impl LaterCredentials {
         (works && key.terms.ends.is_none() && key.terms.policy.is_none()).then_some(key)
     }
 
-    /// A role that was deleted stays, but its sessions end as they did then.
+    fn of_encryption_keys(&self, saved: &SavedDocuments, accounts: &Accounts) -> Vec<Revocation> {
+        let keys = saved.of(KEY_DOCUMENTS).iter().filter_map(|(name, bytes)| {
+            let later = self.documents.of(KEY_DOCUMENTS).get(name);
+            let (key, bytes) = disabled_since(bytes, later.map(|it| it.as_slice()))?;
+            let owner = &accounts.get(&key.owner)?.name;
+            let line = format!("encryption key {} of account {owner}: disabled", key.name);
+            Some((write(KEY_DOCUMENTS, name, bytes), line))
+        });
+        keys.collect()
+    }
+
+    /// A role that was deleted stays, but its sessions end as they did then. They also end if its
+    /// trust policy has changed, which may have shut out their users.
     fn of_roles(&self, saved: &SavedDocuments) -> Vec<Revocation> {
         let mut all = Vec::new();
         for (name, bytes) in saved.of(ROLE) {
@@ -213,11 +239,17 @@ impl LaterCredentials {
             let later = self.documents.of(ROLE).get(name);
             let later = later.and_then(|bytes| record::decode_role(bytes).ok());
             let later = later.filter(|later| later.id == role.id);
-            let generation = later.map_or(role.generation + 1, |later| later.generation);
+            let (generation, advice) = match later {
+                Some(later) if later.trust != role.trust => {
+                    (later.generation + 1, "; its trust policy was changed, so check it")
+                }
+                Some(later) => (later.generation, ""),
+                None => (role.generation + 1, ""),
+            };
             if generation > role.generation {
                 role.generation = generation;
                 let put = write(ROLE, name, record::encode_role(&role));
-                all.push((put, format!("role {}: sessions revoked", role.name)));
+                all.push((put, format!("role {}: sessions revoked{advice}", role.name)));
             }
         }
         all

@@ -3,7 +3,7 @@
 use coffer_types::{AccountId, GroupId};
 use zeroize::Zeroizing;
 
-use super::{EncryptionError, KeyAccessError, resolve, ring};
+use super::{EncryptionError, KeyAccessError, KeyRef, KeyState, resolve, ring};
 use crate::encryption::{KeyRecord, KeySet, KeyVersion};
 use crate::store::Store;
 
@@ -15,6 +15,21 @@ impl ForeignKeys {
     pub(crate) fn decode<'a>(documents: impl Iterator<Item = &'a Zeroizing<Vec<u8>>>) -> Self {
         Self(KeySet::new(0, documents.filter_map(|bytes| KeyRecord::decode(bytes))))
     }
+}
+
+/// Compares a document of the kind [`super::KEY_DOCUMENTS`] with its `later` form. If the key was
+/// enabled and has since been disabled or deleted, returns it with a document in which it is disabled.
+pub fn disabled_since(saved: &[u8], later: Option<&[u8]>) -> Option<(KeyRef, Zeroizing<Vec<u8>>)> {
+    let mut key = KeyRecord::decode(saved)?;
+    let still_works = later.and_then(KeyRecord::decode).is_some_and(|later| {
+        later.state == KeyState::Enabled && later.versions().any(|it| it.id == key.current.id)
+    });
+    // A managed key could not be enabled again.
+    if still_works || key.state != KeyState::Enabled || key.name.is_managed() {
+        return None;
+    }
+    key.state = KeyState::Disabled;
+    Some((KeyRef { owner: key.owner, name: key.name.clone() }, key.encode()))
 }
 
 /// Makes sure that the store has the master key of an envelope. One that it lacks becomes a retired

@@ -32,6 +32,7 @@ use coffer_types::{AccountId, BucketName, Timestamp};
 pub(crate) use self::error::KeyAccessError;
 pub use self::error::{EncryptionError, KeyError};
 pub use self::external::{ExternalKeyInfo, KeyServiceState, KeyServiceStatus, WrappedStoreKey};
+pub use self::import::disabled_since;
 pub(crate) use self::import::{ForeignKeys, import, recreate};
 pub(crate) use self::open::{BodyOpener, Span};
 pub(crate) use self::resolve::{

@@ -195,6 +195,29 @@ fn an_older_backup_does_not_bring_back_what_a_later_one_shows_as_revoked() {
 }
 
 #[test]
+fn an_older_backup_does_not_lift_later_restrictions() {
+    let mut site = Site::new();
+    site.server.create_bucket("photos");
+    site.ok("PUT", "/photos/a/small", b"small");
+    let key = reader(&site);
+    site.run("kms create leaked", 0, "");
+    site.run("kms create kept", 0, "");
+    site.run("role create deploy --trust-account", 0, "");
+    site.run("backup create b", 0, "");
+    site.run("kms disable leaked --yes", 0, "");
+    site.run(&format!("key set {} --read photos/other/", key.access), 0, "");
+    site.run("role set deploy --trust-user anna", 0, "");
+    site.run("backup create b", 0, "");
+    site.server.stop();
+
+    let said = site.run("restore b old --number 1 --store-key-file KEY", 0, "sessions revoked");
+    assert!(said.contains("encryption key leaked") && !said.contains("key kept"), "{said}");
+    site.serve("old");
+    assert_eq!(status_for(&site, &key, "GET"), 403);
+    site.run("kms rotate leaked", 1, "is disabled");
+}
+
+#[test]
 fn the_schedule_keeps_a_few_and_tells_when_it_fails() {
     let settings = "[backup]\nschedule = \"1 s\"\nkeep = 2\ntarget = ";
     let site = Site::with(|folder| format!("{settings}\"{}/b\"", folder.display())).with_photos();
