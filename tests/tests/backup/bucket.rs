@@ -105,12 +105,13 @@ fn what_was_rolled_back_since_the_backup_stays_so() {
 
 #[test]
 fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
-    let site = Site::new().with_photos();
+    let mut site = Site::new().with_photos();
     site.run("backup create b", 0, "");
     site.run("bucket empty photos --yes", 0, "");
     site.ok("DELETE", "/photos", b"");
     site.server.create_bucket("photos");
-    site.run("restore b --bucket photos --prefix none", 0, "policy of the backup is not in effect");
+    site.server.announce("No objects match");
+    site.run("restore b --bucket photos --prefix a/*", 1, "policy of the backup is not in effect");
     assert_eq!(site.ask("GET", "/photos?policy=", b"").status, 404);
     site.server.create_bucket("plain");
     site.ok("PUT", "/plain/its-own", b"");

@@ -286,7 +286,8 @@ impl BackupService for Backups {
                     service.engine.replace_unreadable(backup, into, &prefix, progress).await?;
             }
             let settings = messages::restored_settings(&from.info, into, *policy);
-            Ok(messages::restored(backup.number, backup.summary(), &done, repairs, settings))
+            let summary = backup.summary();
+            Ok(messages::restored(backup.number, summary, &prefix, &done, repairs, settings))
         })
     }
 

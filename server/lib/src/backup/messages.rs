@@ -224,6 +224,7 @@ pub(super) fn restored_settings(
 pub(super) fn restored(
     number: u64,
     summary: &Summary,
+    prefix: &str,
     done: &RestoredObjects,
     repairs: Replaced,
     settings: Vec<String>,
@@ -250,6 +251,9 @@ pub(super) fn restored(
     text.extend(settings);
     if restored + same + newer + damaged == 0 {
         text.push("No objects match: check the prefix, or choose an older backup.".to_owned());
+        if !prefix.is_empty() {
+            return JobOutcome::new(JobState::Failed, text.join(" "));
+        }
     }
     if *damaged == 0 {
         return JobOutcome::new(state, text.join(" "));
