@@ -228,6 +228,13 @@ class Failures(NodeCase):
         self.assertEqual(key_on(added), status(node)["id"])
         node.check()
 
+    def test_a_backup_elsewhere_does_not_speak_for_the_configured_target(self):
+        node = self.node(COFFER_BACKUP_TARGET=str(self.directory / "usual"))
+        words = write_secret(self.directory / "words")
+        node.coffer("backup", "create", warnings=True)
+        node.coffer("backup", "create", str(self.directory / "other"), "--passphrase-file", words, warnings=True)
+        self.assertIn("usual does not include the store key", node.coffer("backup", "status", "--json"))
+
     def test_lost_files_after_a_rotation(self):
         node, target = self.node(), str(self.directory / "backups")
         [drive] = node.drives

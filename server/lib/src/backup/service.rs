@@ -151,10 +151,10 @@ impl Backups {
         self.0.jobs.cancel();
     }
 
-    /// The alert that the last backup leaves out the data in tiers, unless that is kept safe.
+    /// The alert that a last backup leaves out the data in tiers, unless that is kept safe.
     pub(super) fn missing_tiers(&self) -> Option<Alert> {
-        let (target, last) = self.0.newest()?;
-        (last.needs_tiers && self.0.book.kept_at().tiers.is_none()).then(|| {
+        let (target, last) = self.0.relied_on().into_iter().find(|(_, last)| last.needs_tiers)?;
+        self.0.book.kept_at().tiers.is_none().then(|| {
             let time = units::utc(last.made);
             let problem =
                 format!("the backup of {time} in {target} does not include the data in tiers");

@@ -68,10 +68,13 @@ impl fmt::Display for MissingKey {
 }
 
 impl Backups {
-    /// `None` if there is no backup, if the last one includes the current key, if that is kept elsewhere, or
+    /// `None` if there is no backup, if those relied on include the current key, if that is kept elsewhere, or
     /// while nothing is known. Reads only local state, and gives the same result on every node.
     pub(crate) fn missing_key(&self) -> Option<MissingKey> {
-        let (target, last) = self.0.newest()?;
+        self.0.relied_on().into_iter().find_map(|(target, last)| self.missing_key_in(target, last))
+    }
+
+    fn missing_key_in(&self, target: String, last: LastBackup) -> Option<MissingKey> {
         let key = last.key?;
         // This fails on a node that has missed a rotation, which is reported elsewhere.
         let status = self.0.engine.store_key_status().ok();
@@ -89,7 +92,7 @@ impl Backups {
 
     /// Asks the target about a last backup that an earlier release made. Call it on the leader.
     pub(crate) async fn look_up_unknown_key(&self) {
-        let unknown = self.0.newest().filter(|(_, last)| last.key.is_none());
+        let unknown = self.0.relied_on().into_iter().find(|(_, last)| last.key.is_none());
         let Some((target, LastBackup { made, .. })) = unknown else { return };
         let Ok(target) = Location::parse(&target) else { return };
         let read = async move |repository: Repository| {
@@ -106,10 +109,16 @@ impl Backups {
 }
 
 impl Service {
-    /// The last backup to any target, with that target.
-    pub(super) fn newest(&self) -> Option<(String, LastBackup)> {
+    /// The backups that a recovery would use, with their targets: the newest, the last to the
+    /// configured target, and the newest off the store's disks. Other targets may be abandoned.
+    pub(super) fn relied_on(&self) -> Vec<(String, LastBackup)> {
         let history = self.history();
-        let (target, last) = history.last.iter().max_by_key(|(_, last)| last.made)?;
-        Some((target.clone(), *last))
+        let all = &history.last;
+        let newest = all.iter().max_by_key(|(_, last)| last.made);
+        let configured = self.settings.target.as_ref();
+        let configured = configured.and_then(|target| all.get_key_value(&target.to_string()));
+        let elsewhere = all.iter().filter(|(_, last)| !last.is_on_own_disk);
+        let chosen = [newest, configured, elsewhere.max_by_key(|(_, last)| last.made)];
+        chosen.into_iter().flatten().map(|(target, last)| (target.clone(), *last)).collect()
     }
 }
