@@ -117,6 +117,7 @@ fn secrets_come_back_only_with_their_key() {
 
     let said = site.run("restore b two --without-store-key", 0, "user anna of account root");
     assert!(said.contains("readonly") && said.contains(&anna.access), "{said}");
+    assert!(said.contains("Targets were not restored"), "{said}");
     site.serve("two");
     assert_eq!(site.photos_in("photos"), photos);
     assert_eq!([status_for(&site, &anna, "GET"), status_for(&site, &root, "GET")], [403, 403]);

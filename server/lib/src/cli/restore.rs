@@ -247,8 +247,9 @@ fn describe_restore(
         list(
             "The store has a new store key, and gets a new root key at its first start. Share \
              links were not restored, nor were the upstream secrets, approvals and follow settings \
-             of repositories. Objects encrypted with SSE-S3 or SSE-KMS cannot be read. Create these \
-             again:",
+             of repositories. Objects encrypted with SSE-S3 or SSE-KMS cannot be read. Targets \
+             were not restored: the objects in a tier are unavailable until you create its target \
+             again, under the same name. Create these again too:",
             false,
         );
     }

@@ -221,8 +221,8 @@ impl KeyOptions {
         Failure::usage(format!(
             "{what}: pass your copy of store.key with --store-key-file{or}. Its ID is {id}. \
              {others}As a last resort, --without-store-key restores everything except users, access \
-             keys, share links and the upstream settings of repositories, and leaves objects \
-             encrypted with SSE-S3 or SSE-KMS unreadable. Nothing was changed"
+             keys, share links, targets and the upstream settings of repositories, and leaves \
+             objects encrypted with SSE-S3 or SSE-KMS unreadable. Nothing was changed"
         ))
     }
 }
