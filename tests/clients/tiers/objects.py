@@ -3,7 +3,20 @@
 import os
 import unittest
 
-from tier_fixture import CLASS, MIB, TierCase, await_tier, held, metric, put, read, tier, wait
+from tier_fixture import (
+    CLASS,
+    MIB,
+    OUTAGE,
+    TierCase,
+    await_tier,
+    held,
+    metric,
+    put,
+    read,
+    spoil,
+    tier,
+    wait,
+)
 
 # isort: split
 from formats import FORMATS
@@ -141,6 +154,19 @@ class Objects(TierCase):
         self.assertTrue(node.ask("GET", path).expect(200).body == body)
         node.stop()
         node.coffer("store", "check", *node.drives)
+
+    def test_a_package_in_an_unavailable_tier_is_not_reported_as_damaged(self):
+        relay = self.relay()
+        node, _ = self.store_with_tier(relay.url)
+        node.announced.extend(OUTAGE)
+        node.coffer("registry", "create", "tools", "--format", "files")
+        node.ask("PUT", "/r/tools/tool/1.0.0/tool.bin", os.urandom(MIB)).expect(201)
+        node.coffer("bucket", "lifecycle", "add", "packages", "--transition", f"{CLASS}=0", "--yes")
+        await_tier(node, versions=1, queued=0)
+        spoil(relay, "", lambda response: response._replace(status=403))
+        said = node.coffer("registry", "verify", "tools", code=3)
+        self.assertIn("could not be checked", said)
+        self.assertNotIn("same bytes again", said)
 
     def test_the_metadata_of_repositories_stays_on_the_drives(self):
         relay = self.relay()

@@ -74,7 +74,20 @@ impl Reader {
             }
             Ok((found, _)) => format!("has the digest {found}, not {digest}"),
             Err(ObjectError::NoSuchKey { .. }) => "is missing".to_owned(),
-            Err(error) => format!("cannot be read ({error})"),
+            Err(error) => {
+                let is_damage = match &error {
+                    ObjectError::Tier(tier) => tier.problem.is_damage(),
+                    ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
+                        true
+                    }
+                    _ => false,
+                };
+                if !is_damage {
+                    let message = format!("{path} could not be checked: {error}");
+                    return Err(Failure::new(Kind::Conflict, message));
+                }
+                format!("cannot be read ({error})")
+            }
         };
         let message = format!("{path} {wrong}: publishing the same bytes again repairs it");
         Err(Failure::new(Kind::Conflict, message))
