@@ -58,6 +58,19 @@ class Lineage(IamCase):
         iam.delete_access_key(AccessKeyId=self.first.access)
         self.assertEqual(self.working(new, other), [True, False])
 
+    def test_a_distant_expiry_does_not_replace_the_creator(self):
+        child, successor = self.created(self.first), self.created(self.first)
+        self.store.coffer("key", "set", self.first.access, "--expires", "2900-01-01", key=child)
+        self.store.coffer("key", "set", self.first.access, "--expires", "30d", key=successor)
+        output = self.store.coffer("key", "delete", self.first.access, "--yes")
+        self.assertIn(f"still work: {successor.access}.", output)
+        self.assertEqual(self.working(child, successor), [False, True])
+
+    def test_restricting_a_key_names_those_that_came_from_it(self):
+        child = self.created(self.first)
+        output = self.store.coffer("key", "set", self.first.access, "--read", "aaa", warnings=True)
+        self.assertIn(f"keep their permissions: {child.access}", output)
+
     def test_keys_that_an_allow_created_are_named(self):
         boss = self.store.user(f"{self.name}-boss", "administrator")
         issued = self.created(boss, user=self.name)

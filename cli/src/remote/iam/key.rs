@@ -164,10 +164,7 @@ impl Run for KeyCommand {
                 confirmation.ask_about(|| {
                     Ok(format!("Delete access key {id}{}?", and_dependents(session, id)))
                 })?;
-                let dependents = and_dependents(session, id);
-                session.call(&id, &DeleteAccessKey {})?;
-                let sentence = format!("Deleted access key {id}{dependents}.");
-                session.report(&json!({ "deleted": id }), &sentence)
+                delete(session, id)
             }
         }
     }
@@ -233,8 +230,19 @@ fn set(
     if let Some((old, new)) = old.policy.zip(new) {
         statements::report_dropped(Some(&old), &new);
     }
+    if policy.is_some() {
+        warn_of_descendants(session, id);
+    }
     show(session, &key)
 })
+}
+
+/// A key's policy does not restrict the keys that came from it.
+fn warn_of_descendants(session: &Session, id: AccessKeyId) {
+    let keys = working_descendants(&all_keys(session, None).unwrap_or_default(), id);
+    if !keys.is_empty() {
+        warn(&format!("the keys that came from {id} keep their permissions: {}", joined(&keys)));
+    }
 }
 
 pub(crate) fn all_keys(
@@ -269,25 +277,47 @@ fn disable(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
     // The caller may just have disabled its own key.
     let keys = all_keys(session, None).unwrap_or(before);
     let disabled = descendants(&keys, id, |key| [key.ends_with, None]);
-    let mut active = descendants(&keys, id, |key| [key.ends_with, key.created_by]);
-    active.retain(|id| {
-        let works = |key: &AccessKey| key.active && key.ends.is_none_or(|ends| ends > now());
-        !disabled.contains(id) && keys.iter().any(|key| key.id == *id && works(key))
-    });
+    let active = survivors(&keys, id);
     let mut result = json!(key);
     (result["alsoDisabled"], result["stillActive"]) = (json!(disabled), json!(active));
     let mut sentences = vec![format!("Disabled access key {id}.")];
     if !disabled.is_empty() {
         sentences.push(format!("Also disabled the keys that end with it: {}.", joined(&disabled)));
     }
-    if !active.is_empty() {
-        sentences.push(format!(
+    sentences.extend(still_working(&active));
+    session.print(&result, || sentences.join("\n") + "\n")
+}
+
+fn delete(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
+    let mut sentences = vec![format!("Deleted access key {id}{}.", and_dependents(session, id))];
+    // Afterwards, no key names it as its creator.
+    let active = survivors(&all_keys(session, None).unwrap_or_default(), id);
+    session.call(&id, &DeleteAccessKey {})?;
+    sentences.extend(still_working(&active));
+    session.report(&json!({ "deleted": id, "stillActive": active }), &sentences.join(" "))
+}
+
+fn still_working(survivors: &[AccessKeyId]) -> Option<String> {
+    (!survivors.is_empty()).then(|| {
+        format!(
             "These keys replaced it, or it created them with an Allow, and they still work: {}. \
              After a leak, disable them too.",
-            joined(&active)
-        ));
-    }
-    session.print(&result, || sentences.join("\n") + "\n")
+            joined(survivors)
+        )
+    })
+}
+
+/// The working keys that came from `ancestor`, and do not end with it.
+fn survivors(keys: &[AccessKey], ancestor: AccessKeyId) -> Vec<AccessKeyId> {
+    let dependents = descendants(keys, ancestor, |key| [key.ends_with, None]);
+    working_descendants(keys, ancestor).into_iter().filter(|id| !dependents.contains(id)).collect()
+}
+
+fn working_descendants(keys: &[AccessKey], ancestor: AccessKeyId) -> Vec<AccessKeyId> {
+    let works = |key: &AccessKey| key.active && key.ends.is_none_or(|ends| ends > now());
+    let mut found = descendants(keys, ancestor, |key| [key.ends_with, key.created_by]);
+    found.retain(|id| keys.iter().any(|key| key.id == *id && works(key)));
+    found
 }
 
 /// The keys that lead to `ancestor` through any number of `parents`.
