@@ -123,12 +123,13 @@ impl Sources {
     /// the organization, and a claim need not repeat it.
     pub fn claim_of(&self, name: &str) -> Option<&str> {
         let unmarked = ["@", "datasets/", "spaces/"].iter().find_map(|it| name.strip_prefix(it));
-        // `com.acme.` covers the Maven group `com.acme` as well as those below it.
         let group = name.split_once(':').map(|(group, _)| group);
         self.claims.iter().map(String::as_str).find(|claim| {
+            // `acme-` also covers `acme`, and `com.acme.` the Maven group `com.acme`.
+            let bare = claim.strip_suffix(['.', '-', '_', '/']);
             name.starts_with(claim)
                 || unmarked.is_some_and(|it| it.starts_with(claim))
-                || group.is_some_and(|it| claim.strip_suffix('.') == Some(it))
+                || (bare.is_some() && [Some(name), unmarked, group].contains(&bare))
         })
     }
 

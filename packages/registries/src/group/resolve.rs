@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     /// Settings, what the hosted members `h0` and `h1` have, further facts, and who may serve `a/b`.
-    const CASES: [(&str, &str, &str, &str); 29] = [
+    const CASES: [(&str, &str, &str, &str); 32] = [
         ("", "--", "", "c0 c1"),
         ("", "--", "served:1", "c1"),
         // A private name never comes from a cache, whatever else is set.
@@ -229,6 +229,9 @@ mod tests {
         ("", "D-", "served:0 ns:quay.io", "h0"),
         ("a/*=c1", "P-", "", "h0"),
         ("claim:a/ a/b=c1", "--", "served:1 ns:quay.io", ""),
+        ("claim:a/b-", "--", "", ""),
+        ("claim:a/b/", "--", "", ""),
+        ("claim:a/bc", "--", "", "c0 c1"),
         ("a/*=h1", "--", "served:1 ns:quay.io", ""),
         ("merge:a/c", "P-", "", "h0"),
         // Several hosted members.
