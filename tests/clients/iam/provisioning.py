@@ -201,6 +201,8 @@ class OneNode(Provisioning):
             ("USERS", f"app={APP.token}", "each entry is USER"),
             ("USERS", "app=read:photos/*,ci", "wildcards are not supported"),
             ("USERS", "ci,app=write:photos/", "entry 2: the grant for app is ignored"),
+            ("USERS", "ci,app=write:photos,logs", "entry 3: it grants nothing"),
+            ("USERS", "app=readonly,ci,diagnostics", "entry 3: it grants nothing"),
             ("USERS", "app=write:,ci", "bucket name is missing"),
             ("USERS", "app=write:/s3cr3t,ci", "bucket name is missing"),
             ("USERS", "app=write:photos//s3cr3t,ci", "starts with /"),

@@ -54,10 +54,10 @@ pub(super) fn parse(
 ) -> Provision {
     let buckets = layers.each("provision.buckets", |text| Ok(BucketName::parse(text)?));
     let mut rejected = Vec::new();
-    let users = users(layers, &mut rejected);
-    let problems = rejected.iter().map(ToString::to_string).collect();
-    warnings.append(&mut rejected);
-    let mut provision = Provision { buckets, users, keys: Vec::new(), problems };
+    let entries = layers.each(USERS, |text| user_entry(text).ok_or(ValueError::ProvisionedUser));
+    let doubtful = names_after_permissions(&entries);
+    let users = users(entries, layers, &mut rejected);
+    let mut provision = Provision { buckets, users, keys: Vec::new(), problems: Vec::new() };
     if let Some(value) = variable {
         let origin = Origin::Variable(PROVISION_KEYS_VARIABLE.to_owned());
         add_keys(&mut provision, value.expose().split([',', '\n']), &origin, layers);
@@ -68,14 +68,40 @@ pub(super) fn parse(
             Err(error) => layers.problem(layers.origin(KEYS_FILE), error.describe(&path)),
         }
     }
+    for (number, name) in doubtful {
+        let origin = layers.origin(USERS);
+        let has_key = provision.keys.iter().any(|it| it.user.as_str().eq_ignore_ascii_case(&name));
+        // In a file, quotes show where an entry ends.
+        if !has_key && !matches!(origin, Origin::File(..)) {
+            let text = format!(
+                "{USERS}, entry {number}: it grants nothing, and declares a user without a key: for \
+                 another bucket or policy, repeat the user, as in app=write:photos,app=write:logs; \
+                 for such a user, put its name first in the list"
+            );
+            rejected.push(Problem { origin, text });
+        }
+    }
+    provision.problems = rejected.iter().map(ToString::to_string).collect();
+    warnings.append(&mut rejected);
     provision
 }
 
+/// The numbers and names of the entries that seem to continue the one before, as in `app=read:a,b`.
+fn names_after_permissions(entries: &[UserEntry]) -> Vec<(usize, String)> {
+    let is_bare = |entry: &UserEntry| entry.policy.is_none() && entry.grant.is_none();
+    let numbered = (1..).zip(entries).skip_while(|(_, entry)| is_bare(entry));
+    let bare = numbered.filter(|(_, entry)| is_bare(entry));
+    bare.map(|(number, entry)| (number, entry.name.to_string())).collect()
+}
+
 /// Adds a problem to `rejected` for each grant that is left out.
-fn users(layers: &mut Layers, rejected: &mut Vec<Problem>) -> Vec<ProvisionedUser> {
+fn users(
+    entries: Vec<UserEntry>,
+    layers: &mut Layers,
+    rejected: &mut Vec<Problem>,
+) -> Vec<ProvisionedUser> {
     // User names are unique without regard to case.
     let mut by_name = BTreeMap::<String, Vec<UserEntry>>::new();
-    let entries = layers.each(USERS, |text| user_entry(text).ok_or(ValueError::ProvisionedUser));
     for (number, entry) in (1..).zip(entries) {
         if let Some(Err(Rejection { error, .. })) = &entry.grant {
             let name = &entry.name;
