@@ -70,7 +70,8 @@ impl RepositorySettings {
             return unlimited;
         }
         let rate_limits = RateLimits {
-            anonymous_per_hour: 60,
+            // After a 429, Zion takes the package of the same name from its next registry.
+            anonymous_per_hour: 0,
             user_per_hour: 5_000,
             uploads_per_day: 100,
             searches_per_minute: 30,

@@ -90,6 +90,8 @@ class Limits(Case):
 
     def test_the_61st_anonymous_call_is_rejected(self):
         zig = Zig(self.store, "--public", "true")
+        self.assertNotIn("X-RateLimit-Limit", zig.api("GET", "stats", key=None).expect(200).headers)
+        change(zig, anonymousPerHour=60).expect(200)
         release = zig.release("team/lib", "1.0.0")
         for left in reversed(range(60)):
             response = zig.api("GET", "packages/team/lib", key=None).expect(200)
@@ -113,7 +115,7 @@ class Limits(Case):
         self.assertNotIn("X-RateLimit-Limit", zig.api("GET", "stats", key=None).expect(200).headers)
 
     def test_each_network_and_user_has_a_budget(self):
-        zig = Zig(self.store, "--public", "true", "--user-per-hour", "5")
+        zig = Zig(self.store, "--public", "true", "--user-per-hour", "5", "--anonymous-per-hour", "60")
         for client, left in [("2001:db8::1", 59), ("2001:db8::2", 58), ("192.0.2.1", 59)]:
             response = zig.api("GET", "stats", key=None, headers={"X-Forwarded-For": client})
             self.assertEqual(remaining(response), left)

@@ -34,7 +34,7 @@ pub(super) struct SettingsOptions {
     /// Zig: packages per user; 0 for no limit [initially: 100]
     #[arg(long, value_name = "N")]
     package_limit: Option<u32>,
-    /// API calls per address without a token; 0 for no limit [initially: 60 for zig, else 0]
+    /// API calls per address without a token; 0 for no limit [initially: 0]
     #[arg(long, value_name = "N")]
     anonymous_per_hour: Option<u32>,
     /// API calls per user; 0 for no limit [initially: 5000 for zig, else 0]
