@@ -14,6 +14,7 @@ use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use sha2::{Digest, Sha256};
 
 use super::{Item, Provision, ProvisionError, ProvisionedKey, Run};
+use crate::ChangeQueue;
 
 impl ProvisionedKey {
     /// The marker that records this declaration beside the stored key.
@@ -62,6 +63,34 @@ impl Provision {
         let describe =
             |key: &ProvisionedKey| format!("key {}: {}", key.id, ProvisionError::OtherSecret);
         self.keys.iter().filter(differs).map(describe).collect()
+    }
+
+    /// One sentence for each provisioned key that is still valid, although only other keys are declared
+    /// for its user. To remove all of a user's declarations does not look like a rotation.
+    pub fn superseded(&self, changes: &ChangeQueue) -> Vec<String> {
+        let ChangeQueue { store, access, world, .. } = changes;
+        // A standby has the primary's keys, whatever it declares.
+        if access.is_standby() {
+            return Vec::new();
+        }
+        let (directory, now) = (access.snapshot(), world.clock.wall());
+        let owners = self.keys.iter().filter_map(|key| directory.user_named(key.user.as_str()));
+        let owners: Vec<_> = owners.map(|user| &user.id).collect();
+        let mut sentences = Vec::new();
+        for key in directory.keys.values().filter(|key| key.works(now)) {
+            let id = key.id;
+            if key.user.as_ref().is_some_and(|user| owners.contains(&user))
+                && self.keys.iter().all(|declared| declared.id != id)
+                && matches!(store.document(SETTINGS, &format!("provisioned/key/{id}")), Ok(Some(_)))
+            {
+                sentences.push(format!(
+                    "key {id}: it is no longer declared, but stays valid: delete or disable it, or \
+                     declare it again"
+                ));
+            }
+        }
+        sentences.sort();
+        sentences
     }
 }
 

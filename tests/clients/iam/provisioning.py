@@ -92,12 +92,24 @@ class OneNode(Provisioning):
         self.assertEqual(working(declare("s3cr3t-3")[0], APP), [True, False])
         self.assertNotIn(b"key app-key: ", self.store.manage("GET", "alerts").expect(200).body)
 
+    def test_a_key_whose_id_was_changed_is_named_until_it_ends(self):
+        def named():
+            alerts = self.store.manage("GET", "alerts").expect(200).body.decode()
+            return [key for key in (APP, SPARE, CI, by_hand) if f"key {key.access}: " in alerts]
+
+        by_hand = self.store.key(user="app")
+        self.declare("app", f"app={NEW.token},app={SPARE.token}")
+        self.assertEqual(named(), [APP])
+        self.store.coffer("key", "disable", APP.access)
+        self.assertEqual(named(), [])
+        self.store.new_log()
+
     def test_an_older_backup_does_not_bring_revoked_keys_back(self):
         store, (drive,) = self.store, self.store.drives
         backups, store_key = f"{store.folder}/backups", f"{store.folder}/store.key"
         store.coffer("backup", "create", backups)
         keys = [Key(f"{name}-key", f"s3cr3t-{name}") for name in ["kept", "gone", "off", "left"]]
-        entries = [f"app={key.token}" for key in keys[:3]] + [f"late={keys[3].token}"]
+        entries = [f"app={key.token}" for key in (APP, SPARE, *keys[:3])] + [f"late={keys[3].token}"]
         users = "app,late=readonly"
         self.restart({"COFFER_PROVISION_USERS": users, "COFFER_PROVISION_KEYS": ",".join(entries)})
         store.coffer("key", "delete", "gone-key", "--yes")

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_access::Access;
 use coffer_alerts::{AlertService, Services};
-use coffer_control_plane::Provision;
+use coffer_control_plane::{ChangeQueue, Provision};
 use coffer_environment::config::Settings;
 use coffer_environment::failure::Failure;
 use coffer_environment::host::credentials::Exposure;
@@ -25,10 +25,11 @@ impl OpenStore {
         exposed_keys: Option<ExposedKeys>,
     ) -> Result<Arc<AlertService>, Failure> {
         let (provision, access) = (settings.provision.clone(), Arc::clone(&self.access));
+        let changes = self.changes.clone();
         let root_key = (Exposure::of(settings) == Exposure::OnlyCopy).then(root_key_alert);
         let configuration = Box::new(move || {
             let store_key = exposed_keys.as_ref().and_then(store_key_alert);
-            let provisioning = provisioning_alert(&provision, &access);
+            let provisioning = provisioning_alert(&provision, &access, &changes);
             [provisioning, root_key.clone(), store_key].into_iter().flatten().collect()
         });
         Ok(Arc::new(AlertService::new(Services {
@@ -48,8 +49,13 @@ impl OpenStore {
     }
 }
 
-fn provisioning_alert(provision: &Provision, access: &Access) -> Option<Alert> {
-    let details = [provision.problems.clone(), provision.mismatches(access)].concat();
+fn provisioning_alert(
+    provision: &Provision,
+    access: &Access,
+    changes: &ChangeQueue,
+) -> Option<Alert> {
+    let (mismatches, superseded) = (provision.mismatches(access), provision.superseded(changes));
+    let details = [provision.problems.clone(), mismatches, superseded].concat();
     let message = "declared grants or secrets are not in effect";
     (!details.is_empty())
         .then(|| Alert::new(AlertKind::Provisioning, message.into()).with_details(details))
