@@ -315,7 +315,7 @@ class Imports(TwoStores):
         self.store.manage("PUT", f"buckets/{self.bucket}/quota", {"bytes": 10}).expect(200)
         self.old.delete_object(Bucket=self.bucket, Key="a")
         self.put("b")
-        self.copy("--delete", code=1)
+        self.copy("--delete", "--delete-bucket", self.bucket, code=1)
         self.copy()
         self.assert_same()
 

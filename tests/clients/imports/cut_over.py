@@ -147,6 +147,19 @@ class CutOver(TwoStores):
         self.copy(*WIN, "--delete-bucket", self.bucket)
         self.assertEqual(outcome(self.new.head_bucket, Bucket=self.bucket), "404")
 
+    def test_a_new_object_does_not_hide_that_a_bucket_was_emptied(self):
+        self.put("a")
+        self.copy()
+        time.sleep(1)  # The source lists whole seconds.
+        self.old.delete_object(Bucket=self.bucket, Key="a")
+        self.put("b")
+        for flags in ["--delete"], WIN:
+            self.assertIn("the only copy", findings(self.copy(*flags, code=1)))
+        self.copy(*WIN, "--keep-bucket", self.bucket)
+        self.assertEqual(self.keys(), ["a", "b"])
+        self.copy(*WIN, "--delete-bucket", self.bucket)
+        self.assertEqual(self.keys(), ["b"])
+
     def test_a_confirmed_run_removes_only_what_its_preview_showed(self):
         at = {"Bucket": self.bucket}
         for key in ["stays", "deleted-early", "deleted-late"]:

@@ -70,7 +70,7 @@ pub(super) async fn import(
         cross_check::run(&bucket).boxed().await?;
     }
     if (!is_empty && run.request.delete) || (run.request.verify && bucket.local.is_some()) {
-        prune::run(&bucket).boxed().await?;
+        prune::run(&bucket, listing.oldest).boxed().await?;
     }
     settings::late(&bucket, &mut state).boxed().await?;
     Compared::new(&bucket, listing, source_settings)
@@ -88,7 +88,7 @@ pub(super) async fn follow_deletion(run: &Arc<Run>, imported: &Imported) -> Resu
         return Ok(());
     }
     let missing = run.report.with(|report| report.missing);
-    prune::run(&bucket).boxed().await?;
+    prune::run(&bucket, None).boxed().await?;
     let has_only_imports = bucket.imported_since == Timestamp::default();
     if !has_only_imports || run.report.with(|report| report.missing) > missing {
         bucket

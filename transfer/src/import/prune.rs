@@ -3,8 +3,9 @@
 //! This runs only after the source's listing was read to its end once. It then walks both listings
 //! side by side, and asks the source about each candidate, so that a listing with gaps or in another
 //! order deletes nothing. Nor does a bucket that is empty at the source, unless the request names it:
-//! people empty a bucket there to free space once it has moved. The same holds for the versions from
-//! before MinIO's bucket was created anew, which a setup script or an application may do.
+//! people empty a bucket there to free space once it has moved. The same holds if it has only got
+//! new objects since, and for the versions from before MinIO's bucket was created anew, which a setup
+//! script or an application may do.
 
 use std::collections::BTreeSet;
 
@@ -33,13 +34,16 @@ const HIDDEN: &str = "the source has another object under this key, but does not
 const PAGE: usize = 1_000;
 const KEYS_AT_ONCE: usize = 32;
 
-pub(super) async fn run(bucket: &Bucket) -> Result<()> {
+/// `oldest` is the date of the oldest version at the source.
+pub(super) async fn run(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<()> {
     let mut listing = bucket.source.list(bucket.traits.is_versioned, false);
     let mut theirs = if bucket.traits.is_deleted { None } else { listing.next().await? };
     let (spared_before, cause) = if bucket.run.deletes_bucket(&bucket.name) {
         (0, "")
     } else if theirs.is_none() {
         (u64::MAX, "the source has emptied this bucket")
+    } else if was_emptied(bucket, oldest).await? {
+        (u64::MAX, "the source has none of the objects from before the first import any more")
     } else if bucket.traits.is_minio {
         let created = bucket.run.source.minio_creation(&bucket.name).await?;
         (created.map_or(0, Timestamp::as_secs), "the source has created this bucket anew")
@@ -66,6 +70,29 @@ pub(super) async fn run(bucket: &Bucket) -> Result<()> {
                 report_spared(bucket, cause);
             }
             return Ok(());
+        }
+        after = next;
+    }
+}
+
+/// Whether only this side has objects from before the first import. Dates decide, since this run or
+/// an earlier one has also imported what the source got after it was emptied.
+async fn was_emptied(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<bool> {
+    let Some(local) = &bucket.local else { return Ok(false) };
+    let first_import = local.created.max(bucket.imported_since);
+    if oldest.is_none_or(|oldest| oldest <= first_import) {
+        return Ok(false);
+    }
+    let mut after = None;
+    loop {
+        let (newest, next) = newest_versions(bucket, after).await?;
+        for info in newest.iter().filter(|it| it.modified <= first_import) {
+            if bucket.history(&info.key)?.iter().any(|it| it.is_imported) {
+                return Ok(true);
+            }
+        }
+        if next.is_none() {
+            return Ok(false);
         }
         after = next;
     }

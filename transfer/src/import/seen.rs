@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketStats;
+use coffer_types::Timestamp;
 
 use super::context::{Bucket, Run, Traits};
 use super::error::Result;
@@ -15,12 +16,14 @@ pub(super) struct Seen {
     is_versioned: bool,
     with_tags: bool,
     keys: u64,
+    /// The date of its oldest version.
+    pub(super) oldest: Option<Timestamp>,
     digest: Box<blake3::Hasher>,
 }
 
 impl Seen {
     pub(super) fn new(is_versioned: bool, with_tags: bool) -> Self {
-        Self { is_versioned, with_tags, keys: 0, digest: Box::default() }
+        Self { is_versioned, with_tags, keys: 0, oldest: None, digest: Box::default() }
     }
 
     pub(super) fn add(&mut self, History { key, versions }: &History) {
@@ -28,6 +31,7 @@ impl Seen {
         for Listed { version, modified, etag, size, tags, .. } in versions {
             let line = format!("{:?}", (key.len(), version, modified, etag, size, tags));
             self.digest.update(line.as_bytes()).update(key);
+            self.oldest = Some(self.oldest.unwrap_or(*modified).min(*modified));
         }
     }
 
