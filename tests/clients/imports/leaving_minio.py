@@ -421,6 +421,8 @@ class Leftovers(WithTwoBuckets):
         self.assertTrue(imported(self.store, "minio", "old", *FINISH, *kept)["finished"])
         self.new.head_object(Bucket="rehearsed", Key="test")
 
+
+class RehearsedAccess(WithTwoBuckets):
     def test_access_that_existing_users_got_during_the_move_has_to_be_kept(self):
         self.store.coffer("user", "create", "older")
         self.mc(f"admin user add old app {key_of('app').secret}")

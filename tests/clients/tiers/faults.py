@@ -166,13 +166,15 @@ class Faults(TierCase):
             self.assertIn(CLASS, self.assert_fails(503, read, s3, "a"))
         node.coffer("target", "set", "cold", "--timeout", "0")
 
-        [key] = self.files()
-        self.minio.s3.put_object(Bucket=self.remote, Key=key, Body=bodies["a"][:-8] + bytes(8))
+        # The files of the failed attempts may not have been removed yet.
+        for key in (keys := self.files()):
+            self.minio.s3.put_object(Bucket=self.remote, Key=key, Body=bodies["a"][:-8] + bytes(8))
         self.assertEqual(read(s3, "a", Range="bytes=0-9"), bodies["a"][:10])
         self.assertIn(CLASS, self.assert_fails(500, read, s3, "a", Range="bytes=-1"))
         self.assertRaises(BotoCoreError, read, s3, "a")
         await_tier(node, state="damaged", damagedFiles=1)
-        self.minio.s3.put_object(Bucket=self.remote, Key=key, Body=bodies["a"])
+        for key in keys:
+            self.minio.s3.put_object(Bucket=self.remote, Key=key, Body=bodies["a"])
         node.coffer("scrub")
         await_tier(node, state="healthy", damagedFiles=0)
         self.assert_reads(s3, bodies)
