@@ -13,7 +13,7 @@ services:
       COFFER_S3_URL: https://$$cap_appname.$$cap_root_domain
       COFFER_MANAGEMENT_URL: https://$$cap_console_domain
       COFFER_TRUSTED_PROXIES: $$cap_proxy_network
-      COFFER_PROXY_SECRET: $$cap_proxy_secret
+      COFFER_TRUSTED_PROXY_SECRET: $$cap_proxy_secret
     caproverExtra:
       containerHttpPort: "9000"
 

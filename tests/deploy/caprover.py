@@ -55,7 +55,7 @@ class CapRover(Case):
     def test_s3_and_the_console_are_published_and_the_metrics_are_not(self):
         environment = self.environment()
         self.serve(env=environment)
-        url = self.proxy(environment["COFFER_PROXY_SECRET"])
+        url = self.proxy(environment["COFFER_TRUSTED_PROXY_SECRET"])
         key = {
             "AWS_ACCESS_KEY_ID": environment["COFFER_ROOT_ACCESS_KEY"],
             "AWS_SECRET_ACCESS_KEY": environment["COFFER_ROOT_SECRET_KEY"],
@@ -81,5 +81,5 @@ class CapRover(Case):
         signed = run(*direct, "presign", "s3://metrics/small", env=key).strip()
         claim = {"X-Forwarded-For": "203.0.113.7"}
         self.assertEqual(get(Request(signed, headers=claim)), "text")
-        claim["Coffer-Proxy-Secret"] = environment["COFFER_PROXY_SECRET"]
+        claim["Coffer-Proxy-Secret"] = environment["COFFER_TRUSTED_PROXY_SECRET"]
         self.assertRaisesRegex(urllib.error.HTTPError, "403", get, Request(signed, headers=claim))

@@ -573,7 +573,7 @@ pub(crate) const STORE_KEY_VARIABLE: &str = "COFFER_STORE_KEY";
 /// Access keys for the users in `provision.users`.
 pub(crate) const PROVISION_KEYS_VARIABLE: &str = "COFFER_PROVISION_KEYS";
 /// What trusted proxies send with each request.
-pub(crate) const PROXY_SECRET_VARIABLE: &str = "COFFER_PROXY_SECRET";
+pub(crate) const PROXY_SECRET_VARIABLE: &str = "COFFER_TRUSTED_PROXY_SECRET";
 /// Variables that belong to no key of the file: secrets, and where the file is.
 pub const OTHER_VARIABLES: &[&str] = &[
     CONFIG_VARIABLE,

@@ -96,7 +96,7 @@ fn describe(name: &str) -> &'static str {
         "COFFER_PROVISION_KEYS" => {
             "Access keys to create once, like the lines of `provision.keys_file`, separated by commas."
         }
-        "COFFER_PROXY_SECRET" => {
+        "COFFER_TRUSTED_PROXY_SECRET" => {
             "If set, an address in `trusted_proxies` is trusted only for requests that have this \
              value in the header `Coffer-Proxy-Secret`."
         }
