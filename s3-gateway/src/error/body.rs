@@ -46,7 +46,7 @@ pub(crate) fn body_failure(error: &(dyn Error + 'static)) -> Failure {
     }
     // The sender's permissions could not be checked again, which says nothing against them.
     if error.is::<AccessError>() {
-        return Failure::of(Code::ServiceUnavailable);
+        return Failure::new(Code::ServiceUnavailable, "Your permissions could not be checked.");
     }
     if let Some(error) = error.downcast_ref::<UploadStreamError>() {
         return match error {
