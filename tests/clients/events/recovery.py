@@ -233,6 +233,7 @@ class BetweenCofferStores(Stores):
         rule = "bucket lifecycle add local --id mistake --prefix old/ --expire-date 2020-01-01"
         self.store.coffer(*rule.split())
         migration.wait("it expires", lambda: not self.current(self.s3, "local"))
+        self.store.announced.append("so it expires restored objects")
         restore = ["restore", backup, "--bucket", "local"]
         self.assertRegex(self.store.coffer(*restore, code=1), "mistake.*old/a")
         self.s3.head_object(Bucket="local", Key="other")
