@@ -269,7 +269,8 @@ pub(crate) async fn retire(store: &Store, is_forced: bool) -> Result<(), StoreKe
 }
 
 /// Writes the current key to the drives in service. Every start has one of them; the others get
-/// the key when they return.
+/// the key when they return. They get the earlier keys too: older backups need those, and the nodes
+/// and drives that had them may leave.
 async fn write_to_drives(store: &Store) -> Result<StoreKeyId, StoreKeyError> {
     let current = store.keys()?.current.id();
     store.drives().members().may_write().map_err(MetadataError::from)?;
@@ -281,8 +282,12 @@ async fn write_to_drives(store: &Store) -> Result<StoreKeyId, StoreKeyError> {
             // The key is read under the lock, so that a late writer cannot put an older one back.
             let _writing = pool.lock_key_file();
             let root = pool.paths().root();
-            MemberFolder { world: pool.world(), root, limits: store.limits() }
-                .keep_key(&store.key())?;
+            let folder = MemberFolder { world: pool.world(), root, limits: store.limits() };
+            let keys = store.last_keys();
+            folder.keep_key(&keys.current)?;
+            for key in &keys.earlier {
+                folder.keep_copy(&key.encode()).map_err(DriveRefused::io("write to", root))?;
+            }
             // An earlier attempt may have renamed the file without making that durable.
             pool.world().file_system.sync_dir(root).map_err(DriveRefused::io("sync", root))
         }));

@@ -9,7 +9,7 @@ use crate::error::{OpenError, chain};
 use crate::format::store_key::StoreKey;
 use crate::ports::World;
 use crate::shadow::ShadowFileSystem;
-use crate::store::store_keys::Rotation;
+use crate::store::store_keys::{self, Rotation};
 
 fn last_rotation(loaded: &Loaded) -> Result<Option<Rotation>, OpenError> {
     let Some((_, system)) = loaded.states.views().next() else { return Ok(None) };
@@ -76,11 +76,22 @@ pub(super) fn write_to_drives(loaded: &Loaded) {
 /// Whether the store has rotated its key, and that key is given or on a drive. Changes nothing.
 pub(super) fn is_available(config: &EngineConfig, world: &World) -> bool {
     [config.store_key.clone(), StoreKeySource::OnDrive].into_iter().any(|store_key| {
-        let shadow = Arc::new(ShadowFileSystem::over(Arc::clone(&world.file_system)));
-        let world = World { file_system: shadow, ..world.clone() };
-        let config = EngineConfig { store_key, ..config.clone() };
-        load(Load { only_checks: true, ..Load::of(world, config) }).is_ok_and(|loaded| {
+        load_unchanged(EngineConfig { store_key, ..config.clone() }, world).is_ok_and(|loaded| {
             matches!(last_rotation(&loaded), Ok(Some(last)) if last.history.current() == loaded.key.id())
         })
     })
+}
+
+/// The keys that the metadata of a stopped store has; `None` if it cannot be read. Changes nothing.
+pub(super) fn in_history(config: &EngineConfig, world: &World) -> Option<Vec<StoreKey>> {
+    let loaded = load_unchanged(config.clone(), world).ok()?;
+    let (_, system) = loaded.states.views().next()?;
+    let keys = store_keys::unlock(&system, &loaded.key).ok()?;
+    Some(keys.all().cloned().collect())
+}
+
+fn load_unchanged(config: EngineConfig, world: &World) -> Result<Loaded, OpenError> {
+    let shadow = Arc::new(ShadowFileSystem::over(Arc::clone(&world.file_system)));
+    let world = World { file_system: shadow, ..world.clone() };
+    load(Load { only_checks: true, ..Load::of(world, config) })
 }

@@ -227,7 +227,10 @@ class Members(unittest.TestCase):
                 self.assertIn("fewer than three", rejection)
             self.assertIn("node list", other.coffer("node", "drain", "127.0.0.1:1", code=None))
 
+            replaced = leader.cli_json("store-key", "rotate", "--yes")["previousId"]
+            leader.coffer("store-key", "retire")
             new = cluster.add()
+            wait("it has the replaced key", lambda: f"store.key.{replaced}" in secrets_on(new))
             rejection = other.coffer("node", "remove", new.address, "--yes", code=None)
             self.assertIn("is running", rejection)
             other.coffer("node", "drain", leader.address)
@@ -240,6 +243,12 @@ class Members(unittest.TestCase):
             self.assertEqual(secrets_on(leader), [])
             self.assertEqual(list(members(other, "role").values()), ["voter"] * 3)
             check_carries_its_share(cluster, objects, new)
+            # If no peer confirms the removal, this may be the last copy.
+            for node in cluster.running():
+                node.kill()
+            shutil.copy(f"{other.drives[0]}/store.key", leader.drives[0])
+            assert_fails(leader, "was removed from its cluster")
+            self.assertEqual(secrets_on(leader), ["store.key"])
 
     def test_a_drain_that_does_not_fit_is_rejected(self):
         with Cluster(4, start=False) as cluster, ExitStack() as mounts:

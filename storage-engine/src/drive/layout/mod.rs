@@ -65,7 +65,7 @@ pub(crate) use self::restoring::{Restoring, refuse_unfinished};
 const ID: &str = "drive.id";
 const ID_COPY: &str = "drive.id.copy";
 const LOG_END: &str = "log.end";
-const STORE_KEY: &str = "store.key";
+pub(crate) const STORE_KEY: &str = "store.key";
 const LOCK: &str = "lock";
 const SEGMENTS: &str = "seg";
 const INDEXES: &str = "idx";

@@ -9,7 +9,7 @@ use zeroize::{Zeroize, Zeroizing};
 
 use super::markers;
 use crate::drive::layout::member::MemberFolder;
-use crate::drive::layout::{OpenDrive, joining, replace_file};
+use crate::drive::layout::{OpenDrive, STORE_KEY, joining, replace_file};
 use crate::error::OpenError;
 use crate::format::identity::{CLUSTER, FORMAT_5};
 use crate::format::marker::Marker;
@@ -17,7 +17,7 @@ use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 use crate::ports::World;
 use crate::start::assemble::Folders;
-use crate::start::{EngineConfig, limits, refused};
+use crate::start::{EngineConfig, limits, refused, rotated_key};
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -154,19 +154,34 @@ fn format_now(
 }
 
 /// Erases the secrets on the drives of a stopped node that was removed. Its cluster has the store
-/// key, and the keys that this has replaced.
+/// key and the history of earlier ones. A key from before a reset is not in that history, so it stays.
 pub async fn erase_secrets(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
     let keeps_key = config.given_key().is_none();
+    let (own_config, own_world) = (config.clone(), world.clone());
+    let known = blocking(world, move || replaced_keys(&own_config, &own_world)).await?;
     let erase = move |folder: MemberFolder<'_>| {
         let (fs, marker) = (&*folder.world.file_system, Marker::Removed.encode());
         // Without it, the next start would ask for the key. A full drive must lose that all the same.
         let _ = replace_file(fs, folder.root, markers::REMOVED, &marker);
+        let current = folder.any_key().ok();
         folder.erase_secrets(keeps_key, |contents| {
-            StoreKey::parse(contents).map(drop).map_err(io::Error::other)
+            let key = StoreKey::parse(contents).map_err(io::Error::other)?;
+            let is_kept = current.as_ref() == Some(&key) || known.contains(&key);
+            is_kept.then_some(()).ok_or_else(|| io::Error::other("the cluster may not have it"))
         });
         Ok(())
     };
     on_each_drive(config, world, erase).await
+}
+
+/// The keys of the history. Reading it takes a replay, so that is left out if no file depends on it.
+fn replaced_keys(config: &EngineConfig, world: &World) -> Vec<StoreKey> {
+    let prefix = format!("{STORE_KEY}.");
+    let lists = config.drives.iter().filter_map(|root| world.file_system.list_dir(root).ok());
+    if config.given_key().is_some() || !lists.flatten().any(|name| name.starts_with(&prefix)) {
+        return Vec::new();
+    }
+    rotated_key::in_history(config, world).unwrap_or_default()
 }
 
 /// Gives the cluster's key to the drives of a readmitted node. One that is there stays, because a
