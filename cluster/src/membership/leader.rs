@@ -1,5 +1,6 @@
 //! The leader's job of bringing the topology up to date: addresses, zones, nodes that have joined or
-//! left, voters, and the level. It stores nothing else, so the next leader simply continues.
+//! left, voters, and the level. It also records `encryption.by_default`. It keeps no state of its own,
+//! so the next leader simply continues.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,6 +48,7 @@ pub(crate) async fn run(member: Arc<Member>) {
             leaving_since: &leaving_since,
         };
         if !jobs::step(take_step(&view)).await {
+            record_encryption(&view).await;
             member.sleep(CHECK_EVERY).await;
         }
     }
@@ -73,6 +75,17 @@ async fn take_step(view: &View<'_>) -> bool {
         Err(error) => tracing::debug!(?change, %error, "the topology was not changed"),
     }
     member.topology().epoch != view.topology.epoch
+}
+
+/// One node turns it on. Turning it off takes all, because one that is away may have the setting.
+async fn record_encryption(view: &View<'_>) {
+    let reports = || view.records.values().map(PeerRecord::current);
+    let is_on = reports().flatten().any(|report| report.encrypts_by_default);
+    // The previous release reports the setting only once it has started.
+    let is_known = is_on || reports().all(|report| report.is_some_and(|it| it.is_ready));
+    if is_known && let Err(error) = view.member.engine.encrypt_in_cluster(is_on).await {
+        tracing::debug!(%error, "encryption.by_default was not recorded");
+    }
 }
 
 fn log_change(change: &TopologyChange) {

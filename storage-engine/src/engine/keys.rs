@@ -13,6 +13,7 @@ use crate::keys::{
     self, DefaultEncryption, EncryptionCounters, EncryptionRequest, KeyChange, KeyError, KeyInfo,
     KeyRef, KeyUsage,
 };
+use crate::metadata::MetadataError;
 use crate::multipart::{self, BeginDone, BeginUpload, UploadRef};
 use crate::object::ObjectError;
 
@@ -23,7 +24,12 @@ impl Engine {
         keys::encrypt_by_default(&self.store, is_on);
     }
 
-    /// What [`Self::encrypt_by_default`] has set.
+    /// Stores the same for all nodes of a cluster. Only the leader may call it.
+    pub fn encrypt_in_cluster(&self, is_on: bool) -> BoxFuture<'_, Result<(), MetadataError>> {
+        Box::pin(keys::encrypt_in_cluster(&self.store, is_on))
+    }
+
+    /// Whether [`Self::encrypt_by_default`] or [`Self::encrypt_in_cluster`] has turned it on.
     pub fn encrypts_by_default(&self) -> bool {
         keys::encrypts_by_default(&self.store)
     }

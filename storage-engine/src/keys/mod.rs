@@ -8,6 +8,7 @@
 //! A stored key belongs to an account, and encrypts only in that account's buckets. It has one
 //! master key for each of its versions: rotation adds one for new bodies, and keeps the others.
 
+mod by_default;
 mod error;
 pub(crate) mod external;
 pub(crate) mod follow;
@@ -29,6 +30,7 @@ use std::sync::atomic::Ordering;
 
 use coffer_types::{AccountId, BucketName, Timestamp};
 
+pub(crate) use self::by_default::{encrypt_by_default, encrypt_in_cluster, encrypts_by_default};
 pub(crate) use self::error::KeyAccessError;
 pub use self::error::{EncryptionError, KeyError};
 pub use self::external::{ExternalKeyInfo, KeyServiceState, KeyServiceStatus, WrappedStoreKey};
@@ -134,14 +136,6 @@ pub struct EncryptionCounters {
 /// The pool of buffers into which frames are encrypted and decrypted.
 pub(crate) fn frame_buffers() -> Arc<Buffers> {
     Buffers::new(BUFFER_FRAMES * STORED_FRAME_LEN)
-}
-
-pub(crate) fn encrypt_by_default(store: &Store, is_on: bool) {
-    store.keyring().encrypts_by_default.store(is_on, Ordering::Relaxed);
-}
-
-pub(crate) fn encrypts_by_default(store: &Store) -> bool {
-    store.keyring().encrypts_by_default.load(Ordering::Relaxed)
 }
 
 pub(crate) fn counters(store: &Store) -> EncryptionCounters {

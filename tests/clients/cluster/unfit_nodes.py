@@ -94,18 +94,28 @@ class UnfitNodes(unittest.TestCase):
     def test_a_node_without_encryption_by_default_encrypts_and_is_named(self):
         with Cluster(start=False, settings="encryption.by_default = true") as cluster:
             cluster.announce("encryption.by_default", "is offline")
-            node, _, plain = cluster.nodes
+            node, other, plain = cluster.nodes
+            other.configure("")
             plain.configure("")
             cluster.start()
             for observer in (node, plain):
                 self.assertIn(f"by_default is off on {plain.address}", warnings(observer))
             plain.signed(Request("PUT", "/data")).expect(200)
-            stored = plain.s3().put_object(Bucket="data", Key="file", Body=b"secret")
-            self.assertEqual(stored.get("ServerSideEncryption"), "AES256")
+
+            def encryption():
+                stored = plain.s3(retries=True).put_object(Bucket="data", Key="a", Body=b"secret")
+                return stored.get("ServerSideEncryption")
+
+            self.assertEqual(encryption(), "AES256")
+            # It also encrypts if it has never heard from the only node that has the setting.
+            node.kill()
             plain.kill()
-            plain.configure(cluster.settings)
+            plain.start()
+            self.assertEqual(encryption(), "AES256")
+            node.configure("")
             cluster.start()
             wait("the warning ends", lambda: not warnings(node))
+            wait("encryption ends", lambda: encryption() is None)
 
     def test_the_advice_for_a_lost_key_and_an_empty_drive_works(self):
         with filled_cluster() as (cluster, objects):
