@@ -63,6 +63,20 @@ class StoreKey(NodeCase):
         data.check(node)
         self.assertEqual(list(Path(node.drives[0]).glob("store.key*")), [])
         self.assertNotIn(Path(file).read_text(), node.log() + node.coffer("audit", "list", "--json"))
+        # A restore retires the configured root key, so the drive gets the only copy of a new one.
+        target = str(self.directory / "backups")
+        node.coffer("backup", "create", target)
+        node.coffer("backup", "create", target, key=rotate_root(node, "0s"))
+        restored = self.node(start=False, COFFER_STORE_KEY_FILE=file)
+        restored.announced.append("was rotated out")
+        restored.coffer("restore", target, *restored.drives, "--number=1", "--store-key-file", file)
+        restored.start()
+        text = Path(restored.drives[0], "credentials").read_text()
+        root = Key(*re.search(r'user = "(.*?):(.*)"', text).groups())
+        wait(
+            "an alert",
+            lambda: b"keyService:root-key" in restored.manage("GET", "alerts", key=root).body,
+        )
 
     def test_a_key_that_may_be_the_last_copy_stays_and_is_named(self):
         node = self.node()

@@ -165,9 +165,6 @@ impl DriveFiles {
     /// Fails if the only drive cannot get the credentials file.
     fn write(&self, written: &mut Written) -> Result<(), Failure> {
         let drives = self.engine.drive_folders();
-        if let Some(keys) = &self.exposed_keys {
-            keys.search(&drives);
-        }
         written.retain(|drive, _| drives.contains(drive));
         for drive in &drives {
             if let Some(published) = written.get_mut(drive) {
@@ -189,6 +186,10 @@ impl DriveFiles {
                      the settings instead"
                 ),
             }
+        }
+        // Last, so that no alert names a file that was just removed.
+        if let Some(keys) = &self.exposed_keys {
+            keys.search(&drives);
         }
         Ok(())
     }

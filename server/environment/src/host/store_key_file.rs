@@ -7,6 +7,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use coffer_storage_engine::drive::OsFileSystem;
@@ -16,6 +17,7 @@ use coffer_storage_engine::ports::FileSystem;
 use zeroize::Zeroizing;
 
 use crate::config::{Settings, key_of_file};
+use coffer_cli_common::credentials_file;
 use coffer_cli_common::text_file::read_bytes;
 
 /// How the names of key files on a drive begin: the current key, replaced ones, and unfinished writes.
@@ -160,12 +162,13 @@ pub fn remove_copies(key: &StoreKey, source: &Source, drives: &[PathBuf]) {
     }
 }
 
-/// The files on the drives that hold a store key in plaintext, although the key is external.
+/// The files on the drives that hold a key in plaintext, although the store key is external.
 #[derive(Clone, Debug)]
 pub struct ExposedKeys {
     /// `store_key_file`, if that is one of them.
     configured: Option<PathBuf>,
     found: Arc<Mutex<Vec<PathBuf>>>,
+    has_root_key: Arc<AtomicBool>,
 }
 
 impl ExposedKeys {
@@ -175,7 +178,11 @@ impl ExposedKeys {
             Source::File(file) if is_on_a_drive(&file, &settings.drives) => Some(file),
             _ => None,
         };
-        is_external(settings).then(|| Self { configured, found: Arc::default() })
+        is_external(settings).then(|| Self {
+            configured,
+            found: Arc::default(),
+            has_root_key: Arc::default(),
+        })
     }
 
     pub(super) fn search(&self, drives: &[PathBuf]) {
@@ -184,9 +191,16 @@ impl ExposedKeys {
         files.sort();
         files.dedup();
         *self.found.lock().unwrap_or_else(PoisonError::into_inner) = files;
+        let has_root_key = drives.iter().any(|drive| credentials_file::path(drive).exists());
+        self.has_root_key.store(has_root_key, Ordering::Relaxed);
     }
 
-    /// What the last search found. It does not touch the drives.
+    /// Whether the last search found a `credentials` file.
+    pub fn has_root_key(&self) -> bool {
+        self.has_root_key.load(Ordering::Relaxed)
+    }
+
+    /// The store keys that the last search found. It does not touch the drives.
     pub fn files(&self) -> Vec<PathBuf> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -26,11 +26,14 @@ impl OpenStore {
     ) -> Result<Arc<AlertService>, Failure> {
         let (provision, access) = (settings.provision.clone(), Arc::clone(&self.access));
         let changes = self.changes.clone();
-        let root_key = (Exposure::of(settings) == Exposure::OnlyCopy).then(root_key_alert);
+        let is_only_copy = Exposure::of(settings) == Exposure::OnlyCopy;
         let configuration = Box::new(move || {
+            // A root key is also generated if a restore has retired the configured one.
+            let is_written = exposed_keys.as_ref().is_some_and(ExposedKeys::has_root_key);
+            let root_key = (is_only_copy || is_written).then(root_key_alert);
             let store_key = exposed_keys.as_ref().and_then(store_key_alert);
             let provisioning = provisioning_alert(&provision, &access, &changes);
-            [provisioning, root_key.clone(), store_key].into_iter().flatten().collect()
+            [provisioning, root_key, store_key].into_iter().flatten().collect()
         });
         Ok(Arc::new(AlertService::new(Services {
             engine: self.engine.clone(),
