@@ -77,9 +77,12 @@ impl Store {
     }
 
     fn store_key_report(&self) -> Result<StoreKeyReport, StoreKeyError> {
+        let status = self.engine.store_key_status()?;
+        // The console polls this, and counting reads all documents.
+        let has_rotated = status.rotated_at.is_some();
         Ok(StoreKeyReport {
-            status: self.engine.store_key_status()?,
-            outdated_secrets: self.engine.outdated_secrets()?,
+            status,
+            outdated_secrets: if has_rotated { self.engine.outdated_secrets()? } else { 0 },
             wrapped_by: self.engine.key_service_status()?.store_key.map(|key| key.service_key),
         })
     }
