@@ -91,10 +91,9 @@ pub struct Settings {
     pub drives: Vec<PathBuf>,
     /// Drives from the file or the variable that a higher layer has replaced.
     pub overridden_drives: Vec<PathBuf>,
-    /// Whether a start with only empty directories creates a new store.
-    pub create_store: bool,
-    /// Whether that has a value, and is not merely the default. An empty variable is no value.
-    pub is_create_store_set: bool,
+    /// Whether a start with only empty directories creates a new store. By default it does, unless
+    /// something shows that there was one.
+    pub create_store: Option<bool>,
     /// From when on it does not, in seconds since the epoch.
     pub create_store_until: Option<usize>,
     /// The file that records that there has been a store.

@@ -121,7 +121,7 @@ fn ranges_of_drives_are_expanded_in_every_layer() {
 fn drives_that_a_later_layer_replaces_are_reported() {
     let case = Case::new("drives = [\"a\"]\ncreate_store = false\n");
     let settings = case.load(&[], &[]).expect("valid").settings;
-    assert!(settings.overridden_drives.is_empty() && !settings.create_store);
+    assert!(settings.overridden_drives.is_empty() && settings.create_store == Some(false));
     let loaded = case.load(&[("COFFER_DRIVES", "/b,/c")], &[("drives", "/d")]).expect("valid");
     let expected = [case.folder.path().join("a"), "/b".into(), "/c".into()];
     assert_eq!(loaded.settings.overridden_drives, expected);

@@ -56,8 +56,7 @@ pub(super) fn settings(
     let settings = Settings {
         drives: layers.drives(&mut warnings),
         overridden_drives: layers.overridden_drives(),
-        create_store: layers.value("create_store", value::switch),
-        is_create_store_set: layers.written("create_store").is_some_and(|it| it.texts != [""]),
+        create_store: layers.optional("create_store", value::switch),
         create_store_until: layers.optional("create_store_until", value::count),
         store_marker: layers.path("store_marker"),
         accept_loss: layers.value("accept_loss", value::switch),

@@ -66,14 +66,14 @@ pub fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failure> {
              create_store to true"
         )));
     }
-    if !settings.create_store && settings.cluster.is_some() {
+    if settings.create_store == Some(false) && settings.cluster.is_some() {
         return Err(Failure::failed(format!(
             "{} holds no store, and create_store is false. Mount its disk; to join or found the \
              cluster as a new node, set create_store to true for one start",
             names(named)
         )));
     }
-    if !settings.create_store {
+    if settings.create_store == Some(false) {
         return Err(Failure::failed(format!(
             "{} holds no store, and create_store is false. Mount its disk, name the other drives \
              of the store, or restore a backup; to create a new store, set create_store to true",
@@ -101,7 +101,7 @@ pub fn obstacle_to_founding(settings: &Settings) -> Option<String> {
 
 /// Whether `create_store` is true, and not merely by default.
 fn is_requested(settings: &Settings) -> bool {
-    settings.create_store && settings.is_create_store_set
+    settings.create_store == Some(true)
 }
 
 /// Whether one of these drives belongs to a node of a cluster.
