@@ -3,7 +3,7 @@
 use coffer_mgmt_api::{Alert, AlertKind, Drives, Severity};
 use coffer_storage_engine::keys::KeyServiceStatus;
 
-use crate::observability::health::{BackupHealth, Health, MOST_UPLOADS_REJECTED};
+use crate::observability::health::{BackupHealth, Health};
 
 const EPHEMERAL: &str = "this server is ephemeral: all data is deleted when it stops";
 const SLOWED: &str = "writes are slowed down until the indexes have caught up";
@@ -11,7 +11,7 @@ const SLOWED: &str = "writes are slowed down until the indexes have caught up";
 /// Storage raises an alert when more than `storage_percent` of it is in use.
 pub(super) fn of_health(health: &Health, is_ephemeral: bool, storage_percent: u8) -> Vec<Alert> {
     let mut alerts = Vec::new();
-    alerts.extend(health.write_refusal.clone().map(writes_refused));
+    alerts.extend(health.write_refusal.clone().map(|why| writes_refused(why, health.is_writable)));
     if !health.damage.is_empty() {
         let alert = Alert::new(AlertKind::Damaged, "data is missing or corrupt".to_owned());
         alerts.push(alert.with_details(health.damage.clone()));
@@ -72,10 +72,10 @@ fn of_key_service(status: &KeyServiceStatus) -> Option<Alert> {
 }
 
 /// The engine's message says what to do, unless it is about space.
-fn writes_refused(why: String) -> Alert {
+fn writes_refused(why: String, is_writable: bool) -> Alert {
     let alert = Alert::new(AlertKind::WritesRefused, why);
     // One client can cause this, with an upload that does not fit.
-    if alert.message == MOST_UPLOADS_REJECTED {
+    if is_writable {
         return Alert { severity: Severity::Warning, ..alert };
     }
     if alert.message.contains("full") {

@@ -200,6 +200,9 @@ pub(crate) struct Health {
     pub(crate) uptime_seconds: u64,
     /// Why writes are rejected, if they are.
     pub(crate) write_refusal: Option<String>,
+    /// Whether the store accepts writes, although the latest uploads may not have fit.
+    #[serde(skip)]
+    pub(crate) is_writable: bool,
     /// Number of damages that were found at startup or since then.
     pub(crate) damaged: usize,
     /// Those damages in words. They may name keys, so only signed-in users get them.
@@ -511,6 +514,8 @@ impl Lifecycle {
         let status = status.and_then(Result::ok);
         let failure = vitals.and_then(|vitals| (vitals.failure)());
         let has_failed = failure.is_some();
+        let is_writable =
+            !has_failed && status.as_ref().is_some_and(|it| it.write_refusal.is_none());
         let refusal = || status.as_ref().and_then(write_refusal_of);
         let write_refusal = failure.map(|failure| failure.why).or_else(refusal);
         let protection = status.as_ref().map(coffer_mgmt_server::shown_drives);
@@ -547,6 +552,7 @@ impl Lifecycle {
             version: env!("CARGO_PKG_VERSION"),
             uptime_seconds: self.uptime().as_secs(),
             write_refusal,
+            is_writable,
             damaged: damage.len(),
             damage,
             start: vitals.map(StartHealth::of),
@@ -571,7 +577,7 @@ impl Lifecycle {
 }
 
 /// What the report says about writes if only the latest uploads show a lack of space.
-pub(super) const MOST_UPLOADS_REJECTED: &str = "most of the latest uploads were rejected because a drive is full: delete something or add space";
+const MOST_UPLOADS_REJECTED: &str = "most of the latest uploads were rejected because a drive is full: delete something or add space";
 
 fn write_refusal_of(status: &EngineStatus) -> Option<String> {
     let recent = || status.rejects_most_uploads.then(|| MOST_UPLOADS_REJECTED.to_owned());
