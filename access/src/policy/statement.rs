@@ -222,11 +222,7 @@ impl Statement {
 
     /// Whether it applies to a request.
     pub(super) fn applies(&self, request: &Request<'_>) -> bool {
-        let context = &request.context;
-        self.actions.has(request.action)
-            && self.resources.iter().any(|one| one.matches(request)) != self.except_resources
-            && self.includes(context)
-            && self.conditions.iter().all(|condition| condition.holds(context))
+        self.covers(request) && self.conditions.iter().all(|it| it.holds(&request.context))
     }
 
     /// Whether it applies to a request whose sender tries to get in, and so meets or evades the
@@ -235,10 +231,14 @@ impl Statement {
         let context = &request.context;
         let allows = self.effect == Effect::Allow;
         let holds = |it: &Condition| if it.is_up_to_client() { allows } else { it.holds(context) };
+        self.covers(request) && self.conditions.iter().all(holds)
+    }
+
+    /// Whether it names the action, resource and principal of a request.
+    fn covers(&self, request: &Request<'_>) -> bool {
         self.actions.has(request.action)
             && self.resources.iter().any(|one| one.matches(request)) != self.except_resources
-            && self.includes(context)
-            && self.conditions.iter().all(holds)
+            && self.includes(&request.context)
     }
 
     /// Whether it allows the request of this caller, or of the caller's whole account.
