@@ -120,7 +120,7 @@ enum Item<'a> {
     Key(&'a ProvisionedKey),
 }
 
-/// Stored as part of the marker's name.
+/// Stored as part of the name of a bucket's or user's marker.
 impl fmt::Display for Item<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -131,10 +131,16 @@ impl fmt::Display for Item<'_> {
     }
 }
 
+/// With an ID, the name of the marker that keeps a start from creating a declared key again.
+pub(crate) const KEY_MARKER: &str = "provisioned/key/";
+
 impl Item<'_> {
     fn marker(self) -> PutDocument {
-        let empty = record::encode_settings(&Vec::new());
-        documents::write(SETTINGS, format!("provisioned/{self}"), empty)
+        let name = match self {
+            Self::Key(key) => format!("{KEY_MARKER}{}", key.id),
+            Self::Bucket(_) | Self::User(_) => format!("provisioned/{self}"),
+        };
+        documents::write(SETTINGS, name, record::encode_settings(&Vec::new()))
     }
 
     fn is_marked(self, store: &dyn DocumentStore) -> Result<bool, DocumentError> {

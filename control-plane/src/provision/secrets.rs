@@ -13,7 +13,7 @@ use coffer_access::{Access, AccessKey, DocumentStore, KeyOrigin, Properties};
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use sha2::{Digest, Sha256};
 
-use super::{Item, Provision, ProvisionError, ProvisionedKey, Run};
+use super::{Item, KEY_MARKER, Provision, ProvisionError, ProvisionedKey, Run};
 use crate::ChangeQueue;
 
 impl ProvisionedKey {
@@ -81,12 +81,19 @@ impl Provision {
             let id = key.id;
             if key.user.as_ref().is_some_and(|user| owners.contains(&user))
                 && self.keys.iter().all(|declared| declared.id != id)
-                && matches!(store.document(SETTINGS, &format!("provisioned/key/{id}")), Ok(Some(_)))
             {
-                sentences.push(format!(
-                    "key {id}: it is no longer declared, but stays valid: delete or disable it, or \
-                     declare it again"
-                ));
+                let problem = match store.document(SETTINGS, &format!("{KEY_MARKER}{id}")) {
+                    Ok(None) => continue,
+                    Ok(Some(_)) => {
+                        "it is no longer declared, but stays valid: delete or disable \
+                                    it, or declare it again"
+                    }
+                    Err(_) => {
+                        "it is valid and not declared, and the store cannot tell now \
+                               whether it was provisioned"
+                    }
+                };
+                sentences.push(format!("key {id}: {problem}"));
             }
         }
         sentences.sort();
