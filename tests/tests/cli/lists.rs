@@ -208,6 +208,8 @@ fn commas_separate_the_paths_of_grants() {
     root.run("user create one --grants-file grants --write logs/c,docs");
     assert_eq!(paths(), "docs/ logs/Smith, John/ logs/a/ logs/c/ photos/b/");
     root.fails("user grant one --read logs/red,green", 2, "there is no bucket green");
+    site.write("spaced", "read logs/x docs/y");
+    root.fails("user grant one --grants-file spaced", 2, "docs/y looks like another path");
     root.run("user revoke one logs,docs");
     assert_eq!(paths(), "photos/b/");
 }

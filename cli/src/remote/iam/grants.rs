@@ -79,7 +79,19 @@ impl Access {
     }
 
     /// `logs/red,green` may mean two folders, so a whole bucket after a folder has to exist.
+    /// `logs/a photos/b` may mean one folder or two paths, so `photos` must not be a bucket.
     fn check_unambiguous(&self, session: &Session) -> Result<(), Failure> {
+        for path in &self.paths.0 {
+            let words = path.key.split([' ', ';']).skip(1);
+            let mut others = words.filter_map(|word| word.parse::<ObjectPath>().ok());
+            let exists = |bucket: &BucketName| session.call(bucket, &GetBucket {}).is_ok();
+            if let Some(other) = others.find(|it| !it.key.is_empty() && exists(&it.bucket)) {
+                return Err(Failure::usage(format!(
+                    "{other} looks like another path: separate paths with commas; if it is part \
+                     of a folder's name, use the console or a policy"
+                )));
+            }
+        }
         for (previous, path) in self.paths.0.iter().zip(&self.paths.0[1..]) {
             let bucket = &path.bucket;
             if !previous.key.is_empty() && path.key.is_empty() && is_missing(session, bucket) {
