@@ -14,7 +14,6 @@ use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 use futures::future::BoxFuture;
 
 use super::draft::{Draft, check_seen};
-use super::rotation::OVERLAP_MAX;
 use super::target::Target;
 use super::{Iam, IamError, Inner, Missing, user};
 
@@ -298,9 +297,7 @@ impl Inner {
         if key.terms.active && !terms.active {
             draft.use_reserve();
         }
-        // An expiry beyond the overlap of any rotation does not end the key in favour of the caller.
-        let ends_soon = terms.ends.is_some_and(|ends| ends <= self.now().plus(OVERLAP_MAX));
-        if !terms.active || (ends_soon && outlives(&key.terms, &terms)) {
+        if !terms.active {
             draft.take_over(change.principal(), key.id);
         }
         let key = draft.update_key(AccessKey { terms, ..key }, self.now());

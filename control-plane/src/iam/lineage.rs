@@ -1,8 +1,8 @@
 //! Access keys that were created with other access keys.
 //!
 //! Users need no Allow to create keys, so the holder of a leaked key could keep its access with a new
-//! one. Such a key therefore ends with its creator, unless it has replaced it. That is applied in the
-//! commit that ends the creator, so requests look only at their own key.
+//! one. Such a key therefore ends, and is restricted, with its creator, unless it has replaced it. That
+//! is applied in the commit that changes the creator, so requests look only at their own key.
 //!
 //! Invariant: a key is active only while the key that it ends with is, and expires no later.
 
@@ -81,23 +81,34 @@ impl Draft {
         }
     }
 
-    /// Stores a changed key, and disables or expires the keys that end with it.
+    /// Stores a changed key, and disables, expires or restricts the keys that end with it.
     pub(super) fn update_key(&mut self, mut key: AccessKey, now: Timestamp) -> Arc<AccessKey> {
         // Only a caller with an Allow can lift a key above its parent, and so vouches for it.
         if key.lineage.ends_with.and_then(|id| self.key(id)).is_some_and(|it| exceeds(&key, &it)) {
             key.lineage.ends_with = None;
         }
+        let has_new_policy = self.key(key.id).is_some_and(|it| it.terms.policy != key.terms.policy);
         key.changed = next(key.changed, now);
         let key = self.put_key(key);
         if !key.works(now) {
             self.end_sessions(&Who::Key(key.id), None);
         }
-        while let Some(mut dependent) =
-            self.find_key(|it| it.lineage.ends_with == Some(key.id) && exceeds(it, &key))
-        {
-            dependent.terms.active &= key.terms.active;
-            dependent.terms.ends = dependent.terms.ends.into_iter().chain(key.terms.ends).min();
-            self.update_key(dependent, now);
+        let new_policy = key.terms.policy.as_ref().filter(|_| has_new_policy);
+        let keys = self.directory.keys.values();
+        let dependents: Vec<_> =
+            keys.filter(|it| it.lineage.ends_with == Some(key.id)).cloned().collect();
+        for dependent in dependents {
+            let mut terms = dependent.terms.clone();
+            terms.active &= key.terms.active;
+            terms.ends = terms.ends.into_iter().chain(key.terms.ends).min();
+            if let Some(new) = new_policy {
+                // A key has one policy, and either of the two may allow more.
+                terms.active &= terms.policy.as_ref().is_none_or(|own| own == new);
+                terms.policy = terms.policy.or_else(|| Some(Arc::clone(new)));
+            }
+            if terms != dependent.terms {
+                self.update_key(AccessKey { terms, ..AccessKey::clone(&dependent) }, now);
+            }
         }
         key
     }

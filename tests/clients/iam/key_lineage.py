@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from fixture import IamCase, Key, client, new_key
+from fixture import IamCase, Key, client, document, new_key
 
 
 class Lineage(IamCase):
@@ -58,18 +58,28 @@ class Lineage(IamCase):
         iam.delete_access_key(AccessKeyId=self.first.access)
         self.assertEqual(self.working(new, other), [True, False])
 
-    def test_a_distant_expiry_does_not_replace_the_creator(self):
-        child, successor = self.created(self.first), self.created(self.first)
-        self.store.coffer("key", "set", self.first.access, "--expires", "2900-01-01", key=child)
-        self.store.coffer("key", "set", self.first.access, "--expires", "30d", key=successor)
-        output = self.store.coffer("key", "delete", self.first.access, "--yes")
-        self.assertIn(f"still work: {successor.access}.", output)
-        self.assertEqual(self.working(child, successor), [False, True])
-
-    def test_restricting_a_key_names_those_that_came_from_it(self):
+    def test_setting_an_expiry_does_not_replace_the_creator(self):
         child = self.created(self.first)
+        self.store.coffer("key", "set", self.first.access, "--expires", "30d", key=child)
+        self.store.coffer("key", "disable", self.first.access)
+        self.assertEqual(self.working(child), [False])
+
+    def test_restricting_a_key_restricts_those_that_end_with_it(self):
+        grandchild = self.created(self.created(self.first))
+        other, successor = self.created(self.first), self.rotated(self.first, self.first)
+        self.store.coffer("key", "set", other.access, "--read", "bbb", warnings=True)
         output = self.store.coffer("key", "set", self.first.access, "--read", "aaa", warnings=True)
-        self.assertIn(f"keep their permissions: {child.access}", output)
+        self.assertIn("aaa (read", self.store.coffer("key", "show", grandchild.access))
+        self.assertEqual(self.working(grandchild, other), [True, False])
+        self.assertIn(f"keep their permissions: {successor.access}", output)
+
+    def test_a_deletion_that_cannot_list_keys_does_not_report_none(self):
+        policy = document(Effect="Deny", Action="iam:ListAccessKeys", Resource="*")
+        self.iam.put_user_policy(UserName=self.name, PolicyName="blind", PolicyDocument=policy)
+        command = "key", "delete", self.created(self.first).access, "--yes", "--json"
+        output = self.store.coffer(*command, key=self.first, warnings=True)
+        self.assertRegex(output, r'"stillActive": ?null')
+        self.assertIn("cannot tell", output)
 
     def test_keys_that_an_allow_created_are_named(self):
         boss = self.store.user(f"{self.name}-boss", "administrator")

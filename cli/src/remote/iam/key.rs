@@ -16,7 +16,7 @@ use serde_json::json;
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{last_used, statements};
-use crate::output::warn;
+use crate::output::{note, warn};
 use crate::prompt::{Confirmation, is_standard_stream, read_secret};
 use crate::remote::call_error::CallError;
 use crate::remote::dry_run;
@@ -157,12 +157,13 @@ impl Run for KeyCommand {
             Self::Disable(KeyArg { id }) => disable(session, id),
             Self::Delete { key: KeyArg { id }, .. } if session.is_dry_run() => {
                 let owner = optional(find(session, id)?.user.map(|it| format!(" of user {it}")));
-                let dependents = and_dependents(session, id);
+                let dependents = and_dependents(keys_at_deletion(session).ok().as_deref(), id);
                 session.would_delete(format!("access key {id}{owner}{dependents}"))
             }
             Self::Delete { key: KeyArg { id }, confirmation } => {
                 confirmation.ask_about(|| {
-                    Ok(format!("Delete access key {id}{}?", and_dependents(session, id)))
+                    let dependents = and_dependents(keys_at_deletion(session).ok().as_deref(), id);
+                    Ok(format!("Delete access key {id}{dependents}?"))
                 })?;
                 delete(session, id)
             }
@@ -231,18 +232,33 @@ fn set(
         statements::report_dropped(Some(&old), &new);
     }
     if policy.is_some() {
-        warn_of_descendants(session, id);
+        report_descendants(session, id);
     }
     show(session, &key)
 })
 }
 
-/// A key's policy does not restrict the keys that came from it.
-fn warn_of_descendants(session: &Session, id: AccessKeyId) {
-    let keys = working_descendants(&all_keys(session, None).unwrap_or_default(), id);
-    if !keys.is_empty() {
-        warn(&format!("the keys that came from {id} keep their permissions: {}", joined(&keys)));
+/// Says what a key's new policy means for the keys that came from it.
+fn report_descendants(session: &Session, id: AccessKeyId) {
+    let keys = match all_keys(session, None) {
+        Ok(keys) => keys,
+        Err(error) => return warn_unlisted(id, &error),
+    };
+    let (dependents, others) = (dependents(&keys, id), survivors(&keys, id));
+    if !dependents.is_empty() {
+        note(&format!(
+            "The keys that end with {id} get its new restrictions, or are disabled if they have \
+             others: {}",
+            joined(&dependents)
+        ));
     }
+    if !others.is_empty() {
+        warn(&format!("these keys came from {id} and keep their permissions: {}", joined(&others)));
+    }
+}
+
+fn warn_unlisted(id: AccessKeyId, error: &CallError) {
+    warn(&format!("cannot tell whether keys that came from {id} keep their access: {error}"));
 }
 
 pub(crate) fn all_keys(
@@ -276,7 +292,7 @@ fn disable(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
     let key = set_active(session, find(session, id)?, false)?;
     // The caller may just have disabled its own key.
     let keys = all_keys(session, None).unwrap_or(before);
-    let disabled = descendants(&keys, id, |key| [key.ends_with, None]);
+    let disabled = dependents(&keys, id);
     let active = survivors(&keys, id);
     let mut result = json!(key);
     (result["alsoDisabled"], result["stillActive"]) = (json!(disabled), json!(active));
@@ -289,12 +305,26 @@ fn disable(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
 }
 
 fn delete(session: &Session, id: AccessKeyId) -> Result<(), Failure> {
-    let mut sentences = vec![format!("Deleted access key {id}{}.", and_dependents(session, id))];
     // Afterwards, no key names it as its creator.
-    let active = survivors(&all_keys(session, None).unwrap_or_default(), id);
+    let keys = keys_at_deletion(session);
     session.call(&id, &DeleteAccessKey {})?;
-    sentences.extend(still_working(&active));
+    // A revocation needs no permission to list keys, and must not wait for a listing.
+    let keys = keys.inspect_err(|error| warn_unlisted(id, error)).ok();
+    let active = keys.as_deref().map(|keys| survivors(keys, id));
+    let mut sentences =
+        vec![format!("Deleted access key {id}{}.", and_dependents(keys.as_deref(), id))];
+    sentences.extend(active.as_deref().and_then(still_working));
     session.report(&json!({ "deleted": id, "stillActive": active }), &sentences.join(" "))
+}
+
+/// The key that signs a deletion replaces its creator, and so does not end with it.
+fn keys_at_deletion(session: &Session) -> Result<Vec<AccessKey>, CallError> {
+    let mut keys = all_keys(session, None)?;
+    let own = keys.iter_mut().find(|key| key.id.as_str() == session.client().key().access_key);
+    if let Some(own) = own {
+        own.ends_with = None;
+    }
+    Ok(keys)
 }
 
 fn still_working(survivors: &[AccessKeyId]) -> Option<String> {
@@ -309,15 +339,18 @@ fn still_working(survivors: &[AccessKeyId]) -> Option<String> {
 
 /// The working keys that came from `ancestor`, and do not end with it.
 fn survivors(keys: &[AccessKey], ancestor: AccessKeyId) -> Vec<AccessKeyId> {
-    let dependents = descendants(keys, ancestor, |key| [key.ends_with, None]);
-    working_descendants(keys, ancestor).into_iter().filter(|id| !dependents.contains(id)).collect()
-}
-
-fn working_descendants(keys: &[AccessKey], ancestor: AccessKeyId) -> Vec<AccessKeyId> {
+    let dependents = dependents(keys, ancestor);
     let works = |key: &AccessKey| key.active && key.ends.is_none_or(|ends| ends > now());
     let mut found = descendants(keys, ancestor, |key| [key.ends_with, key.created_by]);
-    found.retain(|id| keys.iter().any(|key| key.id == *id && works(key)));
+    found.retain(|id| {
+        !dependents.contains(id) && keys.iter().any(|key| key.id == *id && works(key))
+    });
     found
+}
+
+/// The keys that end with `ancestor`.
+fn dependents(keys: &[AccessKey], ancestor: AccessKeyId) -> Vec<AccessKeyId> {
+    descendants(keys, ancestor, |key| [key.ends_with, None])
 }
 
 /// The keys that lead to `ancestor` through any number of `parents`.
@@ -335,13 +368,10 @@ fn descendants(
     found.split_off(1)
 }
 
-/// Continues a sentence about deleting a key.
-fn and_dependents(session: &Session, id: AccessKeyId) -> String {
-    // Deleting a key does not need the permission to list keys.
-    let mut keys = all_keys(session, None).unwrap_or_default();
-    // The key that signs the request replaces its creator, and keeps its own dependents.
-    keys.retain(|key| key.id.as_str() != session.client().key().access_key);
-    let dependents = descendants(&keys, id, |key| [key.ends_with, None]);
+/// Continues a sentence about deleting a key. `None` means that the keys could not be listed.
+fn and_dependents(keys: Option<&[AccessKey]>, id: AccessKeyId) -> String {
+    let Some(keys) = keys else { return " and any keys that end with it".to_owned() };
+    let dependents = dependents(keys, id);
     if dependents.is_empty() {
         return String::new();
     }
