@@ -3,8 +3,10 @@
 import time
 import unittest
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from fixture import ROOT, TENANT, IamCase, Key, Request, client
+from store import Wire
 
 SECRET = "a-secret-from-elsewhere"
 
@@ -54,6 +56,27 @@ class GivenKeys(Case):
 
 
 class AfterRotation(Case):
+    def test_a_configured_secret_that_returns_revives_no_token_or_link(self):
+        def work():
+            bearer = Request("GET", "/api/v1/me", headers={"Authorization": f"Bearer {token}"})
+            responses = (
+                Wire(self.store.management, bearer).answer(),
+                self.store.ask("GET", urlsplit(link).path, key=None),
+            )
+            return [it.status == 200 for it in responses]
+
+        self.s3.create_bucket(Bucket=self.name)
+        self.s3.put_object(Bucket=self.name, Key="file", Body=b"x")
+        token = self.store.coffer("token", "create", "--scope", "read").strip()
+        terms = {"kind": "file", "key": "file"}
+        share = self.store.manage("POST", f"buckets/{self.name}/shares", terms)
+        link = share.expect(201).json()["url"]
+        self.assertEqual(work(), [True, True])
+        for secret in (SECRET, ROOT.secret):
+            self.store.environment["COFFER_ROOT_SECRET_KEY"] = secret
+            self.restart()
+        self.assertEqual(work(), [False, False])
+
     def test_a_retired_root_key_stays_retired(self):
         boss = self.store.user("boss", "administrator")
         self.store.manage("POST", "root-key/rotate", {"overlapSeconds": 0}).expect(200, 201)

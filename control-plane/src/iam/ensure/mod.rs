@@ -11,7 +11,8 @@ use coffer_access::documents;
 use coffer_access::internal::DirectoryWriter;
 use coffer_access::model::entry::properties;
 use coffer_access::model::identity::Who;
-use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, LINK, SESSION};
+use coffer_access::record::share::{self, SHARE};
+use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, LINK, SESSION};
 use coffer_access::{
     Access, AccessError, AccessKey, Account, Credentials, DocumentStore, Entry, KeyOrigin,
     RefusedCredentials, Secret,
@@ -24,6 +25,8 @@ use crate::iam::retired_keys::{self, is_retired_root_key};
 
 /// The name of the root account.
 pub const ROOT_NAME: &str = "root";
+/// The tokens and share links that one command revokes.
+const REVOKE_BATCH: usize = 100;
 
 /// An account that the configuration names.
 #[derive(Clone, Debug)]
@@ -186,6 +189,7 @@ impl<'a> Bootstrap<'a> {
                 key.origin == KeyOrigin::Bootstrap && !named.contains(&key.account.id)
             });
             for key in stale {
+                self.revoke_issued(store, key.id).await?;
                 store.commit(self.removal(key.id), &entry(DeleteAccessKey, key)).await?;
             }
             self.access.reload(store)
@@ -234,6 +238,11 @@ impl<'a> Bootstrap<'a> {
         let key = AccessKey::new(id, secret, account, origin);
         let old = self.access.keys_of(key.account.id, origin);
         if !unchanged || old.len() > 1 {
+            for ended in &old {
+                if ended.id != id || !unchanged {
+                    self.revoke_issued(store, ended.id).await?;
+                }
+            }
             let mut puts: Vec<_> = old.iter().flat_map(|old| self.removal(old.id)).collect();
             puts.push(documents::write(ACCESS_KEY, key.id, record::encode_access_key(&key)));
             let after = properties(old.iter().map(|old| ("replaces", old.id.to_string())));
@@ -257,6 +266,33 @@ impl<'a> Bootstrap<'a> {
             }
             Some(_) | None => Ok(()),
         }
+    }
+
+    /// Revokes the bearer tokens and share links of a key that is about to end. They would otherwise
+    /// work again if the settings went back to it.
+    async fn revoke_issued(
+        self,
+        store: &dyn DocumentStore,
+        key: AccessKeyId,
+    ) -> Result<(), AccessError> {
+        // A standby has the primary's, where the key may still be valid.
+        if self.access.is_standby() {
+            return Ok(());
+        }
+        let (who, directory) = (Who::Key(key), self.access.snapshot());
+        let tokens = directory.tokens.values().filter(|token| token.source.who == who);
+        let mut puts: Vec<_> = tokens.map(|it| documents::remove(BEARER_TOKEN, it.id)).collect();
+        for document in store.documents(SHARE)? {
+            let Ok(mut link) = share::decode(&document.bytes) else { continue };
+            // Without its fingerprint, a link matches no key.
+            if link.creator.who == who && link.creator.key_fingerprint.take().is_some() {
+                puts.push(documents::write(SHARE, &document.name, share::encode(&link)));
+            }
+        }
+        while !puts.is_empty() {
+            store.put_documents(puts.split_off(puts.len().saturating_sub(REVOKE_BATCH))).await?;
+        }
+        Ok(())
     }
 
     /// What removes a key with its sessions and links. They would otherwise be valid for a later key
