@@ -1,8 +1,8 @@
 //! The job that asks identity providers whether their users still exist, and in which groups.
 //!
 //! A confirmation extends the user's lease. A failure changes nothing, so the lease runs out. A
-//! removal suspends the user at once. But a provider in trouble can report the same, so the user is
-//! rechecked for one more grace period, in which a confirmation restores access.
+//! removal or denial suspends the user at once. But a provider in trouble can report the same, so the
+//! user is rechecked for one more grace period, in which a confirmation restores access.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,13 +30,8 @@ enum Outcome {
     Skipped,
     Confirmed,
     Removed,
-    /// The error may be about this user or about all.
-    Denied {
-        asked: External,
-        error: ProviderError,
-    },
-    /// Denied while another user was confirmed, and therefore suspended.
-    SingledOut,
+    /// Suspended after an error that may be about this user or about all.
+    Denied,
     Failed,
 }
 
@@ -85,13 +80,7 @@ impl Inner {
             provider.note_failure(&error, self.world.clock.monotonic());
             is_healthy = false;
         }
-        let mut outcomes = self.recheck_each(provider, self.users_of(provider)).await;
-        self.resolve_denials(provider, &mut outcomes).await;
-        for outcome in outcomes.values() {
-            if let Outcome::Denied { error, .. } = outcome {
-                provider.note_failure(error, self.world.clock.monotonic());
-            }
-        }
+        let outcomes = self.recheck_each(provider, self.users_of(provider)).await;
         let affected = affected_users(&self.access.snapshot(), &outcomes);
         if is_healthy && affected.unconfirmed.is_empty() {
             provider.clear_failure();
@@ -112,37 +101,6 @@ impl Inner {
         checks.buffer_unordered(CONCURRENCY).collect().await
     }
 
-    /// Suspends users who are denied a second time, between two confirmations of another user. One
-    /// confirmation is not enough, since an outage can begin or end in the middle of a round.
-    async fn resolve_denials(self: &Arc<Self>, provider: &Arc<Provider>, outcomes: &mut Outcomes) {
-        let confirmed = outcomes.iter().find(|(_, outcome)| matches!(outcome, Outcome::Confirmed));
-        let Some(witness) = confirmed.map(|(id, _)| id.clone()) else { return };
-        let denied = outcomes.iter().filter(|(_, it)| matches!(it, Outcome::Denied { .. }));
-        let denied: Vec<_> = denied.map(|(id, _)| id.clone()).collect();
-        if denied.is_empty() {
-            return;
-        }
-        outcomes.extend(self.recheck_each(provider, denied).await);
-        let again = self.recheck_if_leader(provider, witness.clone()).await;
-        if !matches!(again, Outcome::Confirmed) {
-            outcomes.insert(witness, again);
-            return;
-        }
-        for (id, outcome) in outcomes {
-            let Outcome::Denied { asked, .. } = outcome else { continue };
-            let updated = suspended(provider, asked, self.now());
-            *outcome = match self.store_if_changed(id.clone(), asked.clone(), updated).await {
-                Ok(()) => Outcome::SingledOut,
-                Err(error) => self.failed(provider, &error),
-            };
-        }
-    }
-
-    fn failed(&self, provider: &Provider, error: &ProviderError) -> Outcome {
-        provider.note_failure(error, self.world.clock.monotonic());
-        Outcome::Failed
-    }
-
     /// Includes users whose lease ran out during an outage, but not those whose removal is final.
     fn users_of(&self, provider: &Provider) -> Vec<UserId> {
         let is_current = |external: &External| {
@@ -157,7 +115,10 @@ impl Inner {
     /// Checked for each user: a former leader would use up refresh tokens that it cannot replace.
     async fn recheck_if_leader(self: &Arc<Self>, provider: &Provider, id: UserId) -> Outcome {
         let result = self.access.if_leader(self.recheck(provider, id)).await;
-        result.unwrap_or(Ok(Outcome::Skipped)).unwrap_or_else(|error| self.failed(provider, &error))
+        result.unwrap_or(Ok(Outcome::Skipped)).unwrap_or_else(|error| {
+            provider.note_failure(&error, self.world.clock.monotonic());
+            Outcome::Failed
+        })
     }
 
     async fn recheck(
@@ -173,12 +134,8 @@ impl Inner {
             Recheck::Unknown => return Ok(Outcome::Skipped),
             Recheck::Removed => (suspended(provider, &asked, now), Ok(Outcome::Removed)),
             Recheck::Denied(error) => {
-                let updated = if asked.is_removed() {
-                    suspended(provider, &asked, now)
-                } else {
-                    asked.clone()
-                };
-                (updated, Ok(Outcome::Denied { asked: asked.clone(), error }))
+                tracing::debug!(provider = provider.client.id(), %error, "a recheck was denied");
+                (suspended(provider, &asked, now), Ok(Outcome::Denied))
             }
             Recheck::Present(identity) => {
                 let updated = confirmed(&self.access.snapshot(), provider, &asked, identity, now);
@@ -267,8 +224,8 @@ fn affected_users(directory: &Directory, outcomes: &Outcomes) -> AffectedUsers {
     for (id, outcome) in outcomes {
         let names = match outcome {
             Outcome::Skipped | Outcome::Confirmed => continue,
-            Outcome::Denied { .. } | Outcome::Failed => &mut affected.unconfirmed,
-            Outcome::SingledOut => &mut affected.suspended,
+            Outcome::Failed => &mut affected.unconfirmed,
+            Outcome::Denied => &mut affected.suspended,
             Outcome::Removed => &mut removed,
         };
         names.extend(directory.users.get(id).map(|user| user.name.to_string()));

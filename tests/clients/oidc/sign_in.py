@@ -221,24 +221,17 @@ class Slow(SignInCase):
         self.assertEqual([browser.name() for browser in browsers], ["anna", "solo"])
         self.rejected(503, b"check the client ID and secret")
 
-    def test_an_ambiguous_error_counts_only_while_others_are_confirmed(self):
+    def test_an_ambiguous_error_suspends_until_the_user_is_confirmed(self):
         store = self.serve()
-        store.announced += OUTAGE_WARNINGS
         self.users["2"] = {"preferred_username": "benno", "groups": ["staff"]}
-        anna, benno = self.signed_in(), self.signed_in("2")
+        benno = self.signed_in("2")
         key = benno.create_key()
-        # Keycloak, while the realm is disabled.
-        self.provider.faults["/token"] = (403, {"error": "access_denied"})
-        until("the alert", lambda: "not confirmed: anna, benno" in store.coffer("status"))
-        for path in ("/healthz", "/metrics"):
-            self.assertNotIn(b"benno", Browser(store).send(path).body)
-        self.assertEqual([anna.name(), benno.name()], ["anna", "benno"])
         # Dex, for a user who was deleted in its directory.
         self.provider.refresh_faults["2"] = (500, {"error": "invalid_request"})
-        self.provider.faults.clear()
-        until("the next alert", lambda: "suspended: benno." in store.coffer("status"))
+        until("the alert", lambda: "suspended: benno." in store.coffer("status"))
         self.assertFalse(self.reads(key))
-        self.assertEqual(anna.name(), "anna")
+        for path in ("/healthz", "/metrics"):
+            self.assertNotIn(b"benno", Browser(store).send(path).body)
         self.provider.refresh_faults.clear()
         until("the key works again", lambda: self.reads(key))
         benno.call("me").expect(401)

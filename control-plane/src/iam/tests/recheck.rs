@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::future::ready;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,9 +28,6 @@ struct Fake {
     policies: PolicyMap,
     /// All other users are confirmed.
     responses: Mutex<BTreeMap<&'static str, Response>>,
-    requests: AtomicUsize,
-    /// From this request on, every user is denied.
-    outage_start: AtomicUsize,
 }
 
 fn identity(name: &str, groups: Vec<String>) -> ExternalIdentity {
@@ -57,10 +53,7 @@ impl IdentityProvider for Fake {
         subject: &'a str,
         credential: Option<&'a Secret>,
     ) -> BoxFuture<'a, Result<Recheck, ProviderError>> {
-        let request = self.requests.fetch_add(1, Ordering::Relaxed);
-        let outage =
-            (request >= self.outage_start.load(Ordering::Relaxed)).then_some(Response::Denied);
-        let response = outage.or(self.responses.lock().unwrap().get(subject).copied());
+        let response = self.responses.lock().unwrap().get(subject).copied();
         Box::pin(ready(match response {
             _ if credential.is_none() => Ok(Recheck::Unknown),
             None => Ok(Recheck::Present(member(subject))),
@@ -83,8 +76,6 @@ impl Fixture {
         let fake = Arc::new(Fake {
             policies: PolicyMap::parse(&["staff=readonly".to_owned()]).unwrap(),
             responses: Mutex::default(),
-            requests: AtomicUsize::new(0),
-            outage_start: AtomicUsize::new(usize::MAX),
         });
         let terms = LeaseTerms { recheck_interval: Duration::from_mins(5), grace_period: GRACE };
         house.access.set_providers(vec![Arc::clone(&fake) as Arc<dyn IdentityProvider>], terms);
@@ -136,17 +127,11 @@ async fn a_user_who_alone_is_denied_is_suspended_and_named() {
 }
 
 #[tokio::test]
-async fn denying_all_users_is_an_outage_wherever_it_begins() {
-    for confirmed in 0..USERS.len() {
-        let fixture = Fixture::new().await;
-        fixture.fake.outage_start.store(confirmed, Ordering::Relaxed);
-        assert!(fixture.round(&[], Response::Denied).await.is_empty());
-        assert!(fixture.round(&[], Response::Denied).await.is_empty());
-        let problem = fixture.status().problem.unwrap();
-        assert_eq!(problem, "denied; users not confirmed: anna, ben, cleo");
-        fixture.fake.outage_start.store(usize::MAX, Ordering::Relaxed);
-        assert!(fixture.healthy_round().await.is_empty());
-    }
+async fn a_denial_suspends_even_if_nobody_is_confirmed() {
+    let fixture = Fixture::new().await;
+    assert_eq!(fixture.round(&USERS, Response::Denied).await, USERS);
+    assert!(fixture.status().suspensions.unwrap().contains("anna, ben, cleo"));
+    assert!(fixture.healthy_round().await.is_empty());
 }
 
 #[tokio::test]

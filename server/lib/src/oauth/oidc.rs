@@ -100,8 +100,7 @@ impl Oidc {
         let flow = self.flow(&self.issuer.discovery().await?)?;
         let mut tokens = match flow.refresh(old.token).await {
             Err(OAuthError::GrantRejected) => return Ok(Recheck::Removed),
-            // Providers have codes of their own for a blocked user, such as `unauthorized`.
-            Err(error @ (OAuthError::Denied { .. } | OAuthError::ClientRejected(_))) => {
+            Err(error) if may_be_about_user(&error) => {
                 return Ok(Recheck::Denied(provider_error(&error)));
             }
             other => other?,
@@ -259,4 +258,16 @@ impl RedirectProvider for Oidc {
     ) -> BoxFuture<'a, Result<ExternalIdentity, RedirectError>> {
         Box::pin(self.client.sign_in_step(self.finish(challenge, code)))
     }
+}
+
+/// Providers have codes of their own for a blocked user, such as `unauthorized`, so only the
+/// standard's codes for the client rule that out.
+fn may_be_about_user(error: &OAuthError) -> bool {
+    const CLIENT_ERRORS: [&str; 4] =
+        ["invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope"];
+    if let OAuthError::ClientRejected(code) = error {
+        return !CLIENT_ERRORS.contains(&code.as_str());
+    }
+    // Dex uses 500. Higher statuses report an outage.
+    matches!(error, OAuthError::Denied { status: ..=500, .. })
 }
