@@ -160,6 +160,11 @@ class CutOver(TwoStores):
         self.copy(*WIN, "--delete-bucket", self.bucket)
         self.assertEqual(self.keys(), ["b"])
 
+    def test_the_same_if_the_bucket_was_empty_at_the_first_import(self):
+        self.copy()
+        time.sleep(1)
+        self.test_a_new_object_does_not_hide_that_a_bucket_was_emptied()
+
     def test_a_confirmed_run_removes_only_what_its_preview_showed(self):
         at = {"Bucket": self.bucket}
         for key in ["stays", "deleted-early", "deleted-late"]:

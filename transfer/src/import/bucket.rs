@@ -65,12 +65,13 @@ pub(super) async fn import(
     remove_staged_parts(&bucket.run, bucket.name.clone()).await;
     let with_tags = bucket.traits.is_minio && (!is_empty || run.request.verify);
     let listing = import_keys(&bucket, with_tags).await?;
+    state.record_listing(listing.oldest, listing.newest);
     let is_doubtful = !bucket.traits.is_minio || bucket.run.request.verify;
     if bucket.traits.is_versioned && is_doubtful && !bucket.is_dry_run() {
         cross_check::run(&bucket).boxed().await?;
     }
     if (!is_empty && run.request.delete) || (run.request.verify && bucket.local.is_some()) {
-        prune::run(&bucket, listing.oldest).boxed().await?;
+        prune::run(&bucket, listing.oldest, state.emptied_before).boxed().await?;
     }
     settings::late(&bucket, &mut state).boxed().await?;
     Compared::new(&bucket, listing, source_settings)
@@ -88,7 +89,7 @@ pub(super) async fn follow_deletion(run: &Arc<Run>, imported: &Imported) -> Resu
         return Ok(());
     }
     let missing = run.report.with(|report| report.missing);
-    prune::run(&bucket, None).boxed().await?;
+    prune::run(&bucket, None, state.emptied_before).boxed().await?;
     let has_only_imports = bucket.imported_since == Timestamp::default();
     if !has_only_imports || run.report.with(|report| report.missing) > missing {
         bucket

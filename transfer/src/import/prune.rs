@@ -34,8 +34,13 @@ const HIDDEN: &str = "the source has another object under this key, but does not
 const PAGE: usize = 1_000;
 const KEYS_AT_ONCE: usize = 32;
 
-/// `oldest` is the date of the oldest version at the source.
-pub(super) async fn run(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<()> {
+/// `oldest` is the date of the oldest version at the source, and `emptied_before` the one that it had
+/// when it last had nothing left of earlier runs.
+pub(super) async fn run(
+    bucket: &Bucket,
+    oldest: Option<Timestamp>,
+    emptied_before: Timestamp,
+) -> Result<()> {
     let mut listing = bucket.source.list(bucket.traits.is_versioned, false);
     let mut theirs = if bucket.traits.is_deleted { None } else { listing.next().await? };
     let (spared_before, cause) = if bucket.run.deletes_bucket(&bucket.name) {
@@ -44,11 +49,9 @@ pub(super) async fn run(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<()
         (u64::MAX, "the source has emptied this bucket")
     } else if was_emptied(bucket, oldest).await? {
         (u64::MAX, "the source has none of the objects from before the first import any more")
-    } else if bucket.traits.is_minio {
-        let created = bucket.run.source.minio_creation(&bucket.name).await?;
-        (created.map_or(0, Timestamp::as_secs), "the source has created this bucket anew")
     } else {
-        (0, "")
+        let emptied = (emptied_before.as_secs(), "the source has emptied and refilled this bucket");
+        emptied.max(creation(bucket, oldest).await?)
     };
     let (mut after, mut has_spared) = (None, false);
     loop {
@@ -73,6 +76,20 @@ pub(super) async fn run(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<()
         }
         after = next;
     }
+}
+
+/// The second in which MinIO's bucket was created, at the latest, and why older versions are spared.
+async fn creation(bucket: &Bucket, oldest: Option<Timestamp>) -> Result<(u64, &'static str)> {
+    if !bucket.traits.is_minio {
+        return Ok((0, ""));
+    }
+    Ok(match bucket.run.source.minio_creation(&bucket.name).await? {
+        Some(created) => (created.as_secs(), "the source has created this bucket anew"),
+        None => (
+            oldest.map_or(u64::MAX, Timestamp::as_secs),
+            "without s3:ListAllMyBuckets, it is unknown whether the source has created this bucket anew",
+        ),
+    })
 }
 
 /// Whether only this side has objects from before the first import. Dates decide, since this run or

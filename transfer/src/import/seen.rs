@@ -18,12 +18,15 @@ pub(super) struct Seen {
     keys: u64,
     /// The date of its oldest version.
     pub(super) oldest: Option<Timestamp>,
+    /// The date of its newest version, or the epoch.
+    pub(super) newest: Timestamp,
     digest: Box<blake3::Hasher>,
 }
 
 impl Seen {
     pub(super) fn new(is_versioned: bool, with_tags: bool) -> Self {
-        Self { is_versioned, with_tags, keys: 0, oldest: None, digest: Box::default() }
+        let (oldest, newest, digest) = Default::default();
+        Self { is_versioned, with_tags, keys: 0, oldest, newest, digest }
     }
 
     pub(super) fn add(&mut self, History { key, versions }: &History) {
@@ -32,6 +35,7 @@ impl Seen {
             let line = format!("{:?}", (key.len(), version, modified, etag, size, tags));
             self.digest.update(line.as_bytes()).update(key);
             self.oldest = Some(self.oldest.unwrap_or(*modified).min(*modified));
+            self.newest = self.newest.max(*modified);
         }
     }
 

@@ -88,7 +88,7 @@ impl Source {
         Err(S3Error::invalid(&"it is not a complete list of buckets"))
     }
 
-    /// When a bucket was created, if the target's key may know. Other stores change that date later.
+    /// When a bucket was created; `None` if that is unknown. Other stores change that date later.
     pub(crate) async fn minio_creation(
         &self,
         bucket: &BucketName,

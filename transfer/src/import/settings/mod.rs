@@ -56,6 +56,12 @@ pub(super) struct State {
     /// When the first import began; the epoch if the bucket was empty. Older releases did not store it.
     #[serde(default)]
     since: Option<Timestamp>,
+    /// The date of the newest version in any complete listing of the source.
+    #[serde(default)]
+    newest: Option<Timestamp>,
+    /// The source was emptied of the versions before this date, by its clock.
+    #[serde(default)]
+    pub(super) emptied_before: Timestamp,
     /// The job that created the bucket, if one did.
     pub(super) created_by: Option<u64>,
     /// The digest of each value that both sides last agreed on.
@@ -78,6 +84,17 @@ impl State {
     /// Versions that clients wrote before this time were there first.
     pub(super) fn imported_since(&self, run: &Run) -> Timestamp {
         self.since.or(self.created_by.map(|_| Timestamp::default())).unwrap_or(run.started)
+    }
+
+    /// Records the dates in a complete listing. That the source has nothing left of the earlier ones
+    /// shows only once, so it is remembered for the run that deletes.
+    pub(super) fn record_listing(&mut self, oldest: Option<Timestamp>, newest: Timestamp) {
+        if let Some(oldest) = oldest
+            && self.newest.is_some_and(|known| oldest > known)
+        {
+            self.emptied_before = oldest;
+        }
+        self.newest = self.newest.max(Some(newest));
     }
 
     pub(super) fn load(bucket: &Bucket, is_new: bool, is_empty: bool) -> Result<Self> {
