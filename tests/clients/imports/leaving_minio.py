@@ -425,16 +425,21 @@ class Leftovers(WithTwoBuckets):
 class RehearsedAccess(WithTwoBuckets):
     def test_access_that_existing_users_got_during_the_move_has_to_be_kept(self):
         self.store.coffer("user", "create", "older")
+        for line in "user create member", "group create staff", "group add-user staff member":
+            self.store.coffer(*line.split())
         self.mc(f"admin user add old app {key_of('app').secret}")
         self.mc("admin group add old team app")
         imported(self.store, "minio", "old")
+        self.store.coffer("policy", "attach", "readwrite", "--group", "staff")
+        self.new.create_multipart_upload(Bucket="aaa", Key="a")
         self.store.coffer("group", "add-user", "team", "older")
         password = {"password": "only-for-the-rehearsal"}
         self.store.manage("PUT", "users/app/password", password).expect(200, 204)
 
         report = imported(self.store, "minio", "old", *FINISH, code=1)
-        self.assertIn("['password/app', 'user/older'] these were", findings(report))
-        kept = ["--keep=password/app", "--keep=user/older"]
+        left = ["group/staff", "password/app", "upload/aaa/a", "user/older"]
+        self.assertIn(f"{left} these were", findings(report))
+        kept = [f"--keep={it}" for it in left]
         self.assertTrue(imported(self.store, "minio", "old", *FINISH, *kept)["finished"])
 
 

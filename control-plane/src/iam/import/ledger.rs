@@ -46,6 +46,11 @@ impl Ledger {
         self.stored.values().any(|entries| entries.get(&entry) == Some(&id))
     }
 
+    /// Whether an import from any source has created a group or policy, named like `group/staff`.
+    pub(super) fn has_entry(&self, entry: &str) -> bool {
+        self.stored.values().any(|entries| entries.contains_key(entry))
+    }
+
     /// Takes out the entries of this import's source: those that still exist, and the users and keys
     /// that were deleted here.
     pub(super) fn take(

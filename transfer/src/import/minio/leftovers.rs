@@ -4,6 +4,12 @@
 //! administrator deletes it, or names it as kept. The time of the first import from a server is the
 //! document `began:DIGEST` of the kind `import-state`, as JSON. The digest is of the deployment's ID.
 
+use std::collections::BTreeSet;
+
+use coffer_access::action;
+use coffer_storage_engine::bucket::BucketInfo;
+use coffer_storage_engine::multipart::ListUploads;
+use coffer_storage_engine::object::list::ListEntry;
 use coffer_types::{BucketName, Timestamp};
 
 use crate::import::context::Run;
@@ -14,6 +20,8 @@ use crate::source::Address;
 
 const LEFT_OVER: &str = "these were created or changed here after the first import, and the source \
     does not have them: delete them, or name them with --keep";
+/// The key of an import's own uploads, which its next run removes.
+const STAGING_KEY: &str = ".coffer-import";
 
 /// When the move from this server began. Its first import records that.
 pub(super) async fn began(run: &Run, deployment: &str, earlier: &Earlier) -> Result<Timestamp> {
@@ -34,13 +42,14 @@ pub(super) async fn began(run: &Run, deployment: &str, earlier: &Earlier) -> Res
 }
 
 /// Reports each of them that the request does not keep.
-pub(super) fn report(run: &Run, since: Timestamp, names: &[BucketName]) -> Result<()> {
+pub(super) async fn report(run: &Run, since: Timestamp, names: &[BucketName]) -> Result<()> {
     let (store, account) = (&run.services.store, run.caller.account());
     let mut entries = run.services.iam.created_since(&run.allowed, account, since)?;
     let moved: Vec<_> = names.iter().map(|name| run.local_name(name)).collect();
     for bucket in store.buckets_of(&run.allowed, account)? {
-        if bucket.created >= since
-            && !moved.contains(&bucket.name)
+        if moved.contains(&bucket.name) {
+            entries.extend(open_uploads(run, &bucket, since).await?);
+        } else if bucket.created >= since
             && store.import_state(&run.allowed, &bucket.name)?.is_none()
         {
             entries.insert(format!("bucket/{}", bucket.name));
@@ -58,4 +67,31 @@ pub(super) fn report(run: &Run, since: Timestamp, names: &[BucketName]) -> Resul
         run.report.find(Severity::Warning, "", Some(Address { key, version: None }), LEFT_OVER);
     }
     Ok(())
+}
+
+/// The uploads that were begun since then. Completing one would overwrite an imported object.
+async fn open_uploads(
+    run: &Run,
+    bucket: &BucketInfo,
+    since: Timestamp,
+) -> Result<BTreeSet<String>> {
+    let (mut entries, mut after) = (BTreeSet::new(), None);
+    loop {
+        let (prefix, delimiter) = (String::new(), String::new());
+        let list = ListUploads { bucket: bucket.into(), prefix, delimiter, after, limit: 1_000 };
+        let list = run.caller.authorize(action::ListBucketMultipartUploads, list)?;
+        let page = run.services.store.list_uploads(list).await?;
+        for entry in page.entries {
+            if let ListEntry::Item(upload) = entry
+                && upload.initiated >= since
+                && upload.key.as_str() != STAGING_KEY
+            {
+                entries.insert(format!("upload/{}/{}", bucket.name, upload.key.as_str()));
+            }
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok(entries);
+        }
+    }
 }

@@ -81,7 +81,7 @@ impl Minio {
             }
         }
         if let Some(began) = run.move_began.get().filter(|_| options.finish) {
-            leftovers::report(run, *began, names)?;
+            leftovers::report(run, *began, names).await?;
         }
         let plan = notifications::Plan::new(run, &self.config, names).await?;
         let agrees = || options.accept_differences || run.report.with(|it| it.missing == 0);
