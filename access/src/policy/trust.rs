@@ -67,6 +67,17 @@ impl TrustPolicy {
         loses_identities || loses_callers || denies_more
     }
 
+    /// Whether it certainly admits nobody whom `other` rejects.
+    pub fn is_within(&self, other: &Self) -> bool {
+        ["sts:AssumeRole", WEB_IDENTITY_ACTION].into_iter().all(|name| {
+            let action = ActionName::find(name).expect("it is in the table");
+            self.rules(action, Effect::Allow).all(|(rule, whom)| other.covers(action, rule, whom))
+                && other
+                    .rules(action, Effect::Deny)
+                    .all(|(rule, whom)| self.covers(action, rule, whom))
+        })
+    }
+
     /// Each statement with this action and effect, once for each of its principals.
     fn rules(
         &self,

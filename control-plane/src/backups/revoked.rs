@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use coffer_access::documents::{remove, write};
 use coffer_access::model::entry::properties;
+use coffer_access::policy::TrustPolicy;
 use coffer_access::record::retired_root_key::RETIRED_ROOT_KEY;
 use coffer_access::record::share::SHARE;
 use coffer_access::record::{
@@ -39,6 +40,9 @@ const KINDS: &[DocumentKind] = &[
 
 /// With an ID, the name of the marker that keeps a start from creating a declared key again.
 const KEY_MARKER: &str = "provisioned/key/";
+
+/// The trust policy of a role that is disabled.
+const NOBODY: &str = r#"{"Statement":{"Effect":"Deny","Action":"sts:*","Principal":"*"}}"#;
 
 /// The credentials in a backup that is later than the restored one.
 pub struct LaterCredentials {
@@ -230,26 +234,34 @@ impl LaterCredentials {
         keys.collect()
     }
 
-    /// A role that was deleted stays, but its sessions end as they did then. They also end if its
-    /// trust policy has changed, which may have shut out their users.
+    /// A role gets the narrower of its two trust policies. If neither is, or if the role was deleted,
+    /// it trusts nobody. Its sessions end unless it keeps its own.
     fn of_roles(&self, saved: &SavedDocuments) -> Vec<Revocation> {
         let mut all = Vec::new();
         for (name, bytes) in saved.of(ROLE) {
             let Ok(mut role) = record::decode_role(bytes) else { continue };
             let later = self.documents.of(ROLE).get(name);
             let later = later.and_then(|bytes| record::decode_role(bytes).ok());
-            let later = later.filter(|later| later.id == role.id);
-            let (generation, advice) = match later {
-                Some(later) if later.trust != role.trust => {
-                    (later.generation + 1, "; its trust policy was changed, so check it")
+            let (generation, what) = match later.filter(|later| later.id == role.id) {
+                Some(later) if later.trust == role.trust || role.trust.is_within(&later.trust) => {
+                    (later.generation, String::new())
                 }
-                Some(later) => (later.generation, ""),
-                None => (role.generation + 1, ""),
+                Some(later) if later.trust.is_within(&role.trust) => {
+                    (role.trust, role.trusted_ids) = (later.trust, later.trusted_ids);
+                    (later.generation + 1, ", trust restricted as in the later backup".to_owned())
+                }
+                later => {
+                    let words: Vec<_> = role.trust.text().split_whitespace().collect();
+                    let what = format!(", trusts nobody instead of {}", words.join(" "));
+                    role.trust = Arc::new(TrustPolicy::parse(NOBODY).expect("a valid policy"));
+                    role.trusted_ids.clear();
+                    (later.map_or(role.generation, |later| later.generation) + 1, what)
+                }
             };
             if generation > role.generation {
                 role.generation = generation;
                 let put = write(ROLE, name, record::encode_role(&role));
-                all.push((put, format!("role {}: sessions revoked{advice}", role.name)));
+                all.push((put, format!("role {}: sessions revoked{what}", role.name)));
             }
         }
         all

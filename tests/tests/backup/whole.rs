@@ -204,7 +204,9 @@ fn an_older_backup_does_not_lift_later_restrictions() {
     site.run("kms create leaked", 0, "");
     site.run("kms create kept", 0, "");
     site.run("role create deploy --trust-account", 0, "");
+    site.run("role create narrowed --trust-account --trust-user anna", 0, "");
     site.run("backup create b", 0, "");
+    site.run("role set narrowed --trust-user anna", 0, "");
     site.run("kms disable leaked --yes", 0, "");
     site.run(&format!("key set {} --read photos/other/", key.access), 0, "");
     site.run("role set deploy --trust-user anna", 0, "");
@@ -216,6 +218,8 @@ fn an_older_backup_does_not_lift_later_restrictions() {
     site.serve("old");
     assert_eq!(status_for(&site, &key, "GET"), 403);
     site.run("kms rotate leaked", 1, "is disabled");
+    site.run("role show deploy --json", 0, "Deny");
+    assert!(!site.run("role show narrowed --json", 0, "user/anna").contains(":root"));
 }
 
 #[test]

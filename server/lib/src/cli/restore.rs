@@ -222,6 +222,7 @@ fn describe_revoked(revocations: &Revocations) -> Vec<String> {
         "Credentials that were revoked after {} work again: revoke them again.",
         utc(revocations.known_until)
     ));
+    lines.push("Permissions and groups are as in the restored backup: check them.".to_owned());
     lines
 }
 
