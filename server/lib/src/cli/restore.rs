@@ -165,7 +165,8 @@ impl StoreRestore {
             wrapper.connect(&engine, settings).await;
         }
         coffer_control_plane::forget_secrets(&engine).await?;
-        let audited = entry.map(|entry| engine.audited(entry));
+        // The entry may use the reserve of a full drive, as a revocation does.
+        let audited = entry.map(|entry| engine.audited(entry).urgent());
         let source = source.to_string();
         match store_last_backup(audited.as_ref().unwrap_or(&engine), &source, last).await {
             // A store that fills its drives is whole without this note.
