@@ -10,7 +10,7 @@ use std::sync::Arc;
 use coffer_access::action::{self, Action};
 use coffer_access::directory::each;
 use coffer_access::model::entry::properties;
-use coffer_access::policy::{AccountNumber, Principal};
+use coffer_access::policy::{AccountNumber, Effect, Principal};
 use coffer_access::record::{
     self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, SETTINGS,
 };
@@ -33,6 +33,8 @@ use super::targets::{Target, TargetError, Targets};
 use crate::BucketSettings;
 
 const KEPT_TIERS: &str = "backup-kept/tiers";
+/// The ID of the statement that closes a restored copy.
+const CLOSING_SID: &str = "RestoredCopy";
 
 /// The last backup to each target.
 pub fn last_backups(engine: &Engine) -> Result<BTreeMap<String, LastBackup>, AccessError> {
@@ -281,6 +283,8 @@ impl BackupBook {
                     )));
                 }
                 bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
+            } else if name != saved.name {
+                check_no_wider(&name, &self.access.rules_of(bucket.id), &rules)?;
             }
             if saved.versioning != Versioning::Off {
                 enable_versioning(&engine, &mut bucket, is_new).await.map_err(refused)?;
@@ -400,6 +404,25 @@ async fn enable_versioning(
     Ok(())
 }
 
+/// Fails if the rules of an existing bucket may give a copy more reach than its original had. An
+/// earlier copy is closed, and a bucket without rules of access lacks only the original's denials.
+fn check_no_wider(
+    name: &BucketName,
+    own: &BucketRules,
+    saved: &BucketRules,
+) -> Result<(), BackupError> {
+    let is_copy = own.policy.as_ref().is_some_and(|policy| policy.text.contains(CLOSING_SID));
+    let mut statements = saved.policy.iter().flat_map(|policy| policy.compiled.statements());
+    let has_denials = statements.any(|it| it.effect() == Effect::Deny);
+    if is_copy || (*own == own.without_access() && !has_denials) {
+        return Ok(());
+    }
+    Err(BackupError::Store(format!(
+        "the bucket {name} exists, and its rules may admit more than those of the saved bucket: \
+         restore under a new name, and copy the objects from there"
+    )))
+}
+
 /// Denies everything to all but the bucket's account and the restoring caller. Policies of buckets and
 /// of users name buckets, so none that protects the original would protect a copy.
 fn closing_policy(
@@ -418,7 +441,7 @@ fn closing_policy(
     let policy = serde_json::json!({
         "Version": "2012-10-17",
         "Statement": [{
-            "Sid": "RestoredCopy",
+            "Sid": CLOSING_SID,
             "Effect": "Deny",
             "NotPrincipal": {"AWS": exempt},
             "Action": "s3:*",

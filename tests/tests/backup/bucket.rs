@@ -115,6 +115,11 @@ fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
     assert_eq!(site.ask("GET", "/photos?policy=", b"").status, 404);
     site.server.create_bucket("plain");
     site.ok("PUT", "/plain/its-own", b"");
+    site.server.announce("may admit more");
+    site.run("restore b --bucket photos --as plain", 1, "may admit more");
+    site.run("restore b --bucket photos --as copy --prefix none", 1, "No objects match");
+    let closed = site.ok("GET", "/copy?policy=", b"").text().replace(":::copy", ":::plain");
+    site.ok("PUT", "/plain?policy=", closed.as_bytes());
     site.run("restore b --bucket photos --as plain", 0, "Versions not restored: 2");
 }
 
