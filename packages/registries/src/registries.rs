@@ -170,7 +170,13 @@ impl Registries {
                         site::is_page(&mount, &head).then(|| failure.message.clone());
                     let (mut answer, code) = request.respond(failure);
                     if let Some(message) = page_message {
-                        answer = site::error_page(&mount, &message, &answer);
+                        answer = site::error_page(&mount, &head, &message, &answer);
+                    }
+                    if !service::may_prompt(&mount, &head)
+                        && let Some(challenge) = answer.headers().get(header::WWW_AUTHENTICATE)
+                        && challenge.as_bytes().starts_with(b"Basic")
+                    {
+                        answer.headers_mut().remove(header::WWW_AUTHENTICATE);
                     }
                     (answer, Some(code))
                 }
@@ -199,9 +205,7 @@ impl Registries {
         actor: &mut Actor,
     ) -> Result<Answer, Failure> {
         let path = mount.segments(head.uri.path())?;
-        if !site::is_suggestions(mount, head) {
-            service::reject_scripts(head)?;
-        }
+        service::reject_scripts(head)?;
         // A browser goes on sending a key that is not verified yet, or was revoked.
         let credentials = if site::is_account_page(mount, head) {
             service::Credentials::ANONYMOUS

@@ -166,7 +166,25 @@ class Site(Case):
             opened = self.store.ask("GET", path, headers=sent("navigate")).expect(200)
             self.assertIn("Sec-Fetch-Mode", opened.headers["Vary"])
         self.assertEqual(opened.headers["Cross-Origin-Opener-Policy"], "same-origin")
-        self.store.ask("GET", f"{site}/suggest?q=t", headers=sent("cors")).expect(200)
+        signed = re.search(r'data-suggest="([^"]+)"', opened.body.decode())[1]
+        download = f"{repository.download('tool', '1.0.0')}?{signed.partition('?')[2]}"
+        for path in f"{site}/suggest?q=t", download:
+            for headers in sent("cors"), {**sent("no-cors"), "Sec-Fetch-Dest": "image"}:
+                self.store.ask("GET", path, headers=headers).expect(403)
+        self.store.ask("GET", f"{signed}&q=t", headers=sent("cors")).expect(200)
+
+    def test_a_browser_is_asked_for_a_key_only_where_objects_cannot_use_it(self):
+        repository = Files(self.store, "--host", "prompt.test")
+        browser = {"User-Agent": "Mozilla/5.0 (X11; Linux) Gecko/20100101 Firefox/140.0"}
+        for path in "-/web/", "tool/1.0.0/file":
+            for base, headers, is_asked in [
+                (repository.base, browser, False),
+                (repository.base, {**browser, "Sec-Fetch-Site": "none"}, True),
+                (repository.base, {"User-Agent": "Mozilla/5.0 (Linux) PowerShell/7.5"}, True),
+                ("", {**browser, "Host": "prompt.test"}, True),
+            ]:
+                response = self.store.ask("GET", f"{base}/{path}", key=None, headers=headers)
+                self.assertEqual("WWW-Authenticate" in response.expect(401).headers, is_asked)
 
     def test_pages_show_only_what_the_key_may_read(self):
         repository = Zig(self.store)

@@ -34,7 +34,9 @@ pub(crate) use self::link::{LINK_LIFETIME, LINK_MARKER, link_expiry, link_issuer
 pub(crate) use self::metadata::{Rendered, vary};
 pub use self::streamed::StreamedRequest;
 pub(crate) use self::upload::{claimed_digests, require_whole_file};
-pub(crate) use self::who::{Credentials, has_browser_key, identify, pass, reject_scripts};
+pub(crate) use self::who::{
+    Credentials, PROOF, PageKey, has_browser_key, identify, may_prompt, pass, reject_scripts,
+};
 use crate::failure::Failure;
 use crate::shared::Shared;
 use crate::store::RepositoryCaller;

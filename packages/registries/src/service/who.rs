@@ -23,7 +23,7 @@ use hyper::http::request::Parts;
 use percent_encoding::percent_decode_str;
 use subtle::ConstantTimeEq;
 
-use super::signature;
+use super::{Mount, signature};
 use crate::failure::{Failure, Kind};
 use crate::shared::Shared;
 use crate::text::hex;
@@ -32,6 +32,9 @@ use crate::text::hex;
 const PASS_LIFE: Duration = Duration::from_hours(1);
 /// The pass of somebody who has no key.
 const NOBODY: &str = "anonymous";
+
+/// The query parameter for [`PageKey::proof`].
+pub(crate) const PROOF: &str = "proof";
 
 /// What a request has shown.
 pub(crate) struct Credentials {
@@ -120,14 +123,46 @@ pub(crate) fn has_browser_key(head: &Parts) -> bool {
         && scheme.is_some_and(|it| it.eq_ignore_ascii_case(b"basic "))
 }
 
+/// Whether the sender may be asked for a key by `Basic`. A browser remembers that key for the whole
+/// origin, HTML objects included, and [`reject_scripts`] needs it to identify its requests.
+pub(crate) fn may_prompt(mount: &Mount, head: &Parts) -> bool {
+    let agent = head.headers.get(header::USER_AGENT).and_then(|it| it.to_str().ok());
+    // PowerShell claims to be Mozilla too, but only browsers name Gecko.
+    let is_browser = agent.is_some_and(|it| it.starts_with("Mozilla/") && it.contains("Gecko"));
+    !is_browser || mount.has_own_host || head.headers.contains_key("sec-fetch-site")
+}
+
+/// Signs the URLs that a page loads with the browser's key. Scripts cannot read that key.
+pub(crate) struct PageKey(hmac::Key);
+
+impl PageKey {
+    pub(crate) fn of(head: &Parts) -> Option<Self> {
+        let value = head.headers.get(header::AUTHORIZATION).filter(|_| has_browser_key(head))?;
+        Some(Self(hmac::Key::new(hmac::HMAC_SHA256, value.as_bytes())))
+    }
+
+    /// `path` is percent-encoded.
+    pub(crate) fn proof(&self, path: &str) -> String {
+        hex(hmac::sign(&self.0, path.as_bytes()).as_ref())
+    }
+}
+
 /// HTML objects in buckets have the origin of the repositories, so their scripts could read packages
-/// with the key that a visitor has given to a repository's pages. Those need only links and images.
+/// with the key that a visitor has given to a repository's pages. Those need only links, and the
+/// URLs that they have signed.
 pub(crate) fn reject_scripts(head: &Parts) -> Result<(), Failure> {
     let has = |name: &str, value: &str| head.headers.get(name).is_some_and(|it| it == value);
-    let is_for_page = has("sec-fetch-mode", "navigate") || has("sec-fetch-dest", "image");
-    if has_browser_key(head) && has("sec-fetch-site", "same-origin") && !is_for_page {
-        let message = "a script cannot use the key that the browser keeps: send a Bearer token";
-        return Err(Failure::new(Kind::Denied, message));
+    if has("sec-fetch-site", "same-origin")
+        && !has("sec-fetch-mode", "navigate")
+        && let Some(key) = PageKey::of(head)
+    {
+        let proof = key.proof(head.uri.path());
+        let is_proof = |value: &str| bool::from(value.as_bytes().ct_eq(proof.as_bytes()));
+        let mut query = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
+        if !query.any(|(name, value)| name == PROOF && is_proof(&value)) {
+            let message = "a script cannot use the key that the browser keeps: send a Bearer token";
+            return Err(Failure::new(Kind::Denied, message));
+        }
     }
     Ok(())
 }

@@ -60,6 +60,8 @@ pub(super) fn add_headers(response: &mut Answer) {
     set(response, header::CONTENT_TYPE, CONTENT_TYPE);
     // A link in a README must not reveal the name of a private package.
     set(response, header::REFERRER_POLICY, "same-origin");
+    // An HTML object of the same origin could otherwise open the page in a window, and read it.
+    set(response, "cross-origin-opener-policy", "same-origin");
 }
 
 #[cfg(test)]

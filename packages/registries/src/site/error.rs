@@ -1,5 +1,6 @@
 //! Error pages. The caller may have no access, so they do not describe the repository.
 
+use hyper::http::request::Parts;
 use hyper::{StatusCode, header};
 use maud::html;
 
@@ -10,7 +11,7 @@ use crate::service::{self, Answer, Mount, set};
 use crate::store::VERIFY_FIRST;
 
 /// Turns a format's error response into a page with the same status and headers.
-pub(crate) fn error_page(mount: &Mount, message: &str, original: &Answer) -> Answer {
+pub(crate) fn error_page(mount: &Mount, head: &Parts, message: &str, original: &Answer) -> Answer {
     let status = original.status();
     let needs_key = status == StatusCode::UNAUTHORIZED;
     let heading = match status {
@@ -26,7 +27,12 @@ pub(crate) fn error_page(mount: &Mount, message: &str, original: &Answer) -> Ans
             .card.stack.empty {
                 span.mark { (Icon::Logo) "Error " (status.as_u16()) }
                 h1 { (heading) }
-                @if needs_key {
+                @if needs_key && !service::may_prompt(mount, head) {
+                    p {
+                        "Signing in needs HTTPS, or a host name that belongs to this repository \
+                         alone. At this address, uploaded web pages could use your key."
+                    }
+                } @else if needs_key {
                     p { "Enter an access key as the user name, and its secret as the password." }
                     a.btn.main href="" { "Sign in" }
                     @if let Some(repository) = site.filter(|it| it.terms.settings.registration) {

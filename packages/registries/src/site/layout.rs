@@ -54,7 +54,7 @@ impl Page {
 
 pub(super) fn search_form(urls: &Urls, query: &str) -> Html {
     html! {
-        form.search role="search" action=(urls.search(&[])) data-suggest=(urls.page("suggest")) {
+        form.search role="search" action=(urls.search(&[])) data-suggest=(urls.suggestions()) {
             (Icon::Search)
             input.field type="search" name="q" value=(query) aria-label="Search packages"
                 placeholder="Search packages" autocomplete="off" autocapitalize="none"

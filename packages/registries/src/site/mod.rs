@@ -62,11 +62,6 @@ pub(crate) fn is_account_page(mount: &Mount, head: &Parts) -> bool {
     is_page(mount, head) && raw_segments(mount, head).take(3).eq(["-", "web", "account"])
 }
 
-/// Whether a request is for the suggestions of the search field, which a script of the pages fetches.
-pub(crate) fn is_suggestions(mount: &Mount, head: &Parts) -> bool {
-    is_page(mount, head) && raw_segments(mount, head).eq(["-", "web", "suggest"])
-}
-
 /// Not decoded, so that a path which fails to decode still gets an error page.
 fn raw_segments<'h>(mount: &Mount, head: &'h Parts) -> Skip<Split<'h, char>> {
     head.uri.path().split('/').skip(mount.skipped_segments())
@@ -82,7 +77,7 @@ pub(crate) async fn serve(
     if !repository.terms.settings.website {
         return Err(Failure::not_found("the pages of this repository are turned off"));
     }
-    let urls = Urls::new(repository, call.has_own_host);
+    let urls = Urls::new(repository, call.has_own_host).signed_for(call.head);
     let segments = call.segments();
     let route = segments.strip_prefix(&["-", "web"]).unwrap_or(&segments);
     let route = route.strip_suffix(&[""]).unwrap_or(route);
@@ -111,10 +106,6 @@ pub(crate) async fn serve(
         service::full(page.status, html.into())
     };
     document::add_headers(&mut response);
-    if service::has_browser_key(call.head) {
-        // An HTML object of the same origin could otherwise open the page in a window, and read it.
-        service::set(&mut response, "cross-origin-opener-policy", "same-origin");
-    }
     Ok(response)
 }
 

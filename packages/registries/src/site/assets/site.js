@@ -30,7 +30,9 @@ async function fetchSuggestions(path, query) {
   if (query.trim() === "") return [];
   try {
     // A relative URL would inherit credentials from the address bar, which fetch rejects.
-    const response = await fetch(`${location.origin}${path}?${new URLSearchParams({ q: query })}`);
+    const url = new URL(path, location.origin);
+    url.searchParams.set("q", query);
+    const response = await fetch(url);
     return response.ok ? await response.json() : [];
   } catch {
     // The form still works, and reports the error when it is submitted.
