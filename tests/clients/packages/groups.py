@@ -138,12 +138,24 @@ class Groups(OriginCase):
         self.store.stop()
         self.store.start()
         self.assertEqual(both.versions(package), ["1.0.0", "2.0.0"])
-        self.assertEqual(self.store.ask("GET", both.index(package)).headers["Coffer-Cache"], "stale")
+        self.assertEqual(
+            self.store.ask("GET", both.index(package)).headers["Coffer-Cache"], "stale"
+        )
 
     def test_a_signature_ends_with_its_key(self):
         def gpg(*arguments, data=b"", at="20200101T000000"):
-            options = ["--batch", "--homedir", home, "--passphrase", "", "--faked-system-time", f"{at}!"]
-            done = subprocess.run(["gpg", *options, *arguments], input=data, capture_output=True, check=True)
+            options = [
+                "--batch",
+                "--homedir",
+                home,
+                "--passphrase",
+                "",
+                "--faked-system-time",
+                f"{at}!",
+            ]
+            done = subprocess.run(
+                ["gpg", *options, *arguments], input=data, capture_output=True, check=True
+            )
             return done.stdout
 
         def generate(name, usage, lifetime):
@@ -162,13 +174,17 @@ class Groups(OriginCase):
             self.assertEqual(b"has expired or is revoked" in response.body, status == 502)
 
         home = self.enterContext(tempfile.TemporaryDirectory())
-        self.addCleanup(subprocess.run, ["gpgconf", "--homedir", home, "--kill", "all"], check=False)
+        self.addCleanup(
+            subprocess.run, ["gpgconf", "--homedir", home, "--kill", "all"], check=False
+        )
         release = f"Suite: stable\nSHA256:\n {'0' * 64} 0 other\n".encode()
         expired, parent = generate("expired", "sign", "1y"), generate("parent", "cert", "never")
         gpg("--quick-add-key", parent, "ed25519", "sign", "1y")
         origin, hosted = self.mock(reply(404)), Debian(self.store)
         hosted.published("tool", "1.0.0")
-        cache = Debian(self.store, "--upstream", origin.url, "--allow-private-upstream", "--list-ttl", "0")
+        cache = Debian(
+            self.store, "--upstream", origin.url, "--allow-private-upstream", "--list-ttl", "0"
+        )
         change(cache, upstreamKeys=export()).expect(200)
         both = group(hosted, cache)
         for key in parent, expired:
@@ -192,10 +208,14 @@ class Groups(OriginCase):
         # An index that was generated in time does not outlast the signature either.
         now = time.strftime("%Y%m%dT%H%M%S", time.gmtime())
         brief = generate("brief", "sign", "never")
-        signed = gpg("-u", brief, "--default-sig-expire", "seconds=3", "--clearsign", data=release, at=now)
+        signed = gpg(
+            "-u", brief, "--default-sig-expire", "seconds=3", "--clearsign", data=release, at=now
+        )
         origin.behavior = reply(200, signed)
         change(cache, upstreamKeys=export()).expect(200)
-        until("the signature has expired", lambda: self.store.ask("GET", both.index("")).status == 502)
+        until(
+            "the signature has expired", lambda: self.store.ask("GET", both.index("")).status == 502
+        )
 
     def test_go_asks_nobody_about_our_modules_or_paths_below_them(self):
         origin, database = self.origin(Go), self.mock(reply(200, b"1\n"))
@@ -339,9 +359,18 @@ class Groups(OriginCase):
             f'<repomd><data type="primary"><checksum type="sha256">{sha256(primary)}</checksum>'
             '<location href="repodata/primary.xml"/></data></repomd>'
         ).encode()
-        files = {"/repodata/repomd.xml": reply(200, repomd), "/repodata/primary.xml": reply(200, primary)}
+        files = {
+            "/repodata/repomd.xml": reply(200, repomd),
+            "/repodata/primary.xml": reply(200, primary),
+        }
         origin = self.mock(lambda handler: files.get(handler.path, reply(404))(handler))
-        both = group(Rpm(self.store, "--upstream", origin.url, "--allow-private-upstream", "--trust-unsigned"))
+        flags = "--allow-private-upstream", "--trust-unsigned", "--public", "true"
+        cache = Rpm(self.store, "--upstream", origin.url, *flags)
+        self.store.ask("GET", cache.index("tool")).expect(200)
+        direct = f"{cache.base}/repodata/primary.xml"
+        self.assertIn(b"use a group", self.store.ask("GET", direct).expect(403).body)
+        self.assertEqual(self.store.ask("GET", direct, key=None).expect(200).body, primary)
+        both = group(cache)
         index = self.store.ask("GET", both.index("tool")).expect(200).body.decode()
         path = next(it for it in index.split('"') if it.endswith("primary.xml.gz"))
         listed = gzip.decompress(self.store.ask("GET", f"{both.base}/{path}").expect(200).body)

@@ -21,7 +21,7 @@ use crate::store::{INLINE_MAX, Stored, noted};
 use crate::text::without_bom;
 
 /// Rises when a format derives something differently.
-const REVISION: u32 = 2;
+const REVISION: u32 = 3;
 /// A list that lacks a requested file is revalidated if it is older than this.
 const RECHECK_AFTER: Duration = Duration::from_secs(5);
 
@@ -213,19 +213,8 @@ impl Cache {
         catalog: Catalog,
         key: &str,
     ) -> Result<Option<Listed>, Failure> {
-        self.find_in(list, "application/jsonl", catalog, key).await
-    }
-
-    /// The same with a table of another content type, which also names it.
-    pub(crate) async fn find_in(
-        &self,
-        list: &List,
-        content_type: &str,
-        catalog: Catalog,
-        key: &str,
-    ) -> Result<Option<Listed>, Failure> {
         let lines = move |bytes: &[u8], _: &mut Rules| table(catalog, bytes, Self::DERIVED_MAX);
-        let table = self.derive(list, content_type, lines).await?;
+        let table = self.derive(list, "application/jsonl", lines).await?;
         let start = format!(r#"{{"key":{},"#, json::raw(&key));
         let search = move |table: &[u8]| {
             let line = &table[memchr::memmem::find(table, start.as_bytes())?..];

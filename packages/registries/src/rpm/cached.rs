@@ -2,21 +2,20 @@
 //! the copies with changing hashes in their names do not pile up.
 
 use futures::future::BoxFuture;
+use hyper::header::AUTHORIZATION;
 use rpm_version::Evr;
 
 use super::Rpm;
 use super::repodata::{Entry, Repomd, each_package, split_base};
-use crate::cache::{Cache, Fetch, INDEX, IndexEntry, Item, Listed, Removal};
+use crate::cache::{Cache, Fetch, INDEX, IndexEntry, Item, Listed, Removal, Rules};
 use crate::conventions::Conventions;
-use crate::failure::{Failure, if_found};
+use crate::failure::{Failure, Kind, if_found};
 use crate::format::{Caching, Route};
 use crate::openpgp;
 use crate::service::{Answer, Call};
 use crate::text::{is_word, split_at_version};
 
 pub(super) const REPOMD: &str = "repodata/repomd.xml";
-/// The type of the table of files. Those of earlier releases have another, and lack the URLs.
-const TABLE: &str = "application/x-ndjson";
 
 impl Caching for Rpm {
     fn route(&self, path: &[&str]) -> Option<Route> {
@@ -45,6 +44,7 @@ impl Caching for Rpm {
         Box::pin(async move {
             let path = call.path.join("/");
             let (directory, name) = path.split_at(path.rfind("repodata/").unwrap_or(0));
+            let has_key = call.head.headers.contains_key(AUTHORIZATION);
             let fetch = if name == REPOMD {
                 repomd(cache, directory)?
             } else if name.strip_suffix(".asc") == Some(REPOMD) {
@@ -52,11 +52,26 @@ impl Caching for Rpm {
             } else if let Some(stored) = stored_repomd(cache, directory).await?
                 && let Some(entry) = stored.data.iter().find(|it| it.location.href == name)
             {
+                // The list of packages has several encodings, such as `primary_zck`.
+                if has_key
+                    && entry.kind.starts_with("primary")
+                    && let Some(primary) = stored.get("primary")
+                {
+                    require_local_packages(cache, data_file(cache, directory, primary)?).await?;
+                }
                 data_file(cache, directory, entry)?
             } else {
                 cache.fetch(Item::list(INDEX, &path), &path)?
             };
-            cache.respond(call, fetch).await
+            let response = cache.respond(call, fetch).await?;
+            if has_key
+                && name == REPOMD
+                && let Some(stored) = stored_repomd(cache, directory).await?
+                && stored.data.iter().any(Entry::is_elsewhere)
+            {
+                return Err(would_leak_key());
+            }
+            Ok(response)
         })
     }
 
@@ -77,7 +92,7 @@ impl Caching for Rpm {
                     && let Some(list) =
                         if_found(cache.list(data_file(cache, directory, primary)?).await)?
                     && let Some(Listed { checksum, published, url, .. }) =
-                        cache.find_in(&list, TABLE, catalog, href).await?
+                        cache.find(&list, catalog, href).await?
                 {
                     let target = if url.is_empty() {
                         fetch.target.clone()
@@ -102,6 +117,30 @@ pub(super) fn repomd(cache: &Cache, directory: &str) -> Result<Fetch, Failure> {
 async fn stored_repomd(cache: &Cache, directory: &str) -> Result<Option<Repomd>, Failure> {
     let Some(list) = cache.peek(repomd(cache, directory)?).await? else { return Ok(None) };
     cache.read(&list, Repomd::parse).await
+}
+
+async fn require_local_packages(cache: &Cache, primary: Fetch) -> Result<(), Failure> {
+    let first_elsewhere = |bytes: &[u8], _: &mut Rules| {
+        let mut first = String::new();
+        each_package(bytes, &mut |it, _| {
+            if first.is_empty() && it.is_elsewhere() {
+                first = it.location.href;
+            }
+        })
+        .ok()?;
+        Some(first.into_bytes())
+    };
+    let list = cache.list(primary).await?;
+    let found = cache.derive(&list, "text/plain", first_elsewhere).await?;
+    if found.info().size == 0 { Ok(()) } else { Err(would_leak_key()) }
+}
+
+/// dnf sends a repository's credentials to every address in its lists. The upstream has signed
+/// those, so a cache cannot change them.
+fn would_leak_key() -> Failure {
+    let message = "the upstream places files at another address, to which dnf would send your \
+                   key: use a group that contains this cache";
+    Failure::new(Kind::Denied, message)
 }
 
 /// A file that `repomd.xml` lists.

@@ -47,6 +47,8 @@ pub(super) struct Element {
     pub(super) text: String,
     #[serde(rename = "@href")]
     pub(super) href: String,
+    #[serde(rename = "@xml:base", alias = "@base")]
+    base: String,
     #[serde(rename = "@type")]
     kind: String,
     #[serde(rename = "@epoch")]
@@ -101,6 +103,11 @@ impl Repomd {
 impl Entry {
     pub(super) fn parse(text: &str) -> io::Result<Self> {
         quick_xml::de::from_str(text).map_err(io::Error::other)
+    }
+
+    /// Whether a client would download it from another address than that of its list.
+    pub(super) fn is_elsewhere(&self) -> bool {
+        !self.location.base.is_empty() || self.location.href.contains("://")
     }
 
     /// The names of the packages that it replaces.
