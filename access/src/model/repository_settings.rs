@@ -69,13 +69,8 @@ impl RepositorySettings {
         if format != PackageFormat::Zig {
             return unlimited;
         }
-        let rate_limits = RateLimits {
-            // After a 429, Zion takes the package of the same name from its next registry.
-            anonymous_per_hour: 0,
-            user_per_hour: 5_000,
-            uploads_per_day: 100,
-            searches_per_minute: 30,
-        };
+        // Reads have no limit: after a 429, Zion takes a package of that name from its next registry.
+        let rate_limits = RateLimits { uploads_per_day: 100, ..unlimited.rate_limits };
         Self { signatures: Signatures::Optional, package_limit: 100, rate_limits, ..unlimited }
     }
 

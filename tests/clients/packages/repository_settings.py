@@ -90,8 +90,9 @@ class Limits(Case):
 
     def test_the_61st_anonymous_call_is_rejected(self):
         zig = Zig(self.store, "--public", "true")
-        self.assertNotIn("X-RateLimit-Limit", zig.api("GET", "stats", key=None).expect(200).headers)
-        change(zig, anonymousPerHour=60).expect(200)
+        for path, key in [("stats", None), ("stats", ROOT), ("search?q=lib", ROOT)]:
+            self.assertNotIn("X-RateLimit-Limit", zig.api("GET", path, key=key).expect(200).headers)
+        change(zig, anonymousPerHour=60, userPerHour=5000).expect(200)
         release = zig.release("team/lib", "1.0.0")
         for left in reversed(range(60)):
             response = zig.api("GET", "packages/team/lib", key=None).expect(200)
@@ -115,7 +116,9 @@ class Limits(Case):
         self.assertNotIn("X-RateLimit-Limit", zig.api("GET", "stats", key=None).expect(200).headers)
 
     def test_each_network_and_user_has_a_budget(self):
-        zig = Zig(self.store, "--public", "true", "--user-per-hour", "5", "--anonymous-per-hour", "60")
+        zig = Zig(
+            self.store, "--public", "true", "--user-per-hour", "5", "--anonymous-per-hour", "60"
+        )
         for client, left in [("2001:db8::1", 59), ("2001:db8::2", 58), ("192.0.2.1", 59)]:
             response = zig.api("GET", "stats", key=None, headers={"X-Forwarded-For": client})
             self.assertEqual(remaining(response), left)
@@ -126,7 +129,7 @@ class Limits(Case):
         zig.api("GET", "stats").expect(200)
 
     def test_searches_and_uploads_have_their_own_limits(self):
-        zig = Zig(self.store)
+        zig = Zig(self.store, "--searches-per-minute", "30")
         self.assertEqual(remaining(zig.try_release("team/lib", "1.0.0").expect(201)), 99)
         for repository, path in [
             (zig, "api/v1/search?q=lib"),

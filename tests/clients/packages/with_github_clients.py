@@ -15,7 +15,7 @@ PROGRAMS = Path(__file__).parent / "github"
 class GithubClients(Walk):
     def run_client(self, command):
         """Each program expects these releases, and deletes one."""
-        zig = Zig(self.store)
+        zig = Zig(self.store, "--user-per-hour", "5000")
         details = {"license": "MIT", "topics": ["net"], "signer": SigningKey()}
         for tag in ("v1.0.0", "v1.1.0", "v2.0.0"):
             zig.release("acme/http", tag, readme=f"# Usage of {tag}", **details)

@@ -37,13 +37,13 @@ pub(super) struct SettingsOptions {
     /// API calls per address without a token; 0 for no limit [initially: 0]
     #[arg(long, value_name = "N")]
     anonymous_per_hour: Option<u32>,
-    /// API calls per user; 0 for no limit [initially: 5000 for zig, else 0]
+    /// API calls per user; 0 for no limit [initially: 0]
     #[arg(long, value_name = "N")]
     user_per_hour: Option<u32>,
     /// Uploads per user; 0 for no limit [initially: 100 for zig, else 0]
     #[arg(long, value_name = "N")]
     uploads_per_day: Option<u32>,
-    /// Searches per user or address; 0 for no limit [initially: 30 for zig, else 0]
+    /// Searches per user or address; 0 for no limit [initially: 0]
     #[arg(long, value_name = "N")]
     searches_per_minute: Option<u32>,
     /// Total download rate, such as 10MB/s; 0 for no limit [initially: 0]
