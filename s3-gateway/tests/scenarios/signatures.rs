@@ -223,6 +223,7 @@ async fn version_2_covers_the_resource_and_its_subresources() {
         for name in ["attributes", "legal-hold", "retention"] {
             let told = signed.clone().query(name, "").send().await;
             assert_eq!(told.error(), DENIED, "{name}");
+            assert!(told.text().contains("use version 4"), "{name}");
         }
     }
     for (query, resource) in [
