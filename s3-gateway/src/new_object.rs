@@ -27,6 +27,7 @@ pub(crate) struct NewObject<'a> {
     pub(crate) headers: &'a HeaderMap,
     /// `None` for the file of a form, whose length is not announced.
     pub(crate) length: Option<u64>,
+    pub(crate) is_form: bool,
     pub(crate) metadata: Option<Metadata>,
     pub(crate) condition: WriteCondition,
 }
@@ -44,7 +45,7 @@ pub(crate) fn admit(
     object: NewObject<'_>,
     has_digest: bool,
 ) -> Result<Admitted, Failure> {
-    let NewObject { bucket, key, headers, length, metadata, condition } = object;
+    let NewObject { bucket, key, headers, length, is_form, metadata, condition } = object;
     let encryption = encryption::Requested::for_write(api, asked, bucket, headers)?;
     let tags = tagging::from_headers(headers)?;
     let put = PutObject {
@@ -62,7 +63,7 @@ pub(crate) fn admit(
     };
     let put = asked.may(action::PutObject, put)?;
     // Browsers compute no digests, neither for a form nor for the console.
-    let is_from_browser = length.is_none() || asked.state.visitor.is_some();
+    let is_from_browser = is_form || asked.state.visitor.is_some();
     if object_lock::requires_digest(bucket, headers) && !has_digest && !is_from_browser {
         return Err(Failure::new(
             Code::InvalidRequest,
@@ -80,9 +81,9 @@ pub(crate) async fn store(
     object: NewObject<'_>,
     upload: Upload,
 ) -> Result<HeaderMap, Failure> {
-    let (bucket, key) = (object.bucket, object.key.clone());
+    let (bucket, key, is_form) = (object.bucket, object.key.clone(), object.is_form);
     let Admitted { put, encryption } = admit(api, asked, object, upload.has_digest())?;
-    let done = api.store.put_object(put, &asked.headers, pin!(upload)).await;
+    let done = api.store.put_object(put, &asked.headers, is_form, pin!(upload)).await;
     let done = done.map_err(|error| asked.object_failure(bucket, &key, None, error))?;
 
     let mut headers = HeaderMap::with_capacity(8);

@@ -55,8 +55,8 @@ impl<F: Fn() -> Result<(), BodyError> + Send + Unpin> Body for Guarded<'_, '_, F
 }
 
 impl Store {
-    /// Puts an object. When this returns, data and metadata are durable. A put without a length is
-    /// the upload of a form, and has that event.
+    /// Puts an object. When this returns, data and metadata are durable. `is_form` gives it the
+    /// event of a form's upload.
     ///
     /// A sender can hold its last byte back until its credentials or permissions are revoked, until a
     /// repository has published a file under the same key, or until there is an object that the
@@ -65,13 +65,14 @@ impl Store {
         &self,
         mut put: Authorized<action::PutObject, PutObject>,
         headers: &dyn Headers,
+        is_form: bool,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
         let mut engine = self.object_writer(&put, |put| {
             properties(put.length.map(|size| ("size", size.to_string())))
         });
-        if put.input().length.is_none() && self.engine.level() >= LEVEL {
-            engine = engine.requested_by(Requester { is_form: true, ..self.requester(&put) });
+        if is_form && self.engine.level() >= LEVEL {
+            engine = engine.requested_by(Requester { is_form, ..self.requester(&put) });
         }
         let revision = self.access.revision();
         let mut input = put.take_input();

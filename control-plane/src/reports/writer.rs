@@ -40,7 +40,7 @@ impl ReportWriter {
             let put =
                 PutObject { length, headers: vec![header], ..put_request(&self.bucket, key)? };
             let put = self.author.authorize(action::PutObject, put)?;
-            self.store.put_object(put, &(), pin!(WholeBody(Some(body)))).await?;
+            self.store.put_object(put, &(), false, pin!(WholeBody(Some(body)))).await?;
             Ok(())
         })
     }

@@ -69,7 +69,7 @@ impl Visit {
 
             let admission = self.clone().admit(put.input().clone(), length).boxed();
             let body = pin!(AdmittedBody { body, admission, stage: Stage::Receiving });
-            self.shares.store.put_object(put, &self.headers, body).await?;
+            self.shares.store.put_object(put, &self.headers, false, body).await?;
             Ok(())
         })
     }

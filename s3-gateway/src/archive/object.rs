@@ -83,6 +83,7 @@ impl<'a> Template<'a> {
             key: object.key.clone(),
             headers: &object.headers,
             length: Some(object.size),
+            is_form: false,
             metadata: Some(object.metadata.clone()),
             condition: self.condition.clone(),
         }

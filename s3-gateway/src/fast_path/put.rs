@@ -116,6 +116,7 @@ impl Put {
             key: api.resolve(&bucket, self.key),
             headers,
             length: Some(length),
+            is_form: false,
             metadata: self.metadata,
             condition: WriteCondition::default(),
         };

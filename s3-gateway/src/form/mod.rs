@@ -100,6 +100,7 @@ impl FormRequest<'_> {
             key: key.clone(),
             headers: &request.headers,
             length: None,
+            is_form: true,
             metadata: Some(fields.metadata()),
             condition: WriteCondition::default(),
         };

@@ -27,6 +27,7 @@ pub(crate) async fn put_object(
         key,
         headers: &request.headers,
         length: Some(announced.length),
+        is_form: false,
         metadata: input.metadata,
         condition: convert::write_condition(&request.headers),
     };
