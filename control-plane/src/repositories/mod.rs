@@ -154,11 +154,11 @@ impl Repositories {
         secrets: Vec<ConnectionChange>,
     ) -> Result<(), RepositoryError> {
         let _exclusive = self.changes.access.lock_or_repository.lock().await;
-        if old.is_none() {
-            self.check_new_repository(&proof)?;
-        }
         let all = Arc::clone(&self.changes.access.snapshot().repositories);
-        check(&all, old.as_deref(), new.as_deref())?;
+        match &old {
+            Some(old) => check(&all, Some(&**old), new.as_deref())?,
+            None => self.check_new_repository(&proof)?,
+        }
         let name = &proof.input().repository.name;
         let mut entry = self.changes.access.entry(AuditTopic::Buckets, &proof);
         let shown =

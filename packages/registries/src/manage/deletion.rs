@@ -78,8 +78,8 @@ impl Registries {
         mut disposal: Disposal,
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
-            let asker = self.asker(caller, name)?;
-            let delete = asker.authorize(AdministerRepository, None)?;
+            let administrator = self.asker(caller, name)?;
+            let delete = administrator.authorize(AdministerRepository, None)?;
             let objects = match self.shared.store.write_repository(&delete) {
                 Err(BucketError::NotFound(_)) => None,
                 opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
@@ -95,8 +95,8 @@ impl Registries {
             }
             // In this order, a crash leaves objects without a repository, which a new one can take over.
             self.shared.repositories.delete_repository(delete).await?;
-            self.shared.names.forget(&asker.repository);
-            format_of(asker.repository.format).forget(&asker);
+            self.shared.names.forget(&administrator.repository);
+            format_of(administrator.repository.format).forget(&administrator);
             if let Some(writer) = objects.filter(|_| !matches!(disposal, Disposal::Keep { .. })) {
                 drop_in_task(writer).await?;
             }
@@ -114,8 +114,8 @@ impl Registries {
         Box::pin(async move {
             let root = self.shared.access.root().ok_or(Denied::NotRoot)?;
             let placeholder = Arc::new(Repository::placeholder(name.clone(), root.id));
-            let asker = RepositoryCaller::new(&self.shared, placeholder, caller.sender());
-            let proof = asker.authorize(AdministerRepository, None)?;
+            let administrator = RepositoryCaller::new(&self.shared, placeholder, caller.sender());
+            let proof = administrator.authorize(AdministerRepository, None)?;
             self.shared.repositories.reserve_name(proof, account).await?;
             Ok(())
         })
