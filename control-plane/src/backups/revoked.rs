@@ -24,6 +24,8 @@ use coffer_storage_engine::keys::{KEY_DOCUMENTS, disabled_since};
 use coffer_types::{AccountId, AuditTopic, Timestamp, UserId};
 use futures::future::BoxFuture;
 
+use crate::provision::KEY_MARKER;
+
 /// What is read from both backups.
 const KINDS: &[DocumentKind] = &[
     ACCOUNT,
@@ -37,9 +39,6 @@ const KINDS: &[DocumentKind] = &[
     SETTINGS,
     KEY_DOCUMENTS,
 ];
-
-/// With an ID, the name of the marker that keeps a start from creating a declared key again.
-const KEY_MARKER: &str = "provisioned/key/";
 
 /// The trust policy of a role that is disabled.
 const NOBODY: &str = r#"{"Statement":{"Effect":"Deny","Action":"sts:*","Principal":"*"}}"#;
