@@ -1,5 +1,8 @@
 //! `coffer tier`: other S3 stores that hold the data of a storage class.
 
+use std::thread;
+use std::time::{Duration, Instant};
+
 use clap::{Args, Subcommand};
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, date_time};
@@ -11,11 +14,15 @@ use coffer_types::{TargetName, Timestamp};
 
 use super::session::{Run, Session, warn_all};
 use super::{RemoteArgs, dry_run, runtime};
-use crate::output::note;
+use crate::output::{note, warn};
 use crate::prompt::Confirmation;
 use crate::table::{joined, optional, table, yes_or_no};
 use crate::terminal::one_line;
 use crate::values::time;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// The server tries an unavailable tier again every five seconds.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(15);
 
 #[derive(Args)]
 pub(crate) struct ClassArg {
@@ -170,8 +177,7 @@ impl Run for TierCommand {
                     "Claim tier {class}? Other copies of this store that are stopped will lose the \
                      objects that you delete here."
                 ))?;
-                let request = UpdateTier { claim: true, force, ..UpdateTier::default() };
-                update(&class, request, format!("Claimed tier {class}."))
+                claim(session, &class, force)
             }
             Self::ReleaseBackups { before, confirmation } => release(session, before, confirmation),
             Self::Delete { class: ClassArg { class }, force } => delete(session, &class, force),
@@ -196,6 +202,23 @@ fn confirm(session: &Session, class: &TierClass, yes: bool) -> Result<(), Failur
     }
     let result = serde_json::json!({ "buckets": preview.buckets, "confirmed": yes });
     session.print(&result, || previewed(&preview, yes))
+}
+
+/// Waits until the server uses the tier again, because a repair that starts earlier fails.
+fn claim(session: &Session, class: &TierClass, force: bool) -> Result<(), Failure> {
+    let request = UpdateTier { claim: true, force, ..UpdateTier::default() };
+    let (mut tier, started) = (session.call(class, &request)?, Instant::now());
+    while tier.state == "unavailable" {
+        thread::sleep(POLL_INTERVAL);
+        match find(session, class) {
+            Ok(latest) if started.elapsed() < RECOVERY_LIMIT => tier = latest,
+            _ => {
+                warn(&format!("tier {class} is not available yet: see `coffer tier list`"));
+                break;
+            }
+        }
+    }
+    session.report(&tier, &format!("Claimed tier {class}."))
 }
 
 fn previewed(preview: &TierPreview, is_confirmed: bool) -> String {

@@ -67,6 +67,7 @@ class Recovery(TierCase):
         node.coffer(*repair, code=3)
         self.assertIn("none of its files", node.coffer("tier", "claim", CLASS, code=1))
         node.coffer("tier", "claim", CLASS, "--force")
+        self.assertNotEqual(tier(node)["state"], "unavailable")
         await_tier(node, state="damaged")
         node.coffer("scrub", code=3)
 
