@@ -49,7 +49,7 @@ def perform(world, step):
 def run(setup, steps, counts, log=lambda line: None):
     """Returns None if all steps pass."""
     with contextlib.ExitStack() as cleanup:
-        world, applied = World(setup, cleanup), []
+        world, applied = World(setup, cleanup, counts), []
         for number, step in enumerate(steps, 1):
             started = time.monotonic()
             try:

@@ -16,8 +16,9 @@ from steps import OPERATIONS, arguments
 
 
 class World:
-    def __init__(self, setup, cleanup):
+    def __init__(self, setup, cleanup, counts):
         self.setup, self.cleanup, self.model = setup, cleanup, Model()
+        self.counts = counts
         self.directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         # Makes names and contents unique, also after a restore has taken the model back.
         self.numbers = itertools.count(1)
@@ -85,6 +86,7 @@ class World:
             OPERATIONS[name].run(self, **arguments({"op": name, **chosen}))
         except Skipped:
             return has_prepared
+        self.counts[name, "done"] += 1
         return True
 
     def check(self, thorough=False):
