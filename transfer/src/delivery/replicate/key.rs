@@ -414,7 +414,7 @@ impl<'a> Run<'a> {
                 (Some(object), Some(id)) => object.remove(Some(id)).boxed().await?,
                 (Some(_), None) => {}
             }
-            self.restore_current(rule, version.id).boxed().await?;
+            self.restore_current(rule, version).boxed().await?;
             self.note("Deletion", &remote.clone().unwrap_or_else(|| version.id.to_string()), 0);
         }
         Ok(self.reader.remove_record(key, version).await?)
@@ -422,7 +422,11 @@ impl<'a> Run<'a> {
 
     /// Sends the newest version again if a removal has left another one current. A store may keep one
     /// copy for several markers or folders, and has the copies of null versions that were replaced.
-    async fn restore_current(&self, rule: &ReplicationRule, removed: VersionId) -> Result<()> {
+    async fn restore_current(
+        &self,
+        rule: &ReplicationRule,
+        removed: &VersionIdentity,
+    ) -> Result<()> {
         let Some(object) = self.plain else { return Ok(()) };
         let newest = self.reader.key(&self.task.key, Scope::Recent)?.versions.pop();
         let newest = newest.filter(|it| it.remote().is_some() && !is_unsent_replica(it));
@@ -431,13 +435,14 @@ impl<'a> Run<'a> {
             None => newest.info.is_delete_marker,
             Some(current) => {
                 !newest.info.is_delete_marker
-                    && (removed != VersionId::Null || current.version.as_deref() == newest.remote())
+                    && (removed.id != VersionId::Null
+                        || current.version.as_deref() == newest.remote())
             }
         };
         if is_right {
             return Ok(());
         }
-        self.add(&mut newest, rule, None).await?;
+        self.add(&mut newest, rule, Some(removed.clone())).await?;
         self.update_attributes(&mut newest).await
     }
 

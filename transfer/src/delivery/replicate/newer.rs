@@ -3,6 +3,7 @@
 
 use coffer_s3_gateway::foreign::ObjectHeaders;
 use coffer_storage_engine::feed::VersionIdentity;
+use coffer_storage_engine::object::VersionId;
 use coffer_types::Timestamp;
 use hyper::HeaderMap;
 
@@ -30,7 +31,13 @@ pub(super) async fn check(remote: &Remote<'_>, key: &str, change: Change<'_>) ->
 }
 
 fn is_newer(current: &HeaderMap, Change { version, previous }: Change<'_>) -> bool {
-    let is_previous = previous.is_some_and(|it| mark(it).value == marked(current));
+    let is_previous = previous.is_some_and(|it| {
+        // A versioned store keeps the copies of the null versions that this one has replaced.
+        let was_replaced = it.id == VersionId::Null
+            && marked(current).starts_with("null.")
+            && original_date(current).is_some_and(|date| date <= it.modified);
+        was_replaced || mark(it).value == marked(current)
+    });
     // Another tool may have copied the same bytes.
     let has_same_bytes = bare_etag(header(current, "etag")).as_deref()
         == Some(version.etag.as_str())
@@ -43,7 +50,7 @@ fn is_newer(current: &HeaderMap, Change { version, previous }: Change<'_>) -> bo
 
 #[cfg(test)]
 mod tests {
-    use coffer_storage_engine::object::{ETag, VersionId};
+    use coffer_storage_engine::object::ETag;
 
     use super::*;
 
@@ -69,6 +76,7 @@ mod tests {
             ("an earlier copy that came late", stored("aa", Some(&sunday)), &monday, None, false),
             ("its own copy", stored("bb", Some(&monday)), &monday, None, false),
             ("the clock went back", stored("cc", Some(&friday)), &monday, Some(&friday), false),
+            ("a replaced copy", stored("bb", Some(&monday)), &sunday, Some(&friday), false),
             ("a client's later write", stored("dd", None), &monday, None, true),
             ("a client's earlier write", stored("dd", None), &friday, None, false),
             ("the same bytes", stored("bb", None), &monday, None, false),
