@@ -316,6 +316,8 @@ impl Process {
     /// A rehearsal deletes everything, and nothing keeps it from removing pieces but the original's marker.
     async fn survive_second_copy(&self) -> Checked {
         let rehearsal = open_restored(self, &self.back_up_tiers(false).await?).await?;
+        // A restored store removes nothing from a tier until that is confirmed.
+        rehearsal.change_tier(|it| it.confirm = true).await?;
         done(rehearsal.engine.release_backups(Timestamp::from_millis(u64::MAX)).await)?;
         let saved = self.site.ledger.borrow().clone();
         rehearsal.drop_prefix("cold/").await?;
