@@ -45,7 +45,7 @@ class CapRover(Case):
         kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
         paths = "".join(f"{kind}_temp_path {kind};" for kind in kinds)
         (self.folder / "nginx.conf").write_text(
-            "daemon off; master_process off; pid pid; events {}\n"
+            "user root; daemon off; master_process off; pid pid; events {}\n"
             f"http {{ access_log off; {paths} server {{ listen {address};\n{block} }} }}"
         )
         self.start("nginx", "-p", self.folder, "-c", "nginx.conf", "-e", "stderr")

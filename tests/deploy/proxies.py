@@ -100,7 +100,7 @@ class Nginx(Proxy, Case):
             sample = sample.replace("listen 443", f"listen 127.0.0.1:{port}", 1)
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(
-            "daemon off; master_process off; pid pid; events {}\n"
+            "user root; daemon off; master_process off; pid pid; events {}\n"
             f"http {{ access_log off; gzip on; {paths}\n{replaced(sample, {'/etc/ssl/coffer': self.folder})} }}"
         )
         return "nginx", "-p", self.folder, "-c", "nginx.conf", "-e", "stderr"

@@ -39,8 +39,9 @@ class Unit(Case):
         run("systemd-analyze", "security", "--offline=true", "--threshold=16", unit)
 
     def test_each_page_with_commands_has_a_test(self):
-        # image.py and tests/clients/cluster/manual.py run the first two. The others only show syntax.
-        exempt = {"docker", "cluster", "drives", "settings"}
+        # image.py and tests/clients/cluster/manual.py run the first two, and tests/clients/tiers has
+        # the commands of the third. The others only show syntax.
+        exempt = {"docker", "cluster", "tiers", "drives", "settings"}
         for path in (ROOT / "docs/operations").iterdir():
             if page(path.stem) and path.stem not in exempt:
                 self.assertIn(f"test_{path.stem.replace('-', '_')}", dir(Pages))
