@@ -58,6 +58,10 @@ class Stores(unittest.TestCase):
         for bucket in "flat", "deep":
             settled(self.store, bucket)
 
+    def is_empty(self, bucket):
+        """Reads no object, because one may expire after it was listed."""
+        return "Contents" not in self.s3.list_objects_v2(Bucket=bucket)
+
     def current(self, s3, bucket):
         keys = [it["Key"] for it in s3.list_objects_v2(Bucket=bucket).get("Contents", [])]
         return {key: s3.get_object(Bucket=bucket, Key=key)["Body"].read().decode() for key in keys}
@@ -198,7 +202,7 @@ class BetweenCofferStores(Stores):
         self.s3.put_object(Bucket="unpaused", Key="old", Body=b"1")
         for bucket in "deep", "unpaused":
             self.s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration=rules)
-        migration.wait("other buckets expire", lambda: not self.current(self.s3, "unpaused"))
+        migration.wait("other buckets expire", lambda: self.is_empty("unpaused"))
         self.assertEqual(list(self.current(self.s3, "deep")), KEYS)
 
     def test_a_restored_store_sends_and_deletes_nothing_until_it_is_resumed(self):
@@ -220,7 +224,7 @@ class BetweenCofferStores(Stores):
 
         self.store.coffer("backup", "resume")
         migration.wait("the event is sent", hook.objects)
-        migration.wait("the object expires", lambda: not self.current(self.s3, "local"))
+        migration.wait("the object expires", lambda: self.is_empty("local"))
         migration.wait("the alert ends", lambda: "backup resume" not in self.store.coffer("alert", "list"))
 
     def test_a_restore_fails_if_a_rule_expires_its_objects_at_once(self):
@@ -232,7 +236,7 @@ class BetweenCofferStores(Stores):
         self.s3.delete_object(Bucket="local", Key="other")
         rule = "bucket lifecycle add local --id mistake --prefix old/ --expire-date 2020-01-01"
         self.store.coffer(*rule.split())
-        migration.wait("it expires", lambda: not self.current(self.s3, "local"))
+        migration.wait("it expires", lambda: self.is_empty("local"))
         self.store.announced.append("so it expires restored objects")
         restore = ["restore", backup, "--bucket", "local"]
         self.assertRegex(self.store.coffer(*restore, code=1), "mistake.*old/a")
