@@ -31,7 +31,7 @@ impl Iam {
         let is_older = |id: &UserId| {
             directory.users.get(id).is_some_and(|it| is_local(it) && it.created < since)
         };
-        // Whoever signs up or in by themselves has inline policies only from an administrator.
+        // Only an administrator can give inline policies to a self-registered or SSO user.
         let has_inline = |user: &User| {
             user.account.id == account
                 && !ledger.has(user)
