@@ -103,7 +103,11 @@ impl Snapshot {
                 self.term.scope(Writer::open(repository, &store, !options.continues)).await?;
             let made = self.term.scope(Box::pin(self.commit(&mut writer, options, progress))).await;
             writer.unlock().await;
-            made
+            // A failed checkpoint closes the views of its index, which looks like a store that stops.
+            made.map_err(|error| match (error, crate::status::failure(&store)) {
+                (BackupError::Store(_), Some(failure)) => BackupError::Index(failure.why),
+                (error, _) => error,
+            })
         })
     }
 

@@ -40,6 +40,11 @@ fn nothing_acknowledged_is_lost_and_nothing_torn() {
     assert!(summary.operations > 40 * 150, "clients were hardly ever answered: {summary}");
 }
 
+#[test]
+fn a_backup_names_the_failed_checkpoint_that_ended_it() {
+    assert_eq!(run(80, &RunOptions { cuts: 8, ..options(&[Place::Restore]) }).failure, None);
+}
+
 /// They have the same drives, sizes and limits as then; the order of events changes with the engine.
 #[test]
 fn seeds_with_several_drives_that_once_failed() {
