@@ -13,6 +13,7 @@ pub use self::replica::NEWER_REPLICA;
 pub use self::version::{Origin, VersionImport};
 use crate::attributes::ChangeAttributes;
 use crate::bucket::BucketRef;
+pub use crate::metadata::command::STAGING_KEY;
 use crate::metadata::command::{Command, Outcome, SetAttribute, staging_key};
 use crate::metadata::query;
 use crate::metadata::rows::VersionRow;

@@ -47,6 +47,7 @@ pub(crate) use lifecycle::{
 pub(crate) use ordered::Order;
 pub use outcome::Outcome;
 pub(crate) use pack::{NewMember, NewPack};
+pub use restore_version::STAGING_KEY;
 pub(crate) use restore_version::{RestoreVersion, Restored, staging_key};
 pub(crate) use settings::{BucketSetting, SetAttribute};
 pub(crate) use tier::{Direction, Replacement, StoredRange, Swap, TierCommand, VersionKey};

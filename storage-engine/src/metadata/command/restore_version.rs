@@ -53,6 +53,8 @@ impl Restored {
 
 /// The key of the uploads that hold the parts of versions while they are imported. It tells those
 /// that a crash has left from the uploads of clients.
+pub const STAGING_KEY: &str = ".coffer-import";
+
 pub(crate) fn staging_key() -> ObjectKey {
-    ObjectKey::parse(".coffer-import").expect("a short key")
+    ObjectKey::parse(STAGING_KEY).expect("a short key")
 }

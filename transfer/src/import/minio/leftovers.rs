@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
+use coffer_storage_engine::import::STAGING_KEY;
 use coffer_storage_engine::multipart::ListUploads;
 use coffer_storage_engine::object::list::ListEntry;
 use coffer_types::{BucketName, Timestamp};
@@ -20,8 +21,6 @@ use crate::source::Address;
 
 const LEFT_OVER: &str = "these were created or changed here after the first import, and the source \
     does not have them: delete them, or name them with --keep";
-/// The key of an import's own uploads, which its next run removes.
-const STAGING_KEY: &str = ".coffer-import";
 
 /// When the move from this server began. Its first import records that.
 pub(super) async fn began(run: &Run, deployment: &str, earlier: &Earlier) -> Result<Timestamp> {
