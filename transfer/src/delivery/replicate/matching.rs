@@ -22,6 +22,11 @@ pub(super) fn mark(version: &VersionIdentity) -> StoredHeader {
     StoredHeader { name: MARK.to_owned(), value }
 }
 
+/// Whether the [`mark`] in these headers names a null version.
+pub(super) fn marks_null_version(headers: &HeaderMap) -> bool {
+    marked(headers).starts_with(&format!("{}.", VersionId::Null))
+}
+
 /// Some stores ignore the request to encrypt.
 pub(super) fn check_encryption(info: &VersionInfo, response: &HeaderMap) -> Result<()> {
     let is_lost =

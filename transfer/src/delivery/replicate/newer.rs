@@ -8,7 +8,7 @@ use coffer_types::Timestamp;
 use hyper::HeaderMap;
 
 use super::error::{ReplicationError, Result};
-use super::matching::{mark, marked};
+use super::matching::{mark, marked, marks_null_version};
 use super::remote::Remote;
 use crate::source::listing::bare_etag;
 use crate::source::{header, original_date};
@@ -34,7 +34,7 @@ fn is_newer(current: &HeaderMap, Change { version, previous }: Change<'_>) -> bo
     let is_previous = previous.is_some_and(|it| {
         // A versioned store keeps the copies of the null versions that this one has replaced.
         let was_replaced = it.id == VersionId::Null
-            && marked(current).starts_with("null.")
+            && marks_null_version(current)
             && original_date(current).is_some_and(|date| date <= it.modified);
         was_replaced || mark(it).value == marked(current)
     });
