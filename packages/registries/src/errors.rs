@@ -24,6 +24,8 @@ pub(crate) struct FailedRequest<'a> {
     pub(crate) origin: &'a str,
     pub(crate) id: RequestId,
     pub(crate) operation: &'a str,
+    /// Whether the client may get a Basic challenge, at which a browser asks for a key.
+    pub(crate) may_prompt: bool,
 }
 
 impl FailedRequest<'_> {
@@ -53,7 +55,10 @@ impl FailedRequest<'_> {
             Kind::Unauthenticated => {
                 // RFC 6750, section 3.1. Without it, containerd keeps sending an expired token.
                 let error = if is_token_invalid { r#",error="invalid_token""# } else { "" };
-                set(&mut response, header::WWW_AUTHENTICATE, self.challenge() + error);
+                let challenge = self.challenge() + error;
+                if self.may_prompt || !challenge.starts_with("Basic") {
+                    set(&mut response, header::WWW_AUTHENTICATE, challenge);
+                }
             }
             Kind::Unavailable => set(&mut response, header::RETRY_AFTER, "1"),
             _ => {}

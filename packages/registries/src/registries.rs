@@ -163,20 +163,21 @@ impl Registries {
             let (mut answer, code) = match answered {
                 Ok(answer) => (callers::pace(answer, body.pacer()), None),
                 Err(failure) => {
-                    let format = client_format(&mount);
-                    let request =
-                        FailedRequest { format, mount: &mount, origin: &origin, id, operation };
+                    let (format, may_prompt) =
+                        (client_format(&mount), service::may_prompt(&mount, &head));
+                    let request = FailedRequest {
+                        format,
+                        mount: &mount,
+                        origin: &origin,
+                        id,
+                        operation,
+                        may_prompt,
+                    };
                     let page_message =
                         site::is_page(&mount, &head).then(|| failure.message.clone());
                     let (mut answer, code) = request.respond(failure);
                     if let Some(message) = page_message {
-                        answer = site::error_page(&mount, &head, &message, &answer);
-                    }
-                    if !service::may_prompt(&mount, &head)
-                        && let Some(challenge) = answer.headers().get(header::WWW_AUTHENTICATE)
-                        && challenge.as_bytes().starts_with(b"Basic")
-                    {
-                        answer.headers_mut().remove(header::WWW_AUTHENTICATE);
+                        answer = site::error_page(&mount, may_prompt, &message, &answer);
                     }
                     (answer, Some(code))
                 }

@@ -1,6 +1,5 @@
 //! Error pages. The caller may have no access, so they do not describe the repository.
 
-use hyper::http::request::Parts;
 use hyper::{StatusCode, header};
 use maud::html;
 
@@ -11,7 +10,12 @@ use crate::service::{self, Answer, Mount, set};
 use crate::store::VERIFY_FIRST;
 
 /// Turns a format's error response into a page with the same status and headers.
-pub(crate) fn error_page(mount: &Mount, head: &Parts, message: &str, original: &Answer) -> Answer {
+pub(crate) fn error_page(
+    mount: &Mount,
+    may_prompt: bool,
+    message: &str,
+    original: &Answer,
+) -> Answer {
     let status = original.status();
     let needs_key = status == StatusCode::UNAUTHORIZED;
     let heading = match status {
@@ -27,7 +31,7 @@ pub(crate) fn error_page(mount: &Mount, head: &Parts, message: &str, original: &
             .card.stack.empty {
                 span.mark { (Icon::Logo) "Error " (status.as_u16()) }
                 h1 { (heading) }
-                @if needs_key && !service::may_prompt(mount, head) {
+                @if needs_key && !may_prompt {
                     p {
                         "Signing in needs HTTPS, or a host name that belongs to this repository \
                          alone. At this address, uploaded web pages could use your key."
@@ -56,7 +60,7 @@ pub(crate) fn error_page(mount: &Mount, head: &Parts, message: &str, original: &
     let mut response = service::full(status, document::render(heading, "", &body).into());
     response.headers_mut().clone_from(original.headers());
     document::add_headers(&mut response);
-    if let Some(repository) = site.filter(|_| needs_key) {
+    if let Some(repository) = site.filter(|_| needs_key && may_prompt) {
         // Browsers prompt only for Basic. With a realm of its own, they do not offer the key to
         // other repositories.
         let challenge = format!(r#"Basic realm="{} pages""#, repository.name);
