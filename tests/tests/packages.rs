@@ -135,6 +135,11 @@ fn promotion() {
 }
 
 #[test]
+fn rpm_addresses() {
+    package_script("rpm_addresses.py").passes(6, LIMIT);
+}
+
+#[test]
 fn groups() {
     package_script("groups.py").passes(21, LIMIT);
 }

@@ -42,6 +42,9 @@ pub fn upstream_document(bytes: &[u8]) {
     for catalog in catalogs {
         let _ = catalog(bytes, &mut drop);
     }
+    for form in [rpm::addresses::Form::Xml, rpm::addresses::Form::Sqlite] {
+        form.is_local(bytes);
+    }
     crate::nuget::parse_documents(bytes);
     let window = |offset| {
         Ok(usize::try_from(offset).ok().and_then(|it| bytes.get(it..)).unwrap_or_default().to_vec())

@@ -160,7 +160,7 @@ class Dnf(Signed):
         author.sh(
             "rpmsign -D '_gpg_name origin' -D \"__gpg $(which gpg)\" --addsign origin/*/*.rpm"
         )
-        index = "createrepo_c origin; gpg --yes --armor --detach-sign origin/repodata/repomd.xml"
+        index = "createrepo_c --zck origin; gpg --yes -a --detach-sign origin/repodata/repomd.xml"
         author.sh(index)
         origin = self.serve(author.path("origin"))
         self.quickstart("rpm", origin.url, "--upstream-keys", author.path("key.asc"))

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_storage_engine::object::VersionInfo;
-use coffer_types::Timestamp;
+use coffer_types::{ChecksumAlgorithm, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
@@ -14,6 +14,7 @@ use super::item::{Fetch, Item};
 use super::lookup::{List, evicted};
 use super::{Cache, DOCUMENT_MAX, Rules, fingerprint};
 use crate::checksum::Checksum;
+use crate::digest::checksum;
 use crate::failure::{Failure, Kind};
 use crate::json::{self, MARK};
 use crate::service::Rendered;
@@ -50,6 +51,11 @@ fn table(catalog: Catalog, bytes: &[u8], most: usize) -> Option<Vec<u8>> {
         });
     })?;
     table
+}
+
+/// Unlike an entity tag, an upstream cannot make this equal for two lists.
+pub(super) fn contents_id(list: &VersionInfo) -> String {
+    checksum(&list.checksums, ChecksumAlgorithm::Sha256).unwrap_or_else(|| list.etag.to_string())
 }
 
 impl Cache {
@@ -179,7 +185,9 @@ impl Cache {
     ) -> Result<Rendered, Failure> {
         let path = stored.path;
         let (source, mut rules) = (self.open_list(list).await?, self.rules());
-        let stored = stored.noting("stamp", self.stamp(&list.fetch.item.package, source.info()));
+        let stored = stored
+            .noting("stamp", self.stamp(&list.fetch.item.package, source.info()))
+            .noting("source", contents_id(source.info()));
         // The result can be as large as the list, so the permit is held until it is stored.
         let permit = Arc::new(self.parse_permit(source.info().size).await);
         let bytes = source.bytes().await?;

@@ -3,14 +3,17 @@
 use std::time::Duration;
 
 use coffer_http_common::conditions::parse_range;
+use coffer_storage_engine::object::VersionInfo;
 use futures::future::{BoxFuture, Either};
 use hyper::{Method, header};
 
-use super::Cache;
+use super::derived::contents_id;
 use super::item::{Fetch, Item, Portion, is_release, release_time};
 use super::lookup::evicted;
+use super::{Cache, Rules};
 use crate::failure::Failure;
 use crate::service::{Answer, Call, Lifetime};
+use crate::store::noted;
 use crate::usage;
 
 /// A response begins after this much of a download, or this long. Until then, a failure has a status.
@@ -24,6 +27,40 @@ impl Cache {
         call: &Call<'_>,
         item: &Item,
     ) -> Result<Option<Answer>, Failure> {
+        Ok(self.stored_response(call, item).await?.map(|(response, _)| response))
+    }
+
+    /// Responds with a list if all of it passes a check, whose result is stored beside it.
+    pub(crate) async fn respond_if(
+        &self,
+        call: &Call<'_>,
+        fetch: Fetch,
+        passes: fn(&[u8]) -> bool,
+    ) -> Result<Option<Answer>, Failure> {
+        let list = self.list(fetch).await?;
+        let check = move |bytes: &[u8], _: &mut Rules| {
+            Some(if passes(bytes) { b"passed".to_vec() } else { Vec::new() })
+        };
+        let verdict = self.derive(&list, "text/x-verdict", check).await?;
+        if verdict.info().size == 0 {
+            return Ok(None);
+        }
+        // Another request may have replaced the list since the check.
+        match self.stored_response(call, &list.fetch.item).await? {
+            Some((response, info))
+                if noted(verdict.info(), "source") == Some(contents_id(&info).as_str()) =>
+            {
+                Ok(Some(response))
+            }
+            _ => Err(evicted()),
+        }
+    }
+
+    async fn stored_response(
+        &self,
+        call: &Call<'_>,
+        item: &Item,
+    ) -> Result<Option<(Answer, VersionInfo)>, Failure> {
         let lifetime = if item.is_moving { Lifetime::Moving } else { Lifetime::OfVersion };
         let path = item.path();
         let found = match call.artifact(&self.reader, &path, lifetime).await {
@@ -37,7 +74,7 @@ impl Cache {
             .filter(|_| is_release(&item.version))
             .map(|(_, info)| release_time(info));
         self.rules().check(&item.package, &item.version, published)?;
-        Ok(found.map(|(response, _)| self.counted(call, item, response)))
+        Ok(found.map(|(response, info)| (self.counted(call, item, response), info)))
     }
 
     /// Responds with an item as the upstream has it.

@@ -6,8 +6,9 @@ use hyper::header::AUTHORIZATION;
 use rpm_version::Evr;
 
 use super::Rpm;
+use super::addresses::{Form, is_local_repomd};
 use super::repodata::{Entry, Repomd, each_package, split_base};
-use crate::cache::{Cache, Fetch, INDEX, IndexEntry, Item, Listed, Removal, Rules};
+use crate::cache::{Cache, Fetch, INDEX, IndexEntry, Item, Listed, Removal};
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind, if_found};
 use crate::format::{Caching, Route};
@@ -44,7 +45,6 @@ impl Caching for Rpm {
         Box::pin(async move {
             let path = call.path.join("/");
             let (directory, name) = path.split_at(path.rfind("repodata/").unwrap_or(0));
-            let has_key = call.head.headers.contains_key(AUTHORIZATION);
             let fetch = if name == REPOMD {
                 repomd(cache, directory)?
             } else if name.strip_suffix(".asc") == Some(REPOMD) {
@@ -52,26 +52,20 @@ impl Caching for Rpm {
             } else if let Some(stored) = stored_repomd(cache, directory).await?
                 && let Some(entry) = stored.data.iter().find(|it| it.location.href == name)
             {
-                // The list of packages has several encodings, such as `primary_zck`.
-                if has_key
-                    && entry.kind.starts_with("primary")
-                    && let Some(primary) = stored.get("primary")
-                {
-                    require_local_packages(cache, data_file(cache, directory, primary)?).await?;
-                }
                 data_file(cache, directory, entry)?
             } else {
                 cache.fetch(Item::list(INDEX, &path), &path)?
             };
-            let response = cache.respond(call, fetch).await?;
-            if has_key
-                && name == REPOMD
-                && let Some(stored) = stored_repomd(cache, directory).await?
-                && stored.data.iter().any(Entry::is_elsewhere)
-            {
-                return Err(would_leak_key());
-            }
-            Ok(response)
+            let is_local: fn(&[u8]) -> bool = match Form::of_path(&path) {
+                _ if !call.head.headers.contains_key(AUTHORIZATION) => {
+                    return cache.respond(call, fetch).await;
+                }
+                Some(Form::Xml) => |it| Form::Xml.is_local(it),
+                Some(Form::Sqlite) => |it| Form::Sqlite.is_local(it),
+                None if name == REPOMD => is_local_repomd,
+                None => return cache.respond(call, fetch).await,
+            };
+            cache.respond_if(call, fetch, is_local).await?.ok_or_else(would_leak_key)
         })
     }
 
@@ -119,27 +113,11 @@ async fn stored_repomd(cache: &Cache, directory: &str) -> Result<Option<Repomd>,
     cache.read(&list, Repomd::parse).await
 }
 
-async fn require_local_packages(cache: &Cache, primary: Fetch) -> Result<(), Failure> {
-    let first_elsewhere = |bytes: &[u8], _: &mut Rules| {
-        let mut first = String::new();
-        each_package(bytes, &mut |it, _| {
-            if first.is_empty() && it.is_elsewhere() {
-                first = it.location.href;
-            }
-        })
-        .ok()?;
-        Some(first.into_bytes())
-    };
-    let list = cache.list(primary).await?;
-    let found = cache.derive(&list, "text/plain", first_elsewhere).await?;
-    if found.info().size == 0 { Ok(()) } else { Err(would_leak_key()) }
-}
-
 /// dnf sends a repository's credentials to every address in its lists. The upstream has signed
 /// those, so a cache cannot change them.
 fn would_leak_key() -> Failure {
     let message = "the upstream places files at another address, to which dnf would send your \
-                   key: use a group that contains this cache";
+                   key, or this list cannot be checked for that: use a group that contains this cache";
     Failure::new(Kind::Denied, message)
 }
 

@@ -8,6 +8,7 @@ use maud::html;
 use sha2::{Digest, Sha256};
 
 use super::Rpm;
+use super::addresses::is_local_package;
 use super::cached::{REPOMD, data_file, is_superseded, repomd};
 use super::entries::Entries;
 use super::repodata::{Entry, Repomd, each_package, split_base};
@@ -223,13 +224,16 @@ impl Contents {
             upstream.each_admitted(selector, &mut |it, text| {
                 // dnf would send its credentials for this group to the other address.
                 let local = split_base(text).map(|it| it.1);
-                allowance.compress(&mut primary, local.as_deref().unwrap_or(text));
-                count += 1;
-                ids.insert(Sha256::digest(&it.checksum.text));
+                let text = local.as_deref().unwrap_or(text);
+                if is_local_package(text) {
+                    allowance.compress(&mut primary, text);
+                    count += 1;
+                    ids.insert(Sha256::digest(&it.checksum.text));
+                }
             })?;
             if let Some(list) = &upstream.filelists {
                 upstream.each(list, &mut |it, text| {
-                    if ids.contains(&Sha256::digest(it.id)) {
+                    if ids.contains(&Sha256::digest(it.id)) && is_local_package(text) {
                         allowance.compress(&mut filelists, text);
                     }
                 })?;

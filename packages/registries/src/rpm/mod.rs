@@ -1,5 +1,6 @@
 //! RPM packages, in the repository format that dnf and zypper read. The details of a version are its epoch.
 
+pub(crate) mod addresses;
 pub(crate) mod cached;
 mod entries;
 pub(crate) mod header;

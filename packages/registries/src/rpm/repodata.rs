@@ -13,7 +13,7 @@ use crate::text::without_bom;
 
 const ELEMENT_MAX: u64 = 32 << 20;
 /// Lists nest five deep. The parser keeps the name of each open element.
-const DEPTH_MAX: usize = 16;
+pub(super) const DEPTH_MAX: usize = 16;
 /// `repomd.xml` has a few kilobytes, and is parsed for many requests.
 const REPOMD_MAX: usize = 256 << 10;
 
@@ -47,8 +47,6 @@ pub(super) struct Element {
     pub(super) text: String,
     #[serde(rename = "@href")]
     pub(super) href: String,
-    #[serde(rename = "@xml:base", alias = "@base")]
-    base: String,
     #[serde(rename = "@type")]
     kind: String,
     #[serde(rename = "@epoch")]
@@ -103,11 +101,6 @@ impl Repomd {
 impl Entry {
     pub(super) fn parse(text: &str) -> io::Result<Self> {
         quick_xml::de::from_str(text).map_err(io::Error::other)
-    }
-
-    /// Whether a client would download it from another address than that of its list.
-    pub(super) fn is_elsewhere(&self) -> bool {
-        !self.location.base.is_empty() || self.location.href.contains("://")
     }
 
     /// The names of the packages that it replaces.
