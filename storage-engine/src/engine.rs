@@ -17,6 +17,7 @@ mod lifecycle;
 mod maintenance;
 pub mod membership;
 mod quotas;
+mod rehearsal;
 mod site;
 #[cfg(test)]
 mod tests;

@@ -16,6 +16,7 @@ use crate::metadata::command::{
     NewUpload, Write,
 };
 use crate::metadata::lifecycle::{ConfigurationRow, HintRow, PurgeRow, StateRow};
+use crate::metadata::rehearsal::{ChangesRow, RehearsalRow, UndoRow};
 use crate::metadata::rows::{
     AttributesRow, AuditRow, BucketRow, CompletionDueRow, CompletionRow, DeletedMemberRow,
     DocumentRow, ExtentRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PackRow, PartRow,
@@ -30,7 +31,7 @@ use crate::model::{BucketEvent, ChangeTimes, FeedState, ReplicaRecord};
 pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 37;
+pub const ROW_KINDS: u8 = 40;
 
 /// A kind of document that the product does not have.
 pub const fn document_kind(name: &'static str, is_sealed: bool) -> DocumentKind {
@@ -66,7 +67,8 @@ fn touched_by(command: Command) -> Touched {
     match command {
         Command::Audited(_, command)
         | Command::Ordered(_, command)
-        | Command::Requested(_, command) => touched_by(*command),
+        | Command::Requested(_, command)
+        | Command::Rehearsed(command) => touched_by(*command),
         Command::RestoreVersion(restore) => touched_by(restore.version.command()),
         Command::Extended(extended) => touched_by(extended.write.command()),
         Command::SetAttribute(set) | Command::ImportAttribute(set) => {
@@ -104,6 +106,7 @@ fn touched_by(command: Command) -> Touched {
         | Command::MoveExtents(_)
         | Command::Pack(_)
         | Command::Tier(..)
+        | Command::Rehearsal(_)
         | Command::Noop
         | Command::FoundCluster(_)
         | Command::ChangeTopology(_)
@@ -171,6 +174,9 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         34 => again::<TierRow>(bytes),
         35 => again::<HeldRow>(bytes),
         36 => again::<DeletedPieceRow>(bytes),
+        37 => again::<RehearsalRow>(bytes),
+        38 => again::<ChangesRow>(bytes),
+        39 => again::<UndoRow>(bytes),
         _ => None,
     }
 }

@@ -49,6 +49,7 @@ mod peers;
 mod planted;
 pub mod ports;
 mod read_gate;
+pub mod rehearsal;
 mod remote;
 pub mod replica;
 mod shadow;

@@ -352,7 +352,7 @@ impl Store {
         mut command: Command,
         small: Vec<SmallShard>,
     ) -> Result<Outcome, MetadataError> {
-        let changed = self.admit_past_fence(&mut command, &small)?;
+        let admitted = self.admit_past_fence(&mut command, &small)?;
         // First, so that no crash leaves a wrong date without the jump that explains it.
         self.save_clock_if_due().await;
         if let Some(requester) = &self.requester
@@ -361,7 +361,7 @@ impl Store {
             command = Command::Requested(Box::new(Requester::clone(requester)), Box::new(command));
         }
         let outcome = self.submit(group, command, small).await?;
-        self.check_fence(&changed).map(|()| outcome)
+        self.confirm_past_fence(&admitted, &outcome).map(|()| outcome)
     }
 
     async fn submit(

@@ -171,6 +171,7 @@ impl From<MetadataError> for Failure {
                 let (status, title) = (StatusCode::CONFLICT, "This site is read-only");
                 return Self::new(status, "standby-site", title, reason.clone());
             }
+            MetadataError::Switching(reason) => return Self::unavailable(reason.clone()),
             MetadataError::Unavailable => {
                 return Self::unavailable(
                     "the server is shutting down, overloaded or electing a leader: try again",

@@ -229,6 +229,7 @@ impl From<MetadataError> for Failure {
             ),
             MetadataError::Unavailable => Self::new(Kind::Unavailable, error.to_string()),
             MetadataError::Fenced(reason) => Self::new(Kind::Denied, reason),
+            MetadataError::Switching(reason) => Self::new(Kind::Unavailable, reason),
             MetadataError::DriveFailed(_) | MetadataError::TooFewDrives(_) => {
                 let message = "the store takes no writes at the moment: see `coffer status`";
                 Self::new(Kind::Unavailable, message).caused_by(error)

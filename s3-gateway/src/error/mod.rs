@@ -21,7 +21,7 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::{InvalidVersionId, VersionId};
 use coffer_types::{InvalidBucketName, InvalidObjectKey};
-use hyper::header::{HeaderMap, HeaderName, HeaderValue};
+use hyper::header::{HeaderMap, HeaderName, HeaderValue, RETRY_AFTER};
 
 pub(crate) use self::body::{BodyFailure, content_sha256_mismatch, too_large};
 pub(crate) use self::code::Code;
@@ -172,6 +172,10 @@ impl From<MetadataError> for Failure {
     fn from(error: MetadataError) -> Self {
         let (code, message) = match &error {
             MetadataError::Fenced(_) => return Self::new(Code::AccessDenied, as_sentence(&error)),
+            MetadataError::Switching(_) => {
+                return Self::new(Code::ServiceUnavailable, as_sentence(&error))
+                    .header(RETRY_AFTER, HeaderValue::from_static("1"));
+            }
             MetadataError::DriveFull => (
                 Code::ServiceUnavailable,
                 "The drive is full: delete objects or add space, then try again.",

@@ -59,6 +59,7 @@ fn object_errors_have_their_codes() {
         (ObjectError::Corrupt, "InternalError", 500),
         (ObjectError::Metadata(MetadataError::DriveFull), "ServiceUnavailable", 503),
         (ObjectError::Metadata(MetadataError::Unavailable), "SlowDown", 503),
+        (ObjectError::Metadata(MetadataError::Switching("why".into())), "ServiceUnavailable", 503),
         (ObjectError::Metadata(MetadataError::Row { table: "t" }), "InternalError", 500),
     ];
     for (error, code, status) in cases {

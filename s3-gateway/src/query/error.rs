@@ -74,6 +74,9 @@ impl From<IamError> for QueryError {
             IamError::Store(DocumentError::Metadata(MetadataError::Fenced(reason))) => {
                 Self::denied(reason)
             }
+            IamError::Store(DocumentError::Metadata(MetadataError::Switching(reason))) => {
+                Self::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", reason)
+            }
             IamError::Busy => unavailable(),
             IamError::Store(cause)
                 if matches!(cause.kind(), ErrorKind::Full | ErrorKind::Unavailable) =>

@@ -9,7 +9,7 @@
 use std::error::Error;
 
 use coffer_types::{Timestamp, telemetry};
-use hyper::header::{ALLOW, HeaderValue};
+use hyper::header::{ALLOW, HeaderValue, RETRY_AFTER};
 use hyper::{Response, StatusCode};
 use s3s::{Body, S3Error, S3ErrorCode};
 
@@ -24,7 +24,9 @@ use crate::request::RequestState;
 impl Failure {
     /// Logs the failure with its cause, if the server is at fault.
     pub(crate) fn log(&self, state: &RequestState) {
-        if state.rate_limited.get().is_some() {
+        // Only a planned pause knows when to try again.
+        let is_planned = self.headers.as_ref().is_some_and(|it| it.contains_key(RETRY_AFTER));
+        if is_planned || state.rate_limited.get().is_some() {
             return;
         }
         let cause = self.source.as_deref().map(|error| error as &dyn Error);

@@ -20,7 +20,6 @@ use crate::metadata::command::LifecycleCommand;
 use crate::metadata::lifecycle::{buckets_with_rules, purges};
 use crate::metadata::query;
 use crate::metadata::rows::{NameRow, Row};
-use crate::store::fence::Changed;
 use crate::store::{Store, is_leader_change};
 
 /// The longest sleep while a bucket has rules. After it the job notices a clock that has jumped, and
@@ -69,8 +68,8 @@ impl Job {
 
     /// Works for a while. Returns how long to sleep; `None` if no bucket has rules.
     async fn turn(&mut self) -> Result<Option<Duration>, MetadataError> {
-        // A standby follows the primary's expirations.
-        if let Err(MetadataError::Fenced(_)) = self.store.check_fence(&Changed::Data) {
+        // A standby follows the primary's expirations, also during a rehearsal.
+        if self.store.has_fence()? {
             return Ok(Some(SLEEP_MAX));
         }
         let clock = self.store.world().clock.clone();
@@ -138,7 +137,7 @@ impl Job {
     }
 
     fn report(&mut self, error: MetadataError) {
-        if matches!(error, MetadataError::Fenced(_)) {
+        if matches!(error, MetadataError::Fenced(_) | MetadataError::Switching(_)) {
             return;
         }
         if !self.store.is_closing() && !is_leader_change(&self.store, &error) {

@@ -8,6 +8,7 @@
 //! In version 1, commands with a storage class or a location lack that field, which is their last.
 //! Version 3 is written for [`Command::Audited`] only: the entry, then the command as in version 2.
 //! Version 4 is written for [`Command::Ordered`] only, and 5 and 6 for [`Command::Requested`].
+//! Version 7 is for [`Command::Rehearsed`].
 
 use coffer_types::{
     AccountId, BucketId, BucketName, ChecksumValue, ExtentId, GroupId, ObjectKey, PartNumber,
@@ -16,12 +17,14 @@ use coffer_types::{
 use serde::{Deserialize, Serialize};
 
 mod bucket_feed;
+mod changed;
 mod drop_up_to;
 mod extras;
 mod lifecycle;
 mod ordered;
 mod outcome;
 mod pack;
+mod rehearsal;
 mod requested;
 mod restore_version;
 mod settings;
@@ -38,6 +41,7 @@ use crate::model::{
 pub(crate) use bucket_feed::RejectedChange;
 pub use bucket_feed::RemoteChange;
 pub(crate) use bucket_feed::{FeedCommand, NewFeed, NewReplica, ReaderChange};
+pub(crate) use changed::Changed;
 pub(crate) use drop_up_to::{DropOnce, DropUpTo};
 pub(crate) use extras::{Encoded, ExtendedWrite, ObjectWrite, WriteExtras};
 pub(crate) use lifecycle::{
@@ -47,6 +51,7 @@ pub(crate) use lifecycle::{
 pub(crate) use ordered::Order;
 pub use outcome::Outcome;
 pub(crate) use pack::{NewMember, NewPack};
+pub(crate) use rehearsal::RehearsalCommand;
 pub use restore_version::STAGING_KEY;
 pub(crate) use restore_version::{RestoreVersion, Restored, staging_key};
 pub(crate) use settings::{BucketSetting, SetAttribute};
@@ -418,6 +423,8 @@ pub enum Command {
     Pack(Box<NewPack>),
     /// Data group: a step in the work of the tier of a storage class.
     Tier(u8, Box<TierCommand>),
+    /// Any group: a rehearsal begins, or is discarded. Since format 6.
+    Rehearsal(RehearsalCommand),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -428,6 +435,10 @@ pub enum Command {
     /// Data group: another command, and whom its events name. It has its own version, too.
     #[serde(skip)]
     Requested(Box<Requester>, Box<Command>),
+    /// Any group: another command, which takes effect only during a rehearsal, and is undone with it.
+    /// It has its own version, too. Since format 6.
+    #[serde(skip)]
+    Rehearsed(Box<Command>),
 }
 
 /// A command that does not decode.
@@ -465,6 +476,7 @@ impl Command {
             }
             Self::Ordered(order, command) => return order.wrap(&command.encode()),
             Self::Requested(requester, command) => return requested::encode(requester, command),
+            Self::Rehearsed(command) => return rehearsal::encode(command),
             plain => crate::encoding::append(plain, buffer(VERSION)),
         };
         bytes.expect("commands hold only what postcard encodes, and at most one entry")
@@ -481,6 +493,7 @@ impl Command {
             VERSION => whole(rest),
             ordered::ORDERED => ordered::decode(rest),
             requested::REQUESTED | requested::BY_FORM => requested::decode(version, rest),
+            rehearsal::REHEARSED => rehearsal::decode(rest),
             AUDITED => {
                 let taken = postcard::take_from_bytes(rest);
                 let (entry, command) = taken.map_err(|_| CommandError::Malformed)?;
@@ -506,9 +519,10 @@ impl Command {
             Self::CopyVersion(copy) => Some(copy.bucket),
             Self::RestoreVersion(restore) => Some(restore.version.place().0),
             Self::WriteBatch(writes) => writes.iter().find_map(Write::adds_to),
-            Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
-                command.writes_to()
-            }
+            Self::Audited(_, command)
+            | Self::Ordered(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => command.writes_to(),
             _ => None,
         }
     }
@@ -519,9 +533,10 @@ impl Command {
             Self::Extended(extended) => {
                 extended.extras.attributes.as_ref().is_some_and(|it| it.has_lock())
             }
-            Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
-                command.implies_lock()
-            }
+            Self::Audited(_, command)
+            | Self::Ordered(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => command.implies_lock(),
             _ => false,
         }
     }
@@ -544,7 +559,10 @@ impl Command {
                 writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
             }
             Self::Extended(extended) => extended.write.new_extents_mut().iter_mut().for_each(visit),
-            Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
+            Self::Audited(_, command)
+            | Self::Ordered(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => {
                 command.each_new_extent(visit);
             }
             _ => {}
@@ -562,9 +580,10 @@ impl Command {
                 }
                 _ => 0,
             },
-            Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
-                command.placeholders()
-            }
+            Self::Audited(_, command)
+            | Self::Ordered(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => command.placeholders(),
             _ => 0,
         }
     }
@@ -580,6 +599,7 @@ impl Command {
             | Self::Collected { .. }
             | Self::MoveExtents(_)
             | Self::Pack(_)
+            | Self::Rehearsal(_)
             | Self::Noop
             | Self::FoundCluster(_)
             | Self::ChangeTopology(_)
@@ -602,9 +622,10 @@ impl Command {
             Self::Lifecycle(command) => command.frees_space(),
             Self::BucketFeed(_, command) => command.frees_space(),
             Self::Tier(_, command) => command.frees_space(),
-            Self::Audited(_, command) | Self::Ordered(_, command) | Self::Requested(_, command) => {
-                command.frees_space()
-            }
+            Self::Audited(_, command)
+            | Self::Ordered(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
             // An empty batch only carries an entry of the audit.
             Self::WriteBatch(writes) => !writes.is_empty() && writes.iter().all(Write::frees_space),

@@ -12,6 +12,7 @@ pub(crate) mod lifecycle;
 mod log;
 pub(crate) mod query;
 pub(crate) mod quota;
+pub(crate) mod rehearsal;
 pub(crate) mod rows;
 pub(crate) mod state_machine;
 pub(crate) mod tables;
@@ -39,6 +40,9 @@ pub enum MetadataError {
     /// The store is a standby site. The text says where to write instead.
     #[error("{0}")]
     Fenced(String),
+    /// The sites are changing roles, and the change can be sent again soon. The text says so.
+    #[error("{0}")]
+    Switching(String),
     /// A command names a group that the store does not have: a bug in the caller.
     #[error("the store has no group {group}")]
     NoGroup {
@@ -87,9 +91,10 @@ impl MetadataError {
         match self {
             Self::DriveFull => ErrorKind::Full,
             Self::Fenced(_) => ErrorKind::Conflict,
-            Self::DriveFailed(_) | Self::TooFewDrives(_) | Self::Unavailable => {
-                ErrorKind::Unavailable
-            }
+            Self::DriveFailed(_)
+            | Self::TooFewDrives(_)
+            | Self::Switching(_)
+            | Self::Unavailable => ErrorKind::Unavailable,
             Self::Index(_) | Self::NoGroup { .. } => ErrorKind::Internal,
             Self::Row { .. } => ErrorKind::Corrupt,
         }

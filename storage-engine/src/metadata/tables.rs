@@ -22,7 +22,7 @@
 //! | `lifecycle_due` | rules, their state and hints: see [`super::lifecycle`]. `t`: see [`super::tier`] |
 //! | `repair` | packs: `p` or, if it is sparse, `s` ‖ extent id; `d` ‖ id of a deleted member |
 //! | `gc` | sequence ‖ extent id |
-//! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint. `p`, `t`: see [`super::cluster`] |
+//! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint. `p`, `t`: see [`super::cluster`]. `u`: see [`super::rehearsal`] |
 //! | `completions` | bucket id ‖ upload |
 //! | `completions_due` | position of the completion |
 //! | `sweeps` | position of the command ‖ position of what is deleted; the latter 0 for a prefix |

@@ -126,7 +126,7 @@ pub(crate) fn check_bytes(
     Ok(())
 }
 
-/// Reads and verifies the parts of open uploads.
+/// Reads and verifies the parts of open uploads, and the versions that a rehearsal has set aside.
 pub(crate) fn check_uploads(
     loaded: &Loaded,
     report: &mut CheckReport,
@@ -136,13 +136,15 @@ pub(crate) fn check_uploads(
     let names = query::bucket_names(&system)?;
     let drives = DrivesBySlot::of(loaded)?;
     views.try_for_each(|(group, view)| {
-        query::open_parts(&names, &view, |part, runs| {
+        let mut check = |name: &str, runs: &[ExtentRun]| {
             if let Err(why) =
                 runs.iter().try_for_each(|run| check_run(&drives, (group, &view), run, report))
             {
-                report.problems.push(format!("{part}: {why}"));
+                report.problems.push(format!("{name}: {why}"));
             }
-        })
+        };
+        query::open_parts(&names, &view, &mut check)?;
+        query::rehearsal_removals(&names, &view, check)
     })
 }
 

@@ -88,12 +88,12 @@ impl Store {
         mut command: Command,
         small: Vec<SmallShard>,
     ) -> Result<Applied, MetadataError> {
-        let changed = self.admit_past_fence(&mut command, &small)?;
+        let admitted = self.admit_past_fence(&mut command, &small)?;
         let applied = match &self.shared.ordered {
             Some(log) => self.propose_ordered(log, group, command, small).await,
             None => self.log().propose(group, command, small, CommandActor::default()).await,
         }?;
-        self.check_fence(&changed).map(|()| applied)
+        self.confirm_past_fence(&admitted, &applied.outcome).map(|()| applied)
     }
 
     /// Writes the shards that a command still lacks, and then submits it.

@@ -4,7 +4,8 @@
 //! that is ordered after the fence is never acknowledged, on any node. All acknowledged changes are
 //! therefore in the feeds once the fence is applied.
 //!
-//! Bytes of the document: a version byte (1), then [`WriteFence`] (postcard).
+//! Bytes of the document: a version byte (1), then [`WriteFence`] (postcard), then the byte of its
+//! [`Mode`] unless that is the ordinary one. Format 5 ignores that byte, and sees an ordinary fence.
 
 use std::sync::atomic::Ordering;
 
@@ -13,14 +14,20 @@ use serde::{Deserialize, Serialize};
 
 use super::Store;
 use crate::extents::large_extents;
-use crate::metadata::command::{FeedCommand, LifecycleCommand, Write};
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
-use crate::metadata::{Command, MetadataError, query};
-use crate::model::kinds::{self, DocumentKind};
+use crate::metadata::{Command, MetadataError, Outcome, query};
+use crate::model::kinds::{self, DocumentKind, Standby};
 use crate::ports::SmallShard;
 
+pub(crate) use crate::metadata::command::Changed;
+
 const VERSION: u8 = 1;
+const SWITCHING: u8 = 1;
+const REHEARSAL: u8 = 2;
+
+/// Why a change fails that has passed the fence before a rehearsal began or ended.
+const ACROSS_REHEARSAL: &str = "this site is in a rehearsal, or has just discarded one";
 
 /// Rejects changes of buckets and objects, and of some documents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +36,13 @@ pub struct WriteFence {
     pub reason: String,
     /// The kinds of document that it covers.
     pub kinds: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Mode {
+    Ordinary,
+    Switching,
+    Rehearsal,
 }
 
 impl WriteFence {
@@ -42,8 +56,26 @@ impl WriteFence {
         crate::encoding::append(self, vec![VERSION]).expect("it has only text")
     }
 
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok()
+    /// The bytes of a fence whose rejections are temporary: [`MetadataError::Switching`].
+    pub fn while_switching(reason: String, kinds: Vec<String>) -> Vec<u8> {
+        [Self { reason, kinds }.encode(), vec![SWITCHING]].concat()
+    }
+
+    /// The bytes of a fence that lets clients make the changes which the end of a rehearsal undoes.
+    /// It rejects these kinds of document, all changes of the primary, imports, restores, rules of
+    /// feeds and expirations. Of a bucket from before the rehearsal, it also rejects the deletion,
+    /// drops, other settings than it has, and the continuation of earlier uploads.
+    pub fn for_rehearsal(reason: String, kinds: Vec<String>) -> Vec<u8> {
+        [Self { reason, kinds }.encode(), vec![REHEARSAL]].concat()
+    }
+
+    fn decode(bytes: &[u8]) -> Option<(Self, Mode)> {
+        match postcard::take_from_bytes(bytes.strip_prefix(&[VERSION])?).ok()? {
+            (fence, []) => Some((fence, Mode::Ordinary)),
+            (fence, [SWITCHING]) => Some((fence, Mode::Switching)),
+            (fence, [REHEARSAL]) => Some((fence, Mode::Rehearsal)),
+            _ => None,
+        }
     }
 }
 
@@ -58,64 +90,15 @@ pub(crate) enum Fencing {
     IsRequired,
 }
 
-/// What a command changes, as far as a fence is concerned.
-pub(crate) enum Changed {
-    /// Only the store's own bookkeeping.
-    Nothing,
-    /// A bucket or an object.
-    Data,
-    /// Documents of these kinds.
-    Documents(Vec<String>),
+/// A command that has passed the first check.
+pub(super) struct Admitted {
+    changed: Changed,
+    is_rehearsed: bool,
 }
 
-impl Changed {
-    fn by(command: &Command) -> Self {
-        match command.innermost() {
-            Command::PutDocument { kind, .. } => Self::Documents(vec![kind.clone()]),
-            Command::WriteBatch(writes) => {
-                let kind_of = |write: &Write| match write {
-                    Write::Document(document) => Some(document.kind.clone()),
-                    _ => None,
-                };
-                writes
-                    .iter()
-                    .map(kind_of)
-                    .collect::<Option<_>>()
-                    .map_or(Self::Data, Self::Documents)
-            }
-            Command::BucketFeed(_, command) => match **command {
-                FeedCommand::Configure { .. }
-                | FeedCommand::Follow { .. }
-                | FeedCommand::FollowExactly { .. } => Self::Data,
-                _ => Self::Nothing,
-            },
-            Command::Lifecycle(
-                LifecycleCommand::Set { .. }
-                | LifecycleCommand::Remove { .. }
-                | LifecycleCommand::Expire(_),
-            )
-            | Command::OpenBucket { .. }
-            | Command::SealBucket { .. }
-            | Command::TakeName { .. }
-            | Command::SetVersioning { .. }
-            | Command::SetBucket { .. }
-            | Command::PutVersion(_)
-            | Command::CopyVersion(_)
-            | Command::RestoreVersion(_)
-            | Command::Extended(_)
-            | Command::DeleteVersion { .. }
-            | Command::DeleteGoverned { .. }
-            | Command::BeginUpload(_)
-            | Command::PutPart(_)
-            | Command::CompleteUpload(_)
-            | Command::DropPrefix { .. }
-            | Command::DropUpTo(_)
-            | Command::DropOnce(_)
-            | Command::SetAttribute(_)
-            | Command::ImportAttribute(_) => Self::Data,
-            _ => Self::Nothing,
-        }
-    }
+/// Whether documents of a kind stay as they are after a rehearsal.
+fn is_local(name: &str) -> bool {
+    DocumentKind::ALL.iter().all(|kind| kind.name() != name || kind.standby() == Standby::Local)
 }
 
 impl Store {
@@ -134,18 +117,41 @@ impl Store {
         self.fencing != Fencing::Applies
     }
 
+    /// Whether the store has a fence of any kind.
+    pub(crate) fn has_fence(&self) -> Result<bool, MetadataError> {
+        Ok(self.fence_document()?.is_some())
+    }
+
     /// Fails if the store has a fence that covers this change.
     pub(crate) fn check_fence(&self, changed: &Changed) -> Result<(), MetadataError> {
-        if matches!(changed, Changed::Nothing) || self.is_unfenced() {
-            return Ok(());
+        self.pass_fence(changed).map(drop)
+    }
+
+    /// The same, and returns whether the change is part of a rehearsal.
+    fn pass_fence(&self, changed: &Changed) -> Result<bool, MetadataError> {
+        if matches!(changed, Changed::Nothing) || self.fencing == Fencing::Passes {
+            return Ok(false);
         }
-        let Some(row) = self.fence_document()? else { return Ok(()) };
-        let fence =
-            WriteFence::decode(&row.bytes).ok_or(MetadataError::Row { table: "documents" })?;
-        match changed {
-            Changed::Documents(kinds) if kinds.iter().all(|it| !fence.kinds.contains(it)) => Ok(()),
-            _ => Err(MetadataError::Fenced(fence.reason)),
+        let Some((fence, mode)) = self.fence()? else { return Ok(false) };
+        let is_rehearsal = mode == Mode::Rehearsal;
+        let (is_rejected, is_rehearsed) = match changed {
+            _ if self.fencing == Fencing::IsRequired => (is_rehearsal, false),
+            Changed::Documents(kinds) => (
+                kinds.iter().any(|kind| fence.kinds.contains(kind)),
+                is_rehearsal && !kinds.iter().all(|kind| is_local(kind)),
+            ),
+            _ => (!is_rehearsal, is_rehearsal),
+        };
+        match mode {
+            _ if !is_rejected => Ok(is_rehearsed),
+            Mode::Switching => Err(MetadataError::Switching(fence.reason)),
+            Mode::Ordinary | Mode::Rehearsal => Err(MetadataError::Fenced(fence.reason)),
         }
+    }
+
+    fn fence(&self) -> Result<Option<(WriteFence, Mode)>, MetadataError> {
+        let Some(row) = self.fence_document()? else { return Ok(None) };
+        WriteFence::decode(&row.bytes).map(Some).ok_or(MetadataError::Row { table: "documents" })
     }
 
     fn fence_document(&self) -> Result<Option<DocumentRow>, MetadataError> {
@@ -162,36 +168,67 @@ impl Store {
         Ok(row)
     }
 
-    /// The first check of a command. Pass the result to [`Self::check_fence`] after its commit.
+    /// The first check of a command, which marks it if it is part of a rehearsal. Pass the result to
+    /// [`Self::confirm_past_fence`] after its commit.
     pub(super) fn admit_past_fence(
         &self,
         command: &mut Command,
         small: &[SmallShard],
-    ) -> Result<Changed, MetadataError> {
+    ) -> Result<Admitted, MetadataError> {
         let changed = Changed::by(command);
         let result = match (self.fencing, &changed) {
-            (Fencing::IsRequired, Changed::Data) if self.fence_document()?.is_none() => {
+            (Fencing::IsRequired, Changed::Data) if !self.has_fence()? => {
                 Err(MetadataError::Fenced("this site is no longer a standby".to_owned()))
             }
-            _ => self.check_fence(&changed),
+            _ => self.pass_fence(&changed),
         };
-        result.inspect_err(|_| {
+        let is_rehearsed = result.inspect_err(|_| {
             // The command is not logged, so nothing else would release its bytes.
             let large = large_extents(command, small);
             drop(self.extents().written(large.iter().map(|new| new.id).collect()));
         })?;
-        Ok(changed)
+        if is_rehearsed {
+            *command = Command::Rehearsed(Box::new(std::mem::replace(command, Command::Noop)));
+        }
+        Ok(Admitted { changed, is_rehearsed })
+    }
+
+    /// The second check.
+    pub(super) fn confirm_past_fence(
+        &self,
+        admitted: &Admitted,
+        outcome: &Outcome,
+    ) -> Result<(), MetadataError> {
+        let is_rehearsed = self.pass_fence(&admitted.changed)?;
+        // After a promotion, the client would take a discarded write for a lasting one.
+        let is_discarded = admitted.is_rehearsed && !is_rehearsed;
+        if !is_discarded && !matches!(outcome, Outcome::Fenced) {
+            return Ok(());
+        }
+        Err(MetadataError::Fenced(match self.fence()? {
+            Some((fence, Mode::Rehearsal)) => fence.reason,
+            _ => ACROSS_REHEARSAL.to_owned(),
+        }))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::WriteFence;
+    use super::{Mode, WriteFence};
 
     #[test]
     fn golden_bytes() {
-        let fence = WriteFence { reason: "r".into(), kinds: vec!["user".into()] };
-        assert_eq!(fence.encode(), b"\x01\x01r\x01\x04user");
-        assert_eq!(WriteFence::decode(&fence.encode()), Some(fence));
+        let (reason, kinds) = (|| "r".to_owned(), || vec!["user".to_owned()]);
+        let fence = WriteFence { reason: reason(), kinds: kinds() };
+        for (bytes, last, mode) in [
+            (fence.encode(), &[][..], Mode::Ordinary),
+            (WriteFence::while_switching(reason(), kinds()), &[1], Mode::Switching),
+            (WriteFence::for_rehearsal(reason(), kinds()), &[2], Mode::Rehearsal),
+        ] {
+            assert_eq!(bytes, [&b"\x01\x01r\x01\x04user"[..], last].concat());
+            assert_eq!(WriteFence::decode(&bytes), Some((fence.clone(), mode)));
+            // As format 5 reads it.
+            assert_eq!(postcard::from_bytes::<WriteFence>(&bytes[1..]).ok(), Some(fence.clone()));
+        }
     }
 }

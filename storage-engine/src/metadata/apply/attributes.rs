@@ -7,7 +7,7 @@ use std::time::Duration;
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
 use super::events::Changed;
-use super::{LogPoint, Tables, key_changed};
+use super::{LogPoint, Tables, key_changed, rehearsal};
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{replicates, times_key};
 use crate::metadata::command::{Encoded, Outcome, SetAttribute, WriteExtras};
@@ -149,13 +149,15 @@ pub(super) fn set(
             }
         }
     }
+    let changed = Changed { bucket, key, seq: position, row: &version };
+    rehearsal::changing(tables, changed)?;
     row.revision = at.index;
     if row.is_empty() {
         tables.remove::<AttributesRow>(&row_key);
     } else {
         write(tables, bucket, &mut settings, &row_key, &row);
     }
-    announce(tables, at, &settings, Changed { bucket, key, seq: position, row: &version }, change)?;
+    announce(tables, at, &settings, changed, change)?;
     key_changed(tables, at, bucket, &settings, key)?;
     Ok(Outcome::AttributesSet(Box::new(row.attributes)))
 }

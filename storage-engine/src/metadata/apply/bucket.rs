@@ -3,7 +3,7 @@
 
 use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
-use super::{LogPoint, Tables, lifecycle, sweep};
+use super::{LogPoint, Tables, lifecycle, rehearsal, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{BucketSetting, Outcome};
 use crate::metadata::rows::{BucketRow, BucketState, LoadRow, NameRow, Route, StatsRow};
@@ -19,6 +19,7 @@ pub(super) fn open(
     if tables.get::<BucketRow>(&key)?.is_some() {
         return Ok(Outcome::NoBucket);
     }
+    rehearsal::opened(tables, bucket);
     tables.put(&key, &BucketRow::new(at.times.clock));
     tables.put(&key, &StatsRow { written: at.index, ..StatsRow::default() });
     Ok(Outcome::Done)

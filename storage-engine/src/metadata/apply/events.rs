@@ -19,9 +19,14 @@ pub(super) struct Changed<'a> {
 }
 
 impl Changed<'_> {
+    /// The key of the times of its attributes.
+    pub(super) fn times_key(self) -> Vec<u8> {
+        times_key(self.bucket, self.key, self.row.name(self.seq).into())
+    }
+
     /// Removes the times of a removed version's attributes.
     pub(super) fn forget_times(self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
-        let key = times_key(self.bucket, self.key, self.row.name(self.seq).into());
+        let key = self.times_key();
         if tables.get::<ChangeTimes>(&key)?.is_some() {
             tables.remove::<ChangeTimes>(&key);
         }

@@ -20,6 +20,7 @@ mod lifecycle;
 mod pack;
 mod quota;
 mod receipt;
+mod rehearsal;
 mod rejected;
 mod replica;
 mod restore;
@@ -40,7 +41,7 @@ use self::upload::abort;
 use self::version::Deletion;
 use super::MetadataError;
 use super::command::{
-    BucketSetting, Command, DocumentWrite, ExtendedWrite, ObjectWrite, Outcome, Write,
+    BucketSetting, Command, DocumentWrite, ExtendedWrite, ObjectWrite, Order, Outcome, Write,
 };
 use super::rows::{BucketRow, BucketState, Row};
 use crate::format::command_header::LogTimes;
@@ -66,9 +67,12 @@ pub(crate) fn apply(
     command: &Command,
     planted: Planted,
 ) -> Result<Outcome, MetadataError> {
-    let mut tables =
-        Tables { tx, planted, deferred_quota: None, cause: Cause::Request, requester: None };
-    change(&mut tables, at, command)
+    let mut tables = Tables::new(tx, planted);
+    if rehearsal::admit(&mut tables, command)? {
+        change(&mut tables, at, command)
+    } else {
+        rehearsal::refuse(&mut tables, at, command)
+    }
 }
 
 /// Opens a bucket whose creation is missing from the log, unless it exists. It is unknown whether
@@ -80,13 +84,7 @@ pub(crate) fn open_lost_bucket(
     bucket: BucketId,
     has_lock: bool,
 ) -> Result<(), MetadataError> {
-    let mut tables = Tables {
-        tx,
-        planted: Planted::default(),
-        deferred_quota: None,
-        cause: Cause::Request,
-        requester: None,
-    };
+    let mut tables = Tables::new(tx, Planted::default());
     if bucket::open(&mut tables, at, bucket)? == Outcome::Done {
         bucket::set_versioning(&mut tables, bucket, Versioning::Enabled)?;
     }
@@ -158,13 +156,22 @@ fn change(
         Command::FoundCluster(first) => Ok(cluster::set_topology(tables, (**first).clone())),
         Command::ChangeTopology(change) => cluster::change_topology(tables, change),
         Command::Orphans(extents) => cluster::orphans(tables, at, extents),
-        Command::Ordered(order, command) => {
-            cluster::record_entry(tables, at, *order, command)?;
-            change(tables, at, command)
-        }
+        Command::Rehearsal(command) => rehearsal::apply(tables, at, *command),
+        Command::Rehearsed(command) => change(tables, at, command),
+        Command::Ordered(order, command) => ordered(tables, at, *order, command),
         Command::Audited(entry, command) => audited(tables, at, entry, command),
         Command::Requested(requester, command) => requested(tables, at, requester, command),
     }
+}
+
+fn ordered(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    order: Order,
+    command: &Command,
+) -> Result<Outcome, MetadataError> {
+    cluster::record_entry(tables, at, order, command)?;
+    change(tables, at, command)
 }
 
 fn requested(
@@ -255,9 +262,16 @@ pub(super) struct Tables<'tx, 'index> {
     cause: Cause,
     /// Whom they name.
     requester: Option<Requester>,
+    /// If the running command is part of a rehearsal, the position at which that began.
+    rehearsed_since: Option<u64>,
 }
 
-impl Tables<'_, '_> {
+impl<'tx, 'index> Tables<'tx, 'index> {
+    fn new(tx: &'tx mut Transaction<'index>, planted: Planted) -> Self {
+        let cause = Cause::Request;
+        Self { tx, planted, deferred_quota: None, cause, requester: None, rehearsed_since: None }
+    }
+
     fn get<R: Row>(&self, key: &[u8]) -> Result<Option<R>, MetadataError> {
         self.tx.get(R::TABLE, key)?.map(|bytes| R::decode(&bytes)).transpose()
     }

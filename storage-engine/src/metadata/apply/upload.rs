@@ -8,7 +8,7 @@ use std::ops::Bound;
 use coffer_types::{BucketId, ObjectKey, Timestamp, UploadId, VersionSeq};
 
 use super::attributes::Extras;
-use super::{LogPoint, Tables, copy, drop, extent, key_changed, quota, sweep};
+use super::{LogPoint, Tables, copy, drop, extent, key_changed, quota, rehearsal, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::apply::version::Change;
 use crate::metadata::command::{Completion, NewPart, NewUpload, Outcome, PartBytes};
@@ -59,6 +59,7 @@ pub(super) fn begin(
     }
     drop::mark_written(tables, new.bucket, &mut settings, &new.key);
     change_stats(tables, new.bucket, |stats| stats.written = at.index)?;
+    rehearsal::begun(tables, at, new.bucket, &new.key);
     let upload = UploadId(at.index);
     let row = UploadRow {
         initiated: at.times.clock,

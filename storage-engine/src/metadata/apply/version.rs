@@ -6,13 +6,14 @@
 //!
 //! A bucket with object lock always has versioning enabled and accepts no drops. So a locked
 //! version could only be removed by its id, which `delete_version` checks, or by an imported null
-//! version, which `admit_import` checks.
+//! version, which `admit_import` checks. Only the end of a rehearsal ignores locks, those of its own
+//! versions.
 
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
 use super::attributes::{self, Extras};
 use super::events::Changed;
-use super::{LogPoint, Tables, drop, extent, key_changed, quota, sweep, tier};
+use super::{LogPoint, Tables, drop, extent, key_changed, quota, rehearsal, sweep, tier};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
@@ -210,6 +211,48 @@ impl<'c> Change<'c> {
         self.finish(tables)
     }
 
+    /// Removes a version of a rehearsal, whatever its lock and without an event.
+    pub(super) fn erase(
+        mut self,
+        tables: &mut Tables<'_, '_>,
+        seq: VersionSeq,
+    ) -> Result<(), MetadataError> {
+        let row = tables.get::<VersionRow>(&self.version_key(seq))?;
+        // One that was dropped is left to its sweep.
+        let Some(row) = row.filter(|_| self.shows(seq.0)) else { return Ok(()) };
+        self.remove(tables, seq, &row)?;
+        show_newest(tables, &mut self)?;
+        self.finish(tables)
+    }
+
+    /// Puts back a version that a rehearsal has removed, without an event. It still holds its bytes.
+    /// The key must have no other version with its id.
+    pub(super) fn reinstate(
+        mut self,
+        tables: &mut Tables<'_, '_>,
+        seq: VersionSeq,
+        row: &VersionRow,
+    ) -> Result<(), MetadataError> {
+        tables.put(&self.version_key(seq), row);
+        if let Some(name) = row.foreign_version {
+            tables.put(&self.alias_key(name), &AliasRow { version: seq });
+        }
+        if row.delete_marker {
+            self.stats.counts.delete_markers += 1;
+        } else {
+            self.stats.counts.versions += 1;
+            self.stats.counts.bytes += row.size;
+            self.stats.saved_bytes += row.saved_bytes();
+        }
+        // `show_newest` removes this row again if the null version is the one to show.
+        let null = if row.null { Some(seq) } else { self.null_version(tables)? };
+        if let Some(version) = null {
+            tables.put(&self.object_key, &NullRow { version });
+        }
+        show_newest(tables, &mut self)?;
+        self.finish(tables)
+    }
+
     /// The value of [`VersionRow::imported`] for a new version.
     fn import_mark(&self, tables: &Tables<'_, '_>, revision: u64) -> Option<u64> {
         if tables.cause == Cause::Replication {
@@ -235,6 +278,7 @@ impl<'c> Change<'c> {
     fn make_room(&mut self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
         drop::mark_written(tables, self.bucket, &mut self.settings, self.key);
         self.stats.written = self.at.index;
+        rehearsal::written(tables, self.at, self.bucket, self.key)?;
         if self.writes_null() {
             return self.remove_null(tables);
         }
@@ -319,9 +363,12 @@ impl<'c> Change<'c> {
         seq: VersionSeq,
         row: &VersionRow,
     ) -> Result<(), MetadataError> {
-        release_bytes(tables, self.at, self.bucket, seq, row)?;
+        let version = Changed { bucket: self.bucket, key: self.key, seq, row };
+        if !rehearsal::keeps_removed(tables, version)? {
+            release_bytes(tables, self.at, self.bucket, seq, row)?;
+        }
         if self.settings.has_attributes {
-            Changed { bucket: self.bucket, key: self.key, seq, row }.forget_times(tables)?;
+            version.forget_times(tables)?;
         }
         self.unlink(tables, seq, row)
     }
@@ -398,7 +445,7 @@ impl<'c> Change<'c> {
         self.current = shown;
     }
 
-    fn finish(self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
+    pub(super) fn finish(self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
         tables.put(&self.bucket.to_bytes(), &self.stats);
         key_changed(tables, self.at, self.bucket, &self.settings, self.key)
     }

@@ -40,12 +40,13 @@ pub(super) fn decode(bytes: &[u8]) -> Result<Command, CommandError> {
 }
 
 impl Command {
-    /// The command without its order, its requester and its audit entry.
+    /// The command without its order, its requester, its audit entry and the mark of a rehearsal.
     pub(crate) fn innermost(&self) -> &Self {
         match self {
-            Self::Ordered(_, command) | Self::Audited(_, command) | Self::Requested(_, command) => {
-                command.innermost()
-            }
+            Self::Ordered(_, command)
+            | Self::Audited(_, command)
+            | Self::Requested(_, command)
+            | Self::Rehearsed(command) => command.innermost(),
             command => command,
         }
     }
@@ -64,7 +65,9 @@ impl Command {
 
     /// Whether it lacks conditions of its own, and relies on a lock in the leader's memory.
     pub(crate) fn needs_leader(&self) -> bool {
-        matches!(self.innermost(), Self::OpenBucket { .. } | Self::SealBucket { .. })
-            || self.document_writes().any(|write| write.expected_revision.is_none())
+        matches!(
+            self.innermost(),
+            Self::OpenBucket { .. } | Self::SealBucket { .. } | Self::Rehearsal(_)
+        ) || self.document_writes().any(|write| write.expected_revision.is_none())
     }
 }

@@ -117,6 +117,8 @@ pub enum Outcome {
     BucketLocked,
     /// The write would take the bucket beyond its quota.
     QuotaExceeded,
+    /// The group is in a rehearsal, which could not undo the command, or the command's rehearsal is over.
+    Fenced,
     /// The outcome of [`super::Command::Lifecycle`].
     Lifecycle(LifecycleOutcome),
     /// The topology after a change, or why that was rejected.
@@ -157,6 +159,7 @@ impl Outcome {
             | Self::LockNeedsVersioning
             | Self::BucketLocked
             | Self::QuotaExceeded
+            | Self::Fenced
             | Self::NoFeed => false,
         }
     }

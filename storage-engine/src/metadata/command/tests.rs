@@ -113,7 +113,7 @@ fn golden_bytes_of_what_has_grown() {
 
 #[test]
 fn newer_and_longer_commands_are_refused() {
-    assert!(matches!(Command::decode(&[7, 0]), Err(CommandError::NewerVersion(7))));
+    assert!(matches!(Command::decode(&[8, 0]), Err(CommandError::NewerVersion(8))));
     assert!(matches!(Command::decode(&[]), Err(CommandError::Malformed)));
     let mut long = Command::Collected { rows: Vec::new() }.encode();
     long.push(0);

@@ -10,6 +10,7 @@ mod lifecycle;
 mod names;
 mod packs;
 mod parts;
+mod rehearsal;
 mod tiers;
 mod versions;
 
@@ -85,6 +86,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
         walk.settings.insert(bucket_of(&key)?, row);
     }
     versions::check(&mut walk)?;
+    rehearsal::check(&mut walk)?;
     aliases::check(&mut walk)?;
     attributes::check(&mut walk)?;
     lifecycle::check(&mut walk)?;

@@ -141,7 +141,7 @@ fn check_shown(
     Ok(())
 }
 
-fn check_bytes(
+pub(super) fn check_bytes(
     walk: &mut Walk<'_>,
     bucket: BucketId,
     key: &ObjectKey,

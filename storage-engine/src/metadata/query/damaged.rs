@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use coffer_types::{BucketId, BucketName, ExtentId};
 
-use super::{bucket_name, get, parts_after, with_prefix};
+use super::{bucket_name, get, parts_after, stored_runs, with_prefix};
 use crate::damage::DamagedVersion;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
+use crate::metadata::rehearsal::{UndoRow, undo_rows};
 use crate::metadata::rows::{
     ExtentRow, ExtentRun, NameRow, Packing, RefRow, Row, UploadRow, VersionRow,
 };
@@ -88,6 +89,23 @@ pub(crate) fn open_parts(
                 &format!("{name}/{key} (part {number} of the open upload {upload})"),
                 &row.extents,
             );
+        }
+    }
+    Ok(())
+}
+
+/// Visits every version that the end of a rehearsal will put back: how reports name it, and its runs.
+pub(crate) fn rehearsal_removals(
+    names: &BucketNames,
+    view: &IndexView,
+    mut visit: impl FnMut(&str, &[ExtentRun]),
+) -> Result<(), MetadataError> {
+    for row in undo_rows(view) {
+        if let (key, UndoRow::Removed { version, .. }) = row? {
+            let version = VersionRow::decode(&version)?;
+            let (bucket, name) = named_version(names, &key, &version)?;
+            let runs = stored_runs(view, bucket, &version)?;
+            visit(&format!("{name} (deleted in a rehearsal)"), &runs);
         }
     }
     Ok(())

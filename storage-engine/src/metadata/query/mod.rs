@@ -24,7 +24,9 @@ use super::tables::{
 use crate::index::{IndexView, Range, TableId};
 use crate::model::{ListBuckets, VersionName};
 
-pub(crate) use damaged::{bucket_names, holders, holders_of_row, named_version, open_parts};
+pub(crate) use damaged::{
+    bucket_names, holders, holders_of_row, named_version, open_parts, rehearsal_removals,
+};
 pub(crate) use objects::list_objects;
 pub(crate) use packs::{has_shards, members, next_pack};
 pub(crate) use parts::{list_parts, parts_after, runs, stored_runs};

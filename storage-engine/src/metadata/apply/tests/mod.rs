@@ -8,6 +8,7 @@ mod locks;
 mod model;
 mod quotas;
 mod receipts;
+mod rehearsals;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -153,6 +153,45 @@ pub(super) fn renumbered(
     Ok(())
 }
 
+/// Whether a version is on its way to or from a tier, or is on the drives for a time.
+pub(super) fn has_work(
+    tables: &Tables<'_, '_>,
+    class: u8,
+    version: &[u8],
+) -> Result<bool, MetadataError> {
+    Ok(class != 0
+        && (tables.get::<QueueRow>(&QueueRow::key(class, Direction::Out, version))?.is_some()
+            || tables.get::<RestoreRow>(&RestoreRow::key(version))?.is_some()))
+}
+
+/// Queues such a version again after it was absent, since the job may have dequeued it meanwhile.
+pub(super) fn resume(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    class: u8,
+    version: &[u8],
+) -> Result<(), MetadataError> {
+    if tables.get::<RestoreRow>(&RestoreRow::key(version))?.is_some() {
+        enqueue_back(tables, at, version)
+    } else {
+        labelled(tables, at, class, version)
+    }
+}
+
+fn enqueue_back(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    version: &[u8],
+) -> Result<(), MetadataError> {
+    // Finding its tiers would mean reading all its parts. The others find nothing to do.
+    for class in TIER_CLASSES {
+        if state(tables, class)?.counts.pieces > 0 {
+            enqueue(tables, at, class, Direction::Back, version)?;
+        }
+    }
+    Ok(())
+}
+
 fn queue_len(counts: &mut TierCounts, direction: Direction) -> &mut u64 {
     match direction {
         Direction::Out => &mut counts.queued,
@@ -204,12 +243,7 @@ fn restore(
     }
     let key = RestoreRow::key(version);
     if tables.get::<RestoreRow>(&key)?.is_none() {
-        // Finding its tiers would mean reading all its parts. The others find nothing to do.
-        for class in TIER_CLASSES {
-            if state(tables, class)?.counts.pieces > 0 {
-                enqueue(tables, at, class, Direction::Back, version)?;
-            }
-        }
+        enqueue_back(tables, at, version)?;
     }
     tables.put(&key, &RestoreRow { until });
     Ok(Outcome::Done)
