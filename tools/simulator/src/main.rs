@@ -37,7 +37,7 @@ struct Arguments {
     /// Runs scenarios instead of random operations: `all`, or some of full, copy-on-write, grow,
     /// rot-drain, catch-up, spanning, outage, retention, backups and clean-stop, separated by commas.
     /// The seed picks one of them. Not part of `all` are feed, replicas, crash, panics,
-    /// drive-index-rot, key-service and tiers.
+    /// drive-index-rot, key-service, tiers and rehearsal.
     #[arg(long, value_parser = scenarios, conflicts_with_all = ["rot", "drives", "places", "until_cuts"])]
     scenario: Option<Scenarios>,
     /// With --scenario: uses the product's own limits, on drives of 100 MiB and more. Much slower.

@@ -93,6 +93,8 @@ pub enum Scenario {
     KeyService,
     /// Versions move to a tier and back, while it fails and other copies of the store use it.
     Tiers,
+    /// Clients change buckets and objects during a rehearsal, which is then discarded.
+    Rehearsal,
 }
 
 impl Scenario {
@@ -136,6 +138,7 @@ impl Scenario {
             Self::Packs => "packs",
             Self::KeyService => "key-service",
             Self::Tiers => "tiers",
+            Self::Rehearsal => "rehearsal",
         }
     }
 
@@ -157,6 +160,7 @@ impl FromStr for Scenario {
             Self::DriveIndexRot,
             Self::KeyService,
             Self::Tiers,
+            Self::Rehearsal,
         ];
         let known = || Self::ALL.into_iter().chain(others);
         let names = || known().map(Self::name).collect::<Vec<_>>().join(", ");

@@ -181,3 +181,14 @@ fn keys_in_a_key_service_survive_rotations_and_outages() {
         assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");
     }
 }
+
+#[test]
+fn a_discarded_rehearsal_leaves_everything_as_it_was() {
+    let reports: Vec<_> = (0..8).map(|seed| play(Scenario::Rehearsal, seed)).collect();
+    for report in &reports {
+        assert_eq!(report.failure, None, "seed {}", report.seed);
+    }
+    for event in ["new bucket undone", "write undone", "removal undone", "attributes undone"] {
+        assert!(reports.iter().any(|it| it.drive_events.contains_key(event)), "no {event:?}");
+    }
+}

@@ -18,6 +18,7 @@ mod ledger;
 mod packs;
 pub(crate) mod panics;
 mod process;
+mod rehearsal;
 mod retention;
 mod rig;
 mod site;
@@ -67,6 +68,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::Packs => packs::small_objects(rig),
         Scenario::KeyService => key_service::rotations_and_outages(rig),
         Scenario::Tiers => tiers::moves_and_faults(rig),
+        Scenario::Rehearsal => rehearsal::discards(rig),
         Scenario::Panics => panics::in_each_job(rig),
     }
 }
