@@ -309,7 +309,7 @@ soak-single-node: toolchain
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
 	$(SOAK) --seeds 0..$(SOAK_FEED_SEEDS) --scenario feed,replicas
-	$(SOAK) --seeds 0..$(SOAK_CRASH_SEEDS) --scenario crash,key-service,tiers
+	$(SOAK) --seeds 0..$(SOAK_CRASH_SEEDS) --scenario crash,key-service,tiers,rehearsal
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 

@@ -45,6 +45,7 @@ const LAYERS: Layers = &[
         "lifecycle",
         "multipart",
         "object",
+        "rehearsal",
         "replica",
         "status",
         "tier",
