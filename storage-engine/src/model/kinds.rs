@@ -127,6 +127,8 @@ kinds! {
     // It has the digest of a root key.
     SITE_PROGRESS     "site-progress"           Sealed  Local    Kept;
     SITE_FENCE        "site-fence"              Plain   Local    Kept;
+    SITE_LEDGER       "site-ledger"             Sealed  Local    Kept;
+    SITE_KEPT         "site-kept"               Sealed  Local    Kept;
     BACKUP            "backup"                  Plain   Local    Kept;
     BACKUP_REMOTE     "backup_remote"           Sealed  Local    Kept;
     BACKUP_LINEAGE    "backup_lineage"          Plain   Local    Kept;
