@@ -1,7 +1,8 @@
 //! Starts, stores, lists and stops jobs.
 //!
 //! In a cluster, jobs run on the leader. The end of its term interrupts them as a restart would, and
-//! the next leader loads the records.
+//! the next leader loads the records. A job fails when its site becomes a standby or a primary, because
+//! the other site may have changed what it was started for.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -45,6 +46,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 const CLOCK_TICK: Duration = Duration::from_millis(2);
 
 const CREATOR_GONE: &str = "it cannot resume, because the credentials that started it were temporary or are no longer valid";
+const ROLE_CHANGED: &str =
+    "the role of this site has changed: start it again at the primary if it is still needed";
 
 /// The work of a job. It returns whether it reached its end, or the error that stopped it.
 pub type Work = Box<dyn FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send>;
@@ -130,7 +133,7 @@ impl Jobs {
     /// Loads the stored records.
     pub fn load(engine: Engine, access: Arc<Access>, world: World) -> Result<Self, DocumentError> {
         let table =
-            Table { jobs: read_records(&engine)?, term: access.task_term(), ..Table::default() };
+            Table { jobs: read_records(&engine)?, term: own_term(&access), ..Table::default() };
         Ok(Self(Arc::new(Shared { engine, access, world, table: Mutex::new(table) })))
     }
 
@@ -191,6 +194,7 @@ impl Jobs {
         drop(table);
         let shared = Arc::clone(&self.0);
         let work = match Delegate::of_job(&shared.access, &shared.world.clock, &job.origin) {
+            _ if shared.access.is_standby() => future::err(ROLE_CHANGED.to_owned()).boxed(),
             Some(creator) => work(creator)(Arc::clone(&job)),
             None => future::err(CREATOR_GONE.to_owned()).boxed(),
         };
@@ -309,10 +313,14 @@ impl Shared {
     async fn run(&self, job: &Job, work: BoxFuture<'static, Result<bool, String>>) {
         // A panic must not leave the job running forever.
         let mut work = pin!(std::panic::AssertUnwindSafe(work).catch_unwind());
+        let began = self.access.task_term();
         let result = loop {
             match future::select(work.as_mut(), self.world.runtime.sleep(SAVE_INTERVAL)).await {
                 Either::Left((result, _)) => break result,
                 Either::Right(_) if self.has_term_ended() => break Ok(Ok(false)),
+                Either::Right(_) if self.access.task_term() != began => {
+                    break Ok(Err(ROLE_CHANGED.to_owned()));
+                }
                 Either::Right(_) => {
                     self.save(job, &job.progress()).await;
                 }
@@ -366,13 +374,13 @@ impl Shared {
 
     /// Whether the calling task was started by a leader that has been replaced.
     fn has_term_ended(&self) -> bool {
-        self.engine.leader_term().map(|term| term.0) != self.access.task_term()
+        self.engine.leader_term().map(|term| term.0) != own_term(&self.access)
     }
 
     /// The table, with the jobs of other leaders.
     fn current_table(&self) -> Result<MutexGuard<'_, Table>, DocumentError> {
         let mut table = self.table();
-        let term = self.access.task_term();
+        let term = own_term(&self.access);
         if table.term < term {
             table.jobs = read_records(&self.engine)?;
             table.term = term;
@@ -436,6 +444,12 @@ impl Table {
         }
         obsolete
     }
+}
+
+/// The term as whose leader the calling task runs. Each site has its own records, so unlike
+/// [`Access::task_term`] it does not count changes of role.
+fn own_term(access: &Access) -> Option<u64> {
+    if access.is_replicated() { LeaderTerm::current().map(|term| term.0) } else { Some(0) }
 }
 
 /// The stored jobs. None of them is still running.
