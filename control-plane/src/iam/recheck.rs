@@ -61,7 +61,7 @@ impl Inner {
     async fn follow(self: Arc<Self>, provider: Arc<Provider>) {
         loop {
             // A provider that fails has its own status.
-            let round = self.access.if_leader(self.recheck_all(&provider));
+            let round = self.if_in_charge(self.recheck_all(&provider));
             let pause = if jobs::step(round).await.is_some() {
                 provider.terms.recheck_interval
             } else {
@@ -70,6 +70,14 @@ impl Inner {
             };
             self.world.runtime.sleep(pause).await;
         }
+    }
+
+    /// Runs work on the leader of a primary. A standby would use up the primary's refresh tokens.
+    async fn if_in_charge<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        if self.access.is_standby() {
+            return None;
+        }
+        self.access.if_leader(work).await
     }
 
     pub(super) async fn recheck_all(self: &Arc<Self>, provider: &Arc<Provider>) {
@@ -114,7 +122,7 @@ impl Inner {
 
     /// Checked for each user: a former leader would use up refresh tokens that it cannot replace.
     async fn recheck_if_leader(self: &Arc<Self>, provider: &Provider, id: UserId) -> Outcome {
-        let result = self.access.if_leader(self.recheck(provider, id)).await;
+        let result = self.if_in_charge(self.recheck(provider, id)).await;
         result.unwrap_or(Ok(Outcome::Skipped)).unwrap_or_else(|error| {
             provider.note_failure(&error, self.world.clock.monotonic());
             Outcome::Failed

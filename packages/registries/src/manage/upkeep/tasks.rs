@@ -45,8 +45,10 @@ async fn follow_list(shared: &Arc<Shared>) {
         let step = Step::begin();
         let latest = shared.access.revision();
         if revision.replace(latest) != Some(latest) {
-            tasks.retain(|_, task| shared.current(&task.repository).is_some());
-            for repository in shared.access.repositories() {
+            // A standby contacts no source, and a promoted site begins with new tasks.
+            let is_primary = !shared.access.is_standby();
+            tasks.retain(|_, task| is_primary && shared.current(&task.repository).is_some());
+            for repository in shared.access.repositories().into_iter().filter(|_| is_primary) {
                 if let Entry::Vacant(entry) = tasks.entry(repository.name.clone())
                     && let Some(task) = start(shared, repository)
                 {
