@@ -9,6 +9,7 @@ mod alerts;
 mod cluster_accounts;
 pub(crate) mod member;
 mod provision;
+mod role_changes;
 pub(crate) mod store_key;
 pub(crate) mod version_file;
 
@@ -58,6 +59,7 @@ use serde::Serialize;
 pub(crate) use self::cluster_accounts::ClusterAccounts;
 use self::member::Member;
 use self::provision::Provisioner;
+pub(crate) use self::role_changes::RoleChanges;
 use crate::backup::Backups;
 use crate::key_service::KeyServiceClient;
 use crate::nodes::ClusterAdmin;
@@ -398,7 +400,8 @@ async fn ensure_accounts(
     }
     // Its other accounts are those of the primary.
     if access.is_standby() {
-        return Ok(valid);
+        let noted = Bootstrap::note_as_standby(engine, &settings.bootstrap_accounts).await;
+        return noted.map(|()| valid).map_err(|error| Failure::from_error(&error));
     }
     Bootstrap::new(access)
         .ensure_accounts(engine, settings.bootstrap_accounts.clone())

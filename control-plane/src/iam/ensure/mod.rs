@@ -2,6 +2,7 @@
 //! names exist. Every step can be repeated, and if a crash interrupts one start, the next one
 //! completes it: accounts are written before their keys, and one command replaces a key.
 
+mod inherited;
 mod user_key;
 
 use std::sync::Arc;
@@ -181,9 +182,7 @@ impl<'a> Bootstrap<'a> {
     ) -> BoxFuture<'a, Result<(), AccessError>> {
         Box::pin(async move {
             let named: Vec<AccountId> = wanted.iter().map(|account| account.id).collect();
-            for account in wanted {
-                self.ensure_account(store, account).await?;
-            }
+            self.open_accounts(store, wanted).await?;
             let directory = self.access.snapshot();
             let stale = directory.keys.values().filter(|key| {
                 key.origin == KeyOrigin::Bootstrap && !named.contains(&key.account.id)
@@ -279,6 +278,15 @@ impl<'a> Bootstrap<'a> {
         if self.access.is_standby() {
             return Ok(());
         }
+        self.revoke_issued_in_any_role(store, key).await
+    }
+
+    /// The same, also at a primary that is handing over.
+    pub(crate) async fn revoke_issued_in_any_role(
+        self,
+        store: &dyn DocumentStore,
+        key: AccessKeyId,
+    ) -> Result<(), AccessError> {
         let (who, directory) = (Who::Key(key), self.access.snapshot());
         let tokens = directory.tokens.values().filter(|token| token.source.who == who);
         let mut puts: Vec<_> = tokens.map(|it| documents::remove(BEARER_TOKEN, it.id)).collect();

@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 
 use super::OpenStore;
 use super::member::Member;
-use super::provision::{self, Provisioner};
+use super::provision::Provisioner;
 
 /// How often a start checks what it waits for.
 const START_INTERVAL: Duration = Duration::from_millis(50);
@@ -168,12 +168,7 @@ impl ClusterAccounts {
 
     async fn apply(&self) -> Result<(), Failure> {
         self.apply_accounts().await?;
-        let failures = self.provisioner.apply(&self.settings.provision).await;
-        if let Some(failure) = failures.iter().find(|failure| failure.is_transient()) {
-            return Err(Failure::from_error(failure));
-        }
-        provision::warn(&failures);
-        Ok(())
+        self.provisioner.apply_or_retry(&self.settings.provision).await
     }
 
     async fn apply_accounts(&self) -> Result<(), Failure> {

@@ -29,6 +29,16 @@ impl Provisioner {
     pub(super) async fn apply(&self, provision: &Provision) -> Vec<ProvisionFailure> {
         provision.apply(&self.changes, &self.iam, &self.buckets, &self.store).await
     }
+
+    /// Fails if a retry may succeed, and otherwise warns of what needs an operator.
+    pub(super) async fn apply_or_retry(&self, provision: &Provision) -> Result<(), Failure> {
+        let failures = self.apply(provision).await;
+        if let Some(failure) = failures.iter().find(|failure| failure.is_transient()) {
+            return Err(Failure::from_error(failure));
+        }
+        warn(&failures);
+        Ok(())
+    }
 }
 
 /// Failures do not stop the server: freeing space or creating a missing policy needs it running.

@@ -25,7 +25,7 @@ use super::{Handlers, console_access, exposed, print_banner};
 use crate::audit_file::{self, AuditFileJob};
 use crate::cli::banner::{RootKeySource, StartupInfo};
 use crate::wiring::store_key::StoreKeyJob;
-use crate::wiring::{ClusterAccounts, OpenStore, version_file};
+use crate::wiring::{ClusterAccounts, OpenStore, RoleChanges, version_file};
 
 pub(super) struct Running {
     store: OpenStore,
@@ -172,6 +172,7 @@ fn spawn_late_jobs(settings: &Settings, store: &OpenStore, jobs: &mut JoinSet<()
     let (own, copy) = (engine.clone(), settings.clone());
     let rotate = move || StoreKeyJob::new(own.clone(), &copy).run();
     jobs.spawn(engine.run_job(JobSpec::every_node("store-key-rotation"), rotate));
+    jobs.spawn(RoleChanges::of(settings, store).run());
     if let Some(accounts) = ClusterAccounts::of(settings, store) {
         jobs.spawn(accounts.run());
     }
