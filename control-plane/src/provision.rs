@@ -131,6 +131,8 @@ impl fmt::Display for Item<'_> {
     }
 }
 
+/// Begins the names of all documents about provisioning.
+pub(crate) const MARKER: &str = "provisioned/";
 /// With an ID, the name of the marker that keeps a start from creating a declared key again.
 pub(crate) const KEY_MARKER: &str = "provisioned/key/";
 
@@ -138,7 +140,7 @@ impl Item<'_> {
     fn marker(self) -> PutDocument {
         let name = match self {
             Self::Key(key) => format!("{KEY_MARKER}{}", key.id),
-            Self::Bucket(_) | Self::User(_) => format!("provisioned/{self}"),
+            Self::Bucket(_) | Self::User(_) => format!("{MARKER}{self}"),
         };
         documents::write(SETTINGS, name, record::encode_settings(&Vec::new()))
     }

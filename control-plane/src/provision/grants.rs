@@ -10,7 +10,7 @@ use std::fmt::Debug;
 use coffer_access::record::{self, SETTINGS};
 use coffer_access::{Attached, DocumentStore, Grant, UserOf, action, documents};
 
-use super::{Item, ProvisionError, ProvisionedUser, Run};
+use super::{Item, MARKER, ProvisionError, ProvisionedUser, Run};
 use crate::{BucketAccess, UserChange, UserInfo};
 
 /// The rejected grants of one user. The format of grants belongs to the management API.
@@ -21,7 +21,7 @@ pub trait RejectedGrants: Debug + Send + Sync {
 }
 
 fn document_name(user: &ProvisionedUser) -> String {
-    format!("provisioned/rejected-grants/{}", Item::User(user))
+    format!("{MARKER}rejected-grants/{}", Item::User(user))
 }
 
 /// Whether the store knows that the user has rejected grants, or that there are none.

@@ -23,7 +23,14 @@ pub(super) async fn remove_periodically(shares: Weak<Inner>) {
     while let Some(inner) = shares.upgrade() {
         let clock = inner.engine.clock_history();
         let step = Step::begin();
-        match inner.access.if_leader(remove_expired(&inner.engine, &clock)).await {
+        let round = async {
+            // A standby follows the primary's removals.
+            if inner.access.is_standby() {
+                return Ok(());
+            }
+            remove_expired(&inner.engine, &clock).await
+        };
+        match inner.access.if_leader(round).await {
             Some(Ok(())) => step.succeed(),
             Some(Err(error)) => {
                 tracing::debug!(%error, "expired share links are removed later");

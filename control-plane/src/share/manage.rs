@@ -103,6 +103,7 @@ impl Shares {
             let inner = &*self.0;
             let creator =
                 Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
+            inner.check_primary()?;
             let bucket = inner.store.bucket(&new.bucket)?;
             inner.authorize_scope(by, &BucketRef::from(&bucket), &new.scope).await?;
             let password_hash = match new.password {
@@ -180,6 +181,7 @@ impl Shares {
                 let (from, account) = ((by.sent, by.headers as _), IamOf(caller.account));
                 inner.access.require(by.principal, from, action::RevokeShare, account)?;
             }
+            inner.check_primary()?;
             let entry = inner.audit_entry(by, action::RevokeShare.name(), &share);
             let entry = Entry { before: share.audit_properties(), ..entry };
             // Unconditional, so that a busy link cannot outrun its revocation; urgent, so that it also

@@ -13,6 +13,11 @@ pub(super) struct Stored {
 }
 
 impl Inner {
+    /// The fence of a standby that was paired by an earlier release does not list this kind.
+    pub(super) fn check_primary(&self) -> Result<(), DocumentError> {
+        Ok(self.engine.check_fence()?)
+    }
+
     pub(super) fn load(&self, id: ShareId) -> Result<Option<Stored>, DocumentError> {
         let document = self.engine.document(SHARE, &id.to_string())?;
         Ok(document.as_ref().and_then(decode))

@@ -50,6 +50,8 @@ impl Shares {
             let stored = self.0.load(ShareId::of(&hash))?;
             let stored = stored.filter(|stored| stored.share.link_hash.ct_eq(&hash).into());
             let share = stored.ok_or(VisitError::Unknown)?.share;
+            // A standby can neither count a use nor revoke the link.
+            self.0.engine.check_fence().map_err(ObjectError::Metadata)?;
             let Resolved { creator, bucket } = self.0.resolve(&share, sent.time)?;
             self.0.check_credential(&share, credential, &sent).await?;
             let headers = as_presigned(headers, share.created_at);

@@ -2,6 +2,7 @@
 //! there. A site remembers which of its root keys the other has, so that a revocation at either
 //! site ends that key at both.
 
+use coffer_access::record::share::{self, SHARE};
 use coffer_access::record::site::SITE_PROGRESS;
 use coffer_access::record::{self, ACCESS_KEY};
 use coffer_access::{AccessKey, DocumentStore, KeyOrigin, KeyTerms, documents};
@@ -10,6 +11,7 @@ use coffer_types::Timestamp;
 
 use super::protocol::{self, Fingerprint, Report, Section, from_text, to_text};
 use super::{Result, SiteError, Sites};
+use crate::Bootstrap;
 use crate::iam::retired_keys;
 
 /// The name of the document with the fingerprint of the root key that the other site has.
@@ -61,8 +63,18 @@ impl Sites {
         let own = own.filter(|it| it.origin == KeyOrigin::Root).ok_or(SiteError::Changed)?;
         let terms = KeyTerms { about: "root key of a paired site".into(), ..KeyTerms::default() };
         let created = if own.created == Timestamp::default() { since } else { own.created };
+        // What is older than an ordinary key does not work with it, and a root key's date may be late.
+        let created = self.first_issued()?.map_or(created, |first| first.min(created));
         put(section, &AccessKey { origin: KeyOrigin::Made, terms, created, ..own.clone() });
         Ok(Some(fingerprint(&own)))
+    }
+
+    /// No temporary key, token or share link is older than this.
+    fn first_issued(&self) -> Result<Option<Timestamp>> {
+        let (links, directory) = (self.engine.documents(SHARE)?, self.store.access.snapshot());
+        let links = links.iter().filter_map(|it| share::decode(&it.bytes).ok());
+        let signing_keys = directory.signing_keys.values().map(|key| key.created);
+        Ok(links.map(|link| link.created_at).chain(signing_keys).min())
     }
 
     /// Remembers that the standby has this root key.
@@ -120,7 +132,7 @@ impl Sites {
         Ok((puts, problem))
     }
 
-    /// Deletes this primary's copy of a root key that the standby has replaced.
+    /// Deletes this primary's copy of a root key that the standby has replaced, with its tokens and links.
     pub(super) async fn revoke_copy(&self, replaced: &Fingerprint) -> Result<()> {
         let is_copy = || {
             let key = self.store.access.key(replaced.id.as_str());
@@ -129,6 +141,9 @@ impl Sites {
         if is_copy() {
             let _changes = self.changes.lock().await;
             if is_copy() {
+                let (bootstrap, engine) =
+                    (Bootstrap::new(&self.store.access), self.engine.urgent());
+                bootstrap.revoke_issued_in_any_role(&engine, replaced.id).await?;
                 self.put_identity(vec![documents::remove(ACCESS_KEY, replaced.id)]).await?;
                 self.reload()?;
             }

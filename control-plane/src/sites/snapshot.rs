@@ -1,7 +1,10 @@
 //! Everything except objects that a standby gets, as sections that are compared by digest.
 
+pub(super) mod translated;
+
 use std::collections::BTreeMap;
 
+use coffer_access::record::share::SHARE;
 use coffer_access::record::{self, ACCESS_KEY, BUCKET_RULES, REPOSITORY_NAME};
 use coffer_access::setting::reports::{Inventories, Logging, Route};
 use coffer_access::{BucketRules, KeyLineage, SettingField};
@@ -25,12 +28,15 @@ pub(super) const BUCKETS: &str = "buckets";
 /// Begins the name of a bucket's section, which has the one item [`SETTINGS`].
 pub(super) const BUCKET: &str = "bucket/";
 pub(super) const SETTINGS: &str = "settings";
-/// A site below this level rejects the section of [`REPOSITORY_NAME`].
-const REPOSITORY_NAME_LEVEL: u32 = 11;
+/// A site below this level rejects the section of [`REPOSITORY_NAME`], and the [`translated`] ones.
+const KINDS_LEVEL: u32 = 11;
+/// No bucket has this id.
+const NO_BUCKET: BucketId = BucketId { epoch: WriterEpoch(0), counter: 0 };
 
 /// All kinds of document that only the primary may change.
 pub(super) fn kinds() -> impl Iterator<Item = DocumentKind> {
-    DocumentKind::ALL.iter().copied().filter(|kind| kind.standby() != Standby::Local)
+    let all = DocumentKind::ALL.iter().copied();
+    all.filter(|kind| matches!(kind.standby(), Standby::Copied | Standby::Adapted))
 }
 
 /// Those that are copied as they are.
@@ -107,10 +113,10 @@ impl Sites {
         let mut root_key = None;
         let peer_level = self.observed().peer.as_ref().map(|peer| peer.level);
         let omits_lineage = peer_level.is_some_and(|level| level < KeyLineage::LEVEL);
-        let omits_names = peer_level.is_some_and(|level| level < REPOSITORY_NAME_LEVEL);
+        let omits_new_kinds = peer_level.is_some_and(|level| level < KINDS_LEVEL);
         let (view, mut sections) = (self.engine.document_view(), Sections::new());
-        for kind in kinds().filter(|kind| *kind != BUCKET_RULES) {
-            if kind == REPOSITORY_NAME && omits_names {
+        for kind in kinds().filter(|kind| ![BUCKET_RULES, SHARE].contains(kind)) {
+            if kind == REPOSITORY_NAME && omits_new_kinds {
                 continue;
             }
             let mut section = Section::new();
@@ -141,6 +147,9 @@ impl Sites {
             buckets.push(bucket);
         }
         sections.insert(BUCKETS.to_owned(), tokens);
+        if !omits_new_kinds {
+            sections.extend(self.translated_sections(site, &buckets)?);
+        }
         let digests: BTreeMap<_, _> =
             sections.iter().map(|(name, it)| (name.clone(), protocol::digest(it))).collect();
         Ok(Snapshot { sections, buckets, root_key, digests })
@@ -166,10 +175,9 @@ impl Sites {
     fn copy_of(&self, bucket: &BucketInfo) -> Result<BucketCopy> {
         let note = self.note(bucket)?;
         let mut rules = BucketRules::clone(&self.store.access.rules_of(bucket.id));
-        let none = BucketId { epoch: WriterEpoch(0), counter: 0 };
         // A report must not go to a later bucket with its destination's name, at either site.
-        self.map_reports(&mut rules, none, |route, found| {
-            (found == route.destination_id).then_some(none)
+        self.map_reports(&mut rules, NO_BUCKET, |route, found| {
+            (found == route.destination_id).then_some(NO_BUCKET)
         });
         // The quota is among the settings that wait.
         let BucketConfiguration { versioning, lock, encryption, lifecycle, quota: _, compression } =

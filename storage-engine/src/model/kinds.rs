@@ -28,6 +28,8 @@ pub enum Standby {
     Copied,
     /// Their contents, which it stores in its own terms. Only the primary may change them.
     Adapted,
+    /// Some of their contents, in addition to its own. Following removes none, and no fence covers them.
+    Merged,
     /// Nothing: each site has its own.
     Local,
 }
@@ -109,41 +111,58 @@ kinds! {
     REPOSITORY_NAME   "repository_name"         Plain   Copied   Kept;
     KEY_DOCUMENTS     "encryption-key"          Sealed  Adapted  Kept;
     BUCKET_RULES      "bucket_rules"            Plain   Adapted  Kept;
+    SHARE             "share"                   Sealed  Adapted  Kept;
+    // These keep what has ended from coming back, so neither site may lose its own.
+    RETIRED_ROOT_KEY  "retired_root_key"        Sealed  Merged   Kept;
+    IMPORT_STATE      "import-state"            Plain   Merged   Kept;
+    // Only the markers of provisioning. The rest is about this site's starts, alerts and backups.
+    SETTINGS          "settings"                Plain   Merged   Kept;
+    // The rules that a standby gets for a bucket include them.
     DELETED_DEFAULT   "deleted-default"         Plain   Local    Kept;
-    RETIRED_ROOT_KEY  "retired_root_key"        Sealed  Local    Kept;
-    // They may have been ended or used since the backup.
+    // Users also sign in at a standby, and a link must work only once. They may have been ended or used
+    // since the backup.
     SESSION           "session"                 Plain   Local    Dropped;
     LINK              "signin_link"             Plain   Local    Dropped;
-    SHARE             "share"                   Sealed  Local    Kept;
+    // It is empty: only its revision counts.
     SHARE_GUARD       "share_guard"             Plain   Local    Kept;
-    SETTINGS          "settings"                Plain   Local    Kept;
+    // Each site has its own names, and renews its own certificate.
     ACME              "acme"                    Sealed  Local    Kept;
+    // Each site has its own audit log.
     AUDIT_HEAD        "audit_head"              Plain   Local    Kept;
+    // The last report may never have arrived, so a promoted site writes its own at once.
     REPORT_STATUS     "report_status"           Plain   Local    Kept;
+    // A job depends on the positions of this site's log.
     JOB               "job"                     Plain   Local    Kept;
-    IMPORT_STATE      "import-state"            Plain   Local    Kept;
+    // This site's half of the pair. Its progress has digests of root keys and configured keys.
     SITE              "site"                    Sealed  Local    Kept;
     SITE_BUCKET       "site-bucket"             Plain   Local    Kept;
-    // It has the digest of a root key.
     SITE_PROGRESS     "site-progress"           Sealed  Local    Kept;
     SITE_FENCE        "site-fence"              Plain   Local    Kept;
     SITE_LEDGER       "site-ledger"             Sealed  Local    Kept;
     SITE_KEPT         "site-kept"               Sealed  Local    Kept;
+    // Two stores must not write to one backup target.
     BACKUP            "backup"                  Plain   Local    Kept;
     BACKUP_REMOTE     "backup_remote"           Sealed  Local    Kept;
     BACKUP_LINEAGE    "backup_lineage"          Plain   Local    Kept;
+    // They describe a restore onto this site's drives.
     RESTORE           "restore"                 Plain   Local    Kept;
     RESTORE_PAUSE     "restore-pause"           Plain   Local    Kept;
     BUCKET_RESTORE    "bucket-restore"          Plain   Local    Kept;
+    // Each site moves its own bytes, and must not remove the other's files.
     TIER              "tier"                    Plain   Local    Kept;
     TIER_BACKUP       "tier-backup"             Plain   Local    Kept;
     TIER_COPY         "tier-copy"               Plain   Local    Kept;
+    // It is empty, and orders this site's changes of encryption keys.
     KEYRING           "encryption-keyring"      Plain   Local    Kept;
-    // The keys in it are encrypted with each other. Backups leave out its handover.
+    // Each site has its own store key. The keys in it are encrypted with each other. Backups leave out
+    // its handover.
     STORE_KEY         "store-key"               Plain   Local    Kept;
     STORE_KEY_NODE    "store-key-node"          Plain   Local    Kept;
+    // The jumps of this site's clock.
     CLOCK             "clock"                   Plain   Local    Kept;
+    // The length of a day, which this site's configuration sets.
     LIFECYCLE         "lifecycle"               Plain   Local    Kept;
+    // It is about this site's drives.
     REBALANCER        "rebalancer"              Plain   Local    Kept;
 }
 

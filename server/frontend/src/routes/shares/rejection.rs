@@ -6,6 +6,7 @@ use coffer_control_plane::share::VisitError;
 use coffer_http_common::zip::ENTRIES_MAX;
 use coffer_s3_gateway::ErrorName;
 use coffer_storage_engine::ErrorKind;
+use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::ObjectError;
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -76,7 +77,8 @@ impl From<VisitError> for Rejection {
                 Self::Conflict
             }
             VisitError::Object(ObjectError::QuotaExceeded) => Self::QuotaExceeded,
-            VisitError::Object(ObjectError::Metadata(MetadataError::Fenced(_))) => Self::Standby,
+            VisitError::Object(ObjectError::Metadata(MetadataError::Fenced(_)))
+            | VisitError::Store(DocumentError::Metadata(MetadataError::Fenced(_))) => Self::Standby,
             VisitError::Object(error) => Self::Storage { kind: error.kind(), source: error.into() },
             VisitError::Store(error) => Self::Storage { kind: error.kind(), source: error.into() },
             other => Self::Visit(other),
