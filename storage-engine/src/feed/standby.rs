@@ -3,6 +3,7 @@
 
 use super::{Backlog, BucketFeed, FeedRules, FeedState, Reader, ReplicationRule};
 use crate::metadata::MetadataError;
+use crate::tier::class;
 
 impl BucketFeed {
     /// The same feed, whose rules and readers include those for the standby site.
@@ -10,6 +11,11 @@ impl BucketFeed {
     pub fn with_standby(mut self) -> Self {
         self.shows_standby = true;
         self
+    }
+
+    /// Whether a reader may have [`Reader::WITH_CLASSES`].
+    pub fn supports_class_changes(&self) -> bool {
+        class::is_supported(&self.store)
     }
 
     /// The reader for the standby site, with its backlog.

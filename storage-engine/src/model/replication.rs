@@ -164,6 +164,8 @@ pub enum EventKind {
     Replicated,
     /// A destination did not accept it.
     ReplicationFailed,
+    /// It got another storage class. Only the reader for a standby site acts on that.
+    ClassChanged,
 }
 
 /// What made a change.

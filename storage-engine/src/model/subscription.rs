@@ -176,6 +176,17 @@ pub struct FeedState {
     pub(crate) retired: Vec<u64>,
 }
 
+impl Reader {
+    /// Ends the `peer` of the reader for a standby site once both sites know changes of class. Adding it
+    /// starts a comparison, which finds the earlier changes.
+    pub const WITH_CLASSES: &str = " with classes";
+
+    /// Whether it needs an event for each change of class.
+    pub(crate) fn follows_classes(&self) -> bool {
+        self.destination.is_standby() && self.peer.ends_with(Self::WITH_CLASSES)
+    }
+}
+
 impl Destination {
     /// The target of the rule that a primary site gives each of its buckets. Users do not see it.
     pub const STANDBY: &str = "coffer-standby-site";

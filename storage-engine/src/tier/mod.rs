@@ -10,6 +10,7 @@
 
 pub(crate) mod backups;
 pub(crate) mod check;
+pub(crate) mod class;
 mod copies;
 pub(crate) mod job;
 pub(crate) mod manage;
@@ -32,6 +33,7 @@ use crate::store::Store;
 pub use crate::model::{RestoreStatus, Tier, TierCounts, TierLocation, TierProblem, TierReadError};
 pub use crate::store::resident::{IsResident, ResidentPrefix, ResidentPrefixes};
 pub use backups::DependentBackups;
+pub use class::STILL_IN_TIER;
 pub use manage::{NewTier, TierChange, TierError};
 pub use restore::{RestoreObject, RestoreOutcome};
 pub use status::{BucketPreview, TierStatus};

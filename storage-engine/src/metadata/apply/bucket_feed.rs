@@ -7,7 +7,7 @@ use coffer_types::{BucketId, ObjectKey};
 
 use super::events::Changed;
 use super::version::Change;
-use super::{LogPoint, Tables, rejected, replica};
+use super::{LogPoint, Tables, lifecycle, rejected, replica};
 use crate::metadata::MetadataError;
 use crate::metadata::bucket_feed::{
     FailureRow, Garbage, HeadRow, event_key, failure_key, garbage, head_key, record_key, state_key,
@@ -45,6 +45,10 @@ pub(super) fn apply(
             let followed = replica::Followed { key, version, change, is_exact };
             return replica::follow(tables, at, bucket, followed);
         }
+        (_, FeedCommand::SetClass { key, position, class }) => {
+            let exists = lifecycle::set_class(tables, at, bucket, key, *position, *class)?;
+            return Ok(if exists { Outcome::Done } else { Outcome::VersionGone });
+        }
         (Some(stored), _) => stored,
         (None, FeedCommand::Configure { feed, .. } | FeedCommand::Listen { feed, .. })
             if tables.open_bucket(bucket)?.is_some() =>
@@ -75,7 +79,8 @@ pub(super) fn apply(
         FeedCommand::Trim { limit } => return feed.trim(tables, *limit),
         FeedCommand::Configure { .. }
         | FeedCommand::Follow { .. }
-        | FeedCommand::FollowExactly { .. } => return Ok(Outcome::NoFeed),
+        | FeedCommand::FollowExactly { .. }
+        | FeedCommand::SetClass { .. } => return Ok(Outcome::NoFeed),
     }
     Ok(feed.save(tables))
 }

@@ -1,6 +1,6 @@
 //! The commands for a bucket's feed, and for the replicas that it receives.
 
-use coffer_types::{AccountId, BucketName, ObjectKey, Timestamp};
+use coffer_types::{AccountId, BucketName, ObjectKey, Timestamp, VersionSeq};
 use serde::{Deserialize, Serialize};
 
 use crate::model::RejectedEvent;
@@ -32,6 +32,8 @@ pub enum FeedCommand {
     /// The same, but it removes no other null version than the named one, keeps later tags, and
     /// can set access data.
     FollowExactly { key: ObjectKey, version: VersionIdentity, change: RemoteChange },
+    /// Gives a version the class that it has at the primary site. In a cluster, it needs level 11.
+    SetClass { key: ObjectKey, position: VersionSeq, class: u8 },
 }
 
 /// A change of a reader.
@@ -100,7 +102,8 @@ impl FeedCommand {
                     | ReaderChange::LeftOut { is_left_out: true, .. }
                     | ReaderChange::Rejected(RejectedChange::Add(_))
             ),
-            Self::Trim { .. } => true,
+            // A full standby needs its tier most.
+            Self::Trim { .. } | Self::SetClass { .. } => true,
             Self::Follow { change, .. } | Self::FollowExactly { change, .. } => {
                 *change == RemoteChange::Removed
             }

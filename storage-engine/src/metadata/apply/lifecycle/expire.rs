@@ -7,8 +7,8 @@
 use coffer_types::{ObjectKey, Timestamp, UploadId, VersionSeq};
 
 use super::hint::Hint;
-use super::{STALE, observed_state};
-use crate::metadata::apply::{LogPoint, Tables, batch, tier};
+use super::{STALE, observed_state, set_class};
+use crate::metadata::apply::{LogPoint, Tables, batch};
 use crate::metadata::command::{Command, Outcome};
 use crate::metadata::command::{ExpiryBatch, KeyVerdict, LifecycleOutcome, Removal};
 use crate::metadata::lifecycle::{DAMAGED, PackedRules, Source, StateRow, attributes_of};
@@ -137,7 +137,12 @@ impl Run<'_> {
             return Ok(false);
         }
         if let RemovalKind::Transition(class) = removal.kind {
-            return self.set_class(tables, key, VersionSeq(removal.position), class);
+            let seq = VersionSeq(removal.position);
+            let exists = set_class(tables, self.at, self.batch.bucket, key, seq, class)?;
+            if exists {
+                self.done.count(removal.kind, 0);
+            }
+            return Ok(exists);
         }
         let Some(Deletion { command, bytes }) = self.deletion(tables, key, removal)? else {
             return Ok(false);
@@ -181,26 +186,6 @@ impl Run<'_> {
         }
         let attributes = attributes_of(&*tables.tx, self.batch.bucket, &self.settings, key, seq)?;
         Ok(attributes.map_or(0, |row| row.revision) == removal.attributes)
-    }
-
-    /// Returns whether the version still exists.
-    fn set_class(
-        &mut self,
-        tables: &mut Tables<'_, '_>,
-        key: &ObjectKey,
-        seq: VersionSeq,
-        class: u8,
-    ) -> Result<bool, MetadataError> {
-        let row_key = version_key(self.batch.bucket, key.as_bytes(), seq);
-        let Some(version) = tables.get::<VersionRow>(&row_key)? else { return Ok(false) };
-        tables.put(&row_key, &VersionRow { class, ..version });
-        tier::transitioned(tables, self.at, self.batch.bucket, class, &row_key)?;
-        let row_key = object_key(self.batch.bucket, key.as_bytes());
-        if let Some(current) = tables.get::<ObjectRow>(&row_key)?.filter(|row| row.version == seq) {
-            tables.put(&row_key, &ObjectRow { class, ..current });
-        }
-        self.done.count(RemovalKind::Transition(class), 0);
-        Ok(true)
     }
 
     /// `None` if the version or upload is no longer what the job saw.

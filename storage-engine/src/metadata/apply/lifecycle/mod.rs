@@ -2,6 +2,7 @@
 //!
 //! The rows are described in [`crate::metadata::lifecycle`].
 
+mod class;
 mod expire;
 mod hint;
 
@@ -19,6 +20,7 @@ use crate::metadata::rows::BucketRow;
 use crate::metadata::tables::LIFECYCLE_DUE;
 use crate::model::{LifecycleProgress, LifecycleRules, RemovalCounts, TrustedClock};
 
+pub(super) use class::set_class;
 pub(super) use hint::key_changed;
 
 const STALE: Outcome = Outcome::Lifecycle(LifecycleOutcome::Stale);
