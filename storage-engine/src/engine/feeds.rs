@@ -10,6 +10,7 @@ use crate::import::{Origin, VersionImport, replica};
 use crate::metadata::MetadataError;
 use crate::object::put::PutObject;
 use crate::object::{ObjectError, VersionId, VersionInfo};
+use crate::tier::class;
 
 impl Engine {
     /// The same engine, for changes whose events name a requester.
@@ -75,5 +76,20 @@ impl Engine {
         keeps_later: bool,
     ) -> BoxFuture<'a, Result<(), ObjectError>> {
         Box::pin(replica::follow(&self.store, bucket, key, version, change, keeps_later))
+    }
+
+    /// Whether [`Self::follow_class`] has an effect. In a cluster, all nodes must be upgraded for that.
+    pub fn supports_class_changes(&self) -> bool {
+        class::is_supported(&self.store)
+    }
+
+    /// Gives a version the class that it has at the primary site.
+    pub fn follow_class<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        info: &'a VersionInfo,
+        wanted: u8,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(class::follow(&self.store, bucket, info, wanted))
     }
 }

@@ -68,9 +68,11 @@ impl Job {
 
     /// Works for a while. Returns how long to sleep; `None` if no bucket has rules.
     async fn turn(&mut self) -> Result<Option<Duration>, MetadataError> {
-        // A standby follows the primary's expirations, also during a rehearsal.
+        // A standby follows the primary's expirations, also during a rehearsal, and takes over as soon
+        // as it is promoted.
         if self.store.has_fence()? {
-            return Ok(Some(SLEEP_MAX));
+            self.memories.clear();
+            return Ok(Some(self.store.limits().look_every));
         }
         let clock = self.store.world().clock.clone();
         let (mut ids, mut has_rules) = (BTreeSet::new(), false);

@@ -30,7 +30,8 @@ impl Changed {
             Command::BucketFeed(_, command) => match **command {
                 FeedCommand::Configure { .. }
                 | FeedCommand::Follow { .. }
-                | FeedCommand::FollowExactly { .. } => Self::Data,
+                | FeedCommand::FollowExactly { .. }
+                | FeedCommand::SetClass { .. } => Self::Data,
                 _ => Self::Nothing,
             },
             Command::Lifecycle(
