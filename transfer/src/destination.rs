@@ -4,8 +4,8 @@ use std::io;
 
 use coffer_connectors::s3::{Read, S3Error, Write};
 use coffer_s3_gateway::replication::protocol::{
-    self, BUCKET_ID, DATE_OF_ID, GREETING, MESSAGE, Message, OBJECT_LOCK, PARAMETER, READY,
-    RECEIVED,
+    self, BUCKET_ID, CLASSES, DATE_OF_ID, GREETING, MESSAGE, Message, OBJECT_LOCK, PARAMETER,
+    READY, RECEIVED,
 };
 use coffer_storage_engine::engine::ByteStream;
 use coffer_storage_engine::feed::FeedReader;
@@ -35,6 +35,8 @@ pub(crate) struct Greeting {
     pub(crate) is_suspended: bool,
     /// Whether it has object lock, if a Coffer store says so.
     pub(crate) has_lock: Option<bool>,
+    /// Whether it is a standby site that follows changes of class.
+    pub(crate) follows_classes: bool,
     /// Why a Coffer store takes no replicas.
     pub(crate) declined: Option<String>,
     /// Changes if a Coffer store's bucket is created again; empty for other stores.
@@ -69,6 +71,7 @@ async fn greet_as(bucket: &SourceBucket, sender: String) -> Result<Greeting, S3E
         },
         is_suspended: root.text("Status") == "Suspended",
         has_lock: header(&document.headers, OBJECT_LOCK).parse().ok(),
+        follows_classes: header(&document.headers, CLASSES) == "true",
         declined: (!matches!(reply, "" | READY)).then(|| reply.to_owned()),
         bucket_id: header(&document.headers, BUCKET_ID).to_owned(),
     })

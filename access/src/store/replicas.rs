@@ -139,6 +139,27 @@ impl Store {
         })
     }
 
+    /// Whether the sender is the other site, and [`Self::follow_class`] has an effect.
+    pub fn follows_classes(&self, receive: &Receive) -> bool {
+        receive.principal().is_site() && self.engine.supports_class_changes()
+    }
+
+    /// Gives a version the class that it has at the primary. No other sender can change a class.
+    pub fn follow_class<'a>(
+        &'a self,
+        receive: &'a Receive,
+        info: &'a VersionInfo,
+        class: u8,
+    ) -> Followed<'a> {
+        Box::pin(async move {
+            if !self.follows_classes(receive) {
+                return Ok(());
+            }
+            let engine = self.changed_by(receive);
+            engine.follow_class(receive.input(), info, class).await
+        })
+    }
+
     fn spare_own_repositories(
         &self,
         receive: &Receive,

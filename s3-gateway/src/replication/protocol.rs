@@ -29,6 +29,8 @@ pub const GREETING: &str = "x-coffer-replication";
 pub const BUCKET_ID: &str = "x-coffer-bucket";
 /// Also beside it, except from older releases: `true` if the bucket has object lock, or `false`.
 pub const OBJECT_LOCK: &str = "x-coffer-object-lock";
+/// Also beside it, from a standby site that obeys [`Hints::class`]: `true`.
+pub const CLASSES: &str = "x-coffer-classes";
 /// The bucket takes replicas from this sender.
 pub const READY: &str = "ready";
 
@@ -64,6 +66,9 @@ pub struct Hints {
     pub offset: u64,
     /// Whether the change comes from a backup, so that a later one must stay.
     pub keeps_later: bool,
+    /// For a standby site: the storage class that the version must have afterwards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub class: Option<u8>,
 }
 
 /// What to do with a version. Each can be repeated.

@@ -22,6 +22,7 @@ use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
     ObjectError, VersionId, VersionInfo, WriteCondition, WriteOptions,
 };
+use coffer_storage_engine::tier::STILL_IN_TIER;
 use coffer_types::{AccountId, ObjectKey, Timestamp};
 use futures::future::BoxFuture;
 use hyper::header::{CONTENT_LENGTH, HeaderMap, HeaderValue};
@@ -55,9 +56,10 @@ pub(crate) fn greet(
     };
     let mut headers = HeaderMap::new();
     if let Some((id, created)) = sender() {
-        let reply = match asked.if_allowed(ReceiveReplicas, BucketRef::from(bucket)) {
+        let allowed = asked.if_allowed(ReceiveReplicas, BucketRef::from(bucket));
+        let reply = match &allowed {
             None => "the target's access key needs coffer:ReceiveReplicas on the bucket",
-            Some(receive) if api.store.has_reader(&receive, id, created) => {
+            Some(receive) if api.store.has_reader(receive, id, created) => {
                 "it is the rule's own bucket, or a restored copy that still has the rule"
             }
             Some(_) => READY,
@@ -66,6 +68,9 @@ pub(crate) fn greet(
         // After a restore, the bucket may lack anything that its sources have sent.
         let began = bucket.created.max(api.sites.restored_at().unwrap_or_default());
         headers.insert(protocol::BUCKET_ID, began.as_millis().into());
+        if allowed.is_some_and(|receive| api.store.follows_classes(&receive)) {
+            headers.insert(protocol::CLASSES, HeaderValue::from_static("true"));
+        }
         if reply == READY {
             let has_lock = if bucket.lock.is_some() { "true" } else { "false" };
             headers.insert(protocol::OBJECT_LOCK, HeaderValue::from_static(has_lock));
@@ -114,6 +119,9 @@ pub(crate) fn respond(
 
         let mut headers = HeaderMap::new();
         if let Some(info) = api.store.find_replica(allowed, &find, version)? {
+            if let Some(class) = receiver.hints.class {
+                api.store.follow_class(allowed, &info, class).await.map_err(explained)?;
+            }
             headers.insert(wire::VERSION_ID, wire::version_header(info.version));
         } else if is_find {
             if let Some(date) = api.store.date_of_id(allowed, &find, version)? {
@@ -369,6 +377,9 @@ fn explained(error: ObjectError) -> Failure {
             "The destination has its own object under this key, which is newer or protected by versioning."
         }
         ObjectError::PreconditionFailed(NEWER_REPLICA) => protocol::HAS_NEWER,
+        ObjectError::PreconditionFailed(STILL_IN_TIER) => {
+            "The version is still coming back from a tier of the destination."
+        }
         other => return other.into(),
     };
     Failure::new(Code::OperationAborted, message)

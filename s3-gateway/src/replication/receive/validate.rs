@@ -40,7 +40,9 @@ pub(super) fn is_valid(message: &Message) -> bool {
                 }
         }
     };
-    is_etag(etag) && is_action && convert::is_printable(message.version.modified)
+    let is_class =
+        message.hints.class.is_none_or(|it| usize::from(it) < storage_class::TAKEN.len());
+    is_etag(etag) && is_action && is_class && convert::is_printable(message.version.modified)
 }
 
 fn is_etag(etag: &str) -> bool {
@@ -117,6 +119,7 @@ mod tests {
             ("a/b", r"a\r\nb"),
             (r#""e""#, r#""""#),
             (r#""class":0"#, r#""class":9"#),
+            (r#""key":"a""#, r#""hints":{"class":9},"key":"a""#),
             (r#""access":null"#, r#""access":[1]"#),
             (":5,", ":18446744073709551615,"),
             (":6}", ":18446744073709551615}"),

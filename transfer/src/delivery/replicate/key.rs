@@ -115,6 +115,10 @@ impl<'a> Run<'a> {
         let mut result = Ok(());
         for version in &state.versions {
             result = result.and(self.update_acl(version).await);
+            // A comparison has corrected it already.
+            if !verifies {
+                result = result.and(self.update_class(version).await);
+            }
         }
         result = self.add_all(&mut state.versions).await.and(result);
         for version in &mut state.versions {
@@ -215,6 +219,7 @@ impl<'a> Run<'a> {
             };
             // Without a time, the version has had no tags since it was written.
             let hints = self.hints(attributes.changed.tags.max(info.modified));
+            let hints = Hints { class: native::class_of(self.remote, info), ..hints };
             let version = VersionIdentity::of(info);
             return Ok(native::call(self.remote, &info.key, version, action, hints).await?.id);
         };
@@ -326,6 +331,19 @@ impl<'a> Run<'a> {
 
     fn may_be_there(&self) -> bool {
         self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed)
+    }
+
+    /// A record has no class, so a standby site is told whenever it may have missed a transition. None
+    /// leads to the standard class, and a new version changes the class of no other.
+    async fn update_class(&self, version: &TrackedVersion) -> Result<()> {
+        let class = native::class_of(self.remote, &version.info);
+        if class.is_some_and(|class| class != 0)
+            && version.remote().is_some()
+            && self.task.scope != Scope::Recent
+        {
+            native::find(self.remote, &version.info).boxed().await?;
+        }
+        Ok(())
     }
 
     async fn update_attributes(&self, version: &mut TrackedVersion) -> Result<()> {

@@ -24,7 +24,8 @@ use coffer_control_plane::feeds::Feeds;
 use coffer_control_plane::targets::Target;
 use coffer_storage_engine::backoff::Backoff;
 use coffer_storage_engine::feed::{
-    BucketEvent, BucketFeedError, Cause, EventKind, EventSubject, FeedRules, Scan, Scope,
+    BucketEvent, BucketFeedError, Cause, EventKind, EventSubject, FeedRules, ReplicationRule, Scan,
+    Scope,
 };
 use coffer_storage_engine::object::VersionId;
 use coffer_types::{BucketName, ObjectKey};
@@ -83,7 +84,7 @@ pub(super) async fn run(
 
 fn task_of(rules: &FeedRules, may_be_there: bool, event: BucketEvent) -> Option<Task> {
     use EventKind::{
-        AccessChanged, Created, MarkerCreated, Removed, Replicated, ReplicationFailed,
+        AccessChanged, ClassChanged, Created, MarkerCreated, Removed, Replicated, ReplicationFailed,
     };
     let EventSubject::Version(change) = event.subject else { return None };
     let is_local = change.cause != Cause::Replication;
@@ -97,6 +98,9 @@ fn task_of(rules: &FeedRules, may_be_there: bool, event: BucketEvent) -> Option<
         Created(_) | MarkerCreated if forwards => Scope::All,
         Created(_) | MarkerCreated => Scope::Replica(change.version.id),
         AccessChanged if !has_new_acl => return None,
+        ClassChanged if !rules.replication.iter().any(ReplicationRule::is_for_standby) => {
+            return None;
+        }
         Replicated | ReplicationFailed => return None,
         Removed if change.version.id == VersionId::Null => Scope::All,
         _ => Scope::Version(change.version.id),

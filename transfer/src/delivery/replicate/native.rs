@@ -27,8 +27,15 @@ pub(super) async fn call(
     Ok(send(&remote.bucket, &message, 0, stream::empty().boxed()).await?)
 }
 
+/// The class that a version's copy must keep having. Only a standby site follows its changes.
+pub(super) fn class_of(remote: &Remote<'_>, info: &VersionInfo) -> Option<u8> {
+    remote.worker.reader.reader.destination.is_standby().then_some(info.class)
+}
+
+/// At a standby site, this also corrects the class.
 pub(super) async fn find(remote: &Remote<'_>, info: &VersionInfo) -> Result<Reply> {
-    call(remote, &info.key, VersionIdentity::of(info), Action::Find, Hints::default()).await
+    let hints = Hints { class: class_of(remote, info), ..Hints::default() };
+    call(remote, &info.key, VersionIdentity::of(info), Action::Find, hints).await
 }
 
 /// Returns the id of the version there. `replaces` is the null version that a client has replaced
@@ -49,7 +56,7 @@ pub(super) async fn add(
     }
     // An empty range cannot be read, so the last byte is always sent.
     let offset = known.received.min(info.size.saturating_sub(1));
-    let hints = Hints { replaces, offset, ..Hints::default() };
+    let hints = Hints { replaces, offset, class: class_of(remote, info), ..Hints::default() };
     let reply = if known.id.is_some() {
         known
     } else if info.is_delete_marker {

@@ -7,6 +7,7 @@ use coffer_connectors::guarded::InvalidRoute;
 use coffer_connectors::s3::{Read, S3Error};
 use coffer_control_plane::feeds::Feeds;
 use coffer_control_plane::targets::Target;
+use coffer_storage_engine::feed::Reader;
 use coffer_types::{BucketName, ObjectKey};
 use hyper::HeaderMap;
 use tokio::sync::Semaphore;
@@ -106,7 +107,7 @@ impl<'a> Remote<'a> {
         self.check_authors(None)?;
         let greeting = match destination::greet(&self.bucket, &self.worker.reader).await {
             Err(S3Error::Rejected(it)) if it.code == "NoSuchBucket" => {
-                self.identify("missing").await?;
+                self.identify("missing", false).await?;
                 return Err(S3Error::Rejected(it).into());
             }
             other => other?,
@@ -122,12 +123,15 @@ impl<'a> Remote<'a> {
         let is_versioned =
             greeting.traits.is_versioned || self.worker.reader.reader.destination.is_standby();
         *lock(&self.traits) = Some(Traits { is_versioned, ..greeting.traits });
-        self.identify(&greeting.bucket_id).await
+        let has_classes =
+            greeting.follows_classes && self.worker.reader.feed.supports_class_changes();
+        self.identify(&greeting.bucket_id, has_classes).await
     }
 
     /// The records say nothing about a bucket at another address, or one that was created again.
-    async fn identify(&self, id: &str) -> Result<()> {
-        let peer = format!("{} {id:.64}", self.url);
+    async fn identify(&self, id: &str, has_classes: bool) -> Result<()> {
+        let classes = if has_classes { Reader::WITH_CLASSES } else { "" };
+        let peer = format!("{} {id:.64}{classes}", self.url);
         if *lock(&self.peer) != peer {
             self.worker.reader.set_peer(peer.clone()).await?;
             *lock(&self.peer) = peer;
