@@ -3,7 +3,7 @@
 use coffer_types::{BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::Alert;
+use crate::{Alert, SiteMember};
 
 /// Gets the overview.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,8 +42,34 @@ pub struct Overview {
     /// Whether any node slows writes down, because index checkpoints are behind.
     #[serde(default)]
     pub writes_slowed: bool,
+    /// The role of this site. Absent unless it is paired with another.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<PairedSite>,
     /// The alerts, most urgent first.
     pub alerts: Vec<Alert>,
+}
+
+/// What every node of a paired site knows about the pair.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct PairedSite {
+    /// The site that responds. Its `error` is only in the status of the pair.
+    pub this: SiteMember,
+    /// Where it reaches the other site.
+    pub other_url: String,
+}
+
+impl PairedSite {
+    /// Whether this site is the primary.
+    pub fn is_primary(&self) -> bool {
+        self.this.role == SiteMember::PRIMARY
+    }
+
+    /// The role and the other site, in words.
+    pub fn summary(&self) -> String {
+        format!("{}, paired with {}", self.this.role_text(), self.other_url)
+    }
 }
 
 /// The state of the process, as `/healthz` names it.

@@ -24,7 +24,7 @@ pub mod tiers;
 
 pub use delivery::{Deliveries, DeliveryStats, StuckEvent};
 pub use import::{ImportError, ImportStats, Imports, Services};
-pub use site::SiteService;
+pub use site::{SiteService, role_name};
 #[doc(hidden)]
 pub use source::listing::parse_for_fuzzing;
 pub use targets::{FailingTarget, TargetHealth, TargetLog};

@@ -4,8 +4,8 @@ use clap::Args;
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, date_time};
 use coffer_mgmt_api::{
-    Alert, Drives, GetOverview, GetScrub, ListDrives, ListNodes, Overview, Scrub, ScrubPass, State,
-    Stored, TierInfo,
+    Alert, Drives, GetOverview, GetScrub, ListDrives, ListNodes, Overview, PairedSite, Scrub,
+    ScrubPass, State, Stored, TierInfo,
 };
 use coffer_types::Timestamp;
 use serde::Serialize;
@@ -29,6 +29,8 @@ struct Status {
     /// Whether all writes are accepted, no damage is known, and everything has its full parity.
     healthy: bool,
     state: State,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    site: Option<PairedSite>,
     #[serde(flatten)]
     drives: Option<Drives>,
     stored: Option<Stored>,
@@ -53,7 +55,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let overview = args.server.call(&GetOverview {})?;
     // In a cluster, only the overview has these of all nodes.
     let Overview { index_verification_percent, writes_slowed, .. } = overview;
-    let Overview { state, stored, backup, certificate_expires_at, alerts, .. } = overview;
+    let Overview { state, site, stored, backup, certificate_expires_at, alerts, .. } = overview;
     let drives = args.server.call(&ListDrives {}).ok();
     let drives = drives.map(|own| Drives { index_verification_percent, writes_slowed, ..own });
     let other_scrubs = drives.as_ref().and_then(|it| it.node.as_deref()).filter(|_| !args.json);
@@ -66,6 +68,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let status = Status {
         healthy,
         state,
+        site,
         drives,
         stored,
         tiers_error: tiers.as_ref().err().map(ToString::to_string),
@@ -89,6 +92,7 @@ fn text(status: Status) -> String {
     };
     let state = format!("{:?}", status.state).to_lowercase();
     let mut fields = vec![("Status", format!("{health} ({state})"))];
+    fields.extend(status.site.map(|site| ("Site", site.summary())));
     let saved = status.stored.as_ref().map_or(0, |stored| stored.compression_saved_bytes);
     fields.extend(status.stored.map(|Stored { buckets, objects, bytes: size, .. }| {
         (
@@ -151,6 +155,7 @@ mod tests {
         let text = text(Status {
             healthy: true,
             state: State::Serving,
+            site: None,
             drives: Some(Drives { index_verification_percent, ..Drives::default() }),
             stored: None,
             backup: None,

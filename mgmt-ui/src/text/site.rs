@@ -31,6 +31,7 @@ texts! {
     site_column = "Site";
     site_address = "Address";
     site_role = "Role";
+    site_summary(role, url) = "Role: {role}, paired with {url}";
     site_this = "This site";
     site_other = "Other site";
     site_contact(time) = "Last contact: {time}";

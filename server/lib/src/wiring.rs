@@ -597,6 +597,7 @@ impl OpenStore {
         let limiter = Arc::clone(&self.access);
         let providers = Arc::clone(&self.access);
         let (listed, sites) = (Arc::clone(&alerts), self.sites.clone());
+        let own_site = self.gateway.s3.sites();
         Vitals {
             providers: Box::new(move || providers.provider_status()),
             registries: Box::new(move || registries.metrics()),
@@ -604,6 +605,7 @@ impl OpenStore {
             bucket_activity: Box::new(move || bucket_activity(&counting, &limiter)),
             audit_file: None,
             site: Box::new(move || sites.led_pair()),
+            site_record: Box::new(move || own_site.site()),
             alerts: Box::new(move || alerts.latest()),
             background_jobs: Box::new(move || running.job_statuses()),
             reports: self.gateway.logs.counters.clone(),

@@ -10,8 +10,8 @@ use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{bytes, count, latency};
 use coffer_mgmt_api::CheckStatus::{Failed, Passed, Warning};
 use coffer_mgmt_api::{
-    Alert, Check, CheckConnection, GetOverview, ListNodes, Nodes, PROBE_SIZES, RunSpeedTest, Speed,
-    State, bundle_parts, bundle_value,
+    Alert, Check, CheckConnection, GetOverview, ListNodes, Nodes, PROBE_SIZES, PairedSite,
+    RunSpeedTest, SiteMember, Speed, State, bundle_parts, bundle_value,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -83,8 +83,8 @@ impl DoctorArgs {
     fn examine(&self, session: &Session) -> Result<Report, Failure> {
         let mut progress = ProgressLine::new();
         let mut report = Report::default();
-        let list = match health(session, &mut report.checks) {
-            Ok(list) => list,
+        let (list, site) = match health(session, &mut report.checks) {
+            Ok(found) => found,
             Err(CallError::Problem(problem)) if problem.code == "InvalidCredentials" => {
                 let detail = format!("it was rejected: either the key is wrong, or {HOST_CHANGED}");
                 return Ok(report.ending_with(Failed.of("Signature", detail)));
@@ -121,12 +121,20 @@ impl DoctorArgs {
         }
         progress.show("checking S3");
         session.clean_up_on_interrupt()?;
-        s3::examine(&session.s3(&self.s3)?, self.speed, &mut report);
+        let client = session.s3(&self.s3)?;
+        if site.as_ref().is_none_or(PairedSite::is_primary) {
+            s3::examine(&client, self.speed, &mut report);
+        } else {
+            s3::examine_reads(&client, self.speed, &mut report);
+        }
         Ok(report)
     }
 }
 
-fn health(session: &Session, checks: &mut Vec<Check>) -> Result<Nodes, CallError> {
+fn health(
+    session: &Session,
+    checks: &mut Vec<Check>,
+) -> Result<(Nodes, Option<PairedSite>), CallError> {
     let overview = session.call(&(), &GetOverview {})?;
     let alerts = &overview.alerts;
     checks.push(match overview.state {
@@ -136,6 +144,11 @@ fn health(session: &Session, checks: &mut Vec<Check>) -> Result<Nodes, CallError
         State::Serving => Passed.of("Health", "the store is healthy"),
         _ => Failed.of("Health", "the store is not healthy: see `coffer status`"),
     });
+    checks.extend(overview.site.iter().map(|site| {
+        let is_settled = site.is_primary() || site.this.role == SiteMember::STANDBY;
+        let status = if is_settled { Passed } else { Warning };
+        status.of("Site", site.summary())
+    }));
     let (shown, rest) =
         if session.json { (alerts.iter().collect(), Vec::new()) } else { alert::fold(alerts) };
     for alert in shown {
@@ -143,7 +156,7 @@ fn health(session: &Session, checks: &mut Vec<Check>) -> Result<Nodes, CallError
         checks.extend(alert::lines(alert).into_iter().map(|line| Warning.of(name, line)));
     }
     checks.extend(rest.into_iter().map(|line| Warning.of("Alert", line)));
-    session.call(&(), &ListNodes::default())
+    Ok((session.call(&(), &ListNodes::default())?, overview.site))
 }
 
 fn management_proxy(session: &Session) -> Result<Vec<Check>, CallError> {

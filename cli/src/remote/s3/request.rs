@@ -29,10 +29,15 @@ impl S3Request {
         Self { method, path: bucket.to_string(), query: String::new(), headers: HeaderMap::new() }
     }
 
+    /// Lists the caller's buckets.
+    pub(crate) fn buckets() -> Self {
+        let (path, query, headers) = Default::default();
+        Self { method: Method::GET, path, query, headers }
+    }
+
     /// For a call of STS, whose body is a form.
     pub(crate) fn form() -> Self {
-        let (path, query, headers) = Default::default();
-        Self { method: Method::POST, path, query, headers }
+        Self { method: Method::POST, ..Self::buckets() }
             .header("content-type", "application/x-www-form-urlencoded")
     }
 

@@ -61,15 +61,17 @@ pub(crate) fn view(overview: Overview, age: Option<AnyView>, sources: Sources) -
         None => state(overview.state, &alerts),
     };
     let load = storage::Load::of(&overview);
-    let Overview { began, start, drive, traffic, stored, backup, scrubbed, .. } = overview;
+    let Overview { began, start, drive, traffic, stored, backup, scrubbed, site, .. } = overview;
     let up = browser::now().as_millis().saturating_sub(began.as_millis());
     let start = start.map(|start| text::last_start(format::count(start.milliseconds)));
+    let site = site.map(|site| text::site_summary(site.this.role_text(), &site.other_url));
     view! {
         <div class="head">
             <div class="grow">
                 <h1>{sentence}</h1>
                 <p class="sub">
                     {text::up(format::lasting(up))}{start.map(|start| (" · ", start))}
+                    {site.map(|site| (" · ", site))}
                 </p>
             </div>
             {age}

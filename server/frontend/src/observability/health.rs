@@ -25,6 +25,7 @@
 mod certificate;
 mod checks;
 mod cluster;
+mod site;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -53,6 +54,7 @@ use self::certificate::CertificateHealth;
 use self::checks::Check;
 use self::cluster::ClusterHealth;
 pub use self::cluster::ClusterVitals;
+pub(crate) use self::site::primary;
 use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
 use crate::http::tls::managed::ManagedCertificate;
@@ -90,6 +92,8 @@ pub struct Vitals {
     pub reports: ReportCounters,
     /// The pair of sites, if there is one and this node is the leader.
     pub site: Box<dyn Fn() -> Option<coffer_mgmt_api::SitePair> + Send + Sync>,
+    /// This site's record of its pair, as far as this node has applied the log.
+    pub site_record: site::ReadRecord,
     /// Totals of the imports.
     pub imports: Box<dyn Fn() -> ImportStats + Send + Sync>,
     /// The state of notifications and replication.
@@ -449,10 +453,6 @@ impl Lifecycle {
         self.vitals.load_full().map(|vitals| vitals.reports.clone())
     }
 
-    pub(crate) fn site(&self) -> Option<coffer_mgmt_api::SitePair> {
-        (self.vitals.load_full()?.site)()
-    }
-
     /// Totals of the imports, once the engine is open.
     pub(crate) fn imports(&self) -> Option<ImportStats> {
         self.vitals.load_full().map(|vitals| (vitals.imports)())
@@ -709,6 +709,7 @@ pub(crate) mod tests {
             reports: ReportCounters::default(),
             imports: Box::new(ImportStats::default),
             site: Box::new(|| None),
+            site_record: Box::new(|| Ok(None)),
             deliveries: Box::new(|| DeliveryActivity {
                 totals: DeliveryStats::default(),
                 destinations: Some(Arc::default()),

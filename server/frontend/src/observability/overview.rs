@@ -94,6 +94,7 @@ impl Overviews {
             certificate_expires_at: health.certificate.as_ref().and_then(|own| own.expires_at),
             index_verification_percent: drives.and_then(|it| it.index_verification_percent),
             writes_slowed: drives.is_some_and(|it| it.writes_slowed),
+            site: self.lifecycle.paired_site(),
             alerts: self.alerts.local(own, &settings),
         }
     }

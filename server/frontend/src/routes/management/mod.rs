@@ -39,7 +39,8 @@ use crate::routes::status_page::{self, Addresses};
 
 /// Paths that are answered under any host name: orchestrators and Prometheus use names of their
 /// own, and these responses contain neither names nor contents of what is stored.
-const OPEN_PATHS: [&str; 5] = ["/livez", "/readyz", "/healthz", "/can-stop", "/metrics"];
+const OPEN_PATHS: [&str; 6] =
+    ["/livez", "/readyz", "/primary", "/healthz", "/can-stop", "/metrics"];
 
 /// Headers of every response, so that no other page can load it, show it in a frame, or learn the
 /// address that a user comes from.
@@ -188,6 +189,7 @@ impl<F: Backend> ManagementHandler<F> {
                 .unwrap_or_else(|| status_page::respond(&self.lifecycle.health(), &self.addresses)),
             "/livez" => health::live(&self.lifecycle),
             "/readyz" => health::ready(&self.lifecycle),
+            "/primary" => health::primary(&self.lifecycle),
             "/healthz" => health::health(&self.lifecycle),
             "/can-stop" => health::can_stop(&self.lifecycle),
             "/metrics" => self.metrics.response(),

@@ -283,6 +283,7 @@ impl<F: Backend> S3Handler<F> {
             _ if of_minio.is_some() => self.minio_probe(request, name),
             "live" => Some(health::live(&self.lifecycle)),
             "ready" => Some(health::ready(&self.lifecycle)),
+            "primary" => Some(health::primary(&self.lifecycle)),
             "health" => Some(monitoring::health(&self.lifecycle, has_details())),
             "can-stop" => Some(monitoring::can_stop(&self.lifecycle, has_details())),
             "metrics" => Some(monitoring::metrics(&self.metrics, authorize(Details::Metrics))),
