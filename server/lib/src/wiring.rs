@@ -206,7 +206,7 @@ fn assemble(
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     Ok(OpenStore {
         deliveries: Deliveries::new(gateway.s3.feeds(), system_world(), gateway.s3.region()),
-        sites: SiteService::new(gateway.s3.sites(), system_world()),
+        sites: site_service(&gateway.s3, settings)?,
         imports,
         engine,
         gateway,
@@ -227,6 +227,12 @@ fn assemble(
         report,
         took: begun.elapsed(),
     })
+}
+
+fn site_service(s3: &S3Gateway, settings: &Settings) -> Result<SiteService, Failure> {
+    let sites = s3.sites();
+    sites.set_configuration(settings.paired_values()?);
+    Ok(SiteService::new(sites, system_world()))
 }
 
 /// Connects the directory and the OAuth providers to `access`.

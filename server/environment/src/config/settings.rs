@@ -16,6 +16,7 @@ use super::buckets::BucketSettings;
 use super::cluster::ClusterSettings;
 use super::mail::MailSettings;
 use super::oauth::OAuthSettings;
+use super::paired::PairedTexts;
 use super::sso::SsoSettings;
 
 /// Certificate and key of the listeners.
@@ -173,6 +174,8 @@ pub struct Settings {
     pub scrub_every: Option<Duration>,
     /// Each setting as it was written, and where. No secret is among them.
     pub shown: Vec<coffer_mgmt_api::Setting>,
+    /// The source of [`Self::paired_values`].
+    pub paired: PairedTexts,
     /// Accounts to create at startup.
     pub bootstrap_accounts: Vec<BootstrapAccount>,
     /// Buckets, users and access keys to create once.

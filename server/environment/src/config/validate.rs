@@ -23,6 +23,7 @@ use super::env::SecretVariables;
 use super::error::{LOG_LEVELS, ValueError};
 use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
+use super::paired::PairedTexts;
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::sso::SsoSettings;
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
@@ -98,6 +99,7 @@ pub(super) fn settings(
         backup: BackupSettings::of(&mut layers),
         scrub_every: layers.value("scrub.every", scrub_every),
         shown: shown::all(&layers),
+        paired: PairedTexts::of(&layers),
     };
     check_distinct_ports(&mut layers, &settings);
     warnings.extend(patterns::warnings(&layers));

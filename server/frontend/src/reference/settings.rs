@@ -12,7 +12,8 @@ const INTRODUCTION: &str = "\
 Each setting is a key of `coffer.toml` and an environment variable; some are also flags of
 `coffer serve`. Flags override variables, and variables override the file. In a variable, a list is
 separated by commas. The [configuration guide](../operations/settings.md) explains the syntax of sizes and
-durations.";
+durations. A primary and its [standby](../operations/standby.md) compare the settings that are marked
+**Same at both sites**, and their accounts.";
 
 #[test]
 fn the_settings_reference_is_current() {
@@ -30,12 +31,13 @@ fn the_settings_reference_is_current() {
         }
         assert!(!setting.about.is_empty() && !setting.details.is_empty(), "{}", setting.key);
         let list = if setting.list { " (a list)" } else { "" };
+        let paired = if setting.must_agree() { " **Same at both sites.**" } else { "" };
         lines.push(row(&[
             &code(setting.key),
             &code(&setting.variable()),
             &code(setting.flag.unwrap_or_default()),
             &code(setting.default),
-            &format!("{}{list}. {}", setting.about, setting.details),
+            &format!("{}{list}. {}{paired}", setting.about, setting.details),
         ]));
     }
     let accounts = format!(
