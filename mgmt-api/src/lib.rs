@@ -54,6 +54,8 @@ mod share;
 #[cfg(feature = "signature")]
 pub mod signature;
 mod site;
+mod site_put_back;
+mod site_verification;
 mod sso;
 mod table;
 mod targets;
@@ -101,6 +103,8 @@ pub use session::*;
 pub use setting::*;
 pub use share::*;
 pub use site::*;
+pub use site_put_back::*;
+pub use site_verification::*;
 pub use sso::*;
 #[cfg(feature = "openapi")]
 pub use table::openapi_document;

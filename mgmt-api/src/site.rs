@@ -34,9 +34,32 @@ pub struct PairSite {
 pub struct PromoteSite {
     /// Do so without the primary, and without what that has not sent.
     pub force: bool,
-    /// How long the primary may reject writes while it sends its backlog: 1 to 86,400, by default 300.
+    /// How long the primary has for sending its backlog: 1 to 86,400, by default 300.
     pub timeout_seconds: Option<u32>,
+    /// Discard the writes of a rehearsal first. Without this, a site that rehearses is not promoted.
+    pub end_rehearsal: bool,
 }
+
+/// Ends a conflict by making this site the primary. The other moves what only it has into a kept bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ResolveSite {
+    /// The ID of the conflict in the status.
+    pub conflict: String,
+}
+
+/// Makes this standby accept writes, which the end of the rehearsal discards.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct BeginRehearsal {}
+
+/// Begins to discard the writes of a rehearsal. The status shows when this site is a standby again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct EndRehearsal {}
 
 /// Ends the pair at this site, which from then on accepts writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,6 +106,42 @@ pub struct SitePair {
     pub failed_keys: u64,
     /// Some of them. Only the primary lists them, and only to callers with `coffer:ManageSite`.
     pub failures: Vec<SiteFailure>,
+    /// Present while neither site follows the other, and an operator has to choose one.
+    pub conflict: Option<SiteConflict>,
+    /// The settings of the configuration that matter to clients, and differ between the sites.
+    pub different_settings: Vec<String>,
+    /// What a rehearsal at this site has changed. Only callers with `coffer:ManageSite` get it.
+    pub rehearsal: Vec<RehearsedBucket>,
+}
+
+/// Two histories of which neither extends the other.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct SiteConflict {
+    /// Identifies the other site's history. Absent until that site has responded.
+    pub id: Option<String>,
+    /// When the last change in this site's history was accepted.
+    pub changed_here: Option<Timestamp>,
+    /// The same for the other site.
+    pub changed_there: Option<Timestamp>,
+}
+
+/// What a rehearsal has changed in a bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct RehearsedBucket {
+    /// Its name.
+    pub name: BucketName,
+    /// Whether it was created in the rehearsal.
+    pub is_new: bool,
+    /// The versions that were written, and will go.
+    pub written: u64,
+    /// The earlier versions that were deleted or overwritten, and will return.
+    pub removed: u64,
+    /// The earlier versions whose tags, locks or ACLs were changed.
+    pub changed: u64,
 }
 
 /// One site of a pair.
@@ -92,8 +151,8 @@ pub struct SitePair {
 pub struct SiteMember {
     /// Where the other site reaches it.
     pub url: String,
-    /// `primary`, `standby`, `handingOver`, `takingOver`, `promoting`, `rejoining`, `restored` or
-    /// `unknown`. Only a primary accepts writes. Later releases may add roles.
+    /// `primary`, `standby`, `handingOver`, `takingOver`, `promoting`, `rejoining`, `restored`,
+    /// `diverged`, `rehearsing`, `discarding` or `unknown`. Only a primary keeps writes. Later releases may add roles.
     pub role: String,
     /// Why its last attempt to reach or update the other site failed.
     pub error: Option<String>,
@@ -126,6 +185,10 @@ impl SiteMember {
     pub const PRIMARY: &str = "primary";
     /// The role that follows it.
     pub const STANDBY: &str = "standby";
+    /// The role of a standby that accepts writes, and will discard them.
+    pub const REHEARSING: &str = "rehearsing";
+    /// The role that discards them.
+    pub const DISCARDING: &str = "discarding";
 
     /// Its role in words.
     pub fn role_text(&self) -> &str {
@@ -135,6 +198,7 @@ impl SiteMember {
             "promoting" => "being promoted",
             "rejoining" => "becoming the standby",
             "restored" => "restored from a backup",
+            Self::DISCARDING => "discarding a rehearsal",
             other => other,
         }
     }

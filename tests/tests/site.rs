@@ -35,6 +35,11 @@ fn credentials() {
 }
 
 #[test]
+fn operating() {
+    site_script("operating.py").passes(3, LIMIT);
+}
+
+#[test]
 fn drill_with_two_servers() {
     drill("Drill.test_two_servers");
 }

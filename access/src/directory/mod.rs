@@ -61,7 +61,7 @@ pub struct Access {
     directory: ArcSwap<Directory>,
     /// How often the directory was replaced.
     revision: AtomicU64,
-    /// How often this store has become a standby, or has ceased to be one.
+    /// How often this site has got another role.
     role_changes: AtomicU64,
     /// The day, counted from 1970, so that noting the use of a key reads no clock. It is 0 until
     /// `Iam` set it.
@@ -233,8 +233,8 @@ impl Access {
     }
 
     fn publish(&self, directory: Directory) {
-        let is_standby = directory.is_standby();
-        if self.directory.swap(Arc::new(directory)).is_standby() != is_standby {
+        let role = directory.site_role();
+        if self.directory.swap(Arc::new(directory)).site_role() != role {
             self.role_changes.fetch_add(1, Ordering::Release);
         }
         self.revision.fetch_add(1, Ordering::Release);

@@ -8,15 +8,16 @@ use crate::model::secret::Secret;
 use crate::model::site::SiteRole;
 
 impl Access {
-    /// Whether this site is paired, and does not accept writes. Work that writes by itself waits.
+    /// Whether this site is paired, and not the primary. Work that writes or sends by itself waits.
     pub fn is_standby(&self) -> bool {
-        self.glance().is_standby()
+        self.glance().site_role() != SiteRole::Primary
     }
 }
 
 impl Directory {
-    pub(super) fn is_standby(&self) -> bool {
-        self.site.as_ref().is_some_and(|site| site.role != SiteRole::Primary)
+    /// A store without a pair is like a primary.
+    pub(super) fn site_role(&self) -> SiteRole {
+        self.site.as_ref().map_or(SiteRole::Primary, |site| site.role)
     }
 
     /// The key of the pair, if it has this id. It is not among the keys, so that no session, link or

@@ -10,10 +10,13 @@ use super::target::Target;
 /// ```text
 /// Primary ─► HandingOver ─► Rejoining ─► Standby ─► TakingOver ─► Promoting ─► Primary
 ///    └── the other was forced ──┘           └────── forced ──────────┘
+///
+/// Standby ─► Rehearsing ─► Discarding ─► Standby
+/// any ─► Diverged ─► Promoting if an operator chooses this site, and otherwise Rejoining
 /// ```
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum SiteRole {
-    /// It accepts writes, and sends them. In no other role does a site accept writes.
+    /// It accepts writes, and sends them. In no other role does a site keep what clients write.
     Primary,
     /// It sends its backlog, because the standby has asked to take over.
     HandingOver,
@@ -27,6 +30,12 @@ pub enum SiteRole {
     Promoting,
     /// It was restored from a backup, so it neither sends nor receives.
     Restored,
+    /// Its history conflicts with the other site's, so it neither sends nor receives.
+    Diverged,
+    /// It accepts writes that it will discard, and receives only users, keys and permissions.
+    Rehearsing,
+    /// It discards the writes of a rehearsal.
+    Discarding,
 }
 
 impl SiteRole {
@@ -39,6 +48,11 @@ impl SiteRole {
     pub fn receives(self) -> bool {
         matches!(self, Self::Standby | Self::TakingOver)
     }
+
+    /// Whether its buckets may have the writes of a rehearsal.
+    pub fn rehearses(self) -> bool {
+        matches!(self, Self::Rehearsing | Self::Discarding)
+    }
 }
 
 /// This site's record of its pair.
@@ -48,7 +62,7 @@ pub struct Site {
     pub role: SiteRole,
     /// Since when.
     pub since: Timestamp,
-    /// Counts the promotions. Of two sites that lead, the one with the lower epoch gives way.
+    /// Counts the promotions.
     pub epoch: u64,
     /// Counts its changes of role, which lets the other site ignore a late message.
     pub serial: u64,

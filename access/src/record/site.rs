@@ -1,8 +1,8 @@
 //! `site`, named `pair`, encrypted, version 1: the fields of [`Site`], with the other site as the
 //! bytes of a `target` record, which has versions of its own.
 //!
-//! `site-bucket` is what a site remembers about a bucket, by its name, and `site-progress` what the other
-//! site has. Both are JSON.
+//! `site-bucket` is what a site remembers about a bucket, by its name, and `site-progress` the history of the
+//! pair and what the other site has. Both are JSON.
 
 use coffer_types::{AccessKeyId, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,9 @@ use super::RecordError;
 use super::target::{decode_target, encode_target};
 use crate::model::site::{Site, SiteRole};
 
-pub use coffer_storage_engine::documents::kinds::{SITE, SITE_BUCKET, SITE_PROGRESS};
+pub use coffer_storage_engine::documents::kinds::{
+    SITE, SITE_BUCKET, SITE_KEPT, SITE_LEDGER, SITE_PROGRESS,
+};
 
 /// The name of the only [`SITE`].
 pub const PAIR: &str = "pair";

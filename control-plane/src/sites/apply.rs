@@ -15,30 +15,50 @@ use coffer_types::{BucketName, UserId};
 use super::buckets::BucketNote;
 use super::protocol::{Report, Section, Sections, digest, from_text};
 use super::snapshot::{BUCKET, BUCKETS, BucketCopy, SETTINGS, copied, is_for_standby, takes};
-use super::{Result, Site, SiteError, Sites};
+use super::{History, Result, Site, SiteError, Sites};
 
 /// The bytes of the documents of one command, unless a single one is larger.
 const BATCH_BYTES: usize = 32 << 10;
+
+fn parse_bucket(name: &str, section: &Section) -> Result<(BucketName, BucketCopy)> {
+    let name = name.strip_prefix(BUCKET).and_then(|name| BucketName::parse(name).ok());
+    let copy = section.get(SETTINGS).and_then(|json| serde_json::from_str(json).ok());
+    name.zip(copy).ok_or(SiteError::Malformed)
+}
 
 impl Sites {
     /// Returns why sections of buckets were not applied. Those hold up neither each other nor users
     /// and keys, which come first.
     pub(super) async fn apply(&self, from: &Report, sections: Sections) -> Result<Vec<String>> {
         let _changes = self.changes.lock().await;
-        let site = self.site()?.ok_or(SiteError::NotPaired)?;
+        let (site, history) = self.site_with_history()?.ok_or(SiteError::NotPaired)?;
+        let (primary, tip) = (&from.standing, from.standing.history.tip());
         let takes_all = sections.keys().all(|name| takes(site.role, name));
-        if !(takes_all && from.role.leads() && from.epoch == site.epoch) {
+        if !(takes_all
+            && primary.role.leads()
+            && primary.epoch == site.epoch
+            && history.anchor() == tip)
+        {
             return Err(SiteError::Rejected("this site is not the sender's standby".to_owned()));
         }
         if site.has_diverged {
             self.list_differences(&site, &sections).await?;
+        }
+        if history.gave_way_to.is_some() {
+            // The primary sends settings only after it has merged this site's revocations.
+            let adopt = |_: &mut Site, history: &mut History| {
+                history.adopt(&primary.history);
+                Ok(())
+            };
+            self.update(None, Vec::new(), adopt).await?;
         }
         self.applied().retain(|name, _| !sections.contains_key(name));
         let stored = self.apply_documents(from, &sections).await;
         self.reload()?;
         let (mut key_problem, mut problems, mut has_buckets) = (stored?, Vec::new(), true);
         // All buckets exist before any gets its reports, which name other buckets.
-        for (name, section) in sections.iter().filter(|(name, _)| name.starts_with(BUCKET)) {
+        let is_created = |name: &str| name.starts_with(BUCKET) && site.role.receives();
+        for (name, section) in sections.iter().filter(|(name, _)| is_created(name)) {
             // The next loop meets an error again, and reports it.
             has_buckets &= self.ensure_bucket(name, section).await.is_ok();
         }
@@ -48,7 +68,8 @@ impl Sites {
         for (name, section) in &sections {
             let result = match name.as_str() {
                 BUCKETS => self.remove_other_buckets(&site, section).await,
-                _ if name.starts_with(BUCKET) => self.apply_bucket(name, section).await,
+                _ if is_created(name) => self.apply_bucket(name, section).await,
+                _ if name.starts_with(BUCKET) => self.apply_in_rehearsal(name, section).await,
                 kind if kind == ACCESS_KEY.name() => key_problem.take().map_or(Ok(()), Err),
                 kind if copied().chain([KEY_DOCUMENTS]).any(|it| it.name() == kind) => Ok(()),
                 _ => Err(SiteError::Malformed),
@@ -58,7 +79,8 @@ impl Sites {
                 Err(error) => problems.push(format!("{name}: {error}")),
             }
         }
-        self.reload().map(|()| problems)
+        self.reload()?;
+        self.stamp_changes(tip.position).await.map(|()| problems)
     }
 
     /// Removals come first, so that a revocation takes effect even if the rest fails. Accounts go
@@ -204,10 +226,7 @@ impl Sites {
         name: &str,
         section: &Section,
     ) -> Result<(BucketInfo, BucketCopy)> {
-        let name = name.strip_prefix(BUCKET).and_then(|name| BucketName::parse(name).ok());
-        let copy =
-            section.get(SETTINGS).and_then(|json| serde_json::from_str::<BucketCopy>(json).ok());
-        let (name, copy) = name.zip(copy).ok_or(SiteError::Malformed)?;
+        let (name, copy) = parse_bucket(name, section)?;
         match self.engine.bucket(&name) {
             Ok(own) if self.note(&own)?.token == copy.token => return Ok((own, copy)),
             Ok(earlier) => match self.remove_bucket(&earlier).await {
@@ -231,18 +250,8 @@ impl Sites {
 
     async fn apply_bucket(&self, name: &str, section: &Section) -> Result<()> {
         let (own, copy) = self.ensure_bucket(name, section).await?;
-        let mut rules = record::decode_rules(&from_text(&copy.rules)?)?;
-        self.map_reports(&mut rules, own.id, |_, found| Some(found));
-        if rules != *self.store.access.rules_of(own.id) {
-            let bytes = record::encode_rules(&own.name, &rules);
-            self.put_in_batches(vec![documents::write(
-                BUCKET_RULES,
-                record::name_of(own.id),
-                bytes,
-            )])
-            .await?;
-        }
-        let BucketCopy { versioning, lock, encryption, compression, lifecycle, waiting, .. } = copy;
+        self.apply_rules(&own, &copy.rules).await?;
+        let BucketCopy { versioning, lock, encryption, compression, lifecycle, .. } = copy;
         // The primary's quota waits for a promotion.
         let wanted = BucketConfiguration {
             versioning,
@@ -252,7 +261,35 @@ impl Sites {
             quota: None,
             compression,
         };
-        self.engine.configure(&BucketRef::from(&own), wanted).await?;
-        self.set_note(&own, &BucketNote { waiting: Some(waiting), ..self.note(&own)? }).await
+        let (waiting, rules) = (Some(copy.waiting), Some(copy.rules));
+        self.set_note(&own, &BucketNote { waiting, rules, ..self.note(&own)? }).await?;
+        Ok(self.engine.configure(&BucketRef::from(&own), wanted).await?)
+    }
+
+    /// A bucket that the primary closes must not stay open here. The rest waits for the rehearsal's end.
+    async fn apply_in_rehearsal(&self, name: &str, section: &Section) -> Result<()> {
+        let (name, copy) = parse_bucket(name, section)?;
+        let own = match self.engine.bucket(&name) {
+            Err(BucketError::NotFound(_)) => return Ok(()),
+            other => other?,
+        };
+        let note = self.note(&own)?;
+        if note.token == copy.token && note.rules.as_ref().is_some_and(|it| *it != copy.rules) {
+            self.apply_rules(&own, &copy.rules).await?;
+            self.set_note(&own, &BucketNote { rules: Some(copy.rules), ..note }).await?;
+        }
+        Ok(())
+    }
+
+    /// Stores the [rules](BucketCopy::rules) of the primary's bucket.
+    pub(super) async fn apply_rules(&self, own: &BucketInfo, text: &str) -> Result<()> {
+        let mut rules = record::decode_rules(&from_text(text)?)?;
+        self.map_reports(&mut rules, own.id, |_, found| Some(found));
+        if rules == *self.store.access.rules_of(own.id) {
+            return Ok(());
+        }
+        let bytes = record::encode_rules(&own.name, &rules);
+        self.put_in_batches(vec![documents::write(BUCKET_RULES, record::name_of(own.id), bytes)])
+            .await
     }
 }

@@ -41,6 +41,9 @@ pub(super) struct BucketNote {
     /// The position of the last promotion. The other site has had what was written before.
     pub(super) promoted_at: u64,
     pub(super) waiting: Option<Waiting>,
+    /// At a standby, the primary's rules as they were sent. They replace those of a rehearsal.
+    #[serde(default)]
+    pub(super) rules: Option<String>,
 }
 
 /// A key that the standby has not accepted.
@@ -154,6 +157,7 @@ impl Sites {
     /// How far the objects of a snapshot's buckets are. The snapshot must have begun after `began`.
     pub fn measure(&self, snapshot: &Snapshot, began: Timestamp) -> Result<Progress> {
         let (mut progress, mut until, mut is_ahead) = (Progress::default(), began, false);
+        let is_compared = self.history()?.comparison.is_none();
         for bucket in &snapshot.buckets {
             let (bucket, mut is_pending) = (BucketRef::from(bucket), true);
             // First, because a sweep adds events until it ends.
@@ -165,7 +169,7 @@ impl Sites {
                 until = backlog.oldest.map_or(until, |oldest| oldest.min(until));
                 is_pending = reader.scan.is_some() || backlog.lost > 0 || !is_swept;
             }
-            progress.pending_buckets += u64::from(is_pending);
+            progress.pending_buckets += u64::from(is_pending || !is_compared);
         }
         let mut observed = self.observed();
         observed.has_undated_backlog =
@@ -173,6 +177,16 @@ impl Sites {
         let is_known =
             progress.failed_keys + progress.pending_buckets == 0 && !observed.has_undated_backlog;
         Ok(Progress { replicated_until: is_known.then_some(until), ..progress })
+    }
+
+    /// Whether a backlog has overflowed, so that deletions may never be sent, and no comparison is due.
+    pub fn has_lost_changes(&self) -> Result<bool> {
+        for feed in self.engine.bucket_feeds()? {
+            if feed.standby_backlog()?.is_some_and(|(_, backlog)| backlog.lost > 0) {
+                return Ok(self.history()?.comparison.is_none());
+            }
+        }
+        Ok(false)
     }
 
     /// Whether the users' own notification and replication rules have something left to send.
@@ -208,6 +222,7 @@ impl Sites {
             token: bucket.created.as_millis(),
             promoted_at: 0,
             waiting: None,
+            rules: None,
         }))
     }
 
@@ -259,17 +274,23 @@ impl Sites {
                 // Asking for each version is cheaper than sending it again.
                 compare(&feed).await?;
             }
-            let Some(Waiting { rules, quota, replicas }) = note.waiting.take() else { continue };
-            for (_, marker) in
-                self.replica_markers(&info)?.iter().filter(|it| !replicas.contains(&it.0))
-            {
-                // As an object of this store, it makes the repository writable.
-                keep::copy(&self.engine.urgent(), &bucket, marker, &bucket, marker.key.clone())
-                    .await?;
+            let Some(waiting) = note.waiting.take() else { continue };
+            self.own_repositories(&info, &waiting).await?;
+            self.set_quota(&bucket, waiting.quota).await?;
+            set_rules(&feed, waiting.rules).await?;
+            self.set_note(&info, &BucketNote { rules: None, ..note }).await?;
+        }
+        Ok(())
+    }
+
+    /// Makes the repositories of a bucket writable, by making their markers objects of this store.
+    pub(super) async fn own_repositories(&self, info: &BucketInfo, of: &Waiting) -> Result<()> {
+        let bucket = BucketRef::from(info);
+        for (name, marker) in self.replica_markers(info)? {
+            if !of.replicas.contains(&name) {
+                let key = marker.key.clone();
+                keep::copy(&self.engine.urgent(), &bucket, &marker, &bucket, key).await?;
             }
-            self.set_quota(&bucket, quota).await?;
-            set_rules(&feed, rules).await?;
-            self.set_note(&info, &note).await?;
         }
         Ok(())
     }

@@ -122,7 +122,7 @@ impl Sites {
         self.engine.list_buckets(&list)?.buckets.into_iter().map(kept).collect()
     }
 
-    pub(super) async fn rejoin(&self, site: &Site) -> Result<()> {
+    pub(super) async fn rejoin(&self, site: &Site, _peer: &dyn protocol::Peer) -> Result<()> {
         for info in self.buckets()?.iter().filter(|it| !site.kept.contains(&it.name)) {
             let feed = self.engine.bucket_feed(&info.into())?;
             self.list_events(site, &feed).await?;

@@ -4,7 +4,7 @@
 //! ```text
 //! primary: snapshot ─► sections whose digest the standby lacks ─► apply :standby
 //!          a hidden replication rule in each bucket ─► replicas
-//! both:    a report of role and epoch, in each request and reply ─► roles
+//! both:    a report of role and history, in each request and reply ─► decision ─► roles
 //! ```
 //!
 //! Invariant: the record of the pair and the engine's write fence change in one command, and the
@@ -12,14 +12,22 @@
 
 mod apply;
 mod buckets;
+pub mod compare;
+mod decision;
+mod history;
 mod keep;
+mod marks;
 mod pairing;
 pub mod protocol;
+pub mod put_back;
+mod rehearsal;
 mod restore;
+mod revocations;
 mod roles;
 mod root_keys;
 mod snapshot;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_access::internal::{DirectoryWriter, EngineAccess};
@@ -38,9 +46,13 @@ use futures::future::BoxFuture;
 
 pub use self::buckets::FailedKey;
 pub(crate) use self::buckets::waiting_rules;
+pub use self::decision::{Activity, Asked, Relation, Standing};
+pub use self::history::{Comparison, Extras, History, Mark};
 pub use self::keep::KeptBucket;
 use self::protocol::{Call, Digests, Progress, Reply, Report, Request};
+pub use self::rehearsal::BucketChanges;
 pub use self::restore::note_restore;
+pub use self::roles::Promotion;
 pub use self::snapshot::Snapshot;
 use crate::{BucketSettings, ChangeQueue};
 
@@ -102,14 +114,26 @@ pub struct Observed {
     pub last_contact: Option<Timestamp>,
     /// When it last reached this site by itself.
     pub last_call: Option<Timestamp>,
+    /// When this leader began to listen.
+    pub since: Timestamp,
     /// How far the standby is, as the primary has last measured.
     pub progress: Progress,
     /// Why this site's last round failed.
     pub error: Option<String>,
     /// Whether the backlog has changes from before the clock was set back, whose times say nothing.
     pub has_undated_backlog: bool,
+    /// The request for a handover that this site can fulfil in time.
+    pub ready_for: Option<u64>,
     /// The request for a handover that this site has fulfilled.
     pub drained_for: Option<u64>,
+    /// What the reports have shown about the two histories.
+    pub relation: Relation,
+    /// Whether this site is in use.
+    activity: Activity,
+    /// The span of the marks that this leader makes.
+    span: Option<u64>,
+    /// The digest of the settings when this leader last looked for changes.
+    settings: Option<String>,
 }
 
 /// The pair of a store. Cheap to clone; a store must have only one.
@@ -122,6 +146,8 @@ pub struct Sites {
     observed: Arc<Mutex<Observed>>,
     /// The sections that this standby has applied.
     applied: Arc<Mutex<Digests>>,
+    /// The settings of this node's configuration that both sites should share, by name.
+    configuration: Arc<Mutex<BTreeMap<String, String>>>,
 }
 
 impl Sites {
@@ -133,7 +159,31 @@ impl Sites {
             changes: settings.changes.clone(),
             observed: Arc::default(),
             applied: Arc::default(),
+            configuration: Arc::default(),
         }
+    }
+
+    /// Sets the values of the settings that matter to clients, which the sites compare.
+    pub fn set_configuration(&self, settings: BTreeMap<String, String>) {
+        *self.configuration.lock().unwrap_or_else(PoisonError::into_inner) = settings;
+    }
+
+    /// The names of those that had another value at the other site when it last reported.
+    pub fn different_settings(&self, site: &Site) -> Vec<String> {
+        let (own, observed) = (self.configuration_digests(site), self.observed());
+        let theirs = observed.peer.iter().flat_map(|peer| &peer.configuration);
+        let different =
+            theirs.filter(|(name, value)| own.get(*name).is_some_and(|it| it != *value));
+        different.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Keyed, because some values are secrets.
+    fn configuration_digests(&self, site: &Site) -> Digests {
+        let settings = self.configuration.lock().unwrap_or_else(PoisonError::into_inner);
+        let digest = |name, value: &str| {
+            format!("{:.12}", protocol::proof(site.secret(), name, value.as_bytes()).to_hex())
+        };
+        settings.iter().map(|(name, value)| (name.clone(), digest(name, value))).collect()
     }
 
     /// The record of the pair, if there is one.
@@ -173,7 +223,7 @@ impl Sites {
         // A clock that was ahead must not vouch for changes that were made after its correction.
         let replicated_until = stored.filter(|it| *it <= self.now());
         let progress = Progress { replicated_until, ..Progress::default() };
-        *self.observed() = Observed { progress, ..Observed::default() };
+        *self.observed() = Observed { progress, since: self.now(), ..Observed::default() };
         self.applied().clear();
     }
 
@@ -192,39 +242,63 @@ impl Sites {
         })
     }
 
-    /// What this site tells the other about itself.
-    pub fn report(&self, site: &Site) -> Report {
-        let Observed { progress, error, drained_for, .. } = self.observed().clone();
-        let root_key = self.root_key();
-        let shared = self.shared_root_key().ok().flatten();
-        Report {
+    /// What this site tells the other about itself. `site` gives only what no role changes, since the
+    /// stored role must be read together with the history.
+    pub fn report(&self, site: &Site) -> Result<Report> {
+        let (site, history) =
+            self.site_with_history()?.unwrap_or((site.clone(), History::default()));
+        let (progress, error) = {
+            let observed = self.observed();
+            (observed.progress, observed.error.clone())
+        };
+        let (root_key, shared, now) = (self.root_key(), self.shared_root_key()?, self.now());
+        Ok(Report {
             replaced_root_key: shared.filter(|it| Some(it) != root_key.as_ref()),
             root_key,
-            level: DocumentStore::level(&self.engine),
-            store: self.store_id(),
-            role: site.role,
-            epoch: site.epoch,
-            serial: site.serial,
-            drained_for,
+            level: self.level(),
+            standing: self.standing(&site, history),
+            handover: (site.role == SiteRole::TakingOver)
+                .then(|| [now.since(site.since), site.deadline.since(now)]),
+            configuration: self.configuration_digests(&site),
             progress,
             error,
-        }
+        })
     }
 
     /// Handles a request that is signed with the key of the pair.
     pub fn respond(&self, request: Request) -> BoxFuture<'_, Result<Reply>> {
         Box::pin(async move {
-            let site = self.observe(&request.from).await?;
+            let Request { from, call, .. } = request;
+            let site = self.observe(&from, None).await?;
             self.observed().last_call = Some(self.now());
-            let (known, problems) = match request.call {
-                Call::Hello { digest } => (digest, Vec::new()),
-                Call::Sync { sections } => (None, self.apply(&request.from, sections).await?),
+            // `None` unless the caller wants to know what this site has applied.
+            let (mut known, mut problems, mut answer) = (None, Vec::new(), None);
+            match call {
+                Call::Hello { digest } => known = digest,
+                Call::Sync { sections } => {
+                    problems = self.apply(&from, sections).await?;
+                    known = Some(String::new());
+                }
                 Call::Join { .. } => return Err(SiteError::Malformed),
-            };
-            let applied = self.applied().clone();
-            let differs = known.is_none_or(|known| known != protocol::digest(&applied));
-            Ok(Reply { from: self.report(&site), applied: differs.then_some(applied), problems })
+                Call::Revocations => answer = Some(self.revocations(&site, &from)?),
+                Call::Compare(request) => {
+                    answer = Some(self.answer_comparison(&site, &from, request).await?);
+                }
+                Call::PutBack(request) => {
+                    answer = Some(self.answer_put_back(&site, &from, request).await?);
+                }
+            }
+            let applied = known.and_then(|known| {
+                let applied = self.applied();
+                (known != protocol::digest(&applied)).then(|| applied.clone())
+            });
+            Ok(Reply { from: self.report(&site)?, applied, problems, answer })
         })
+    }
+
+    /// The newest level that all nodes of this site can read.
+    fn level(&self) -> u32 {
+        DocumentStore::level(&self.engine)
     }
 
     fn applied(&self) -> MutexGuard<'_, Digests> {

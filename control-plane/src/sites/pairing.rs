@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_access::action::ManageSite;
 use coffer_access::record::site::{
-    PAIR, SITE, SITE_BUCKET, SITE_PROGRESS, decode_site, encode_site,
+    PAIR, SITE, SITE_BUCKET, SITE_LEDGER, SITE_PROGRESS, decode_site, encode_site,
 };
 use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, REPOSITORY_NAME, SIGNING_KEY};
 use coffer_access::{
@@ -57,8 +57,11 @@ impl Sites {
     pub fn begin<'a>(&'a self, allowed: &'a Allowed, site: Site) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             let _changes = self.changes.lock().await;
-            self.commit(roles::puts(&site, 0), self.entry(Some(allowed), None, Some(&site)))
-                .await?;
+            self.commit(
+                roles::puts(&site, 0, self.level()),
+                self.entry(Some(allowed), None, Some(&site)),
+            )
+            .await?;
             self.begin_term();
             Ok(())
         })
@@ -70,7 +73,8 @@ impl Sites {
     }
 
     /// Stores the address of the other site, after that has proved its identity there. A primary also
-    /// compares all objects again, since the standby may have moved as an older copy of its disks.
+    /// asks about each version again, since a standby of the previous release may have moved as an
+    /// older copy of its disks.
     pub fn set_peer<'a>(&'a self, allowed: &'a Allowed, peer: Target) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             require_root(allowed)?;
@@ -109,7 +113,8 @@ impl Sites {
             {
                 return Err(root_keys::collision(&own));
             }
-            let (mut puts, directory) = (roles::puts(&site, 0), self.store.access.snapshot());
+            let (mut puts, directory) =
+                (roles::puts(&site, 0, self.level()), self.store.access.snapshot());
             // Accounts from the configuration own nothing yet, and the primary's take their place.
             let keys = directory.keys.values().filter(|key| key.origin == KeyOrigin::Bootstrap);
             puts.extend(keys.map(|key| documents::remove(ACCESS_KEY, key.id)));
@@ -123,7 +128,12 @@ impl Sites {
             let entry = Entry { owner: root.id, ..self.entry(Some(allowed), None, Some(&site)) };
             self.commit(puts, entry).await?;
             self.begin_term();
-            Ok(Reply { from: self.report(&site), applied: None, problems: Vec::new() })
+            Ok(Reply {
+                from: self.report(&site)?,
+                applied: None,
+                problems: Vec::new(),
+                answer: None,
+            })
         })
     }
 
@@ -132,21 +142,27 @@ impl Sites {
         Box::pin(async move {
             let _changes = self.changes.lock().await;
             let site = self.site()?.ok_or(SiteError::NotPaired)?;
+            if site.role == SiteRole::Rehearsing {
+                let text = "this site is rehearsing: first run `coffer site rehearse --end`";
+                return Err(SiteError::Rejected(text.to_owned()));
+            }
             self.remove_standby_rules().await?;
             if site.role != SiteRole::Primary {
+                self.engine.discard_rehearsal().await?;
+                self.restore_rules().await?;
                 self.prepare_for_writes(&site, false).await?;
             }
-            for note in self.engine.documents(SITE_BUCKET)? {
-                let put = documents::remove(SITE_BUCKET, note.name);
-                DocumentStore::put_document(&self.engine, put).await?;
+            let mut notes = Vec::new();
+            for kind in [SITE_BUCKET, SITE_LEDGER] {
+                let stored = self.engine.documents(kind)?.into_iter();
+                notes.extend(stored.map(|it| documents::remove(kind, it.name)));
             }
-            let all = [
-                (SITE, PAIR),
-                (SITE_PROGRESS, PAIR),
-                (SITE_PROGRESS, root_keys::SHARED),
-                (WriteFence::KIND, WriteFence::NAME),
-            ];
-            let puts = all.map(|(kind, name)| documents::remove(kind, name)).into();
+            self.put_in_batches(notes).await?;
+            let progress = self.engine.documents(SITE_PROGRESS)?.into_iter();
+            let mut puts: Vec<_> =
+                progress.map(|it| documents::remove(SITE_PROGRESS, it.name)).collect();
+            puts.push(documents::remove(SITE, PAIR));
+            puts.push(documents::remove(WriteFence::KIND, WriteFence::NAME));
             self.commit(puts, self.entry(Some(allowed), Some(&site), None)).await?;
             self.begin_term();
             Ok(())

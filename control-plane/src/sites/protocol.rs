@@ -7,11 +7,15 @@
 //! Sites of different releases exchange these messages, so no field may be renamed or removed.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use coffer_types::{AccessKeyId, Timestamp};
+use futures::future::BoxFuture;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
-use super::SiteRole;
+use super::{SiteError, Standing, compare, put_back};
 
 /// The query parameter.
 pub const PARAMETER: &str = "coffer-site";
@@ -21,6 +25,8 @@ pub const DIGEST: &str = "x-amz-coffer-digest";
 pub const PROOF: &str = "x-coffer-proof";
 /// The most bytes of a request.
 pub const REQUEST_MAX: usize = 256 << 20;
+/// A site below this level has no history, and knows only the first three kinds of [`Call`].
+pub const HISTORY_LEVEL: u32 = 11;
 
 /// Things of one kind, by name. Documents are in base64.
 pub type Section = BTreeMap<String, String>;
@@ -45,16 +51,15 @@ pub struct Progress {
 /// What a site says about itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Report {
-    /// The id of its store.
-    pub store: String,
-    /// Its role.
-    pub role: SiteRole,
-    /// Its epoch.
-    pub epoch: u64,
-    /// Its serial number.
-    pub serial: u64,
-    /// The standby's serial number, once it has stopped writes for that one and sent everything.
-    pub drained_for: Option<u64>,
+    /// Its role and its history.
+    #[serde(flatten)]
+    pub standing: Standing,
+    /// How long it has waited for the handover that it asks for, and how much longer it will.
+    #[serde(default)]
+    pub handover: Option<[Duration; 2]>,
+    /// The digests of the settings of its configuration that matter to clients, by name.
+    #[serde(default)]
+    pub configuration: Digests,
     /// How far the standby is.
     pub progress: Progress,
     /// Why its last round failed.
@@ -108,6 +113,12 @@ pub enum Call {
         /// The record of the primary's root account, in base64.
         root: String,
     },
+    /// Asks for the users, keys and permissions that it may have revoked.
+    Revocations,
+    /// A step of a comparison, or of its repair.
+    Compare(compare::Request),
+    /// A step of putting kept changes back.
+    PutBack(put_back::Request),
 }
 
 /// The response to any call.
@@ -119,6 +130,26 @@ pub struct Reply {
     pub applied: Option<Digests>,
     /// Why sections were not applied.
     pub problems: Vec<String>,
+    /// What the call asks for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answer: Option<Box<RawValue>>,
+}
+
+/// The way to the other site.
+pub trait Peer: Send + Sync {
+    /// Makes a call, and acts on the report in its reply.
+    fn call(&self, call: Call) -> BoxFuture<'_, Result<Reply, SiteError>>;
+}
+
+/// Makes a call that has an answer.
+pub(super) async fn ask<T: DeserializeOwned>(peer: &dyn Peer, call: Call) -> super::Result<T> {
+    let answer = peer.call(call).await?.answer.ok_or(SiteError::Malformed)?;
+    serde_json::from_str(answer.get()).or(Err(SiteError::Malformed))
+}
+
+/// The answer to such a call.
+pub(super) fn answer(value: &impl Serialize) -> Box<RawValue> {
+    serde_json::value::to_raw_value(value).expect("its maps have text as keys")
 }
 
 /// The JSON of a message or of a part of one.
@@ -147,5 +178,5 @@ pub(super) fn to_text(bytes: &[u8]) -> String {
 }
 
 pub(super) fn from_text(text: &str) -> super::Result<zeroize::Zeroizing<Vec<u8>>> {
-    base64_simd::STANDARD.decode_to_vec(text).map(Into::into).or(Err(super::SiteError::Malformed))
+    base64_simd::STANDARD.decode_to_vec(text).map(Into::into).or(Err(SiteError::Malformed))
 }

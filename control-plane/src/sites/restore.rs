@@ -36,7 +36,7 @@ pub fn note_restore<'a>(
 /// backup was `taken` at this time.
 fn out_of_service(saved: &SavedDocuments, taken: Timestamp) -> super::Result<Vec<PutDocument>> {
     let Some(site) = saved.of(SITE).get(PAIR) else { return Ok(Vec::new()) };
-    let mut puts = roles::puts(&Site { role: SiteRole::Restored, ..decode_site(site)? }, 0);
+    let mut puts = roles::puts(&Site { role: SiteRole::Restored, ..decode_site(site)? }, 0, 0);
     puts.push(documents::remove(SITE_PROGRESS, PAIR));
     // The engine pauses the rules that are in effect, but not those of a standby.
     for (name, bytes) in saved.of(SITE_BUCKET) {

@@ -34,7 +34,7 @@ const KINDS_LEVEL: u32 = 11;
 const NO_BUCKET: BucketId = BucketId { epoch: WriterEpoch(0), counter: 0 };
 
 /// All kinds of document that only the primary may change.
-pub(super) fn kinds() -> impl Iterator<Item = DocumentKind> {
+pub(super) fn kinds() -> impl Iterator<Item = DocumentKind> + Clone {
     let all = DocumentKind::ALL.iter().copied();
     all.filter(|kind| matches!(kind.standby(), Standby::Copied | Standby::Adapted))
 }
@@ -45,9 +45,12 @@ pub(super) fn copied() -> impl Iterator<Item = DocumentKind> {
 }
 
 /// Whether a site accepts a section. One that still sets aside what only it has needs its buckets and
-/// encryption keys for that, but it serves reads, so revocations must not wait.
+/// encryption keys for that, but it serves reads, so revocations must not wait. In a rehearsal, it
+/// applies only the rules from the sections of buckets.
 pub(super) fn takes(role: SiteRole, section: &str) -> bool {
-    role.receives() || (role == SiteRole::Rejoining && copied().any(|kind| kind.name() == section))
+    role.receives()
+        || (role.rehearses() && section != BUCKETS)
+        || (role == SiteRole::Rejoining && copied().any(|kind| kind.name() == section))
 }
 
 /// Whether the primary chose these sections for a standby, so that they include every bucket that

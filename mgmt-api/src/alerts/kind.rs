@@ -59,7 +59,7 @@ kinds! {
     /// A background job fails, is stalled or is dead.
     Job = "job", Warning,
         "see `coffer alert jobs` and the server's log, and restart the server if it does not recover";
-    /// The standby site is behind or out of reach, or a former primary has kept unsent changes.
+    /// The primary is lost, the sites have diverged or differ, or the standby is behind or has kept changes.
     Site = "site", Warning, "run `coffer site status`, and see docs/operations/standby.md";
     /// A destination of replication fails, is behind, or lacks existing objects.
     Replication = "replication", Warning, "run `coffer bucket replication status`";

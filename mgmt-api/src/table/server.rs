@@ -5,15 +5,16 @@ use coffer_types::BucketName;
 use crate::audit::{AuditStatus, GetAuditStatus, SetBucketAudit};
 use crate::{
     AddDrive, Alerts, AuditEntries, BackgroundJobs, BackupBuckets, BackupJob, BackupState, Backups,
-    BeginScrub, CancelBackupJob, CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode,
-    CheckConnection, Checks, CreateBackup, Drain, DrainDrive, DrainNode, Drives, GetBackupState,
-    GetOverview, GetScrub, GetSiteStatus, ListAlerts, ListAuditEntries, ListBackgroundJobs,
-    ListBackupBuckets, ListBackups, ListDrives, ListMetrics, ListNodes, ListSettings,
-    ListUnreadableObjects, Metrics, Needs, NodeDrain, Nodes, Overview, PairSite, ParityChange,
-    PromoteSite, ReadmitNode, RemoveNode, RestoreBucket, ResumeRestoredStore, RunSpeedTest, Scrub,
+    BeginRehearsal, BeginScrub, CancelBackupJob, CancelDrain, CancelNodeDrain, CancelScrub,
+    ChangedNode, CheckConnection, Checks, CreateBackup, Drain, DrainDrive, DrainNode, Drives,
+    EndRehearsal, GetBackupState, GetOverview, GetPutBack, GetScrub, GetSiteStatus,
+    GetSiteVerification, ListAlerts, ListAuditEntries, ListBackgroundJobs, ListBackupBuckets,
+    ListBackups, ListDrives, ListMetrics, ListNodes, ListSettings, ListUnreadableObjects, Metrics,
+    Needs, NodeDrain, Nodes, Overview, PairSite, ParityChange, PromoteSite, PutBack, PutBackKept,
+    ReadmitNode, RemoveNode, ResolveSite, RestoreBucket, ResumeRestoredStore, RunSpeedTest, Scrub,
     SetAlertSettings, SetBackupRemote, SetPace, SetParity, Settings, SilenceAlert, SiteStatus,
-    SpeedTest, TestAlerts, Trace, TraceRequests, UnpairSite, UnreadableObjects, UnsilenceAlert,
-    VerifyBackups,
+    SiteVerification, SpeedTest, TestAlerts, Trace, TraceRequests, UnpairSite, UnreadableObjects,
+    UnsilenceAlert, VerifyBackups, VerifySite,
 };
 
 endpoints! {
@@ -101,6 +102,20 @@ endpoints! {
         Needs::Action("coffer:ManageSite"), "Make an empty store the standby of this one";
     PromoteSite: Post "/api/v1/site/promote", () => 200 SiteStatus,
         Needs::Action("coffer:ManageSite"), "Begin to make this site the primary";
+    ResolveSite: Post "/api/v1/site/resolve", () => 200 SiteStatus,
+        Needs::Action("coffer:ManageSite"), "End a conflict by making this site the primary";
+    BeginRehearsal: Post "/api/v1/site/rehearsal/begin", () => 200 SiteStatus,
+        Needs::Action("coffer:ManageSite"), "Make this standby accept writes that it will discard";
+    EndRehearsal: Post "/api/v1/site/rehearsal/end", () => 200 SiteStatus,
+        Needs::Action("coffer:ManageSite"), "Begin to discard the writes of a rehearsal";
+    VerifySite: Post "/api/v1/site/verification", () => 200 SiteVerification,
+        Needs::Action("coffer:ManageSite"), "Begin to compare everything that both sites have";
+    GetSiteVerification: Get "/api/v1/site/verification", () => 200 SiteVerification,
+        Needs::Action("coffer:ManageSite"), "Get what the last comparison has found";
+    PutBackKept: Post "/api/v1/site/put-back", () => 200 PutBack,
+        Needs::Action("coffer:ManageSite"), "Begin to put kept changes back, or to preview that";
+    GetPutBack: Get "/api/v1/site/put-back", () => 200 PutBack,
+        Needs::Action("coffer:ManageSite"), "Get how far putting kept changes back is";
     UnpairSite: Post "/api/v1/site/unpair", () => 200 SiteStatus,
         Needs::Action("coffer:ManageSite"), "End the pair at this site";
 }

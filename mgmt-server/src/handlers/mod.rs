@@ -55,6 +55,8 @@ mod sign_in_by_link;
 mod sign_in_link;
 mod sign_out;
 mod site;
+mod site_put_back;
+mod site_verification;
 pub(crate) mod sso;
 mod streamed;
 mod sweeps;

@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use coffer_access::{Server, action};
-use coffer_control_plane::sites::SiteError;
-use coffer_mgmt_api::{GetSiteStatus, PairSite, PromoteSite, SiteStatus, UnpairSite};
+use coffer_control_plane::sites::{Promotion, SiteError};
+use coffer_mgmt_api::{
+    BeginRehearsal, EndRehearsal, GetSiteStatus, PairSite, PromoteSite, ResolveSite, SiteStatus,
+    UnpairSite,
+};
 use hyper::StatusCode;
 
 use crate::api::Api;
@@ -41,7 +44,29 @@ impl Handled for PromoteSite {
             return Err(Failure::invalid_field("timeoutSeconds", detail));
         }
         let timeout = (!asked.what.force).then(|| Duration::from_secs(seconds.into()));
-        api.sites.promote(&allowed, timeout).await?;
+        let ends_rehearsal = asked.what.end_rehearsal;
+        api.sites.promote(&allowed, Promotion { timeout, ends_rehearsal }).await?;
+        Ok(Reply::new(api.sites.status(true)?))
+    }
+}
+
+impl Handled for ResolveSite {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<SiteStatus>, Failure> {
+        api.sites.resolve(&asked.may(action::ManageSite, Server)?, &asked.what.conflict).await?;
+        Ok(Reply::new(api.sites.status(true)?))
+    }
+}
+
+impl Handled for BeginRehearsal {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<SiteStatus>, Failure> {
+        api.sites.begin_rehearsal(&asked.may(action::ManageSite, Server)?).await?;
+        Ok(Reply::new(api.sites.status(true)?))
+    }
+}
+
+impl Handled for EndRehearsal {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<SiteStatus>, Failure> {
+        api.sites.end_rehearsal(&asked.may(action::ManageSite, Server)?).await?;
         Ok(Reply::new(api.sites.status(true)?))
     }
 }

@@ -41,7 +41,9 @@ pub(crate) fn page() -> AnyView {
 fn actions(pair: Option<&SitePair>, page: Dialogs) -> AnyView {
     let guide = format!("{}/operations/standby", manual::PATH);
     let mut buttons = vec![parts::link_button("link", text::site_help(), guide)];
-    let promote = |force| Question::of(&(), &PromoteSite { force, timeout_seconds: None });
+    let promote = |force| {
+        Question::of(&(), &PromoteSite { force, timeout_seconds: None, end_rehearsal: false })
+    };
     match pair {
         _ if !page.session.may::<PromoteSite>() => {}
         None => {

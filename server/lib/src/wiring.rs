@@ -204,9 +204,10 @@ fn assemble(
     let backups =
         Backups::new(engine.clone(), Arc::clone(&access), bucket_settings.clone(), log, settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
+    let (deliveries, sites) = senders(&gateway.s3, settings)?;
     Ok(OpenStore {
-        deliveries: Deliveries::new(gateway.s3.feeds(), system_world(), gateway.s3.region()),
-        sites: site_service(&gateway.s3, settings)?,
+        deliveries,
+        sites,
         imports,
         engine,
         gateway,
@@ -229,10 +230,11 @@ fn assemble(
     })
 }
 
-fn site_service(s3: &S3Gateway, settings: &Settings) -> Result<SiteService, Failure> {
+fn senders(s3: &S3Gateway, settings: &Settings) -> Result<(Deliveries, SiteService), Failure> {
     let sites = s3.sites();
     sites.set_configuration(settings.paired_values()?);
-    Ok(SiteService::new(sites, system_world()))
+    let sites = SiteService::new(sites, system_world());
+    Ok((Deliveries::new(s3.feeds(), sites.clone(), system_world(), s3.region()), sites))
 }
 
 /// Connects the directory and the OAuth providers to `access`.

@@ -89,11 +89,17 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         | "ListPackages" | "SearchPackages" | "ExportIam" => (String::new(), String::new()),
         _ if line.path.starts_with(REPOSITORIES) => repositories::valid(server, line, number),
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
-        "ListNodes" | "ListUnreadableObjects" | "GetSiteStatus" | "UnpairSite" => {
-            Default::default()
-        }
+        "ListNodes"
+        | "ListUnreadableObjects"
+        | "GetSiteStatus"
+        | "UnpairSite"
+        | "BeginRehearsal"
+        | "EndRehearsal"
+        | "GetSiteVerification"
+        | "GetPutBack" => Default::default(),
         "PairSite" => body(json!({ "target": "no-such-target" })),
-        "PromoteSite" => body(json!({})),
+        "PromoteSite" | "VerifySite" | "PutBackKept" => body(json!({})),
+        "ResolveSite" => body(json!({ "conflict": "none" })),
         "ReadmitNode" => body(json!({ "node": "0".repeat(32), "address": "127.0.0.1:9002" })),
         "TraceRequests" => body(json!({ "watcher": 1 })),
         "CheckConnection" => body(json!({ "url": "http://localhost" })),

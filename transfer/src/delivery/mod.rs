@@ -34,6 +34,7 @@ use self::lane::Lane;
 use self::rule_test::RuleTests;
 pub use self::skip::StuckEvent;
 use self::worker::Worker;
+use crate::SiteService;
 use crate::sync::lock;
 
 /// How often rules and targets are compared with the running workers.
@@ -68,6 +69,7 @@ impl Drop for Term<'_> {
 #[derive(Clone)]
 pub struct Deliveries {
     feeds: Feeds,
+    sites: SiteService,
     world: World,
     region: Arc<str>,
     activities: Arc<Mutex<BTreeMap<ReaderId, Arc<Activity>>>>,
@@ -78,9 +80,10 @@ pub struct Deliveries {
 
 impl Deliveries {
     /// Sends nothing before [`Self::run`].
-    pub fn new(feeds: Feeds, world: World, region: &str) -> Self {
+    pub fn new(feeds: Feeds, sites: SiteService, world: World, region: &str) -> Self {
         Self {
             feeds,
+            sites,
             world,
             region: region.into(),
             activities: Arc::default(),
@@ -153,7 +156,10 @@ impl Deliveries {
                 abandon(&reader).await?;
                 continue;
             }
-            let target = target.as_ref().cloned().map_err(ToString::to_string);
+            let mut target = target.as_ref().cloned().map_err(ToString::to_string);
+            if reader.reader.destination.is_standby() && !self.sites.is_followed() {
+                target = Err("the other site does not receive".to_owned());
+            }
             match running.get(&id) {
                 None => _ = running.insert(id, self.start(id, reader, target)),
                 Some(it)
@@ -212,7 +218,8 @@ async fn deliver(
     };
     let Some(reader) = reader.feed.readers().into_iter().flatten().find(is_same) else { return };
     let lane = deliveries.lane(&reader.reader.destination.target, target.as_ref().ok());
-    let worker = Worker::new(reader, activity, lane);
+    let sites = reader.reader.destination.is_standby().then(|| deliveries.sites.clone());
+    let worker = Worker::new(reader, activity, lane, sites);
     let ended = match (target, &worker.reader.reader.destination.bucket) {
         (Ok(target), None) => notify::run(&worker, &deliveries.feeds, &target, &deliveries.region)
             .await

@@ -12,6 +12,7 @@ use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 use super::activity::Activity;
 use super::lane::Lane;
 use super::turns::Turns;
+use crate::SiteService;
 use crate::sync::lock;
 
 /// How many keys are in progress at once, unless the target allows more requests.
@@ -39,14 +40,21 @@ pub(super) struct Worker {
     pub(super) reader: FeedReader,
     pub(super) activity: Arc<Activity>,
     pub(super) lane: Arc<Lane>,
+    /// The pair, if the destination is the standby site.
+    sites: Option<SiteService>,
     turns: Turns,
     permits: Semaphore,
 }
 
 impl Worker {
-    pub(super) fn new(reader: FeedReader, activity: Arc<Activity>, lane: Arc<Lane>) -> Self {
+    pub(super) fn new(
+        reader: FeedReader,
+        activity: Arc<Activity>,
+        lane: Arc<Lane>,
+        sites: Option<SiteService>,
+    ) -> Self {
         let permits = Semaphore::new(lane.keys_at_once);
-        Self { reader, activity, lane, turns: Turns::default(), permits }
+        Self { reader, activity, lane, sites, turns: Turns::default(), permits }
     }
 
     pub(super) fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
@@ -84,10 +92,14 @@ impl Worker {
     pub(super) async fn follow(&self, handle: &Handler<'_>) {
         let stored = Progress { next: self.reader.reader.next, lost: self.reader.reader.lost };
         let (progress, advanced) = (Mutex::new(stored), Notify::new());
-        let pages = stream::unfold(stored.next, |from| async move {
+        let pages = stream::unfold((stored.next, 0), |(from, mut marked)| async move {
             let page = self.next_page(from).await.ok()?;
             let next = page.last()?.number + 1;
-            Some((stream::iter(page), next))
+            if let Some(sites) = self.sites.as_ref().filter(|_| next > marked) {
+                marked = self.reader.feed.numbers().ok()?.end;
+                sites.until_marked().await;
+            }
+            Some((stream::iter(page), (next, marked)))
         });
         let work = pages.flatten().map(|event| {
             let number = event.number;

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use coffer_connectors::s3::{S3Client, S3Error, Write};
-use coffer_control_plane::sites::SiteError;
 use coffer_control_plane::sites::protocol::{
-    self, Call, DIGEST, PARAMETER, PROOF, Reply, Report, Request,
+    self, Call, DIGEST, PARAMETER, PROOF, Peer, Reply, Report, Request,
 };
+use coffer_control_plane::sites::{Site, SiteError, Sites};
 use coffer_control_plane::targets::Target;
 use coffer_storage_engine::ports::World;
-use futures::future::{Either, select};
+use futures::future::{BoxFuture, Either, select};
 use futures::{StreamExt, stream};
 use hyper::{HeaderMap, Method};
 
@@ -20,8 +20,28 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// The body is sent in such pieces, so that a slow link shows progress.
 const PIECE: usize = 64 << 10;
 
+/// The other site of a pair that exists.
+pub(super) struct Contact {
+    pub(super) sites: Sites,
+    /// The record that gave its address and the key.
+    pub(super) site: Site,
+    pub(super) link: Link,
+}
+
+impl Peer for Contact {
+    fn call(&self, call: Call) -> BoxFuture<'_, Result<Reply, SiteError>> {
+        Box::pin(async move {
+            let report = self.sites.report(&self.site)?;
+            let asked = report.standing.asked();
+            let reply = self.link.call(self.site.secret(), report, call).await?;
+            self.sites.observe(&reply.from, Some(asked)).await?;
+            Ok(reply)
+        })
+    }
+}
+
 pub(super) struct Link {
-    pub(super) target: Target,
+    target: Target,
     client: S3Client,
     world: World,
 }

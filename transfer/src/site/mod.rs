@@ -3,36 +3,29 @@
 
 mod job;
 mod link;
+mod put_back;
+mod status;
+mod verify;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::action::ManageSite;
 use coffer_access::{Authorized, Server};
-use coffer_control_plane::sites::{Site, SiteError, SiteRole, Sites};
+use coffer_control_plane::sites::{Promotion, Relation, Site, SiteError, SiteRole, Sites};
 use coffer_control_plane::targets::{Protocol, S3Settings, Target};
-use coffer_mgmt_api::{
-    Alert, AlertKind, KeptBucket, PairSite, Severity, SiteFailure, SiteMember, SitePair, SiteStatus,
-};
+use coffer_mgmt_api::PairSite;
 use coffer_storage_engine::ports::World;
 use futures::future::BoxFuture;
+use tokio::sync::watch;
 
-use self::link::Link;
+use self::link::{Contact, Link};
+pub use self::status::role_name;
+use self::status::role_text;
 
-const FAILURES_SHOWN: usize = 100;
-/// A restart of the other site raises no alert.
-const CONTACT_TIMEOUT: Duration = Duration::from_secs(30);
 const CALL_BACK_TIMEOUT: Duration = Duration::from_secs(10);
 const CORRECT_OWN_URL: &str = "To change how the other site reaches this one, create a target with \
     this site's URL at the primary, and run `coffer site pair` with it at the other site";
-const NOT_REPLICATED: [&str; 7] = [
-    "the configuration",
-    "console sessions",
-    "share links",
-    "unfinished uploads and jobs",
-    "the audit log",
-    "alert recipients and silences",
-    "backups",
-];
 
 type Allowed = Authorized<ManageSite, Server>;
 type Done<'a> = BoxFuture<'a, Result<(), SiteError>>;
@@ -42,12 +35,23 @@ type Done<'a> = BoxFuture<'a, Result<(), SiteError>>;
 pub struct SiteService {
     sites: Sites,
     world: World,
+    marks: Arc<MarkRequests>,
+    verifications: Arc<verify::Verifications>,
+    put_backs: Arc<put_back::PutBacks>,
+}
+
+/// The numbers of the last request for a mark, and of the last one whose mark the standby has.
+#[derive(Default)]
+struct MarkRequests {
+    requested: watch::Sender<u64>,
+    confirmed: watch::Sender<u64>,
 }
 
 impl SiteService {
     /// Sends nothing before [`Self::run`].
     pub fn new(sites: Sites, world: World) -> Self {
-        Self { sites, world }
+        let (marks, verifications, put_backs) = Default::default();
+        Self { sites, world, marks, verifications, put_backs }
     }
 
     /// Makes the store at `target` the standby, which reaches this one at `url`.
@@ -94,8 +98,10 @@ impl SiteService {
                 .map_err(|it| SiteError::Rejected(format!("{url}: {it}")))?;
             let link = Link::new(&target, &self.world)?;
             let (site, join) = self.sites.propose(allowed, own, target)?;
-            let reply = link.call(site.secret(), self.sites.report(&site), join).await?;
-            self.sites.begin(allowed, Site { peer_store: reply.from.store, ..site }).await?;
+            let reply = link.call(site.secret(), self.sites.report(&site)?, join).await?;
+            self.sites
+                .begin(allowed, Site { peer_store: reply.from.standing.store, ..site })
+                .await?;
             // Otherwise the mistake would show only when the standby is to be promoted.
             let deadline = self.world.clock.monotonic() + CALL_BACK_TIMEOUT;
             while self.sites.observed().last_call.is_none() {
@@ -113,27 +119,61 @@ impl SiteService {
         })
     }
 
-    /// Asks the primary to hand over within this time. Without one, takes over at once.
-    pub fn promote<'a>(&'a self, allowed: &'a Allowed, timeout: Option<Duration>) -> Done<'a> {
+    /// Begins to make this site the primary.
+    pub fn promote<'a>(&'a self, allowed: &'a Allowed, promotion: Promotion) -> Done<'a> {
         Box::pin(async move {
             let site = self.sites.site()?.ok_or(SiteError::NotPaired)?;
-            // It could not send to the former primary afterwards.
-            if timeout.is_some() && site.role == SiteRole::Standby {
+            if promotion.timeout.is_some()
+                && (site.role == SiteRole::Standby || site.role.rehearses())
+            {
+                // It could not send to the former primary afterwards.
                 self.greet(&site).await.map_err(|error| {
                     SiteError::Unreachable(format!(
                         "the primary cannot be reached ({error}): if it is lost, use --force"
                     ))
                 })?;
-                let role = self.sites.observed().peer.as_ref().map(|it| it.role);
-                if !role.is_some_and(SiteRole::leads) {
-                    return Err(SiteError::Rejected(format!(
-                        "the other site cannot hand over, because it is {}: use --force",
-                        member(&site.peer.url, role, None).role_text()
-                    )));
-                }
+                self.obstacle_to_handover().map_or(Ok(()), |it| Err(SiteError::Rejected(it)))?;
             }
-            self.sites.promote(allowed, timeout).await
+            self.sites.promote(allowed, promotion).await
         })
+    }
+
+    /// Why the primary that has just replied could not finish a handover.
+    fn obstacle_to_handover(&self) -> Option<String> {
+        let observed = self.sites.observed();
+        let peer = observed.peer.as_ref()?;
+        match (peer.standing.role, peer.progress.failed_keys) {
+            _ if observed.relation == Relation::Conflict => {
+                Some("the sites have diverged: see `coffer site resolve`".to_owned())
+            }
+            (role, _) if !role.leads() => Some(format!(
+                "the other site cannot hand over, because it is {}: use --force",
+                role_text(role)
+            )),
+            (_, 0) => None,
+            (_, failed) => Some(format!(
+                "the switch cannot finish, because this site has not accepted {failed} keys: see \
+                 `coffer site status` at the primary, which goes on accepting writes"
+            )),
+        }
+    }
+
+    /// Ends the conflict with this id by making this site the primary.
+    pub fn resolve<'a>(&'a self, allowed: &'a Allowed, id: &'a str) -> Done<'a> {
+        Box::pin(async move {
+            self.greet(&self.sites.site()?.ok_or(SiteError::NotPaired)?).await?;
+            self.sites.resolve(allowed, id).await
+        })
+    }
+
+    /// Makes this standby accept writes that it will discard.
+    pub fn begin_rehearsal<'a>(&'a self, allowed: &'a Allowed) -> Done<'a> {
+        self.sites.begin_rehearsal(allowed)
+    }
+
+    /// Begins to discard them.
+    pub fn end_rehearsal<'a>(&'a self, allowed: &'a Allowed) -> Done<'a> {
+        self.sites.end_rehearsal(allowed)
     }
 
     /// Ends the pair at this site.
@@ -141,112 +181,8 @@ impl SiteService {
         self.sites.unpair(allowed)
     }
 
-    /// The state of this site. Only the leader knows it.
-    pub fn status(&self, shows_keys: bool) -> Result<SiteStatus, SiteError> {
-        let mut pair = self.sites.site()?.map(|site| self.pair_of(&site));
-        if let Some(pair) = pair.as_mut().filter(|_| shows_keys) {
-            let failures = self.sites.failed_keys(FAILURES_SHOWN)?.into_iter();
-            pair.failures = failures
-                .map(|it| SiteFailure {
-                    bucket: it.bucket,
-                    key: it.key.as_str().into(),
-                    error: it.error,
-                })
-                .collect();
-        }
-        let kept = self.sites.kept_buckets()?.into_iter();
-        Ok(SiteStatus {
-            now: self.world.clock.wall(),
-            pair,
-            kept: kept.map(|it| KeptBucket { name: it.name, bytes: it.bytes }).collect(),
-            not_replicated: NOT_REPLICATED.map(str::to_owned).into(),
-        })
+    fn contact(&self, site: &Site) -> Result<Contact, SiteError> {
+        let link = Link::new(&site.peer, &self.world)?;
+        Ok(Contact { sites: self.sites.clone(), site: site.clone(), link })
     }
-
-    /// The pair, if there is one and this node is the leader.
-    pub fn led_pair(&self) -> Option<SitePair> {
-        let site = self.sites.site().ok().flatten().filter(|_| self.sites.is_leader())?;
-        Some(self.pair_of(&site))
-    }
-
-    /// What an operator should look at. A lag of more than these seconds counts.
-    pub fn alerts(&self, lag_seconds: u64) -> Vec<Alert> {
-        let Some(pair) = self.led_pair() else { return Vec::new() };
-        let SitePair { this, other, failed_keys, lag_seconds: lag, .. } = &pair;
-        let error = this.error.as_ref().or(other.error.as_ref());
-        let message = match error {
-            _ if this.role == "restored" => Some(
-                "this store was restored from the backup of a paired site, and is read-only".into(),
-            ),
-            Some(error) if *lag > CONTACT_TIMEOUT.as_secs().min(lag_seconds) => {
-                Some(format!("the standby site is not being updated: {error}"))
-            }
-            _ if *failed_keys > 0 => {
-                Some(format!("keys that the standby site has not accepted: {failed_keys}"))
-            }
-            _ if *lag > lag_seconds => Some(format!("the standby site is {lag} seconds behind")),
-            Some(error) if self.is_unreachable() => {
-                Some(format!("the standby site cannot reach the primary: {error}"))
-            }
-            _ => None,
-        };
-        let kept = self.sites.kept_buckets().unwrap_or_default().into_iter().map(|bucket| {
-            let message = format!(
-                "the bucket {} lists changes that a former primary never sent",
-                bucket.name
-            );
-            let alert = Alert::new(AlertKind::Site, message).about(bucket.name.to_string());
-            Alert { severity: Severity::Info, ..alert }
-        });
-        message
-            .map(|message| Alert::new(AlertKind::Site, message))
-            .into_iter()
-            .chain(kept)
-            .collect()
-    }
-
-    /// Whether this site is a primary that its standby has not reached for a while.
-    fn is_unreachable(&self) -> bool {
-        let last_call = self.sites.observed().last_call;
-        self.sites.site().ok().flatten().is_some_and(|site| {
-            site.role.leads()
-                && self.world.clock.wall().since(last_call.unwrap_or(site.since)) > CONTACT_TIMEOUT
-        })
-    }
-
-    fn pair_of(&self, site: &Site) -> SitePair {
-        let observed = self.sites.observed().clone();
-        let (progress, peer) = (observed.progress, observed.peer.as_ref());
-        SitePair {
-            this: member(&site.url, Some(site.role), observed.error.clone()),
-            other: member(
-                &site.peer.url,
-                peer.map(|it| it.role),
-                peer.and_then(|it| it.error.clone()),
-            ),
-            last_contact: observed.last_contact,
-            replicated_until: progress
-                .replicated_until
-                .filter(|it| !site.role.leads() || *it <= self.world.clock.wall()),
-            lag_seconds: observed.lag_seconds(site, self.world.clock.wall()),
-            backlog: progress.backlog,
-            pending_buckets: progress.pending_buckets,
-            failed_keys: progress.failed_keys,
-            failures: Vec::new(),
-        }
-    }
-}
-
-fn member(url: &str, role: Option<SiteRole>, error: Option<String>) -> SiteMember {
-    let role = match role {
-        Some(SiteRole::Primary) => SiteMember::PRIMARY,
-        Some(SiteRole::Standby) => SiteMember::STANDBY,
-        Some(SiteRole::HandingOver) => "handingOver",
-        Some(SiteRole::TakingOver) => "takingOver",
-        Some(SiteRole::Promoting) => "promoting",
-        Some(SiteRole::Rejoining) => "rejoining",
-        Some(SiteRole::Restored) => "restored",
-        None => "unknown",
-    };
-    SiteMember { url: url.to_owned(), role: role.to_owned(), error }
 }

@@ -163,6 +163,11 @@ fn spawn_late_jobs(settings: &Settings, store: &OpenStore, jobs: &mut JoinSet<()
         let sites = sites.clone();
         async move { sites.run().await }
     }));
+    let sites = store.sites.clone();
+    jobs.spawn(engine.run_job(JobSpec::leader("site-comparison").event_driven(), move || {
+        let sites = sites.clone();
+        async move { sites.run_comparisons().await }
+    }));
     let (spec, backups) = (JobSpec::leader("backup-schedule"), store.backups.clone());
     let follow = move || backups.clone().follow_schedule().then(|()| pending());
     jobs.spawn(engine.run_job(spec.event_driven(), follow));

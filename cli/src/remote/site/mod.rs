@@ -1,25 +1,25 @@
 //! `coffer site`: pairs a store with its standby, shows their status, and switches their roles.
 
+mod put_back;
+mod switch;
+mod verify;
+
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::{date_time, span};
-use coffer_mgmt_api::{
-    GetSiteStatus, PairSite, PromoteSite, SiteMember, SitePair, SiteStatus, UnpairSite,
-};
+use coffer_mgmt_api::{GetSiteStatus, PairSite, SiteMember, SitePair, SiteStatus, UnpairSite};
 use coffer_types::TargetName;
 use coffer_types::quantity::parse_duration;
 
 use super::session::{Run, Session};
-use crate::output::{note, warn};
+use crate::output::warn;
 use crate::prompt::{Confirmation, read_input};
 use crate::terminal::one_line;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How long after its timeout a promotion may still be preparing its buckets.
-const PROMOTION_GRACE: Duration = Duration::from_mins(5);
 
 #[derive(Subcommand)]
 pub(crate) enum SiteCommand {
@@ -52,12 +52,29 @@ pub(crate) enum SiteCommand {
         /// Do so without the primary, and without what it has not sent
         #[arg(long)]
         force: bool,
-        /// Let the primary resume its writes if its backlog takes longer
+        /// Give up, and leave the primary as it was, if its backlog takes longer
         #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
         timeout: Duration,
         #[command(flatten)]
         confirmation: Confirmation,
     },
+    /// Let applications write to this standby, and discard their writes afterwards
+    Rehearse {
+        /// Discard the writes, and catch up with the primary
+        #[arg(long)]
+        end: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Compare everything that the two sites have
+    Verify(verify::Verify),
+    /// Show what only each of two diverged sites has, and make this one the primary
+    Resolve {
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// At the primary, put back the changes that a site has kept because only it had them
+    PutBack(put_back::PutBack),
     /// End the pair at this site, which keeps its data and accepts writes
     Unpair {
         #[command(flatten)]
@@ -72,7 +89,10 @@ impl Run for SiteCommand {
                 let ca = own_ca.as_deref().map(read_input).transpose()?.map(|it| it.to_string());
                 let status =
                     session.call(&(), &PairSite { target, url: own_url, ca, allow_plaintext })?;
-                let SitePair { this, other, .. } = pair_of(&status)?;
+                let pair @ SitePair { this, other, .. } = pair_of(&status)?;
+                if let Some(line) = describe_settings(pair) {
+                    warn(&line);
+                }
                 let text = format!(
                     "Paired with {}, which reaches this site at {}. Follow it with `coffer site status --wait`.",
                     other.url, this.url
@@ -83,7 +103,8 @@ impl Run for SiteCommand {
                 let mut status = session.call(&(), &GetSiteStatus {})?;
                 let (start, begun) = (status.now, Instant::now());
                 while wait && pair_of(&status)?.replicated_until.is_none_or(|it| it <= start) {
-                    if timeout.is_some_and(|timeout| begun.elapsed() > timeout) {
+                    let is_late = timeout.is_some_and(|timeout| begun.elapsed() > timeout);
+                    if is_late || pair_of(&status)?.conflict.is_some() {
                         session.print(&status, || describe(&status))?;
                         return Err(Failure::failed("the standby does not have every change yet"));
                     }
@@ -92,8 +113,15 @@ impl Run for SiteCommand {
                 session.print(&status, || describe(&status))
             }
             Self::Promote { force, timeout, confirmation } => {
-                promote(session, force.then_some(confirmation), timeout)
+                switch::promote(session, force, timeout, confirmation)
             }
+            Self::Rehearse { end: false, .. } => switch::begin_rehearsal(session),
+            Self::Rehearse { end: true, confirmation } => {
+                switch::end_rehearsal(session, confirmation)
+            }
+            Self::Verify(command) => command.run(session),
+            Self::Resolve { confirmation } => switch::resolve(session, confirmation),
+            Self::PutBack(command) => command.run(session),
             Self::Unpair { confirmation } => {
                 warn(
                     "the other site is not told: if it was the primary, it accepts writes when it runs",
@@ -119,52 +147,24 @@ fn pair_of(status: &SiteStatus) -> Result<&SitePair, Failure> {
         .ok_or_else(|| Failure::failed("this site is not paired: see `coffer site pair`"))
 }
 
-fn promote(
-    session: &Session,
-    force: Option<Confirmation>,
-    timeout: Duration,
-) -> Result<(), Failure> {
-    let before = session.call(&(), &GetSiteStatus {})?;
-    let pair = pair_of(&before)?;
-    if let Some(confirmation) = force.filter(|_| pair.this.role != SiteMember::PRIMARY) {
-        warn(&match pair.replicated_until {
-            Some(time) => format!(
-                "changes that the primary acknowledged since {}, {} ago, may be missing here",
-                date_time(time),
-                span(pair.lag_seconds)
-            ),
-            None => {
-                "this site is not known to have had a complete copy: anything may be missing".into()
-            }
-        });
-        warn(&format!(
-            "if {} still runs, it accepts writes until it reaches this site: stop it first",
-            pair.other.url
-        ));
-        if pair.this.error.is_none() && pair.other.role == SiteMember::PRIMARY {
-            warn("the primary responds, so a promotion without --force would lose nothing");
-        }
-        confirmation.ask("Promote this site without the primary?")?;
-    }
-    let timeout_seconds = Some(timeout.as_secs().try_into().unwrap_or(u32::MAX));
-    let mut status = session.call(&(), &PromoteSite { force: force.is_some(), timeout_seconds })?;
-    if force.is_none() {
-        note("The primary stops its writes, and sends its backlog.");
-    }
-    let begun = Instant::now();
-    while ["takingOver", "promoting"].contains(&pair_of(&status)?.this.role.as_str())
-        && begun.elapsed() < timeout + PROMOTION_GRACE
-    {
-        status = poll(session)?;
-    }
-    if pair_of(&status)?.this.role == SiteMember::PRIMARY {
-        return session
-            .report(&status, "This site is now the primary. Point the applications here.");
-    }
-    session.print(&status, || describe(&status))?;
-    Err(Failure::failed(
-        "this site has not become the primary in time: see `coffer site status` at both sites",
-    ))
+fn describe_settings(pair: &SitePair) -> Option<String> {
+    let names = pair.different_settings.join(", ");
+    (!names.is_empty()).then(|| format!("Settings that differ between the sites: {names}"))
+}
+
+fn describe_rehearsal(pair: &SitePair) -> Vec<String> {
+    let changes = pair.rehearsal.iter().map(|it| {
+        format!(
+            "  {}{}: versions written: {}, deleted or overwritten: {}, changed: {}",
+            it.name,
+            if it.is_new { " (new)" } else { "" },
+            it.written,
+            it.removed,
+            it.changed
+        )
+    });
+    let none = if pair.rehearsal.is_empty() { " none" } else { "" };
+    [format!("Changes of the rehearsal:{none}")].into_iter().chain(changes).collect()
 }
 
 fn describe(status: &SiteStatus) -> String {
@@ -179,6 +179,13 @@ fn describe(status: &SiteStatus) -> String {
                 lines.extend(site.error.iter().map(|error| format!("  Error: {error}")));
             }
             lines.push(format!("Last contact: {contact}"));
+            if let Some(conflict) = &pair.conflict {
+                let [here, there] = [conflict.changed_here, conflict.changed_there]
+                    .map(|time| time.map_or_else(|| "unknown".into(), date_time));
+                lines
+                    .push("The sites have diverged: choose one with `coffer site resolve`.".into());
+                lines.push(format!("  Last change here: {here}; there: {there}"));
+            }
             lines.push(match pair.replicated_until {
                 Some(time) => {
                     format!("Replicated until: {}, {} ago", date_time(time), span(pair.lag_seconds))
@@ -191,12 +198,16 @@ fn describe(status: &SiteStatus) -> String {
             lines.extend(
                 pair.failures.iter().map(|it| format!("  {}/{}: {}", it.bucket, it.key, it.error)),
             );
+            if pair.this.role == SiteMember::REHEARSING {
+                lines.extend(describe_rehearsal(pair));
+            }
+            lines.extend(describe_settings(pair));
             lines.push(format!("Not replicated: {}", status.not_replicated.join("; ")));
         }
     }
     for bucket in &status.kept {
         lines.push(format!(
-            "Kept from a former primary: see `coffer object list {}/ --recursive`",
+            "Kept changes: see `coffer object list {}/ --recursive`, and `coffer site put-back`",
             bucket.name
         ));
     }
