@@ -37,6 +37,7 @@ mod openapi;
 mod packages;
 mod people;
 mod policies;
+mod promoted;
 mod readme;
 mod rebuild;
 mod recovery;

@@ -20,6 +20,7 @@ impl Fixture {
     pub(crate) fn new() -> Self {
         let directory = tempfile::tempdir().expect("a directory");
         let server = Launch::on(&directory.path().join("drive")).start();
+        crate::promoted::promote_if_requested(&server, directory.path());
         server.create_bucket("files");
         Self { server, directory }
     }
