@@ -95,24 +95,25 @@ impl Standing {
 /// Returns the site as it is to be, and what the report shows, if it shows anything.
 ///
 /// A request may be late, and so have an older history than its sender has by now. Only a fresh reply
-/// proves that the other site lacks something.
+/// proves that the other site lacks something. The random `token` is for a new mark.
 pub(super) fn decide(
     own: &Standing,
     peer: &Standing,
     asked: Option<Asked>,
+    token: u64,
 ) -> (Standing, Option<Relation>) {
     let (mut next, is_fresh) = (own.clone(), asked == Some(own.asked()));
     let relation = if own.role == Restored || peer.role == Restored {
         Some(Relation::Unsettled)
-    } else if gives_way(own, peer) {
+    } else if gives_way(own, peer, is_fresh) {
         give_way(&mut next, peer);
         Some(Relation::Unsettled)
-    } else if gives_way(peer, own) {
+    } else if gives_way(peer, own, true) {
         is_fresh.then_some(Relation::Unsettled)
     } else if own.role.leads() && !peer.has_led() && own.extends(peer) {
-        lead(&mut next, peer, is_fresh)
+        lead(&mut next, peer, is_fresh, token)
     } else if peer.role.leads() && !own.has_led() && peer.extends(own) {
-        Some(follow(&mut next, peer))
+        Some(follow(&mut next, peer, token))
     } else if !(own.role.leads() || peer.role.leads()) {
         let has_diverged = own.role == Diverged || peer.role == Diverged;
         is_fresh.then_some(if has_diverged { Relation::Conflict } else { Relation::Unsettled })
@@ -128,7 +129,7 @@ pub(super) fn decide(
 }
 
 /// Whether a site sets aside what only it has, and becomes the standby.
-fn gives_way(loser: &Standing, winner: &Standing) -> bool {
+fn gives_way(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
     let (own, theirs) = (&loser.history, &winner.history);
     if !winner.role.leads()
         || winner.epoch <= loser.epoch
@@ -137,7 +138,8 @@ fn gives_way(loser: &Standing, winner: &Standing) -> bool {
         return false;
     }
     // The operator who promoted the winner has given up the changes from before that, but no later ones.
-    let was_replaced = loser.idle_time() >= winner.now.since(theirs.promoted_at);
+    // A late report makes the promotion seem more recent than it is.
+    let was_replaced = is_fresh && loser.idle_time() >= winner.now.since(theirs.promoted_at);
     let is_overruled = theirs.overruled == Some(own.anchor())
         && (was_replaced || winner.activity == Activity::Chosen);
     let has_nothing_new = theirs.contains(own.tip()) && !own.has_unmarked_changes;
@@ -175,7 +177,7 @@ fn stops(own: &Standing, peer: &Standing) -> bool {
 }
 
 /// The primary's step, if its history extends the other's.
-fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool) -> Option<Relation> {
+fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool, token: u64) -> Option<Relation> {
     let (history, anchor) = (&mut own.history, peer.history.anchor());
     if peer.history.gave_way_to.is_some() {
         history.forget_before(anchor.position);
@@ -183,9 +185,10 @@ fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool) -> Option<Relation>
     } else if peer.history.contains(history.shared) {
         history.confirm(anchor);
     } else if is_fresh {
-        // It was rolled back.
+        // It was rolled back. The new mark shows if this site, in turn, is rolled back to before it knew.
         history.require_comparison(history.extras_at(anchor), own.now);
         history.confirm(anchor);
+        history.mark(None, &own.store, own.epoch, token);
     } else {
         return None;
     }
@@ -193,7 +196,9 @@ fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool) -> Option<Relation>
     let is_news = peer.epoch == own.epoch
         && (peer.serial > own.peer_serial || (is_fresh && peer.serial < own.peer_serial));
     match (own.role, peer.role) {
-        (Primary | HandingOver, TakingOver) if is_news && own.ready_for == Some(peer.serial) => {
+        (Primary | HandingOver, TakingOver)
+            if (is_news || is_fresh) && own.ready_for == Some(peer.serial) =>
+        {
             (own.role, own.peer_serial) = (HandingOver, peer.serial);
         }
         (HandingOver, _) if is_news => (own.role, own.peer_serial) = (Primary, peer.serial),
@@ -203,7 +208,7 @@ fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool) -> Option<Relation>
 }
 
 /// The standby's step, if the other's history extends its own.
-fn follow(own: &mut Standing, peer: &Standing) -> Relation {
+fn follow(own: &mut Standing, peer: &Standing, token: u64) -> Relation {
     own.role = own.history.diverged_from.take().unwrap_or(own.role);
     if own.role == TakingOver && peer.epoch > own.epoch {
         own.role = Standby;
@@ -218,8 +223,10 @@ fn follow(own: &mut Standing, peer: &Standing) -> Relation {
         return Relation::Unsettled;
     }
     own.history.adopt(&peer.history);
-    if (own.role, peer.role) == (TakingOver, HandingOver) && peer.drained_for == Some(own.serial) {
+    let is_drained = peer.drained_for == Some(own.serial) && peer.history.comparison.is_none();
+    if (own.role, peer.role) == (TakingOver, HandingOver) && is_drained {
         (own.role, own.epoch) = (Promoting, own.epoch + 1);
+        own.history.promote(&own.store, own.epoch, token, own.now);
     }
     Relation::Following
 }

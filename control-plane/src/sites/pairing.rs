@@ -16,6 +16,7 @@ use futures::future::BoxFuture;
 
 use super::protocol::{Call, Reply, Request, from_text, to_text};
 use super::{Result, Site, SiteError, SiteRole, Sites, buckets, roles, root_keys, snapshot};
+use crate::iam::ensure::inherited;
 use crate::targets::{Protocol, S3Settings, Target, TargetSecret};
 
 type Allowed = Authorized<ManageSite, Server>;
@@ -140,16 +141,19 @@ impl Sites {
     /// Ends the pair at this site, which from then on accepts writes. The other site is not told.
     pub fn unpair<'a>(&'a self, allowed: &'a Allowed) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
+            if self.site()?.is_some_and(|site| site.role == SiteRole::Restored) {
+                // Its backup may have been made during one.
+                self.discard_rehearsal().await?;
+            }
             let _changes = self.changes.lock().await;
             let site = self.site()?.ok_or(SiteError::NotPaired)?;
-            if site.role == SiteRole::Rehearsing {
-                let text = "this site is rehearsing: first run `coffer site rehearse --end`";
+            if self.engine.is_rehearsing()? {
+                let text =
+                    "this site has the writes of a rehearsal: run `coffer site rehearse --end`";
                 return Err(SiteError::Rejected(text.to_owned()));
             }
             self.remove_standby_rules().await?;
             if site.role != SiteRole::Primary {
-                self.engine.discard_rehearsal().await?;
-                self.restore_rules().await?;
                 self.prepare_for_writes(&site, false).await?;
             }
             let mut notes = Vec::new();
@@ -159,6 +163,7 @@ impl Sites {
             }
             self.put_in_batches(notes).await?;
             let progress = self.engine.documents(SITE_PROGRESS)?.into_iter();
+            let progress = progress.filter(|it| it.name != inherited::NOTE);
             let mut puts: Vec<_> =
                 progress.map(|it| documents::remove(SITE_PROGRESS, it.name)).collect();
             puts.push(documents::remove(SITE, PAIR));

@@ -20,18 +20,19 @@ impl Sites {
         Box::pin(async move {
             let _changes = self.changes.lock().await;
             let site = self.site()?.ok_or(SiteError::NotPaired)?;
-            if site.role == SiteRole::Rehearsing {
-                return Ok(());
+            if site.role != SiteRole::Rehearsing {
+                self.check_rehearsal(&site)?;
+                self.engine.begin_rehearsal().await?;
+                let role = SiteRole::Rehearsing;
+                self.change(Some(allowed), |site| Ok(Some(Site { role, ..site.clone() }))).await?;
             }
-            self.check_rehearsal(&site)?;
-            self.engine.begin_rehearsal().await?;
             for bucket in self.buckets()? {
                 if let Some(waiting) = self.note(&bucket)?.waiting {
-                    self.own_repositories(&bucket, &waiting).await?;
+                    // As a write of the rehearsal.
+                    self.own_repositories(self.store.engine(), &bucket, &waiting).await?;
                 }
             }
-            let next = |site: &Site| Ok(Some(Site { role: SiteRole::Rehearsing, ..site.clone() }));
-            self.change(Some(allowed), next).await.map(drop)
+            Ok(())
         })
     }
 
@@ -80,9 +81,20 @@ impl Sites {
         Ok(self.engine.rehearsal_changes()?)
     }
 
-    /// Gives each bucket the primary's rules again, and removes those of the rehearsal's buckets. Call it
-    /// under the lock of the changes, after the engine has discarded the rest.
-    pub(super) async fn restore_rules(&self) -> Result<()> {
+    /// Undoes a rehearsal, if there is one. Call it once the role has an ordinary fence again.
+    pub(super) async fn discard_rehearsal(&self) -> Result<()> {
+        if !self.engine.is_rehearsing()? {
+            return Ok(());
+        }
+        // Also first, because after the engine's last step nothing shows that there was a rehearsal.
+        self.restore_rules().await?;
+        self.engine.discard_rehearsal().await?;
+        self.restore_rules().await
+    }
+
+    /// Gives each bucket the primary's rules again, and removes those of buckets that are gone.
+    async fn restore_rules(&self) -> Result<()> {
+        let _changes = self.changes.lock().await;
         let buckets = self.buckets()?;
         for bucket in &buckets {
             if let Some(rules) = self.note(bucket)?.rules {
@@ -94,8 +106,6 @@ impl Sites {
         let orphans = stored.filter(|it| !existing.contains(&it.name));
         self.put_in_batches(orphans.map(|it| documents::remove(BUCKET_RULES, it.name)).collect())
             .await?;
-        // The primary's other settings of buckets were not applied meanwhile.
-        self.applied().clear();
         self.reload()
     }
 }

@@ -62,8 +62,8 @@ fn fence(site: &Site, level: u32) -> Option<Vec<u8>> {
         )),
         SiteRole::Rehearsing => WriteFence::for_rehearsal(
             format!(
-                "this site is rehearsing, and could not undo this change: make it at the primary \
-                 at {other}"
+                "this site is rehearsing, and takes only changes of objects and of new buckets: make \
+                 this change at the primary at {other}"
             ),
             names.filter(|name| name != BUCKET_RULES.name()).collect(),
         ),
@@ -102,7 +102,7 @@ impl Sites {
             }
             let (mut site, history) = self.site_with_history()?.ok_or(SiteError::NotPaired)?;
             let own = self.standing(&site, history);
-            let (next, mut relation) = decide(&own, &peer.standing, asked);
+            let (next, mut relation) = decide(&own, &peer.standing, asked, self.token());
             if next != own {
                 let _changes = self.changes.lock().await;
                 let step = |site: &mut Site, history: &mut History| {
@@ -135,16 +135,13 @@ impl Sites {
         asked: Option<Asked>,
     ) -> Option<Relation> {
         let own = self.standing(site, history.clone());
-        let (next, relation) = decide(&own, &peer.standing, asked);
+        let (next, relation) = decide(&own, &peer.standing, asked, self.token());
         // The older nodes of this cluster could not read that role.
         if next.role == SiteRole::Diverged && self.level() < HISTORY_LEVEL {
             return relation;
         }
         (site.role, site.epoch, site.peer_serial) = (next.role, next.epoch, next.peer_serial);
         *history = next.history;
-        if next.epoch > own.epoch && next.role == SiteRole::Promoting {
-            history.promote(&own.store, next.epoch, self.token(), own.now);
-        }
         if next.epoch > own.epoch && next.role == SiteRole::Rejoining {
             site.kept.push(keep::bucket_name(site, next.epoch));
             site.has_diverged |= history.gave_way_to.is_some();
@@ -241,7 +238,7 @@ impl Sites {
             let is_asking = self.now() <= site.deadline;
             let role = match site.role {
                 SiteRole::Promoting => {
-                    self.engine.discard_rehearsal().await?;
+                    self.discard_rehearsal().await?;
                     SiteRole::Primary
                 }
                 SiteRole::Rejoining => {
@@ -249,7 +246,7 @@ impl Sites {
                     SiteRole::Standby
                 }
                 SiteRole::Discarding => {
-                    self.engine.discard_rehearsal().await?;
+                    self.discard_rehearsal().await?;
                     if self.now() <= site.deadline {
                         SiteRole::TakingOver
                     } else {
@@ -268,11 +265,11 @@ impl Sites {
             let mut next = Site { role, ..site.clone() };
             match site.role {
                 SiteRole::Promoting => {
-                    self.restore_rules().await?;
                     self.prepare_for_writes(site, true).await?;
                     (next.kept, next.has_diverged) = (Vec::new(), false);
                 }
-                SiteRole::Discarding => self.restore_rules().await?,
+                // Only the rules of the primary's buckets were applied meanwhile.
+                SiteRole::Discarding => self.applied().clear(),
                 SiteRole::Rejoining => self.remove_standby_rules().await?,
                 _ => {}
             }

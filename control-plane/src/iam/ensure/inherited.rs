@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Bootstrap, BootstrapAccount};
 
-const NOTE: &str = "configured-accounts";
+pub(crate) const NOTE: &str = "configured-accounts";
 
 fn declaration(account: &BootstrapAccount) -> (String, String) {
     let Credentials { access_key, secret } = &account.credentials;

@@ -2,7 +2,7 @@
 //! names exist. Every step can be repeated, and if a crash interrupts one start, the next one
 //! completes it: accounts are written before their keys, and one command replaces a key.
 
-mod inherited;
+pub(crate) mod inherited;
 mod user_key;
 
 use std::sync::Arc;

@@ -46,6 +46,7 @@ async fn sweep_when_due(shared: &Arc<Shared>, repository: &Repository) {
         // If the schema cannot be read, every request to the repository reports that.
         if let Ok(Some(open)) = Open::new(shared, repository).await
             && open.writer.objects.require_primary().is_ok()
+            && !shared.access.is_standby()
             && let Err(error) = scheduler.poll(&open.writer, &open.loaded).await
         {
             let repository = repository.name.as_str();

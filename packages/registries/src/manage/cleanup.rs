@@ -127,7 +127,7 @@ impl Registries {
     async fn clean_up_if_due(&self, repository: &Arc<Repository>) -> Result<Vec<String>, Failure> {
         let writer =
             Writer::new(&self.shared, self.shared.store.tidy_repository(repository)?, None);
-        if writer.objects.is_replica()? {
+        if writer.objects.is_replica()? || self.shared.access.is_standby() {
             return Ok(Vec::new());
         }
         if let Some(last) = last_report(&writer).await? {

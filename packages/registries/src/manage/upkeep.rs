@@ -64,7 +64,8 @@ impl Registries {
             jobs::pause(world.runtime.sleep(self.pause())).await;
             let (step, mut failure) = (Step::begin(), None);
             for repository in self.shared.access.repositories() {
-                if !self.shared.is_replica(&repository)
+                if !self.shared.access.is_standby()
+                    && !self.shared.is_replica(&repository)
                     && let Err(error) = self.round(&repository).await
                 {
                     let repository = repository.name.as_str();
