@@ -12,10 +12,24 @@ for folder in "cluster", "events", "imports":
 
 import delivery
 import migration
+from accidents import Link, Snapshot, cut
 from botocore.exceptions import ClientError
 from nodes import COFFER, ROOT, Cluster, Key, Request, s3_client, wait
 
-__all__ = ["ROOT", "Key", "Pair", "Request", "Site", "delivery", "migration", "s3_client", "wait"]
+__all__ = [
+    "COFFER",
+    "ROOT",
+    "Key",
+    "Pair",
+    "Request",
+    "Site",
+    "Snapshot",
+    "cut",
+    "delivery",
+    "migration",
+    "s3_client",
+    "wait",
+]
 
 SECOND_ROOT = Key("second-root", "the-secret-of-the-second-site")
 SETTINGS = "[s3]\nallow_insecure_customer_keys = true\n"
@@ -77,9 +91,18 @@ class Site:
         """Returns once the standby has all that was acknowledged before."""
         self.coffer("site", "status", "--wait", "--timeout", "100s")
 
-    def add_target(self, name, other, key=None):
+    def alerts(self):
+        """The message of each alert about the pair, by its severity and ID."""
+        alerts = self.manage("GET", "alerts").expect(200).json()["alerts"]
+        return {(it["severity"], it["id"]): it["message"] for it in alerts if it["kind"] == "site"}
+
+    def rehearse(self):
+        wait("it knows that it is complete", lambda: self.status()["pair"]["replicatedUntil"])
+        self.coffer("site", "rehearse")
+
+    def add_target(self, name, other, key=None, url=None):
         Path(self.node.folder, "secret").write_text((key or other.root).secret + "\n")
-        where = ["--url", other.url, "--access-key", (key or other.root).access]
+        where = ["--url", url or other.url, "--access-key", (key or other.root).access]
         self.coffer("target", "create", name, *where, "--secret-file", "secret", "--no-test")
 
     def kept_lines(self):
@@ -90,6 +113,11 @@ class Site:
                 body = s3.get_object(Bucket=bucket, Key=item["Key"])["Body"].read()
                 lines += [json.loads(line) | {"in": bucket} for line in body.splitlines()]
         return lines
+
+    def kept(self):
+        """The bytes of the versions that it has kept, by their former bucket and key."""
+        s3, lines = self.s3(), [it for it in self.kept_lines() if "keptAs" in it]
+        return {(it["bucket"], it["key"]): read(s3, it["in"], it["keptAs"]) for it in lines}
 
 
 class Pair(unittest.TestCase):
@@ -104,6 +132,18 @@ class Pair(unittest.TestCase):
     def pair(self):
         self.a.coffer("site", "pair", "second", "--allow-plaintext")
         self.a.sync()
+
+    def pair_through_links(self):
+        """Pairs the sites so that `to_a` and `to_b` can be cut."""
+        self.to_a = self.enterContext(Link(self.a.cluster.nodes))
+        self.to_b = self.enterContext(Link(self.b.cluster.nodes))
+        self.a.add_target("link", self.b, url=self.to_b.url)
+        self.a.coffer("site", "pair", "link", "--allow-plaintext", "--own-url", self.to_a.url)
+        self.a.sync()
+
+    def announce(self, *texts):
+        for site in self.a, self.b:
+            site.cluster.announce(*texts)
 
     @contextlib.contextmanager
     def split(self):
@@ -133,6 +173,17 @@ def read(s3, bucket, key, **options):
     """The bytes of an object, or the error code."""
     response = migration.outcome(s3.get_object, Bucket=bucket, Key=key, **options)
     return response if isinstance(response, str) else response["Body"].read()
+
+
+def contents(site, bucket):
+    """The bytes of the current objects, by key."""
+    s3 = site.s3()
+    listed = s3.list_objects_v2(Bucket=bucket).get("Contents", [])
+    return {it["Key"]: read(s3, bucket, it["Key"]) for it in listed}
+
+
+def is_revoked(site, key):
+    return migration.outcome(site.s3(key).list_buckets) == "InvalidAccessKeyId"
 
 
 def run_offline(site, *arguments):
