@@ -40,6 +40,51 @@ fn operating() {
 }
 
 #[test]
+fn switching() {
+    site_script("switching.py").passes(3, LIMIT);
+}
+
+#[test]
+fn rolled_back_sites() {
+    site_script("histories.py").arg("RolledBackPrimary").arg("RolledBackStandby").passes(4, LIMIT);
+}
+
+#[test]
+fn two_primaries() {
+    site_script("histories.py").arg("TwoPrimaries").passes(4, LIMIT);
+}
+
+#[test]
+fn lost_primary() {
+    site_script("histories.py").arg("LostPrimary").passes(1, LIMIT);
+}
+
+#[test]
+fn rehearsing() {
+    site_script("rehearsing.py").arg("OneServer").passes(5, LIMIT);
+}
+
+#[test]
+fn rehearsing_at_three_nodes() {
+    site_script("rehearsing.py").arg("ThreeNodes").passes(1, LIMIT);
+}
+
+#[test]
+fn verifying() {
+    site_script("verifying.py").passes(1, LIMIT);
+}
+
+#[test]
+fn revoking() {
+    site_script("revoking.py").passes(1, LIMIT);
+}
+
+#[test]
+fn keeping() {
+    site_script("keeping.py").passes(1, LIMIT);
+}
+
+#[test]
 fn drill_with_two_servers() {
     drill("Drill.test_two_servers");
 }
