@@ -8,6 +8,7 @@ SHELL := /usr/bin/env bash
         actionlint vet features build-server build-tests lint-build test test-slow test-crate \
         test-clients test-console pictures record-packages test-more-clients test-small-drive \
         test-deploy test-upgrade test-all soak soak-single-node soak-cluster drill fuzz bench \
+        drill-one-site drill-two-sites \
         bench-summary qualify test-qualify scan-dependencies scan-image
 
 TOOLCHAIN := $(shell sed -n 's/^channel = "\(.*\)"$$/\1/p' rust-toolchain.toml)
@@ -38,6 +39,8 @@ SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
 DRILL_SEEDS          ?= 50
 DRILL_STEPS          ?= 100
+DRILL_SITE_SEEDS     ?= $(DRILL_SEEDS)
+DRILL_SITE_STEPS     ?= 20
 # A seed waits for timers much of the time.
 DRILL_JOBS           ?= $(shell echo $$(($(JOBS) + 1)))
 FUZZ_SECONDS         ?= 120
@@ -57,7 +60,7 @@ help:
 	@echo 'make test-crate CRATE=DIR ONLY=NAME  some tests of one crate, building only those'
 	@echo 'make test-all  check, test, slow tests, more clients, a small drive, deployment, installation, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the drill and the fuzz targets'
-	@echo 'make drill     $(DRILL_SEEDS) seeds of random operations and faults on real processes, against a model'
+	@echo 'make drill     $(DRILL_SEEDS) seeds of random operations and faults on real processes, at one site and at two'
 	@echo 'make qualify   load, soak, faults, coverage and an SBOM, in one report; takes hours'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
@@ -276,12 +279,14 @@ test-deploy: test-controller build-server $(TOOLS)/deploy/.installed \
 	$(DEPLOY_TESTS) chart chart_cluster chart_ingress chart_authorities chart_api \
 	  service upgrade versions proxies caprover monitoring
 
-# A rolling upgrade of real nodes under load, from the last release.
+# A rolling upgrade of real nodes under load, and the upgrade of a pair, from the last release.
 RELEASED        := 9a1d7471
 PREVIOUS_COFFER ?= $(TOOLS)/bin/coffer-$(RELEASED)
 test-upgrade: build-server $(VENV)/.installed $(PREVIOUS_COFFER)
 	cd tests/clients/cluster && COFFER=$(TARGET)/debug/coffer PREVIOUS_COFFER=$(PREVIOUS_COFFER) \
 	  $(VENV)/bin/python -B rollouts.py Upgrade
+	cd tests/clients/site && COFFER=$(TARGET)/debug/coffer PREVIOUS_COFFER=$(PREVIOUS_COFFER) \
+	  $(VENV)/bin/python -B upgrading.py
 
 $(TOOLS)/bin/coffer-$(RELEASED): | toolchain
 	mkdir -p $(TOOLS)/released $(@D)
@@ -325,11 +330,18 @@ soak-cluster: toolchain $(CHECKER)
 	  > /dev/null 2>&1 && exit 1 || [[ $$? == 3 ]]
 	$(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
 
-# For example: make drill DRILL_FLAGS='--seeds 7 --verbose'. The steps of a seed that fails are kept
-# in $(TARGET)/drill, for `--replay`.
-drill: build-server $(VENV)/.installed
-	COFFER=$(TARGET)/debug/coffer $(VENV)/bin/python -B tests/clients/drill/main.py \
-	  --seeds 0..$(DRILL_SEEDS) --steps $(DRILL_STEPS) --jobs $(DRILL_JOBS) --output $(TARGET)/drill $(DRILL_FLAGS)
+# For example: make drill-one-site DRILL_FLAGS='--seeds 7 --verbose'. The steps of a seed that fails
+# are kept in $(TARGET)/drill, for `--replay`.
+drill: drill-one-site drill-two-sites
+
+DRILL = COFFER=$(TARGET)/debug/coffer $(VENV)/bin/python -B tests/clients/drill/main.py \
+  --jobs $(DRILL_JOBS) --output $(TARGET)/drill
+
+drill-one-site: build-server $(VENV)/.installed
+	$(DRILL) --seeds 0..$(DRILL_SEEDS) --steps $(DRILL_STEPS) $(DRILL_FLAGS)
+
+drill-two-sites: build-server $(VENV)/.installed
+	$(DRILL) --sites --seeds 0..$(DRILL_SITE_SEEDS) --steps $(DRILL_SITE_STEPS) $(DRILL_FLAGS)
 
 # All fuzz targets, or those that ONLY names. An input that fails is kept in tools/fuzz/artifacts/.
 fuzz: toolchain

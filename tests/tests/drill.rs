@@ -1,5 +1,5 @@
-//! One short seed of the drill for each shape of a store. The drill is in `tests/clients/drill/`,
-//! and `make drill` runs many long seeds.
+//! One short seed of the drill for each shape of a store, and one for a pair. The drill is in
+//! `tests/clients/drill/`, and `make drill` runs many long seeds.
 
 use std::time::Duration;
 
@@ -8,9 +8,9 @@ use coffer_tests::drill_script;
 /// These wait for timers, for up to a minute.
 const SLOW: &str = "pack,drain_node";
 
-fn run(shape: &str, seed: u32, steps: u32) {
+fn run(deployment: &str, seed: u32, steps: u32) {
     let options = [
-        format!("--shape={shape}"),
+        deployment.to_owned(),
         format!("--seeds={seed}"),
         format!("--steps={steps}"),
         format!("--without={SLOW}"),
@@ -23,15 +23,20 @@ fn run(shape: &str, seed: u32, steps: u32) {
 
 #[test]
 fn on_one_drive() {
-    run("one-drive", 953, 40);
+    run("--shape=one-drive", 953, 40);
 }
 
 #[test]
 fn on_six_drives() {
-    run("six-drives", 285, 25);
+    run("--shape=six-drives", 285, 25);
 }
 
 #[test]
 fn in_a_cluster() {
-    run("three-nodes", 308, 20);
+    run("--shape=three-nodes", 308, 20);
+}
+
+#[test]
+fn at_two_sites() {
+    run("--sites", 290, 12);
 }

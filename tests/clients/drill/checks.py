@@ -35,6 +35,12 @@ def read_package(store, format, version, may_fail=True):
     return fetch(store, lambda: store.send(request), may_fail)
 
 
+def own_buckets(store):
+    """The buckets that the drill's clients have created."""
+    names = s3.list_buckets(store) - {repositories.BUCKET}
+    return {name for name in names if not name.startswith(s3.KEPT_PREFIX)}
+
+
 def unreadable(store, model):
     """Those doubtful versions and packages that cannot be read, by bucket, key and version ID."""
     found = {}
@@ -58,7 +64,7 @@ class Comparison:
 
     def run(self):
         self.store.check_processes()
-        listed = set(s3.texts(s3.read(self.store, "/"), "Name")) - {repositories.BUCKET}
+        listed = own_buckets(self.store)
         require(listed == self.model.buckets.keys(), "the buckets are those created", listed)
         for name, bucket in self.model.buckets.items():
             self.check_listing(name, bucket)

@@ -3,8 +3,11 @@
 import sys
 from pathlib import Path
 
-sys.path.extend(str(Path(__file__).resolve().parent.parent / it) for it in ("cluster", "imports"))
+for folder in "cluster", "imports", "events", "site":
+    sys.path.append(str(Path(__file__).resolve().parent.parent / folder))
 
+from accidents import Link, Snapshot, cut
+from delivery import Hook
 from nodes import COFFER, ROOT, Cluster, Key, Request
 from relay import Relay, error
 
@@ -18,12 +21,16 @@ __all__ = [
     "ROOT",
     "Cluster",
     "Files",
+    "Hook",
     "Key",
+    "Link",
     "Npm",
     "Relay",
     "Request",
     "Session",
+    "Snapshot",
     "b64",
+    "cut",
     "error",
     "pattern",
 ]

@@ -5,6 +5,9 @@ servers. After each step, `checks.py` compares the store with `model.py`. Each o
 `operations/` checks that its own exit code was true. A run ends with restores of its two
 newest complete backups.
 
+With `--sites`, the store has a standby, every fourth step is an accident of the pair, and every
+fifth seed has a cluster as one site. `steps.py` lists the operations that run there.
+
 The steps of a failing seed are written to a file, and shrunk there. `--replay` runs such a file.
 """
 
@@ -22,6 +25,7 @@ from pathlib import Path
 import operations
 import steps as step_table
 from outcomes import Failure
+from pair import PairedWorld
 from shrink import shrink
 from world import World
 
@@ -49,13 +53,13 @@ def perform(world, step):
 def run(setup, steps, counts, log=lambda line: None):
     """Returns None if all steps pass."""
     with contextlib.ExitStack() as cleanup:
-        world, applied = World(setup, cleanup, counts), []
+        world, applied = (PairedWorld if setup.second else World)(setup, cleanup, counts), []
         for number, step in enumerate(steps, 1):
             started = time.monotonic()
             try:
                 outcome = perform(world, step)
             except Failure as failure:
-                logs = [node.log() for node in world.store.nodes]
+                logs = [node.log() for node in world.nodes()]
                 return Failed(failure, steps[:number], [*applied, step], logs)
             applied += [step] * (outcome != "skipped")
             counts[step["op"], outcome] += 1
@@ -101,6 +105,7 @@ def parse_options():
     add("--steps", type=int, default=100, help="for each seed")
     add("--jobs", type=int, default=1, help="how many seeds run at once")
     add("--shape", choices=step_table.SHAPES, help="by default, seeds take turns")
+    add("--sites", action="store_true", help="add a second site, and the accidents of a pair")
     add("--only", **names, help="operations or their groups, separated by commas")
     add("--without", **names, help="the same; without `kill`, no step is interrupted")
     add("--replay", type=Path, metavar="FILE", help="run these steps instead of seeds")
@@ -109,7 +114,7 @@ def parse_options():
     add("--verbose", action="store_true", help="print each step")
     options = parser.parse_args()
     try:
-        options.names = step_table.select(options.only, options.without)
+        options.names = step_table.select(options.only, options.without, options.sites)
     except ValueError as error:
         parser.error(str(error))
     return options
@@ -121,8 +126,10 @@ def plans(options):
         return
     closing = [step for step in operations.CLOSING if step["op"] in options.names]
     for seed in options.seeds:
-        setup, steps = step_table.generate(seed, options.steps, options.names, options.shape)
-        yield f"seed-{seed}", setup, steps + closing
+        setup, steps = step_table.generate(
+            seed, options.steps, options.names, options.shape, options.sites
+        )
+        yield f"{'sites-' * options.sites}seed-{seed}", setup, steps + closing
 
 
 def run_plan(options, plan):
@@ -132,7 +139,8 @@ def run_plan(options, plan):
         report(name, setup, failed, options)
     else:
         seconds = time.monotonic() - started
-        say(f"{name} passed: {len(steps)} steps on {setup.shape} in {seconds:.0f} s")
+        shapes = " and ".join(filter(None, (setup.shape, setup.second)))
+        say(f"{name} passed: {len(steps)} steps on {shapes} in {seconds:.0f} s")
     return name, not failed, counts
 
 

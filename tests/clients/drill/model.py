@@ -132,6 +132,12 @@ class Model:
     def may_be_tiered(self, stored):
         return self.has_tier and stored.cold
 
+    def beyond(self, other):
+        """The object versions that the other model lacks, with their buckets and keys."""
+        known = {it.serial for it in other.stored()}
+        found = [(name, *it) for name, bucket in self.buckets.items() for it in bucket.objects()]
+        return [it for it in found if it[2].serial not in known]
+
     def lose_tier(self):
         for stored in filter(self.may_be_tiered, self.stored()):
             stored.doubtful = True
@@ -155,6 +161,22 @@ class Model:
         if later.root != self.root:
             self.revoked.append(self.root)
             self.root = None
+
+    def with_revocations_of(self, other, fork):
+        """This model after its site has met the other. Both have continued from `fork`."""
+        merged = self.copy()
+        deleted = fork.users.keys() - other.users.keys()
+        orphans = [key for key, it in merged.credentials.items() if it.user in deleted]
+        for key in other.revoked + orphans:
+            if key in merged.credentials:
+                merged.revoke(key)
+        merged.users = {name: it for name, it in merged.users.items() if name not in deleted}
+        for name in merged.users.keys() & other.users.keys():
+            merged.users[name].enabled &= other.users[name].enabled
+            merged.users[name].denied |= other.users[name].denied
+        for name in merged.buckets.keys() & other.buckets.keys():
+            merged.buckets[name].denied |= other.buckets[name].denied
+        return merged
 
     def denies(self, credential, bucket):
         user = credential.user

@@ -10,6 +10,7 @@ from fixtures import b64
 
 CLASS = "GLACIER_IR"
 KMS_KEY = "drill"
+KEPT_PREFIX = "coffer-kept-"
 CUSTOMER_KEY = b"the customer's key has 32 bytes."
 
 SSE = "x-amz-server-side-encryption"
@@ -28,6 +29,10 @@ LOCKS = {
     "hold": {"x-amz-object-lock-legal-hold": "ON"},
     "retention": {
         "x-amz-object-lock-mode": "GOVERNANCE",
+        "x-amz-object-lock-retain-until-date": "2100-01-01T00:00:00Z",
+    },
+    "compliance": {
+        "x-amz-object-lock-mode": "COMPLIANCE",
         "x-amz-object-lock-retain-until-date": "2100-01-01T00:00:00Z",
     },
 }
@@ -61,6 +66,10 @@ def texts(response, name):
 
 def read(store, path):
     return expect(store.retry(lambda: store.request("GET", path)), 200)
+
+
+def list_buckets(store):
+    return set(texts(read(store, "/"), "Name"))
 
 
 def list_versions(store, bucket, prefix=""):

@@ -31,7 +31,8 @@ def shrink(setup, failed, fails, seconds):
 
 def other_setups(setup, steps):
     """These are the fastest, so they are tried first."""
-    for simpler in setup._replace(shape="one-drive"), setup._replace(backup_target="directory"):
+    single = setup._replace(shape="one-drive", second=setup.second and "one-drive")
+    for simpler in single, setup._replace(backup_target="directory"):
         if simpler != setup:
             yield simpler, [step for step in steps if OPERATIONS[step["op"]].where(simpler)]
 

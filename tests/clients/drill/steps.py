@@ -10,8 +10,8 @@ from collections import defaultdict, namedtuple
 
 from deployment import SHAPES
 
-# `hold_max` is the setting `backup.hold_max`.
-Setup = namedtuple("Setup", "shape backup_target hold_max", defaults=["10 GiB"])
+# `hold_max` is the setting `backup.hold_max`. `second` is the shape of the second site, if any.
+Setup = namedtuple("Setup", "shape backup_target hold_max second", defaults=["10 GiB", None])
 Operation = namedtuple("Operation", "run group weight after where killable choices")
 
 OPERATIONS = {}
@@ -21,6 +21,22 @@ OPENING = ("put", "put", "put", "put", "publish", "create_key")
 VICTIMS = ("leader", "follower", "all")
 KILL_DELAYS_MS = (0, 1, 2, 4, 8, 15, 30, 60, 120, 250)
 KILL_SHARE = 0.06
+
+# The group that needs a second site. Its operations take seconds, so they come at fixed steps.
+ACCIDENTS, ACCIDENT_INTERVAL = "sites", 4
+# What else runs at two sites. Backups, tiers, drives, nodes and root keys belong to one site, and
+# the model does not follow them to the other.
+AT_TWO_SITES = ("objects", "access", "packages", "kill", "rotate_kms_key", "rotate_store_key")
+# The shapes of both sites, which seeds take in turn. Every fifth has a cluster.
+SINGLE_PAIRS = [("one-drive", "one-drive")] * 3
+PAIRS = [
+    *SINGLE_PAIRS,
+    ("six-drives", "one-drive"),
+    ("three-nodes", "one-drive"),
+    *SINGLE_PAIRS,
+    ("one-drive", "six-drives"),
+    ("one-drive", "three-nodes"),
+]
 
 
 def operation(weight, after=(), where=lambda setup: True, killable=False, **choices):
@@ -38,7 +54,7 @@ def operation(weight, after=(), where=lambda setup: True, killable=False, **choi
     return register
 
 
-def select(only, without):
+def select(only, without, sites=False):
     """The names of the chosen operations. A group's name stands for all of its operations."""
 
     def expand(names):
@@ -50,21 +66,29 @@ def select(only, without):
             found |= named
         return found
 
-    return sorted((expand(only) or OPERATIONS.keys()) - expand(without))
+    mode = expand([ACCIDENTS, *AT_TWO_SITES]) if sites else OPERATIONS.keys() - expand([ACCIDENTS])
+    if misfits := expand(only) - mode:
+        raise ValueError(f"not {'with' if sites else 'without'} --sites: {sorted(misfits)}")
+    return sorted((expand(only) or mode) - expand(without))
 
 
-def generate(seed, count, names, shape=None):
+def generate(seed, count, names, shape=None, sites=False):
     """Each seed favours some groups and values. Uniform choices would rarely meet at one object."""
     choices = random.Random(seed)
     setup = Setup(shape or list(SHAPES)[seed % len(SHAPES)], choices.choice(("directory", "s3")))
+    if sites:
+        first, second = PAIRS[seed % len(PAIRS)]
+        setup = setup._replace(shape=shape or first, second=second)
     names = [name for name in names if OPERATIONS[name].where(setup)]
     bias = defaultdict(lambda: choices.choice((0.2, 1, 1, 4)))
-    weights = [OPERATIONS[name].weight * bias[OPERATIONS[name].group] for name in names]
+    weights = {name: OPERATIONS[name].weight * bias[OPERATIONS[name].group] for name in names}
     steps = []
     opening = (name for name in OPENING if name in names)
     # One step at a time, so that fewer steps are the beginning of more.
-    for _ in range(count):
-        name = next(opening, None) or choices.choices(names, weights)[0]
+    for number in range(1, count + 1):
+        is_accident = number % ACCIDENT_INTERVAL == 0
+        due = [it for it in names if (OPERATIONS[it].group == ACCIDENTS) == is_accident] or names
+        name = next(opening, None) or choices.choices(due, [weights[it] for it in due])[0]
         step = {"op": name}
         for argument, values in OPERATIONS[name].choices.items():
             [value] = choices.choices(values, [bias[argument, it] for it in values])

@@ -39,9 +39,12 @@ class World:
         self.store = self.deploy()
         self.store.start()
 
-    def deploy(self):
+    def nodes(self):
+        return self.store.nodes
+
+    def deploy(self, shape=None):
         settings = SETTINGS | {"COFFER_BACKUP_HOLD_MAX": self.setup.hold_max}
-        store = Deployment(SHAPES[self.setup.shape], lambda: self.root, settings)
+        store = Deployment(SHAPES[shape or self.setup.shape], lambda: self.root, settings)
         self.cleanup.callback(store.close)
         return store
 

@@ -10,6 +10,7 @@ from . import (
     packages,
     restores,
     rotations,
+    sites,
     tiers,
 )
 
@@ -24,6 +25,7 @@ __all__ = [
     "packages",
     "restores",
     "rotations",
+    "sites",
     "tiers",
 ]
 
@@ -33,4 +35,5 @@ CLOSING = (
     {"op": "practise_restore"},
     {"op": "practise_restore", "age": 1},
     {"op": "read_everything"},
+    {"op": "verify_sites"},
 )

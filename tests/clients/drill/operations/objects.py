@@ -23,7 +23,8 @@ WRITE = {
     "key": KEYS,
     "encryption": ("none", "none", *s3.ENCRYPTIONS),
     "tags": (0, 2),
-    "lock": tuple(s3.LOCKS),
+    # Nothing can remove a compliance retention, so only the accidents of a pair set one.
+    "lock": ("none", "hold", "retention"),
     "cold": (False, False, True),
 }
 
@@ -53,6 +54,7 @@ def plan_write(world, source, bucket, encryption, tags, lock, cold):
     if encryption == "sse-kms":
         ensure_kms_key(world)
     lock = lock if bucket == "locked" else "none"
+    cold = cold and not world.setup.second
     headers = s3.ENCRYPTIONS[encryption] | s3.LOCKS[lock]
     if tags:
         headers["x-amz-tagging"] = "&".join(f"tag{number}=x" for number in range(tags))
@@ -147,6 +149,8 @@ def remove_version(world, bucket, key, version):
     if version.lock != "none":
         response = store.retry(lambda: store.request("DELETE", path))
         require(response.status == 403, "a lock holds", f"{path}: {response}")
+    if version.lock == "compliance":
+        raise Skipped
     if version.lock == "hold":
         with world.change():
             version.lock = "none"
@@ -161,6 +165,8 @@ def remove_version(world, bucket, key, version):
 @operation(1, index=INDEXES)
 def delete_bucket(world, index):
     name = choose(sorted(world.model.buckets), index)
+    if any(it.lock == "compliance" for _, it in world.model.buckets[name].versions()):
+        raise Skipped
     for key, version in world.model.buckets[name].versions():
         remove_version(world, name, key, version)
     # Interrupted multipart uploads would keep the bucket from being deleted.
