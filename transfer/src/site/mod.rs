@@ -168,7 +168,11 @@ impl SiteService {
 
     /// Makes this standby accept writes that it will discard.
     pub fn begin_rehearsal<'a>(&'a self, allowed: &'a Allowed) -> Done<'a> {
-        self.sites.begin_rehearsal(allowed)
+        Box::pin(async move {
+            // The primary may have found the copy complete since the last round. It need not respond.
+            self.greet(&self.sites.site()?.ok_or(SiteError::NotPaired)?).await.ok();
+            self.sites.begin_rehearsal(allowed).await
+        })
     }
 
     /// Begins to discard them.
