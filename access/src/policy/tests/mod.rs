@@ -3,6 +3,7 @@
 mod budget;
 mod cases;
 mod errors;
+mod intersection;
 mod library;
 mod mistakes;
 mod random;
