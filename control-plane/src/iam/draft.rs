@@ -28,8 +28,8 @@ use super::target::Target;
 use super::{IamError, Inner};
 
 /// What memory shall be, and the documents that say the same.
-pub(super) struct Draft {
-    pub(super) directory: Directory,
+pub(crate) struct Draft {
+    pub(crate) directory: Directory,
     puts: Vec<PutDocument>,
     /// Whether the policies of users may have changed.
     grants: bool,
@@ -37,6 +37,16 @@ pub(super) struct Draft {
 }
 
 impl Draft {
+    pub(crate) fn new(directory: Directory) -> Self {
+        Self { directory, puts: Vec::new(), grants: false, is_urgent: false }
+    }
+
+    /// Its documents, for a caller that stores them itself and then reloads the directory.
+    pub(crate) fn into_puts(mut self) -> Vec<PutDocument> {
+        self.keep_last_writes();
+        self.puts
+    }
+
     /// Lets a change that takes access away succeed on a full drive, which a leaked key may have
     /// filled.
     pub(super) fn use_reserve(&mut self) {
@@ -44,7 +54,7 @@ impl Draft {
     }
 
     /// Adds a document that the directory does not hold.
-    pub(super) fn put_document(&mut self, put: PutDocument) {
+    pub(crate) fn put_document(&mut self, put: PutDocument) {
         self.puts.push(put);
     }
 
@@ -56,7 +66,7 @@ impl Draft {
         self.puts.reverse();
     }
 
-    pub(super) fn put_user(&mut self, user: User) -> Arc<User> {
+    pub(crate) fn put_user(&mut self, user: User) -> Arc<User> {
         let user = Arc::new(user);
         if !self.directory.users.contains_key(&user.id) {
             // A namesake who was lost with the store key may have left inline policies.
@@ -69,7 +79,7 @@ impl Draft {
     }
 
     /// Removes a user, with all keys, sessions and links.
-    pub(super) fn remove_user(&mut self, id: &UserId) {
+    pub(crate) fn remove_user(&mut self, id: &UserId) {
         self.puts.push(documents::remove(USER, id));
         if let Some(user) = Arc::make_mut(&mut self.directory.users).remove(id) {
             self.remove_details(&Entity::User(user.name.clone()).of(user.account.id));
@@ -97,7 +107,7 @@ impl Draft {
         }
     }
 
-    pub(super) fn put_key(&mut self, key: AccessKey) -> Arc<AccessKey> {
+    pub(crate) fn put_key(&mut self, key: AccessKey) -> Arc<AccessKey> {
         let key = Arc::new(key);
         self.puts.push(documents::write(ACCESS_KEY, key.id, record::encode_access_key(&key)));
         Arc::make_mut(&mut self.directory.keys).insert(key.id.as_str().into(), Arc::clone(&key));
@@ -105,7 +115,7 @@ impl Draft {
     }
 
     /// Removes a key, with its tokens, its sessions and the keys that end with it.
-    pub(super) fn remove_key(&mut self, key: &AccessKey) {
+    pub(crate) fn remove_key(&mut self, key: &AccessKey) {
         self.remove_tokens(|token| token.source.who == Who::Key(key.id));
         self.puts.push(documents::remove(ACCESS_KEY, key.id));
         self.end_sessions(&Who::Key(key.id), None);
@@ -132,7 +142,7 @@ impl Draft {
         }
     }
 
-    pub(super) fn put_role(&mut self, role: Role) -> Arc<Role> {
+    pub(crate) fn put_role(&mut self, role: Role) -> Arc<Role> {
         let role = Arc::new(role);
         let name = record::name_in(role.account, &role.name);
         self.puts.push(documents::write(ROLE, name, record::encode_role(&role)));
@@ -142,7 +152,7 @@ impl Draft {
         role
     }
 
-    pub(super) fn remove_role(&mut self, role: &Role) {
+    pub(crate) fn remove_role(&mut self, role: &Role) {
         self.remove_details(&Entity::Role(role.name.clone()).of(role.account));
         self.puts.push(documents::remove(ROLE, record::name_in(role.account, &role.name)));
         Arc::make_mut(&mut self.directory.roles).remove(&(role.account, role.name.clone()));
@@ -154,24 +164,24 @@ impl Draft {
         Arc::make_mut(&mut self.directory.tokens).insert(token.id.to_string(), token);
     }
 
-    pub(super) fn remove_tokens(&mut self, matches: impl Fn(&BearerToken) -> bool) {
+    pub(crate) fn remove_tokens(&mut self, matches: impl Fn(&BearerToken) -> bool) {
         for token in Arc::clone(&self.directory.tokens).values().filter(|token| matches(token)) {
             self.puts.push(documents::remove(BEARER_TOKEN, token.id));
             Arc::make_mut(&mut self.directory.tokens).remove(token.id.as_str());
         }
     }
 
-    pub(super) fn put_signing_key(&mut self, key: SigningKey) {
+    pub(crate) fn put_signing_key(&mut self, key: SigningKey) {
         self.puts.push(documents::write(SIGNING_KEY, &key.id, record::encode_signing_key(&key)));
         Arc::make_mut(&mut self.directory.signing_keys).insert(key.id.clone(), key);
     }
 
-    pub(super) fn remove_signing_key(&mut self, id: &str) {
+    pub(crate) fn remove_signing_key(&mut self, id: &str) {
         self.puts.push(documents::remove(SIGNING_KEY, id));
         Arc::make_mut(&mut self.directory.signing_keys).remove(id);
     }
 
-    pub(super) fn put_group(&mut self, group: Group) -> Arc<Group> {
+    pub(crate) fn put_group(&mut self, group: Group) -> Arc<Group> {
         let group = Arc::new(group);
         let name = record::name_in(group.account, &group.name);
         self.puts.push(documents::write(GROUP, name, record::encode_group(&group)));
@@ -181,7 +191,7 @@ impl Draft {
         group
     }
 
-    pub(super) fn remove_group(&mut self, group: &Group) {
+    pub(crate) fn remove_group(&mut self, group: &Group) {
         self.remove_details(&Entity::Group(group.name.clone()).of(group.account));
         self.puts.push(documents::remove(GROUP, record::name_in(group.account, &group.name)));
         let at = (group.account, group.name.clone());
@@ -189,7 +199,7 @@ impl Draft {
         self.grants = true;
     }
 
-    pub(super) fn put_policy(&mut self, policy: NamedPolicy) -> Arc<NamedPolicy> {
+    pub(crate) fn put_policy(&mut self, policy: NamedPolicy) -> Arc<NamedPolicy> {
         let policy = Arc::new(policy);
         let name = record::name_in(policy.account, &policy.name);
         self.puts.push(documents::write(POLICY, name, record::encode_policy(&policy)));
@@ -200,7 +210,7 @@ impl Draft {
     }
 
     /// Empty details are not stored.
-    pub(super) fn put_details(&mut self, of: &EntityOf, details: EntityDetails) {
+    pub(crate) fn put_details(&mut self, of: &EntityOf, details: EntityDetails) {
         if *self.directory.details_of(of) == details {
             return;
         }
@@ -231,7 +241,7 @@ impl Draft {
     }
 
     /// Removes a policy with its history.
-    pub(super) fn remove_policy(&mut self, policy: &NamedPolicy) {
+    pub(crate) fn remove_policy(&mut self, policy: &NamedPolicy) {
         self.remove_details(&Entity::Policy(policy.name.clone()).of(policy.account));
         let name = record::name_in(policy.account, &policy.name);
         self.puts.extend([POLICY, POLICY_HISTORY].map(|kind| documents::remove(kind, &name)));
@@ -243,8 +253,7 @@ impl Draft {
 impl Inner {
     /// A draft that changes nothing yet. Only a change that runs in its order may begin one.
     pub(super) fn draft(&self) -> Draft {
-        let directory = Directory::clone(&self.access.snapshot());
-        Draft { directory, puts: Vec::new(), grants: false, is_urgent: false }
+        Draft::new(Directory::clone(&self.access.snapshot()))
     }
 
     /// Makes the change that a draft describes, with its entry of the audit: all of it or nothing.
@@ -379,7 +388,7 @@ fn with_administrator(directory: &Directory) -> BTreeSet<AccountId> {
 }
 
 /// The time of a change: now, but later than the last one, so that no two have the same.
-pub(super) fn next(last: Timestamp, now: Timestamp) -> Timestamp {
+pub(crate) fn next(last: Timestamp, now: Timestamp) -> Timestamp {
     now.max(Timestamp::from_millis(last.as_millis() + 1))
 }
 

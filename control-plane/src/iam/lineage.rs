@@ -82,7 +82,7 @@ impl Draft {
     }
 
     /// Stores a changed key, and disables, expires or restricts the keys that end with it.
-    pub(super) fn update_key(&mut self, mut key: AccessKey, now: Timestamp) -> Arc<AccessKey> {
+    pub(crate) fn update_key(&mut self, mut key: AccessKey, now: Timestamp) -> Arc<AccessKey> {
         // Only a caller with an Allow can lift a key above its parent, and so vouches for it.
         if key.lineage.ends_with.and_then(|id| self.key(id)).is_some_and(|it| exceeds(&key, &it)) {
             key.lineage.ends_with = None;

@@ -11,7 +11,7 @@
 mod bearer_tokens;
 mod bucket_access;
 mod cookie;
-mod draft;
+pub(crate) mod draft;
 pub(crate) mod ensure;
 mod entity;
 mod error;
@@ -35,7 +35,7 @@ mod new_password;
 pub(crate) mod own_session;
 mod password;
 mod places;
-mod policy;
+pub(crate) mod policy;
 mod rate_limits;
 mod recheck;
 mod redirect;

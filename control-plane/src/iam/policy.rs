@@ -233,7 +233,7 @@ impl Inner {
     }
 }
 
-pub(super) fn is_attached(directory: &Directory, policy: &NamedPolicy) -> bool {
+pub(crate) fn is_attached(directory: &Directory, policy: &NamedPolicy) -> bool {
     with_attached(directory, policy.account, vec![of_account(policy)])
         .iter()
         .any(PolicyInfo::is_attached)
