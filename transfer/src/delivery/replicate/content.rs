@@ -33,10 +33,12 @@ pub(super) fn of(version: &TrackedVersion, rule: &ReplicationRule) -> Content {
     }
 }
 
-/// The changes from `old` to `new`, each with its time.
+/// The changes from `old` to `new`, each with its time. If they must `prevail`, that is the later of the
+/// two: a repair dates the record, so that its change is newer than the one that a standby has made.
 pub(super) fn changes(
     old: &SharedAttributes,
     new: &SharedAttributes,
+    prevail: bool,
 ) -> Vec<(AttributeChange, Timestamp)> {
     let hold = LegalHold::requested(new.hold == Some(true));
     let retention =
@@ -58,7 +60,8 @@ pub(super) fn changes(
     ];
     all.into_iter()
         .filter_map(|(differs, before, time, change)| {
-            (differs || before != time).then_some((change, time))
+            let sent = if prevail { time.max(before) } else { time };
+            (differs || before != time).then_some((change, sent))
         })
         .collect()
 }

@@ -360,9 +360,9 @@ impl<'a> Run<'a> {
             return Ok(());
         }
         // Tags that fail must not hold back a lock.
-        let mut outcome = Ok(());
+        let (mut outcome, is_standby) = (Ok(()), self.reader.reader.destination.is_standby());
         for (mut change, time) in
-            content::changes(&attributes.unwrap_or_default(), &version.attributes)
+            content::changes(&attributes.unwrap_or_default(), &version.attributes, is_standby)
         {
             let mut result = self.change(&identity, &id, &change, time).boxed().await;
             // A bypass needs its own permission there, so it is requested only when it is needed.

@@ -90,7 +90,7 @@ impl Object<'_> {
     /// Whether a new replica has the tags and locks of its upload. Some stores ignore those headers.
     pub(super) async fn has_kept(self, id: &str, attributes: &SharedAttributes) -> bool {
         let none = SharedAttributes { changed: attributes.changed, ..SharedAttributes::default() };
-        for (change, _) in changes(&none, attributes) {
+        for (change, _) in changes(&none, attributes, false) {
             if self.confirm(id, &change).await.is_err() {
                 return false;
             }

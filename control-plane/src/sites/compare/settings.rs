@@ -1,0 +1,285 @@
+//! Compares everything except objects, as far as following makes it equal. Only digests are exchanged.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use coffer_access::record::ACCESS_KEY;
+use coffer_access::record::share::SHARE;
+use coffer_access::record::target::TARGET;
+use coffer_storage_engine::attributes::LockConfiguration;
+use coffer_storage_engine::bucket::Versioning;
+use coffer_storage_engine::keys::{KEY_DOCUMENTS, KeyName};
+use coffer_types::{AccountId, BucketName};
+use futures::future::try_join;
+use serde::{Deserialize, Serialize};
+
+use super::{Both, Bucket, Side, Step, short_digest};
+use crate::sites::protocol::Section;
+use crate::sites::snapshot::{BUCKET, BUCKETS, BucketCopy, translated};
+use crate::sites::{Result, Site, SiteError, Sites};
+
+/// The settings of one reply.
+const PAGE: usize = 10_000;
+/// The kind of the settings of a bucket.
+const BUCKET_KIND: &str = "bucket";
+const POLL_MIN: Duration = Duration::from_millis(50);
+const POLL_MAX: Duration = Duration::from_secs(1);
+/// A setting that has not arrived after this time differs.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Or after this many times the time of reading all, since the primary's rounds take longer too.
+const TIMEOUT_IN_READS: u32 = 60;
+
+/// A user, key, bucket or other setting.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SettingName {
+    /// The kind of its document, or `bucket`.
+    pub kind: String,
+    /// Its name within that.
+    pub name: String,
+}
+
+/// A setting that the sites do not have alike.
+#[derive(Clone, Debug)]
+pub struct SettingDifference {
+    /// Which one.
+    pub name: SettingName,
+    /// The site that has it, unless both do.
+    pub only_at: Option<Side>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Setting {
+    digest: u128,
+    /// Whether a standby keeps it if the primary lacks it.
+    stays: bool,
+    bucket: Option<BucketState>,
+}
+
+/// A bucket's token, and those of its settings that cannot be turned off.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct BucketState {
+    token: u64,
+    versioning: Versioning,
+    lock: Option<LockConfiguration>,
+}
+
+impl BucketState {
+    /// Whether the engine would leave it as it is when it is given the primary's settings.
+    fn follows(self, primary: Self) -> bool {
+        let is_suspended =
+            (self.versioning, primary.versioning) == (Versioning::Suspended, Versioning::Off);
+        let lock = primary.lock.or(self.lock.and(Some(LockConfiguration::default())));
+        self.lock == lock
+            && (self.lock.is_some() || is_suspended || self.versioning == primary.versioning)
+    }
+}
+
+type Settings = BTreeMap<SettingName, Setting>;
+
+/// The settings of both sites.
+struct Sides {
+    here: Settings,
+    there: Settings,
+    primary: Option<Side>,
+}
+
+impl Sides {
+    fn differs(&self, name: &SettingName) -> bool {
+        match (self.here.get(name), self.there.get(name)) {
+            (Some(here), Some(there)) => {
+                let follows =
+                    here.bucket.zip(there.bucket).is_none_or(|(here, there)| match self.primary {
+                        Some(Side::Here) => there.follows(here),
+                        Some(Side::There) => here.follows(there),
+                        None => here == there,
+                    });
+                here.digest != there.digest || !follows
+            }
+            (Some(here), None) => !here.stays || self.primary == Some(Side::Here),
+            (None, Some(there)) => !there.stays || self.primary == Some(Side::There),
+            (None, None) => false,
+        }
+    }
+
+    fn at_standby(&self, name: &SettingName) -> Option<Setting> {
+        let standby = if self.primary == Some(Side::Here) { &self.there } else { &self.here };
+        standby.get(name).copied()
+    }
+
+    fn difference(&self, name: SettingName) -> SettingDifference {
+        let only_at = match (self.here.contains_key(&name), self.there.contains_key(&name)) {
+            (true, false) => Some(Side::Here),
+            (false, true) => Some(Side::There),
+            _ => None,
+        };
+        SettingDifference { name, only_at }
+    }
+
+    /// The buckets whose versions are to be compared. While changes flow, a bucket that only one site
+    /// has is either on its way, or among the settings that differ.
+    fn buckets(&self) -> Vec<Bucket> {
+        let mut all = BTreeSet::new();
+        for (own, other) in [(&self.here, &self.there), (&self.there, &self.here)] {
+            for (name, setting) in own {
+                let token_of = |it: &Setting| it.bucket.map(|bucket| bucket.token);
+                let Some(token) = token_of(setting) else { continue };
+                let is_shared = other.get(name).and_then(token_of) == Some(token);
+                if is_shared || (self.primary.is_none() && !setting.stays) {
+                    all.extend(BucketName::parse(&name.name).map(|name| Bucket { name, token }));
+                }
+            }
+        }
+        all.into_iter().collect()
+    }
+}
+
+impl Both<'_> {
+    /// The settings that differ, and the buckets whose versions are to be compared.
+    pub(super) async fn compare_settings(
+        self,
+        primary: Option<Side>,
+    ) -> Result<(Vec<SettingDifference>, Vec<Bucket>)> {
+        let world = &self.sites.changes.world;
+        let began = world.clock.monotonic();
+        let mut sides = self.read_sides(primary).await?;
+        let read_time = world.clock.monotonic().saturating_sub(began);
+        let deadline = began + TIMEOUT.max(read_time * TIMEOUT_IN_READS);
+        let mut open = BTreeMap::new();
+        for name in sides.here.keys().chain(sides.there.keys()).filter(|it| sides.differs(it)) {
+            open.insert(name.clone(), sides.at_standby(name));
+        }
+        let mut pause = POLL_MIN;
+        while primary.is_some() && !open.is_empty() && world.clock.monotonic() < deadline {
+            world.runtime.sleep(pause).await;
+            pause = POLL_MAX.min(pause * 2);
+            sides = self.read_sides(primary).await?;
+            open.retain(|name, _| sides.differs(name));
+        }
+        // What has changed at the standby does arrive there, and only changes again too soon.
+        open.retain(|name, first| sides.at_standby(name) == *first);
+        Ok((open.into_keys().map(|name| sides.difference(name)).collect(), sides.buckets()))
+    }
+
+    async fn read_sides(self, primary: Option<Side>) -> Result<Sides> {
+        let (here, there) =
+            try_join(self.read_settings(Side::Here), self.read_settings(Side::There)).await?;
+        Ok(Sides { here, there, primary })
+    }
+
+    async fn read_settings(self, side: Side) -> Result<Settings> {
+        let mut all = Settings::new();
+        loop {
+            let after = all.last_key_value().map(|(name, _)| name.clone());
+            let page: Vec<(SettingName, Setting)> =
+                self.ask(side, Step::Settings { after }).await?;
+            let is_last = page.len() < PAGE;
+            all.extend(page);
+            if is_last {
+                return Ok(all);
+            }
+        }
+    }
+}
+
+impl Sites {
+    pub(super) fn settings_after(
+        &self,
+        after: Option<&SettingName>,
+    ) -> Result<Vec<(SettingName, Setting)>> {
+        let all = self.comparable_settings(&self.site()?.ok_or(SiteError::NotPaired)?)?;
+        Ok(all.into_iter().filter(|(name, _)| Some(name) > after).take(PAGE).collect())
+    }
+
+    fn comparable_settings(&self, site: &Site) -> Result<Settings> {
+        let (snapshot, tiers) = (self.snapshot(site)?, self.engine.tiers()?);
+        // Each site has a root key of its own.
+        let their_root = self.observed().peer.as_ref().and_then(|it| it.root_key.clone());
+        let root_keys = [snapshot.root_key.clone(), their_root];
+        let is_root_key = |name: &str| root_keys.iter().flatten().any(|it| it.id.as_str() == name);
+        let has_tier = |target: &str| tiers.iter().any(|it| it.tier.location.target == target);
+        let mut all = Settings::new();
+        for (kind, section) in &snapshot.sections {
+            // A standby merges those kinds with its own, so they are never equal.
+            if kind == BUCKETS || translated::kind_of(kind).is_some_and(|it| it != SHARE) {
+                continue;
+            }
+            if kind == KEY_DOCUMENTS.name() {
+                all.extend(self.comparable_keys(section)?);
+                continue;
+            }
+            for (name, text) in section {
+                if let Some(bucket) = kind.strip_prefix(BUCKET) {
+                    let stays = site.kept.iter().any(|kept| kept.as_str() == bucket);
+                    all.insert(named(BUCKET_KIND, bucket), comparable_bucket(text, stays)?);
+                } else if kind != ACCESS_KEY.name() || !is_root_key(name) {
+                    let stays = kind == TARGET.name() && has_tier(name);
+                    let setting = Setting { digest: short_digest(text), stays, bucket: None };
+                    all.insert(named(kind, name), setting);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// A standby keeps its built-in keys, and the versions of a key that only it has.
+    fn comparable_keys(&self, section: &Section) -> Result<Settings> {
+        let owners: BTreeSet<AccountId> =
+            section.keys().filter_map(|name| name.split_once('/')?.0.parse().ok()).collect();
+        let mut all = Settings::new();
+        for owner in owners {
+            for key in self.engine.encryption_keys(owner)? {
+                let digest = short_digest(&(key.state, key.created, key.rotated));
+                let stays = key.name.is_managed() || key.name.as_str() == KeyName::DEFAULT;
+                let name = named(KEY_DOCUMENTS.name(), &format!("{owner}/{}", key.name));
+                all.insert(name, Setting { digest, stays, bucket: None });
+            }
+        }
+        Ok(all)
+    }
+}
+
+fn named(kind: &str, name: &str) -> SettingName {
+    SettingName { kind: kind.to_owned(), name: name.to_owned() }
+}
+
+fn comparable_bucket(json: &str, stays: bool) -> Result<Setting> {
+    let copy: BucketCopy = serde_json::from_str(json).or(Err(SiteError::Malformed))?;
+    let state = BucketState { token: copy.token, versioning: copy.versioning, lock: copy.lock };
+    let rest = BucketCopy { versioning: Versioning::Off, lock: None, ..copy };
+    Ok(Setting { digest: short_digest(&rest), stays, bucket: Some(state) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bucket(token: u64, versioning: Versioning, stays: bool) -> Settings {
+        let bucket = Some(BucketState { token, versioning, lock: None });
+        [(named(BUCKET_KIND, "data"), Setting { digest: token.into(), stays, bucket })].into()
+    }
+
+    /// Whether the bucket differs, and how many buckets have their versions compared.
+    fn compare(here: &Settings, there: &Settings, primary: Option<Side>) -> (bool, usize) {
+        let sides = Sides { here: here.clone(), there: there.clone(), primary };
+        (sides.differs(&named(BUCKET_KIND, "data")), sides.buckets().len())
+    }
+
+    #[test]
+    fn a_standby_need_not_undo_what_cannot_be_undone() {
+        let off = bucket(1, Versioning::Off, false);
+        let suspended = bucket(1, Versioning::Suspended, false);
+        assert_eq!(compare(&off, &suspended, Some(Side::Here)), (false, 1));
+        assert_eq!(compare(&off, &suspended, Some(Side::There)), (true, 1));
+        assert_eq!(compare(&off, &suspended, None), (true, 1));
+    }
+
+    #[test]
+    fn kept_buckets_do_not_count_and_other_tokens_are_other_buckets() {
+        let (none, kept) = (Settings::new(), bucket(1, Versioning::Off, true));
+        assert_eq!(compare(&none, &kept, Some(Side::Here)), (false, 0));
+        assert_eq!(compare(&none, &kept, None), (false, 0));
+        let [first, second] = [1, 2].map(|token| bucket(token, Versioning::Off, false));
+        assert_eq!(compare(&first, &kept, Some(Side::Here)), (false, 1));
+        assert_eq!(compare(&first, &second, None), (true, 2));
+    }
+}
