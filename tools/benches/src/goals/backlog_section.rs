@@ -47,15 +47,26 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
 fn pair_and_stop_the_standby(bench: &Bench, own: &Drive, primary: &Server) -> anyhow::Result<()> {
     // Two sites cannot have different secrets for one access key.
     let drive = own.sibling(&bench.dir)?;
-    let (standby, key) = (drive.start(&bench.binary)?, drive.credentials());
-    let url = format!("http://{}", standby.endpoint().address);
+    let standby = drive.start(&bench.binary)?;
+    pair(bench, primary, &format!("http://{}", standby.endpoint().address), &drive, "1m")?;
+    standby.stop()
+}
+
+/// Makes the store on this drive the standby, and waits until it is current.
+pub(super) fn pair(
+    bench: &Bench,
+    primary: &Server,
+    url: &str,
+    standby: &Drive,
+    timeout: &str,
+) -> anyhow::Result<()> {
+    let key = standby.credentials();
     let settings = json!({"url": url, "accessKey": key.access_key, "secret": key.secret_key});
     let target = json!({"name": "second", "kind": "s3", "settings": settings});
     manage(primary, "POST", "targets", Some(target))?;
     let pair = json!({"target": "second", "allowPlaintext": true});
     manage(primary, "POST", "site/pair", Some(pair))?;
-    primary.command(&bench.binary, &["site", "status", "--wait", "--timeout", "1m"])?;
-    standby.stop()
+    primary.command(&bench.binary, &["site", "status", "--wait", "--timeout", timeout]).map(drop)
 }
 
 /// A fixed number of PUTs.

@@ -40,6 +40,7 @@ mod scale_section;
 mod sdk_section;
 mod server;
 mod sessions_section;
+mod site_section;
 mod space;
 mod start_section;
 mod uploads_section;
@@ -429,6 +430,8 @@ pub const GOALS: &[Goal] = &[
     goal("delivery-webhook", "events to a webhook: times MinIO's rate", AtLeast(3.0), "x"),
     goal("delivery-replicate-4k", "replicating 20,000 x 4 KiB: of MinIO's time", AtMost(0.5), "x"),
     goal("delivery-replicate-large", "the same with 2 GiB in 32 MiB objects", AtMost(1.0), "x"),
+    goal("site-verify-time", "verifying a pair with a million versions", AtMost(60.0), "s"),
+    goal("site-verify-bytes", "the same: of the bytes of listing them", AtMost(0.1), "x"),
     goal("growth-ready", "ten times the objects: times the CPU until ready", AtMost(1.5), "x"),
     goal("growth-healthy", "the same until healthy", AtMost(2.0), "x"),
     goal("growth-memory", "many small objects, six drives: resident memory", AtMost(300.0), "MiB"),
@@ -569,6 +572,7 @@ impl Bench {
             ("backlogs", backlog_section::NAMES, backlog_section::measure),
             ("a slow link", link_section::NAMES, link_section::measure),
             ("deliveries", peers_section::delivery::NAMES, peers_section::delivery::measure),
+            ("a pair of sites", site_section::NAMES, site_section::measure),
             ("growth", growth_section::NAMES, growth_section::measure),
             ("millions of objects", scale_section::NAMES, scale_section::measure),
             ("packs", packs_section::NAMES, packs_section::measure),
@@ -636,6 +640,7 @@ mod tests {
             backlog_section::NAMES,
             link_section::NAMES,
             peers_section::delivery::NAMES,
+            site_section::NAMES,
             growth_section::NAMES,
             scale_section::NAMES,
             packs_section::NAMES,
