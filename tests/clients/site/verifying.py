@@ -133,7 +133,9 @@ class Verifying(Pair):
         with self.split():
             s3.put_object_legal_hold(**released, LegalHold={"Status": "OFF"})
             s3.put_object_legal_hold(**held, LegalHold={"Status": "ON"})
-            self.put("records", "deed", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until)
+            self.put(
+                "records", "deed", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until
+            )
         self.rejoin()
 
         self.assertEqual(verify(b, "--repair", code=1)[0], {"records": [0, 1, 1]})
@@ -142,7 +144,9 @@ class Verifying(Pair):
         b.kill()
         b.start()
         for site in a, b:
-            wait("an alert names it", lambda site=site: "in records" in site.coffer("alert", "list"))
+            wait(
+                "an alert names it", lambda site=site: "in records" in site.coffer("alert", "list")
+            )
 
     @staticmethod
     def hold(s3, version):
