@@ -10,7 +10,7 @@ use crate::configuration::{self, BucketConfiguration};
 use crate::keys::{KeyError, follow};
 use crate::metadata::MetadataError;
 use crate::object::delete::DeleteObject;
-use crate::object::{ObjectError, VersionId, VersionInfo, WriteCondition};
+use crate::object::{ObjectError, TagCondition, VersionId, VersionInfo, WriteCondition};
 use crate::store::fence::Changed;
 
 impl Engine {
@@ -70,9 +70,19 @@ impl Engine {
                     .await?;
             }
             let bypass_governance = attributes.is_some_and(|it| it.retention.is_some());
-            let condition = WriteCondition::default();
+            // Another null version may have replaced this one meanwhile, and must stay.
+            let mut condition = WriteCondition::default();
+            if info.version == VersionId::Null && info.is_delete_marker {
+                condition.if_none_match = Some(TagCondition::Any);
+            } else if info.version == VersionId::Null {
+                condition.if_match = Some(TagCondition::OneOf(vec![info.etag.clone()]));
+                condition.if_modified_at = Some(info.modified);
+            }
             let delete = DeleteObject { bucket, key, version, condition, bypass_governance };
-            self.delete_object(delete).await.map(drop)
+            match self.delete_object(delete).await {
+                Err(ObjectError::PreconditionFailed(_) | ObjectError::NothingToMatch) => Ok(()),
+                other => other.map(drop),
+            }
         })
     }
 }
