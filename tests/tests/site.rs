@@ -71,12 +71,12 @@ fn rehearsing_at_three_nodes() {
 
 #[test]
 fn verifying() {
-    site_script("verifying.py").passes(1, LIMIT);
+    site_script("verifying.py").passes(4, LIMIT);
 }
 
 #[test]
 fn revoking() {
-    site_script("revoking.py").passes(1, LIMIT);
+    site_script("revoking.py").passes(6, LIMIT);
 }
 
 #[test]

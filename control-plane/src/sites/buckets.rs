@@ -125,6 +125,7 @@ impl Sites {
         applied: &'a Digests,
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
+            self.begin_sending_links().await?;
             if snapshot.has_arrived(ACCESS_KEY.name(), applied) {
                 self.note_shared(snapshot.root_key.as_ref()).await?;
             }
@@ -275,7 +276,7 @@ impl Sites {
                 compare(&feed).await?;
             }
             let Some(waiting) = note.waiting.take() else { continue };
-            self.own_repositories(&info, &waiting).await?;
+            self.own_repositories(&self.engine, &info, &waiting).await?;
             self.set_quota(&bucket, waiting.quota).await?;
             set_rules(&feed, waiting.rules).await?;
             self.set_note(&info, &BucketNote { rules: None, ..note }).await?;
@@ -284,12 +285,17 @@ impl Sites {
     }
 
     /// Makes the repositories of a bucket writable, by making their markers objects of this store.
-    pub(super) async fn own_repositories(&self, info: &BucketInfo, of: &Waiting) -> Result<()> {
+    pub(super) async fn own_repositories(
+        &self,
+        engine: &Engine,
+        info: &BucketInfo,
+        of: &Waiting,
+    ) -> Result<()> {
         let bucket = BucketRef::from(info);
         for (name, marker) in self.replica_markers(info)? {
             if !of.replicas.contains(&name) {
                 let key = marker.key.clone();
-                keep::copy(&self.engine.urgent(), &bucket, &marker, &bucket, key).await?;
+                keep::copy(&engine.urgent(), &bucket, &marker, &bucket, key).await?;
             }
         }
         Ok(())

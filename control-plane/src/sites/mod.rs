@@ -22,7 +22,7 @@ pub mod protocol;
 pub mod put_back;
 mod rehearsal;
 mod restore;
-mod revocations;
+pub mod revocations;
 mod roles;
 mod root_keys;
 mod snapshot;
@@ -148,6 +148,8 @@ pub struct Sites {
     applied: Arc<Mutex<Digests>>,
     /// The settings of this node's configuration that both sites should share, by name.
     configuration: Arc<Mutex<BTreeMap<String, String>>>,
+    /// Held while this standby sets versions aside, and afterwards has the error of that work.
+    setting_aside: Arc<tokio::sync::Mutex<Option<SiteError>>>,
 }
 
 impl Sites {
@@ -160,6 +162,7 @@ impl Sites {
             observed: Arc::default(),
             applied: Arc::default(),
             configuration: Arc::default(),
+            setting_aside: Arc::default(),
         }
     }
 
@@ -280,7 +283,9 @@ impl Sites {
                     known = Some(String::new());
                 }
                 Call::Join { .. } => return Err(SiteError::Malformed),
-                Call::Revocations => answer = Some(self.revocations(&site, &from)?),
+                Call::Revocations(request) => {
+                    answer = Some(self.revocations(&from, &request).await?)
+                }
                 Call::Compare(request) => {
                     answer = Some(self.answer_comparison(&site, &from, request).await?);
                 }

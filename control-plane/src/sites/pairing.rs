@@ -7,9 +7,7 @@ use coffer_access::record::site::{
     PAIR, SITE, SITE_BUCKET, SITE_LEDGER, SITE_PROGRESS, decode_site, encode_site,
 };
 use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, REPOSITORY_NAME, SIGNING_KEY};
-use coffer_access::{
-    AccessKey, Authorized, Credentials, DocumentStore, Entry, KeyOrigin, Server, documents,
-};
+use coffer_access::{AccessKey, Authorized, Credentials, Entry, KeyOrigin, Server, documents};
 use coffer_storage_engine::engine::WriteFence;
 use coffer_types::{AccessKeyId, Timestamp};
 use futures::future::BoxFuture;

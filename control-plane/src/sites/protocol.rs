@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::{SiteError, Standing, compare, put_back};
+use super::{SiteError, Standing, compare, put_back, revocations};
 
 /// The query parameter.
 pub const PARAMETER: &str = "coffer-site";
@@ -114,7 +114,7 @@ pub enum Call {
         root: String,
     },
     /// Asks for the users, keys and permissions that it may have revoked.
-    Revocations,
+    Revocations(revocations::Request),
     /// A step of a comparison, or of its repair.
     Compare(compare::Request),
     /// A step of putting kept changes back.

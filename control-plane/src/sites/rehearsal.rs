@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use coffer_access::action::ManageSite;
+use coffer_access::internal::EngineAccess;
 use coffer_access::record::{BUCKET_RULES, name_of};
 use coffer_access::{Authorized, Server, documents};
 pub use coffer_storage_engine::rehearsal::BucketChanges;
