@@ -2,12 +2,26 @@
 
 use std::sync::Arc;
 
+use coffer_storage_engine::object::VersionInfo;
+use coffer_types::BucketId;
+
 use super::{Access, Directory};
 use crate::model::account::{AccessKey, KeyOrigin};
 use crate::model::secret::Secret;
 use crate::model::site::SiteRole;
+use crate::record;
 
 impl Access {
+    /// Begins each [`Self::leftover_name`].
+    pub const LEFTOVERS: &str = "locked/";
+
+    /// The name of the document which says that only this site has a version's lock. No deletion at the
+    /// primary has been authorized to override that.
+    pub fn leftover_name(bucket: BucketId, info: &VersionInfo) -> String {
+        let (bucket, modified) = (record::name_of(bucket), info.modified.as_millis());
+        format!("{}{bucket}/{modified}/{}/{}", Self::LEFTOVERS, info.version, info.key.as_str())
+    }
+
     /// Whether this site is paired, and not the primary. Work that writes or sends by itself waits.
     pub fn is_standby(&self) -> bool {
         self.glance().site_role() != SiteRole::Primary

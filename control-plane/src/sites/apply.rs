@@ -1,5 +1,7 @@
 //! Makes a standby's settings equal to the primary's. Every step can be repeated.
 
+use std::collections::BTreeSet;
+
 use coffer_access::model::identity::Who;
 use coffer_access::record::target::TARGET;
 use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, LINK, SESSION};
@@ -42,7 +44,7 @@ impl Sites {
             return Err(SiteError::Rejected("this site is not the sender's standby".to_owned()));
         }
         if site.has_diverged {
-            self.list_differences(&site, &sections).await?;
+            self.list_differences(&site, &sections, primary.history.promoted_at).await?;
         }
         if history.gave_way_to.is_some() {
             // The primary sends settings only after it has merged this site's revocations.
@@ -62,12 +64,16 @@ impl Sites {
             // The next loop meets an error again, and reports it.
             has_buckets &= self.ensure_bucket(name, section).await.is_ok();
         }
+        // Before the divergence ends, because afterwards a missing bucket counts as a deleted one.
+        if let Some(tokens) = sections.get(BUCKETS).filter(|_| site.has_diverged) {
+            has_buckets &= self.remove_other_buckets(tokens).await.is_ok();
+        }
         if site.has_diverged && has_buckets && is_for_standby(&sections) {
             self.change(None, |it| Ok(Some(Site { has_diverged: false, ..it.clone() }))).await?;
         }
         for (name, section) in &sections {
             let result = match name.as_str() {
-                BUCKETS => self.remove_other_buckets(&site, section).await,
+                BUCKETS => self.remove_other_buckets(section).await,
                 _ if is_created(name) => self.apply_bucket(name, section).await,
                 _ if name.starts_with(BUCKET) => self.apply_in_rehearsal(name, section).await,
                 kind if kind == ACCESS_KEY.name() => key_problem.take().map_or(Ok(()), Err),
@@ -118,8 +124,14 @@ impl Sites {
         }
         self.put_identity(removals.into_iter().chain(writes).chain(last).collect()).await?;
         if let Some(keys) = sections.get(KEY_DOCUMENTS.name()) {
-            let keys: Vec<_> = keys.values().map(|text| from_text(text)).collect::<Result<_>>()?;
-            self.engine.urgent().follow_keys(&keys).await?;
+            let mut all: Vec<_> =
+                keys.values().map(|text| from_text(text)).collect::<Result<_>>()?;
+            for name in self.keys_of_leftovers()? {
+                if !keys.contains_key(&name) {
+                    all.extend(self.engine.document(KEY_DOCUMENTS, &name)?.map(|own| own.bytes));
+                }
+            }
+            self.engine.urgent().follow_keys(&all).await?;
         }
         Ok(key_problem)
     }
@@ -164,60 +176,75 @@ impl Sites {
         Ok(())
     }
 
-    async fn remove_other_buckets(&self, site: &Site, tokens: &Section) -> Result<()> {
+    async fn remove_other_buckets(&self, tokens: &Section) -> Result<()> {
+        let site = self.site()?.ok_or(SiteError::NotPaired)?;
         let is_listed = |name: &str| tokens.contains_key(name);
         self.applied().retain(|name, _| name.strip_prefix(BUCKET).is_none_or(is_listed));
         let mut result = Ok(());
         for bucket in self.buckets()? {
-            if !is_listed(bucket.name.as_str()) && !site.kept.contains(&bucket.name) {
-                result = result.and(match self.remove_bucket(&bucket).await {
-                    // Only a former primary can have versions that the primary's deletion did not cover.
-                    Err(SiteError::Object(ObjectError::Locked(_))) => self.spare(bucket.name).await,
-                    other => other,
-                });
+            let is_kept = site.kept.contains(&bucket.name);
+            if is_listed(bucket.name.as_str())
+                || (is_kept && self.is_kept_name(&site, &bucket.name))
+            {
+                continue;
             }
+            let is_removed = if is_kept {
+                Ok(false)
+            } else {
+                self.remove_bucket(&bucket, !site.has_diverged).await
+            };
+            result = result.and(match is_removed {
+                Ok(false) => self.spare(&bucket).await,
+                other => other.map(drop),
+            });
         }
         result
     }
 
-    /// Keeps a bucket that the primary lacks, and that a compliance retention holds here.
-    async fn spare(&self, bucket: BucketName) -> Result<()> {
-        let next = |site: &Site| {
-            let kept = [bucket].into_iter().chain(site.kept.clone()).collect();
-            Ok(Some(Site { kept, ..site.clone() }))
-        };
-        self.change(None, next).await.map(drop)
+    /// Keeps a bucket that the primary lacks, and that a lock holds here. Its owner can no longer change
+    /// its rules, so they let nobody else in.
+    async fn spare(&self, bucket: &BucketInfo) -> Result<()> {
+        self.set_kept(&bucket.name, true).await?;
+        self.set_note(bucket, &BucketNote { rules: None, ..self.note(bucket)? }).await?;
+        if self.is_closed(bucket) { Ok(()) } else { self.close_bucket(bucket).await }
     }
 
-    /// The primary has deleted its objects, but those deletions may not have arrived.
-    async fn remove_bucket(&self, info: &BucketInfo) -> Result<()> {
-        let (engine, bucket) = (&self.engine, BucketRef::from(info));
+    /// Removes all that no lock holds, and returns whether the bucket is gone. `is_authorized` says that
+    /// the primary has deleted it, and so its objects, although those deletions may not have arrived.
+    pub(super) async fn remove_bucket(
+        &self,
+        info: &BucketInfo,
+        is_authorized: bool,
+    ) -> Result<bool> {
+        let (engine, bucket, mut is_empty) = (&self.engine, BucketRef::from(info), true);
         if info.lock.is_none() {
             engine.drop_prefix(&bucket, "", engine.moment(&bucket)?).await?;
         }
+        let (prefix, delimiter) = Default::default();
+        let mut list =
+            ListVersions { bucket: bucket.clone(), prefix, delimiter, after: None, limit: 1_000 };
         loop {
-            let (prefix, delimiter) = Default::default();
-            let list = ListVersions {
-                bucket: bucket.clone(),
-                prefix,
-                delimiter,
-                after: None,
-                limit: 1_000,
-            };
-            let entries = engine.list_versions(list).await?.entries;
-            if entries.is_empty() {
-                break;
-            }
-            for entry in entries {
+            let (page, mut keys) = (engine.list_versions(list.clone()).await?, BTreeSet::new());
+            for entry in page.entries {
                 if let ListEntry::Item(version) = entry {
-                    engine.delete_overriding_locks(&bucket, &version).await?;
+                    keys.insert(version.key);
                 }
             }
+            for key in keys {
+                for version in engine.history(&bucket, &key)? {
+                    is_empty &= self.remove_version(info, &version.info, is_authorized).await?;
+                }
+            }
+            let Some((last, _)) = page.next else { break };
+            list.after = Some((last, None));
         }
-        engine.delete_bucket(&bucket).await?;
-        let rules = documents::remove(BUCKET_RULES, record::name_of(info.id));
-        self.put_in_batches(vec![rules, documents::remove(record::site::SITE_BUCKET, &info.name)])
-            .await
+        if is_empty {
+            engine.delete_bucket(&bucket).await?;
+            let rules = documents::remove(BUCKET_RULES, record::name_of(info.id));
+            let note = documents::remove(record::site::SITE_BUCKET, &info.name);
+            self.put_in_batches(vec![rules, note]).await?;
+        }
+        Ok(is_empty)
     }
 
     /// The local bucket for a section, which is created if need be, and the section's settings.
@@ -227,25 +254,56 @@ impl Sites {
         section: &Section,
     ) -> Result<(BucketInfo, BucketCopy)> {
         let (name, copy) = parse_bucket(name, section)?;
-        match self.engine.bucket(&name) {
-            Ok(own) if self.note(&own)?.token == copy.token => return Ok((own, copy)),
-            Ok(earlier) => match self.remove_bucket(&earlier).await {
-                // Its locked versions stay beside those of the primary.
-                Err(SiteError::Object(ObjectError::Locked(_))) if earlier.owner == copy.owner => {
-                    let note = BucketNote { token: copy.token, ..self.note(&earlier)? };
-                    self.set_note(&earlier, &note).await?;
-                    return Ok((earlier, copy));
-                }
-                other => other?,
-            },
-            Err(BucketError::NotFound(_)) => {}
+        let own = match self.engine.bucket(&name) {
+            Ok(own) if self.note(&own)?.token == copy.token => Some(own),
+            Ok(earlier) => self.make_room(earlier, &copy).await?,
+            Err(BucketError::NotFound(_)) => None,
             Err(error) => return Err(error.into()),
-        }
-        let (owner, location) = (copy.owner, copy.location.clone());
-        let create = CreateBucket { name, owner, location, object_lock: false };
-        let bucket = self.engine.create_bucket(create).await?;
+        };
+        let bucket = match own {
+            Some(own) => own,
+            None => {
+                let (owner, location) = (copy.owner, copy.location.clone());
+                let create = CreateBucket { name, owner, location, object_lock: false };
+                self.engine.create_bucket(create).await?
+            }
+        };
         self.set_note(&bucket, &BucketNote { token: copy.token, ..self.note(&bucket)? }).await?;
+        let site = self.site()?.ok_or(SiteError::NotPaired)?;
+        if site.kept.contains(&bucket.name) && !self.is_kept_name(&site, &bucket.name) {
+            self.set_kept(&bucket.name, false).await?;
+        }
         Ok((bucket, copy))
+    }
+
+    /// Removes a bucket whose name the primary has given to another. Returns it if its locked versions
+    /// stay beside those of the primary.
+    async fn make_room(
+        &self,
+        earlier: BucketInfo,
+        copy: &BucketCopy,
+    ) -> Result<Option<BucketInfo>> {
+        let (site, name) = (self.site()?.ok_or(SiteError::NotPaired)?, &earlier.name);
+        let is_kept = site.kept.contains(name);
+        if is_kept && self.is_kept_name(&site, name) {
+            return Err(SiteError::Rejected(
+                "the standby has kept changes under this name: delete the primary's bucket"
+                    .to_owned(),
+            ));
+        }
+        if self.remove_bucket(&earlier, !is_kept && !site.has_diverged).await? {
+            return Ok(None);
+        }
+        let is_public = record::decode_rules(&from_text(&copy.rules)?)?.is_public();
+        if earlier.owner == copy.owner && !(is_public && self.has_leftovers(name)?) {
+            return Ok(Some(earlier));
+        }
+        self.spare(&earlier).await?;
+        Err(SiteError::Rejected(
+            "the standby has locked versions in an earlier bucket of this name, which the public or \
+             another account must not read: see `coffer site put-back`, or use another name"
+                .to_owned(),
+        ))
     }
 
     async fn apply_bucket(&self, name: &str, section: &Section) -> Result<()> {

@@ -20,7 +20,8 @@ class Promotion(Pair):
         self.pair()
 
     def write_until_rejected(self, site, prefix, acknowledged):
-        s3 = site.s3()
+        # It makes one attempt, so the 503 of a switch ends it as the 403 of a standby does.
+        s3 = site.s3(retries=False)
         for number in itertools.count():
             try:
                 s3.put_object(Bucket="plain", Key=f"{prefix}/{number}", Body=b"x")
@@ -91,7 +92,7 @@ class Promotion(Pair):
         plain = {("plain", key) for key in ("both", "overwritten", "sealed")}
         self.assertEqual(set(kept), plain | {("history", "new"), ("unsent", "key")})
         self.assertEqual([it["key"] for it in lines if it["change"] == "deletion"], ["deleted-at-a"])
-        self.assertIn(("settingRemoved", "user"), [(it["change"], it.get("kind")) for it in lines])
+        self.assertIn(("settingAdded", "user"), [(it["change"], it.get("kind")) for it in lines])
 
         # After the switch back, the kept bucket is an ordinary one.
         a.coffer("site", "promote")

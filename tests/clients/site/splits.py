@@ -59,7 +59,10 @@ class Splits(Pair):
 
         self.assertEqual(read(old, "plain", "public"), b"2")
         lines = {(it["change"], it.get("key")): it for it in a.kept_lines()}
-        self.assertLessEqual({("acl", "public"), ("locked", "deed")}, set(lines))
+        self.assertLessEqual({("locked", "held"), ("locked", "deed")}, set(lines))
+        self.assertIn(("acl", "public"), lines)
+        self.assertEqual(read(old, "records", "held", VersionId=held["VersionId"]), b"evidence")
+        self.assertEqual(read(a.s3(reader), "vault", "deed"), "AccessDenied")
         for change, body in (("attributes", "held"), b"evidence"), (("version", "salaries"), b"secret"):
             where = lines[change]["in"], lines[change]["keptAs"]
             self.assertEqual(read(old, *where), body)
