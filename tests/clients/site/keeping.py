@@ -1,0 +1,137 @@
+"""Following spares locked versions and their keys, and `coffer site put-back` returns changes."""
+
+import json
+import unittest
+
+from sites import Pair, migration, read, wait
+
+CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
+KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
+HELD = {"ObjectLockLegalHoldStatus": "ON"}
+TAGS = [{"Key": "state", "Value": "paid"}]
+CHANGES = "versions", "deletions", "attributes", "settings"
+
+
+def put_back(site, *flags):
+    return json.loads(site.coffer("site", "put-back", "--json", *flags))
+
+
+def left(report):
+    return "\n".join(it["subject"] for it in report["items"] if it["outcome"] == "left")
+
+
+def counts(report):
+    return {name: report[name] for name in CHANGES}
+
+
+class Keeping(Pair):
+    def setUp(self):
+        self.create()
+        self.old, self.new = self.a.s3(), self.b.s3()
+        self.old.create_bucket(Bucket="plain", ObjectOwnership="ObjectWriter")
+        self.old.delete_public_access_block(Bucket="plain")
+        self.old.create_bucket(Bucket="records", ObjectLockEnabledForBucket=True)
+        self.pair()
+
+    def test_locked_versions_and_their_keys_outlast_following(self):
+        a, b, old, new = self.a, self.b, self.old, self.new
+        with self.split():
+            a.coffer("kms", "create", "payroll")
+            old.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
+            for bucket in "records", "vault":
+                old.put_object(Bucket=bucket, Key="held", Body=b"evidence", **HELD, **KMS)
+            old.put_object(Bucket="vault", Key="free", Body=b"1")
+        self.rejoin()
+        lines = a.kept_lines()
+        a.kill()
+        b.coffer("kms", "create", "another")
+        self.rejoin()
+        for bucket in "records", "vault":
+            self.assertEqual(read(old, bucket, "held"), b"evidence")
+        self.assertEqual(read(old, "vault", "free"), "NoSuchKey")
+        self.assertCountEqual(a.kept_lines(), lines)
+
+        self.assertEqual(left(put_back(b, "--yes")), "")
+        b.sync()
+        self.assert_same("records", "vault")
+        held = new.head_object(Bucket="vault", Key="held")
+        self.assertEqual(held["ObjectLockLegalHoldStatus"], "ON")
+        self.assertIn("payroll", held["SSEKMSKeyId"])
+        b.coffer("site", "verify")
+
+    def test_changes_return_once_and_overwrite_nothing(self):
+        a, b, old, new = self.a, self.b, self.old, self.new
+        for key in "both", "overwritten", "deleted", "rewritten", "tagged", "opened":
+            old.put_object(Bucket="plain", Key=key, Body=b"shared")
+        old.put_object(Bucket="records", Key="both", Body=b"shared")
+        large = {"Bucket": "plain", "Key": "large"}
+        with self.split():
+            for bucket, key in ("plain", "both"), ("plain", "overwritten"), ("records", "both"):
+                old.put_object(Bucket=bucket, Key=key, Body=b"at a")
+            old.put_object(Bucket="plain", Key="sealed", Body=b"at a", **CUSTOMER)
+            migration.put_parts(old, "plain", "large", Metadata={"a": "b"}, Tagging="c=d")
+            described = migration.described(old, **large)
+            for key in "deleted", "rewritten":
+                old.delete_object(Bucket="plain", Key=key)
+            old.put_object_tagging(Bucket="plain", Key="tagged", Tagging={"TagSet": TAGS})
+            old.put_object_acl(Bucket="plain", Key="opened", ACL="public-read")
+            reader = a.node.user("unsent", "readonly")
+        for bucket, key in ("plain", "both"), ("plain", "rewritten"), ("records", "both"):
+            new.put_object(Bucket=bucket, Key=key, Body=b"at b")
+        self.rejoin()
+
+        self.assertIn("at the primary", a.coffer("site", "put-back", "--yes", code=None))
+        self.assertIn("--yes", b.coffer("site", "put-back", code=None))
+        preview = put_back(b, "--dry-run")
+        self.assertEqual(read(new, "plain", "deleted"), b"shared")
+        done = put_back(b, "--yes")
+        self.assertEqual(counts(done), counts(preview))
+        self.assertEqual((done["versions"], done["deletions"], done["attributes"]), (4, 1, 2))
+        self.assertIn("plain/both", left(done))
+        keys = "both", "rewritten", "overwritten", "deleted"
+        bodies = [read(b.s3(reader), "plain", key) for key in keys]
+        self.assertEqual(bodies, [b"at b", b"at b", b"at a", "NoSuchKey"])
+        self.assertEqual(read(new, "plain", "sealed", **CUSTOMER), b"at a")
+        self.assertEqual(migration.described(new, **large), described)
+        self.assertEqual(new.get_object_tagging(Bucket="plain", Key="tagged")["TagSet"], TAGS)
+        self.assertEqual(len(new.get_object_acl(Bucket="plain", Key="opened")["Grants"]), 2)
+        ids = [it[1] for it in migration.versions(new, "records")]
+        history = [read(new, "records", "both", VersionId=it) for it in ids]
+        self.assertEqual(history, [b"at b", b"at a", b"shared"])
+
+        new.delete_object(**large)
+        self.assertEqual(counts(put_back(b, "--yes")), dict.fromkeys(CHANGES, 0))
+        b.sync()
+        self.assert_same("plain", "records")
+        b.coffer("site", "put-back", "--discard", "--yes")
+        self.assertEqual(a.status()["kept"], [])
+
+    def test_what_the_winner_deleted_stays_deleted_after_a_switch_back(self):
+        a, b, old, new = self.a, self.b, self.old, self.new
+        a.node.user("dismissed", "readonly")
+        old.create_bucket(Bucket="closed")
+        deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject"}
+        policy = {"Statement": [deny | {"Resource": "arn:aws:s3:::unsent/*"}]}
+        with self.split():
+            key = a.node.key(user="dismissed")
+            old.create_bucket(Bucket="unsent")
+            old.put_bucket_policy(Bucket="unsent", Policy=json.dumps(policy))
+            for bucket in "closed", "unsent":
+                old.put_object(Bucket=bucket, Key="key", Body=b"at a")
+        b.coffer("user", "delete", "dismissed", "--yes")
+        new.delete_bucket(Bucket="closed")
+        self.rejoin()
+        a.coffer("site", "promote")
+        a.sync()
+
+        self.assertIn("closed/key", left(put_back(a, "--yes")))
+        self.assertEqual(read(old, "closed", "key"), "NoSuchBucket")
+        self.assertEqual(read(a.s3(key), "unsent", "key"), "InvalidAccessKeyId")
+        self.assertEqual(read(old, "unsent", "key"), b"at a")
+        self.assertEqual(json.loads(old.get_bucket_policy(Bucket="unsent")["Policy"]), policy)
+        a.coffer("site", "put-back", "--discard", "--yes")
+        wait("neither site has a kept bucket", lambda: not a.status()["kept"] + b.status()["kept"])
+
+
+if __name__ == "__main__":
+    unittest.main()
