@@ -16,7 +16,9 @@ use coffer_types::{BucketName, UserId};
 
 use super::buckets::BucketNote;
 use super::protocol::{Report, Section, Sections, digest, from_text};
-use super::snapshot::{BUCKET, BUCKETS, BucketCopy, SETTINGS, copied, is_for_standby, takes};
+use super::snapshot::{
+    BUCKET, BUCKETS, BucketCopy, SETTINGS, copied, is_for_standby, takes, translated,
+};
 use super::{History, Result, Site, SiteError, Sites};
 
 /// The bytes of the documents of one command, unless a single one is larger.
@@ -78,7 +80,10 @@ impl Sites {
                 _ if name.starts_with(BUCKET) => self.apply_in_rehearsal(name, section).await,
                 kind if kind == ACCESS_KEY.name() => key_problem.take().map_or(Ok(()), Err),
                 kind if copied().chain([KEY_DOCUMENTS]).any(|it| it.name() == kind) => Ok(()),
-                _ => Err(SiteError::Malformed),
+                other => match translated::kind_of(other) {
+                    Some(kind) => self.apply_translated(kind, section).await,
+                    None => Err(SiteError::Malformed),
+                },
             };
             match result {
                 Ok(()) => _ = self.applied().insert(name.clone(), digest(section)),
