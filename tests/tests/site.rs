@@ -81,7 +81,7 @@ fn revoking() {
 
 #[test]
 fn keeping() {
-    site_script("keeping.py").passes(1, LIMIT);
+    site_script("keeping.py").passes(3, LIMIT);
 }
 
 #[test]

@@ -19,6 +19,7 @@ use super::repositories::{is_replica, marker};
 use crate::Authorized;
 use crate::action::{ObjectSetting, ReceiveReplicas, ReplicateDelete, ReplicateObject};
 use crate::model::entry::properties;
+use crate::record::site::SITE_KEPT;
 
 type Receive = Authorized<ReceiveReplicas, BucketRef>;
 type Followed<'a> = BoxFuture<'a, Result<(), ObjectError>>;
@@ -199,8 +200,16 @@ async fn remove_at_standby(
         });
     }
     let Some(info) = found else { return Ok(()) };
-    match engine.delete_overriding_locks(bucket, &info).await {
-        // A compliance retention that the primary never got holds it at this site only.
+    // The primary did not know the lock of a leftover. If that cannot be read, the lock stays too.
+    let name = bucket.id().map(|id| crate::Access::leftover_name(id, &info));
+    let removed = if name.is_some_and(|it| !matches!(engine.document(SITE_KEPT, &it), Ok(None))) {
+        let (key, version) = (key.clone(), VersionIdentity::of(&info));
+        engine.follow_replica(bucket, key, version, RemoteChange::Removed, false).await
+    } else {
+        engine.delete_overriding_locks(bucket, &info).await
+    };
+    match removed {
+        // A lock that the primary never got holds it at this site only.
         Err(ObjectError::Locked(_)) => Ok(()),
         other => other,
     }

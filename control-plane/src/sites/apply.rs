@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use coffer_access::model::identity::Who;
 use coffer_access::record::target::TARGET;
-use coffer_access::record::{self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, LINK, SESSION};
+use coffer_access::record::{
+    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, LINK, OWNERSHIP, SESSION,
+};
 use coffer_access::{DocumentStore, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket};
 use coffer_storage_engine::configuration::BucketConfiguration;
@@ -326,7 +328,18 @@ impl Sites {
         };
         let (waiting, rules) = (Some(copy.waiting), Some(copy.rules));
         self.set_note(&own, &BucketNote { waiting, rules, ..self.note(&own)? }).await?;
-        Ok(self.engine.configure(&BucketRef::from(&own), wanted).await?)
+        let bucket = BucketRef::from(&own);
+        self.engine.configure(&bucket, wanted).await?;
+        // It had them as a primary, and they cannot be turned off.
+        let applied = self.engine.configuration(&bucket)?;
+        let remedy = match applied.versioning {
+            _ if applied.lock != lock => "enable versioning and object lock",
+            other if other != versioning => "enable or suspend versioning",
+            _ => return Ok(()),
+        };
+        Err(SiteError::Rejected(format!(
+            "the standby cannot turn off a setting that only it has: {remedy} at the primary"
+        )))
     }
 
     /// A bucket that the primary closes must not stay open here. The rest waits for the rehearsal's end.
@@ -352,7 +365,12 @@ impl Sites {
             return Ok(());
         }
         let bytes = record::encode_rules(&own.name, &rules);
-        self.put_in_batches(vec![documents::write(BUCKET_RULES, record::name_of(own.id), bytes)])
-            .await
+        // An earlier release's note would override the rules.
+        let note = documents::remove(DELETED_DEFAULT, record::deleted_default(own.id, OWNERSHIP));
+        self.put_in_batches(vec![
+            documents::write(BUCKET_RULES, record::name_of(own.id), bytes),
+            note,
+        ])
+        .await
     }
 }

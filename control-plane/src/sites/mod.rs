@@ -64,8 +64,8 @@ pub enum SiteError {
     /// It has no pair.
     #[error("this site is not paired: see `coffer site pair`")]
     NotPaired,
-    /// The caller may manage a pair, but not form one.
-    #[error("only root can pair sites: use the root key")]
+    /// The caller may manage a pair, but not act for all accounts.
+    #[error("only root can do this: use the root key")]
     NotRoot,
     /// The state of one of the sites does not allow it. The text says what to do.
     #[error("{0}")]

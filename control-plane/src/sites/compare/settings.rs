@@ -225,12 +225,14 @@ impl Sites {
     fn comparable_keys(&self, section: &Section) -> Result<Settings> {
         let owners: BTreeSet<AccountId> =
             section.keys().filter_map(|name| name.split_once('/')?.0.parse().ok()).collect();
-        let mut all = Settings::new();
+        let (mut all, needed) = (Settings::new(), self.keys_of_leftovers()?);
         for owner in owners {
             for key in self.engine.encryption_keys(owner)? {
                 let digest = short_digest(&(key.state, key.created, key.rotated));
-                let stays = key.name.is_managed() || key.name.as_str() == KeyName::DEFAULT;
                 let name = named(KEY_DOCUMENTS.name(), &format!("{owner}/{}", key.name));
+                let stays = key.name.is_managed()
+                    || key.name.as_str() == KeyName::DEFAULT
+                    || needed.contains(&name.name);
                 all.insert(name, Setting { digest, stays, bucket: None });
             }
         }

@@ -108,6 +108,7 @@ impl Sites {
                 next = last.number + 1;
                 for event in &events {
                     if let EventSubject::Version(VersionChange { key, kind, .. }) = &event.subject
+                        && *kind != EventKind::ClassChanged
                         && (rules.replication.iter().any(|it| it.covers(key))
                             || !rules.notifications.is_empty())
                     {

@@ -40,6 +40,8 @@ pub(super) enum Item {
     EncryptionKey(AccountId, String, Timestamp),
     /// With its token.
     Bucket(BucketName, u64, Setting),
+    /// By kind and name. It is never merged: its tombstone keeps the document from being put back.
+    Document(String, String),
 }
 
 /// Who has a grant.
@@ -289,6 +291,7 @@ impl Item {
             Self::Group(_, name) => format!("group/{name}"),
             Self::Policy(_, name) => format!("policy/{name}"),
             Self::Token(id) => format!("token/{id}"),
+            Self::Document(kind, name) => format!("{kind} {name}"),
             Self::SigningKey(id) => format!("signing key {id}"),
             Self::Share(id) => format!("share link {id}"),
             Self::Repository(name, _) => format!("repository/{name}"),

@@ -102,6 +102,11 @@ impl Record {
     }
 }
 
+/// The name of an item's document.
+pub(super) fn name_of(item: &Item) -> String {
+    format!("{:.32}", protocol::digest_of(&protocol::encode(item)))
+}
+
 fn part_of(item: &Item) -> usize {
     usize::try_from(digest(item) % PARTS as u64).expect("it is less than a usize")
 }
@@ -116,7 +121,7 @@ impl Ledger {
     /// The writes that store what has changed.
     pub(super) fn save(&mut self) -> Vec<PutDocument> {
         let put = |item: Item| {
-            let name = format!("{:.32}", protocol::digest_of(&protocol::encode(&item)));
+            let name = name_of(&item);
             match self.records.get(&item) {
                 Some(it) => {
                     documents::write(SITE_LEDGER, name, protocol::encode(&(&item, it)).into())

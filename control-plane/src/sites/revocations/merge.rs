@@ -91,7 +91,7 @@ impl Merge {
             // A deleted repository is data that only this site has.
             (Item::SecondFactor(_) | Item::Repository(..), None)
             | (Item::Group(..) | Item::Token(_) | Item::Share(_), Some(_))
-            | (Item::EncryptionKey(..) | Item::Bucket(..), _) => return None,
+            | (Item::EncryptionKey(..) | Item::Bucket(..) | Item::Document(..), _) => return None,
         }
         Some(())
     }

@@ -26,7 +26,8 @@ use coffer_access::{
     AccessKey, BucketRules, Credentials, DocumentStore, Entry, KeyOrigin, documents,
 };
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
-use coffer_storage_engine::keys::{KeyChange, KeyName, KeyRef, KeyState};
+use coffer_storage_engine::documents::DocumentKind;
+use coffer_storage_engine::keys::{KEY_DOCUMENTS, KeyChange, KeyName, KeyRef, KeyState};
 use coffer_types::AuditTopic;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -37,6 +38,7 @@ use self::ledger::{Ledger, Remote};
 use self::merge::{Merge, Successor};
 use super::buckets::BucketNote;
 use super::protocol::{self, Call, Peer, Report, from_text, to_text};
+use super::snapshot::copied;
 use super::{Result, SiteError, Sites};
 use crate::iam::retired_keys;
 
@@ -72,7 +74,19 @@ struct Stamped {
     position: u64,
 }
 
+/// The item that exists as long as a document does. Keys are too many to have two.
+fn item_of(kind: DocumentKind, name: String) -> Item {
+    if kind == ACCESS_KEY { Item::Key(name) } else { Item::Document(kind.name().to_owned(), name) }
+}
+
 impl Sites {
+    /// Whether this site has had a document that it now lacks.
+    pub(super) fn was_removed(&self, kind: DocumentKind, name: &str) -> Result<bool> {
+        let item = item_of(kind, name.to_owned());
+        let record = self.engine.document(SITE_LEDGER, &ledger::name_of(&item))?;
+        Ok(Ledger::read(record.as_slice()).has_had(&item))
+    }
+
     /// Records that the items which differ from the ledger have changed at this position. Call it under
     /// the lock of the changes.
     pub(super) async fn stamp_changes(&self, position: u64) -> Result<()> {
@@ -105,6 +119,10 @@ impl Sites {
             }
         }
         let mut states = items::of_directory(&directory);
+        for kind in copied().chain([KEY_DOCUMENTS]).filter(|kind| *kind != ACCESS_KEY) {
+            let names = self.engine.documents(kind)?.into_iter().map(|it| it.name);
+            states.extend(names.map(|name| (item_of(kind, name), State::Enabled(true))));
+        }
         for document in self.engine.documents(SHARE)? {
             let Ok(link) = share::decode(&document.bytes) else { continue };
             // A link without its key's fingerprint is revoked.
@@ -223,7 +241,8 @@ impl Sites {
         let stored = self.store_merge(merge, &states, &differing).await;
         self.reload()?;
         stored?;
-        let changed = ledger.stamp_merge(news, &self.read_items()?.1, position);
+        let mut changed = ledger.stamp_merge(news, &self.read_items()?.1, position);
+        changed.retain(|item| !matches!(item, Item::Document(..)));
         let mut puts = ledger.save();
         for items in changed.chunks(NAMES_PER_ENTRY) {
             let names: Vec<_> = items.iter().map(|item| item.describe(&directory)).collect();
