@@ -64,6 +64,7 @@ class RolledBackPrimary(Histories):
             a.start()
         a.s3().create_bucket(Bucket="evidence", ObjectLockEnabledForBucket=True)
         a.s3().put_object(Bucket="evidence", Key="held", Body=b"2", ObjectLockLegalHoldStatus="ON")
+        self.b.cluster.announce("has not arrived yet")
         a.coffer("kms", "create", "payroll")
         put(a, "secret", b"salaries", **KMS)
         a.coffer("key", "delete", self.leaked.access, "--yes")

@@ -111,7 +111,7 @@ class OneServer(Rehearsal):
         wait("the revocation arrives", lambda: is_revoked(b, self.reader))
 
         self.assertIn("rehearsing", b.coffer("user", "create", "anna", code=None))
-        self.assertIn("rehearsing", b.coffer("site", "unpair", "--yes", code=None))
+        self.assertIn("rehearse --end", b.coffer("site", "unpair", "--yes", code=None))
         suspend = {"Bucket": "history", "VersioningConfiguration": {"Status": "Suspended"}}
         self.assertEqual(migration.outcome(s3.put_bucket_versioning, **suspend), "AccessDenied")
         b.coffer("site", "rehearse", "--end", "--yes")

@@ -55,7 +55,15 @@ class Splits(Pair):
             old.put_object(Bucket="vault", Key="deed", Body=b"mine", **locked("COMPLIANCE"))
         self.new.delete_object(**held)
         self.new.put_object(Bucket="plain", Key="public", Body=b"2")
-        self.rejoin()
+        a.start()
+        remedy = "enable versioning and object lock at the primary"
+        wait("it says what it cannot undo", lambda: remedy in self.b.coffer("site", "status"))
+        self.b.coffer("site", "status", "--wait", "--timeout", "1s", code=1)
+        migration.set_versioning(self.new, "plain")
+        self.new.put_object_lock_configuration(
+            Bucket="plain", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"}
+        )
+        self.b.sync()
 
         self.assertEqual(read(old, "plain", "public"), b"2")
         lines = {(it["change"], it.get("key")): it for it in a.kept_lines()}
