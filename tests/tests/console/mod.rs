@@ -30,6 +30,7 @@ const PACKAGE_TESTS: usize = 6;
 const DECLARATIVE_TESTS: usize = 6;
 const ZIG_TESTS: usize = 4;
 const SITE_TESTS: usize = 6;
+const STANDBY_TESTS: usize = 3;
 const DRIVE_TESTS: usize = 2;
 const NODE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
@@ -169,6 +170,11 @@ fn zig_repositories() {
 #[test]
 fn public_package_pages() {
     plays("site", SITE_TESTS);
+}
+
+#[test]
+fn standby_site() {
+    plays("standby", STANDBY_TESTS);
 }
 
 #[test]

@@ -1,19 +1,16 @@
-//! The primary and its standby: their roles, the lag, and promotion.
+//! The primary and its standby: their roles, the lag, and what needs an operator.
 
-use std::sync::Arc;
+mod actions;
+mod tasks;
 
-use coffer_mgmt_api::{
-    GetSiteStatus, KeptBucket, PairSite, PromoteSite, SiteMember, SitePair, SiteStatus, UnpairSite,
-};
-use coffer_types::TargetName;
+use coffer_mgmt_api::{EndRehearsal, GetSiteStatus, KeptBucket, SiteMember, SitePair, SiteStatus};
 use leptos::prelude::*;
 
 use super::bucket::Place;
 use super::deliveries::detail;
 use super::dialogs::Dialogs;
-use crate::api::Question;
-use crate::parts::{self, Input, Mood};
-use crate::{browser, format, live, manual, text};
+use crate::parts::{self, Mood};
+use crate::{browser, format, live, text};
 
 /// Its address.
 pub(crate) const PATH: &str = "/site";
@@ -24,11 +21,12 @@ pub(crate) fn page() -> AnyView {
     let content = parts::loaded(live::watch::<GetSiteStatus>(), move |status| {
         let SiteStatus { pair, kept, not_replicated, .. } = status;
         let mut all =
-            vec![parts::head(text::site(), text::site_why(), actions(pair.as_ref(), page))];
+            vec![parts::head(text::site(), text::site_why(), actions::all(pair.as_ref(), page))];
         all.extend(kept.into_iter().map(kept_note));
         match pair {
             None => all.push(parts::within("card", parts::nothing(text::site_none()))),
             Some(pair) => {
+                all.extend(notes(&pair, page));
                 all.extend([figures(&pair), sites(&pair), failures(pair)]);
                 all.push(detail(&text::site_not_replicated(not_replicated.join("; "))));
             }
@@ -38,63 +36,50 @@ pub(crate) fn page() -> AnyView {
     vec![content, page.outlet()].into_any()
 }
 
-fn actions(pair: Option<&SitePair>, page: Dialogs) -> AnyView {
-    let guide = format!("{}/operations/standby", manual::PATH);
-    let mut buttons = vec![parts::link_button("link", text::site_help(), guide)];
-    let promote = |force| {
-        Question::of(&(), &PromoteSite { force, timeout_seconds: None, end_rehearsal: false })
-    };
-    match pair {
-        _ if !page.session.may::<PromoteSite>() => {}
-        None => {
-            let draw = Arc::new(move || pair_form(page));
-            buttons.push(page.opener(text::site_pair(), text::site_pair_title(), draw));
-        }
-        Some(pair) => {
-            if pair.this.role == SiteMember::STANDBY {
-                let (label, title) = (text::site_promote(), text::site_promote_title());
-                buttons.push(page.confirm_button(
-                    label,
-                    title,
-                    text::site_promote_effect(),
-                    promote(false),
-                ));
-                let effect =
-                    pair.replicated_until.map_or_else(text::site_force_effect_incomplete, |time| {
-                        text::site_force_effect(browser::local(time))
-                    });
-                buttons.push(page.confirm_button(
-                    text::site_force(),
-                    text::site_force_title(),
-                    effect,
-                    promote(true),
-                ));
-            }
-            let (label, title) = (text::site_unpair(), text::site_unpair_title());
-            let unpair = Question::of(&(), &UnpairSite {});
-            buttons.push(page.confirm_button(label, title, text::site_unpair_effect(), unpair));
+fn notes(pair: &SitePair, page: Dialogs) -> Vec<AnyView> {
+    let mut all = Vec::new();
+    if let Some(conflict) = &pair.conflict {
+        let [here, there] = [conflict.changed_here, conflict.changed_there]
+            .map(|time| time.map_or_else(text::site_unknown_time, browser::local));
+        let why = text::site_conflict_why(here, there).into_any();
+        all.push(parts::note(Mood::Bad, text::site_conflict(), why, actions::resolve(pair, page)));
+    }
+    if !pair.different_settings.is_empty() {
+        let why = text::site_configuration_why(pair.different_settings.join(", ")).into_any();
+        all.push(parts::note(Mood::Warning, text::site_configuration(), why, ().into_any()));
+    }
+    if pair.this.role == SiteMember::REHEARSING {
+        let why = text::site_rehearse_effect().into_any();
+        all.push(parts::note(Mood::Warning, text::site_rehearsing(), why, ().into_any()));
+        // Others get an empty list, which would read as no changes.
+        if page.session.may::<EndRehearsal>() {
+            all.push(parts::within("card", rehearsal(pair)));
         }
     }
-    parts::within("row", buttons.into_any())
+    all
 }
 
-fn pair_form(page: Dialogs) -> AnyView {
-    let (mut prompt, plaintext) = (page.prompt(text::site_pair_title()), RwSignal::new(false));
-    let target =
-        prompt.field(Input::new("target", text::site_target()).help(text::site_target_help()), "");
-    let url = prompt
-        .field(Input::optional("url", text::site_own_url()).help(text::site_own_url_help()), "");
-    prompt.add(parts::checkbox(text::site_plaintext(), plaintext));
-    let request = move || {
-        let pair = PairSite {
-            target: target.read(TargetName::parse)?,
-            url: Some(url.trimmed()).filter(|url| !url.is_empty()),
-            ca: None,
-            allow_plaintext: plaintext.get_untracked(),
-        };
-        Some(Question::of(&(), &pair))
-    };
-    prompt.validated(text::site_pair(), Box::new(request))
+/// What the rehearsal has changed.
+fn rehearsal(pair: &SitePair) -> AnyView {
+    if pair.rehearsal.is_empty() {
+        return parts::nothing(text::site_rehearsal_unchanged());
+    }
+    let rows = pair.rehearsal.iter().map(|bucket| {
+        let name = bucket.name.to_string();
+        let name = if bucket.is_new { text::site_new_bucket(name) } else { name };
+        let mut cells = vec![parts::datum("wrap", name)];
+        for count in [bucket.written, bucket.removed, bucket.changed] {
+            cells.push(parts::datum("", format::count(count)));
+        }
+        parts::row(cells)
+    });
+    let columns = vec![
+        ("", text::site_bucket()),
+        ("", text::site_written()),
+        ("", text::site_removed()),
+        ("", text::site_changed()),
+    ];
+    parts::table(columns, rows.collect())
 }
 
 fn kept_note(KeptBucket { name, .. }: KeptBucket) -> AnyView {
