@@ -14,10 +14,9 @@ use super::SiteService;
 const FAILURES_SHOWN: usize = 100;
 /// A restart of the other site raises no alert.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(30);
-const NOT_REPLICATED: [&str; 7] = [
+const NOT_REPLICATED: [&str; 6] = [
     "the configuration",
     "console sessions",
-    "share links",
     "unfinished uploads and jobs",
     "the audit log",
     "alert recipients and silences",
