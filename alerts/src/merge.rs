@@ -35,6 +35,7 @@ fn scope(alert: &Alert) -> Scope {
             | Kind::Paused
             | Kind::NoBackup
             | Kind::OneCopy
+            | Kind::Site
             | Kind::Replication
             | Kind::Notification
             | Kind::Target

@@ -14,6 +14,7 @@ use crate::metadata::rows::BucketRow;
 use crate::metadata::{MetadataError, query};
 use crate::model::{BucketRef, ChecksumKind, ETag, EncryptionInfo, Envelope};
 use crate::store::Store;
+use crate::store::fence::Changed;
 
 /// How a write is encrypted: as it requests, or else as its bucket or the store does by default.
 pub(crate) fn effective(
@@ -70,8 +71,11 @@ async fn generate(
         }
         let name = KeyName::parse(name).expect("a built-in name");
         let record = KeyRecord::generate(owner, name, store.world().clock.wall(), store.rand());
+        // A rehearsal may not change keys, but its writes need these. A standby keeps its built-in ones.
+        store.check_fence(&Changed::Data)?;
         // If another write has created it first, the next round finds that one.
-        Box::pin(store.propose(GroupId::SYSTEM, ring::put(store, &keys, &record))).await?;
+        let put = ring::put(store, &keys, &record);
+        Box::pin(store.unfenced().propose(GroupId::SYSTEM, put)).await?;
     }
     Err(missing().into())
 }

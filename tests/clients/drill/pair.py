@@ -159,7 +159,7 @@ class PairedWorld(World):
         """Only a switch can make the sites equal, since the standby may not remove these."""
         result, before = self.store.attempt("site", "verify"), self.model
         for bucket, key, _ in leftovers:
-            is_named = f"{bucket}/{key}" in result.stdout + result.stderr
+            is_named = f"Bucket {bucket}:" in result.stdout and key in result.stdout
             require(is_named, "verify names what only the standby has", result.output)
         self.switch()
         self.sync()

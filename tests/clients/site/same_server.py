@@ -170,10 +170,8 @@ class WithMinio(Pair, TierCase):
             rule = ["--prefix", key, "--transition", f"{to}=0", "--yes"]
             a.coffer("bucket", "lifecycle", "add", "data", *rule)
 
-        self.create(second_root=ROOT)
+        self.create(second_root=ROOT, **SHORT_DAY)
         a, b, body = self.a, self.b, os.urandom(200_000)
-        for site in a, b:
-            restart(site, **SHORT_DAY)
         s3, hook = self.connect(a.node), delivery.Hook(self, a.node)
         for key in "cold", "label", "unsent":
             s3.put_object(Bucket="data", Key=key, Body=body)

@@ -38,13 +38,14 @@ SETTINGS = "[s3]\nallow_insecure_customer_keys = true\n"
 class Site:
     """One server or a cluster. Commands and clients use its first node."""
 
-    def __init__(self, test, root=ROOT, size=1, binary=COFFER):
+    def __init__(self, test, root=ROOT, size=1, binary=COFFER, **environment):
         self.root, self.cluster = root, Cluster(size, settings=SETTINGS, start=False)
         self.node = self.cluster.nodes[0]
         self.url = self.node.url
         self.configure(root)
         for node in self.cluster.nodes:
             node.peers, node.binary = node.peers if size > 1 else [], binary
+            node.environment |= environment
         test.addCleanup(self.cluster.close)
         self.start()
 
@@ -125,8 +126,9 @@ class Pair(unittest.TestCase):
 
     maxDiff = None
 
-    def create(self, size=1, second_root=SECOND_ROOT):
-        self.a, self.b = Site(self, size=size), Site(self, second_root)
+    def create(self, size=1, second_root=SECOND_ROOT, **environment):
+        self.a = Site(self, size=size, **environment)
+        self.b = Site(self, second_root, **environment)
         self.a.add_target("second", self.b)
 
     def pair(self):
