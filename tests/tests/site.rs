@@ -46,7 +46,7 @@ fn switching() {
 
 #[test]
 fn rolled_back_sites() {
-    site_script("histories.py").arg("RolledBackPrimary").arg("RolledBackStandby").passes(4, LIMIT);
+    site_script("histories.py").arg("RolledBackPrimary").arg("RolledBackStandby").passes(5, LIMIT);
 }
 
 #[test]

@@ -86,6 +86,11 @@ impl Standing {
         self.now.since(self.history.changed_at)
     }
 
+    /// Whether it has all that another site has ever had, and more.
+    pub fn is_ahead_of(&self, other: &Self) -> bool {
+        self.history.contains(other.history.tip()) && !other.history.contains(self.history.tip())
+    }
+
     /// Whether its last role of its own was to accept writes.
     fn has_led(&self) -> bool {
         self.history.diverged_from.unwrap_or(self.role).leads()
@@ -138,13 +143,21 @@ fn gives_way(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
         return false;
     }
     // The operator who promoted the winner has given up the changes from before that, but no later ones.
-    // A late report makes the promotion seem more recent than it is.
-    let was_replaced = is_fresh && loser.idle_time() >= winner.now.since(theirs.promoted_at);
+    // A late report makes the promotion seem more recent than it is, and so does a clock that has gone
+    // back. That matters most if the winner has been dead while the loser was in use.
+    let was_replaced = is_fresh
+        && winner.now >= theirs.promoted_at.max(theirs.changed_at)
+        && (loser.activity == Activity::Idle || winner.activity == Activity::Chosen)
+        && loser.idle_time() >= winner.now.since(theirs.promoted_at);
     let is_overruled = theirs.overruled == Some(own.anchor())
         && (was_replaced || winner.activity == Activity::Chosen);
     let has_nothing_new = theirs.contains(own.tip()) && !own.has_unmarked_changes;
+    // The previous release reports no times, and knows no conflicts.
+    let is_previous_release = winner.now == Timestamp::default();
     is_overruled
-        || (loser.has_led() && theirs.contains(own.shared) && (was_replaced || has_nothing_new))
+        || (loser.has_led()
+            && theirs.contains(own.shared)
+            && (was_replaced || has_nothing_new || is_previous_release))
 }
 
 fn give_way(own: &mut Standing, winner: &Standing) {

@@ -62,8 +62,8 @@ fn fence(site: &Site, level: u32) -> Option<Vec<u8>> {
         )),
         SiteRole::Rehearsing => WriteFence::for_rehearsal(
             format!(
-                "this site is rehearsing, and takes only changes of objects and of new buckets: make \
-                 this change at the primary at {other}"
+                "this site is rehearsing, and could not undo this kind of change: make it at the \
+                 primary at {other}"
             ),
             names.filter(|name| name != BUCKET_RULES.name()).collect(),
         ),
@@ -199,18 +199,20 @@ impl Sites {
     /// `id` by now.
     pub fn resolve<'a>(&'a self, allowed: &'a Allowed, id: &'a str) -> BoxFuture<'a, Result<()>> {
         let next = move |site: &mut Site, history: &mut History| {
-            let anchor = {
+            let peer = {
                 let observed = self.observed();
                 let peer =
                     observed.peer.as_ref().filter(|_| observed.relation == Relation::Conflict);
-                peer.map(|it| it.standing.history.anchor())
+                peer.map(|it| (it.standing.history.anchor(), it.standing.role))
             };
-            let Some(anchor) = anchor else { return reject("the sites are not in conflict") };
+            let Some((anchor, role)) = peer else { return reject("the sites are not in conflict") };
             if anchor.id() != id {
                 return reject("the other site has changed since it was shown: look at it again");
             }
-            if site.role.rehearses() {
-                return reject("this site is rehearsing: first run `coffer site rehearse --end`");
+            if site.role.rehearses() || role.rehearses() {
+                return reject(
+                    "a rehearsal hides what the standby has: first run `coffer site rehearse --end` there",
+                );
             }
             self.begin_epoch(site, history);
             history.overruled = Some(anchor);

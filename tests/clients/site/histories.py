@@ -96,6 +96,20 @@ class RolledBackPrimary(Histories):
         self.assert_follows(a, self.b, NEWER | {"later": b"1"})
         self.assertEqual(self.b.status()["kept"], [])
 
+    def test_of_two_standbys_only_the_newer_one_is_promoted(self):
+        a, b = self.a, self.b
+        self.announce("neither site is the primary")
+        snapshot = Snapshot(b.cluster.nodes)
+        b.coffer("site", "promote")
+        put(b, "later")
+        b.sync()
+        start_from(b, snapshot)
+        newer = a.status()["pair"]["this"]["url"]
+        wait("the alert names it", lambda: f"promote {newer}" in str(b.alerts()))
+        self.assertIn("has newer data", b.coffer("site", "promote", "--force", "--yes", code=None))
+        force(a)
+        self.assert_follows(a, b, {"shared": b"1", "later": b"1"})
+
     def test_many_writes_before_the_contact_do_not_hide_it_and_the_primary_wins(self):
         a, b, snapshot = self.a, self.b, self.go_on_after_snapshot(is_cold=False)
         with cut(self.to_a, self.to_b):

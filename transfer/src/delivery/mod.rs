@@ -148,7 +148,7 @@ impl Deliveries {
             lock(&self.tests).inherited = readers.keys().copied().collect();
         }
         // Reading a target decrypts it, and many buckets can have the same one.
-        let mut targets = BTreeMap::new();
+        let (mut targets, is_superseded) = (BTreeMap::new(), self.sites.is_superseded());
         for (id, reader) in readers {
             let name = reader.reader.destination.target.clone();
             let target = &*targets.entry(name).or_insert_with(|| self.feeds.target(&reader));
@@ -159,6 +159,8 @@ impl Deliveries {
             let mut target = target.as_ref().cloned().map_err(ToString::to_string);
             if reader.reader.destination.is_standby() && !self.sites.is_followed() {
                 target = Err("the other site does not receive".to_owned());
+            } else if is_superseded {
+                target = Err("this site is no longer the primary".to_owned());
             }
             match running.get(&id) {
                 None => _ = running.insert(id, self.start(id, reader, target)),

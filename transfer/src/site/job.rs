@@ -120,6 +120,12 @@ impl SiteService {
             && peer.is_some_and(|it| it.role.receives() && it.history.gave_way_to.is_none())
     }
 
+    /// Whether this site has changes that may not count, which the users' rules must not pass on.
+    pub(crate) fn is_superseded(&self) -> bool {
+        let role = self.sites.site().ok().flatten().map(|site| site.role);
+        matches!(role, Some(SiteRole::Rejoining | SiteRole::Diverged))
+    }
+
     /// Exchanges reports with the site that this record names.
     pub(super) async fn greet(&self, site: &Site) -> Result<(), SiteError> {
         self.contact(site)?.call(Call::Hello { digest: None }).await.map(drop)

@@ -134,8 +134,25 @@ impl SiteService {
                 })?;
                 self.obstacle_to_handover().map_or(Ok(()), |it| Err(SiteError::Rejected(it)))?;
             }
+            if promotion.timeout.is_none() && self.is_outdated_standby(&site).await {
+                return Err(SiteError::Rejected(format!(
+                    "this site was rolled back, and {} has newer data: promote that one. To give up \
+                     its data, stop it first",
+                    site.peer.url
+                )));
+            }
             self.sites.promote(allowed, promotion).await
         })
+    }
+
+    /// Whether neither site leads, and the other one responds and is ahead of this one.
+    async fn is_outdated_standby(&self, site: &Site) -> bool {
+        let is_outdated = || {
+            let observed = self.sites.observed().clone();
+            observed.peer.as_ref().is_some_and(|it| it.standing.role == SiteRole::Standby)
+                && self.is_behind(site, &observed)
+        };
+        !site.role.leads() && is_outdated() && self.greet(site).await.is_ok() && is_outdated()
     }
 
     /// Why the primary that has just replied could not finish a handover.

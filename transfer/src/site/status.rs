@@ -142,7 +142,8 @@ impl SiteService {
                 return critical("primary", format!("the primary at {url} cannot be reached"));
             }
             _ if !site.role.leads() && peer_role.is_some_and(|it| !it.leads()) => {
-                let message = "neither site is the primary: promote one with --force".to_owned();
+                let newer = if self.is_behind(site, observed) { url } else { &this.url };
+                let message = format!("neither site is the primary: promote {newer} with --force");
                 return critical("primary", message);
             }
             _ if site.role.rehearses() || peer_role.is_some_and(SiteRole::rehearses) => {
@@ -161,6 +162,12 @@ impl SiteService {
             _ => return None,
         };
         Some(Alert::new(AlertKind::Site, message))
+    }
+
+    /// Whether the other site, when it last reported, had changes that this one has lost.
+    pub(super) fn is_behind(&self, site: &Site, observed: &Observed) -> bool {
+        let both = observed.peer.as_ref().zip(self.sites.report(site).ok());
+        both.is_some_and(|(peer, own)| peer.standing.is_ahead_of(&own.standing))
     }
 
     fn pair_of(&self, site: &Site) -> SitePair {

@@ -61,7 +61,9 @@ fn warn_of_force(pair: &SitePair) {
     if pair.conflict.is_some() {
         warn("the sites have diverged: `coffer site resolve` shows what each of them would lose");
     } else if pair.this.error.is_none() && pair.other.role == SiteMember::PRIMARY {
-        warn("the primary responds, so a promotion without --force would lose nothing");
+        warn(
+            "the primary has just responded: if it still runs, a promotion without --force loses nothing",
+        );
     }
 }
 
@@ -98,6 +100,11 @@ pub(super) fn resolve(session: &Session, confirmation: Confirmation) -> Result<(
             "the other site does not respond: if it is lost, run `coffer site promote --force`",
         ));
     };
+    if [&pair.this, &pair.other].iter().any(|it| it.role == SiteMember::REHEARSING) {
+        return Err(Failure::failed(
+            "a rehearsal hides what the standby has: first run `coffer site rehearse --end` there",
+        ));
+    }
     let preview = verify::describe(&verify::compare(session)?);
     describe(&before).lines().chain(preview.lines()).for_each(note);
     confirmation.ask(&format!(

@@ -362,6 +362,22 @@ fn a_primary_of_the_previous_release_is_followed_only_by_a_site_without_a_histor
 }
 
 #[test]
+fn a_dead_site_whose_clock_has_gone_back_does_not_replace_the_one_in_use() {
+    let mut pair = Pair::new();
+    for (site, step) in [(1, Step::Force), (1, Step::Restart), (0, Step::Write)] {
+        assert!(pair.take(site, step));
+    }
+    let promoted_at = pair.report(1).history.promoted_at;
+    for (now, activity) in
+        [(promoted_at, Activity::Used), (Timestamp::from_millis(1), Activity::Idle)]
+    {
+        let (own, dead) =
+            (Standing { activity, ..pair.report(0) }, Standing { now, ..pair.report(1) });
+        assert_eq!(decide(&own, &dead, Some(own.asked()), 0).1, Some(Relation::Conflict));
+    }
+}
+
+#[test]
 fn the_site_that_was_dead_stops_and_the_one_in_use_goes_on() {
     for restarts in [false, true] {
         let mut pair = Pair::new();
