@@ -93,13 +93,16 @@ impl Sites {
         self.restore_rules().await
     }
 
-    /// Gives each bucket the primary's rules again, and removes those of buckets that are gone.
+    /// Gives each bucket the primary's rules again, closes the kept ones, and removes the rules of
+    /// buckets that are gone.
     async fn restore_rules(&self) -> Result<()> {
         let _changes = self.changes.lock().await;
-        let buckets = self.buckets()?;
+        let (site, buckets) = (self.site()?.ok_or(SiteError::NotPaired)?, self.buckets()?);
         for bucket in &buckets {
             if let Some(rules) = self.note(bucket)?.rules {
                 self.apply_rules(bucket, &rules).await?;
+            } else if site.kept.contains(&bucket.name) {
+                self.close_bucket(bucket).await?;
             }
         }
         let existing: BTreeSet<_> = buckets.iter().map(|bucket| name_of(bucket.id)).collect();

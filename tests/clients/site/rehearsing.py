@@ -1,5 +1,6 @@
 """A rehearsal: applications write to the standby, and nothing of that lasts or leaves it."""
 
+import json
 import unittest
 
 from sites import SECOND_ROOT, Pair, Site, delivery, is_revoked, migration, read, wait
@@ -22,6 +23,18 @@ def state(site):
 
 def package(site, method, version, body=b""):
     return site.node.ask(method, PACKAGE.format(version), body, key=site.root)
+
+
+def publish(site, bucket):
+    s3, public = site.s3(), {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject"}
+    policy = {"Statement": public | {"Resource": f"arn:aws:s3:::{bucket}/*"}}
+    s3.delete_public_access_block(Bucket=bucket)
+    s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps(policy))
+
+
+def anonymous(site, path):
+    """The status of a GET without credentials."""
+    return site.node.ask("GET", path, key=None).status
 
 
 class Rehearsal(Pair):
@@ -152,6 +165,32 @@ class ThreeNodes(Rehearsal):
 
     def test_it_outlasts_a_restart_and_its_end_discards_everything(self):
         self.restart_and_end()
+
+
+class PublicAccess(Pair):
+    def setUp(self):
+        self.create()
+        self.announce("rehearsing", "standby site")
+        self.s3 = self.a.s3()
+        for bucket in "site", "open":
+            self.s3.create_bucket(Bucket=bucket)
+            self.s3.put_object(Bucket=bucket, Key="file", Body=b"1")
+        publish(self.a, "open")
+
+    def test_the_end_closes_a_kept_bucket_again(self):
+        a, b = self.a, self.b
+        self.pair()
+        with self.split():
+            self.s3.put_object(Bucket="site", Key="unsent", Body=b"1")
+        self.rejoin()
+        line = next(it for it in a.kept_lines() if "keptAs" in it)
+        path = f"/{line['in']}/{line['keptAs']}"
+        a.rehearse()
+        publish(a, line["in"])
+        self.assertEqual(anonymous(a, path), 200)
+        a.coffer("site", "rehearse", "--end", "--yes")
+        b.sync()
+        self.assertEqual(anonymous(a, path), 403)
 
 
 if __name__ == "__main__":
