@@ -77,6 +77,7 @@ impl Sites {
         }
         for (name, section) in &sections {
             let result = match name.as_str() {
+                BUCKETS if site.role.rehearses() => self.revoke_other_buckets(section).await,
                 BUCKETS => self.remove_other_buckets(section).await,
                 _ if is_created(name) => self.apply_bucket(name, section).await,
                 _ if name.starts_with(BUCKET) => self.apply_in_rehearsal(name, section).await,
@@ -353,6 +354,19 @@ impl Sites {
         if note.token == copy.token && note.rules.as_ref().is_some_and(|it| *it != copy.rules) {
             self.apply_rules(&own, &copy.rules).await?;
             self.set_note(&own, &BucketNote { rules: Some(copy.rules), ..note }).await?;
+        }
+        Ok(())
+    }
+
+    /// A bucket that the primary has deleted stays until the rehearsal's end, or for good after a forced
+    /// promotion. The rehearsal's own buckets have no rules of the primary.
+    async fn revoke_other_buckets(&self, tokens: &Section) -> Result<()> {
+        for bucket in self.buckets()? {
+            let note = self.note(&bucket)?;
+            let is_listed = tokens.get(bucket.name.as_str()) == Some(&note.token.to_string());
+            if note.rules.is_some() && !is_listed {
+                self.revoke_bucket(&bucket).await?;
+            }
         }
         Ok(())
     }

@@ -46,10 +46,10 @@ pub(super) fn copied() -> impl Iterator<Item = DocumentKind> {
 
 /// Whether a site accepts a section. One that still sets aside what only it has needs its buckets and
 /// encryption keys for that, but it serves reads, so revocations must not wait. In a rehearsal, it
-/// applies only the rules from the sections of buckets.
+/// applies only the rules from the sections of buckets, and closes the buckets that were deleted.
 pub(super) fn takes(role: SiteRole, section: &str) -> bool {
     role.receives()
-        || (role.rehearses() && section != BUCKETS)
+        || role.rehearses()
         || (role == SiteRole::Rejoining && copied().any(|kind| kind.name() == section))
 }
 

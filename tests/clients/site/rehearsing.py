@@ -177,6 +177,18 @@ class PublicAccess(Pair):
             self.s3.put_object(Bucket=bucket, Key="file", Body=b"1")
         publish(self.a, "open")
 
+    def test_a_bucket_that_the_primary_deletes_is_closed(self):
+        a, b = self.a, self.b
+        self.pair()
+        b.rehearse()
+        self.assertEqual(anonymous(b, "/open/file"), 200)
+        self.s3.delete_object(Bucket="open", Key="file")
+        self.s3.delete_bucket(Bucket="open")
+        wait("it is closed", lambda: anonymous(b, "/open/file") == 403)
+        a.kill()
+        b.coffer("site", "promote", "--force", "--yes", warnings=True)
+        self.assertEqual((anonymous(b, "/open/file"), read(b.s3(), "open", "file")), (403, b"1"))
+
     def test_the_end_closes_a_kept_bucket_again(self):
         a, b = self.a, self.b
         self.pair()

@@ -107,6 +107,39 @@ class Revoking(Pair):
         b.coffer("kms", "enable", "payroll")
         self.assertTrue(reads(b, b.root, "salaries"))
 
+    def test_what_the_loser_has_deleted_is_no_longer_public(self):
+        self.prepare()
+        a, b, s3, package = self.a, self.b, self.a.s3(), "/r/files/tool/1.0.0/file.bin"
+        s3.create_bucket(Bucket="leak", ObjectOwnership="ObjectWriter")
+        s3.delete_public_access_block(Bucket="leak")
+        everyone = {"Principal": "*", "Resource": "arn:aws:s3:::leak/by-policy"}
+        allow = everyone | {"Effect": "Allow", "Action": "s3:GetObject"}
+        deny = everyone | {"Effect": "Deny", "Action": "s3:PutObjectTagging"}
+        s3.put_bucket_policy(Bucket="leak", Policy=json.dumps({"Statement": [allow, deny]}))
+        s3.put_object(Bucket="leak", Key="by-policy", Body=b"1")
+        s3.put_object(Bucket="leak", Key="by-acl", Body=b"1", ACL="public-read")
+        a.coffer("registry", "create", "files", "--format", "files", "--public=true", warnings=True)
+        a.node.ask("PUT", package, b"1").expect(200, 201)
+
+        def served(site, key=None):
+            paths = "/leak/by-policy", "/leak/by-acl", package
+            return [site.node.ask("GET", path, key=key).status == 200 for path in paths]
+
+        self.pair()
+        with self.split():
+            s3.delete_bucket_policy(Bucket="leak")
+            for name in "by-policy", "by-acl":
+                s3.delete_object(Bucket="leak", Key=name)
+            s3.delete_bucket(Bucket="leak")
+            a.coffer("registry", "delete", "files", "--objects", "keep", "--yes", warnings=True)
+        self.assertEqual(served(b), [True] * 3)
+        self.rejoin()
+
+        for site in a, b:
+            self.assertEqual((served(site), served(site, site.root)), ([False] * 3, [True] * 3))
+            policy = json.loads(site.s3().get_bucket_policy(Bucket="leak")["Policy"])
+            self.assertEqual(policy["Statement"], [deny])
+
     def rotate_root_key_in_a_split(self):
         a, b = self.a, self.b
         self.pair()

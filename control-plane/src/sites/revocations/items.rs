@@ -164,6 +164,15 @@ impl Setting {
             Self::Block => State::Block(rules.block.unwrap_or_default()),
         }
     }
+
+    /// A deleted bucket allows nothing, not even through the lists of its objects, and blocks nothing.
+    pub(super) fn state_when_deleted(self) -> State {
+        match self {
+            Self::Policy => State::Policy(None),
+            Self::Acl => State::Acl(None),
+            Self::Block => State::Block(PublicAccessBlock::default()),
+        }
+    }
 }
 
 impl Holder {

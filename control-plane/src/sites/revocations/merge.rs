@@ -82,14 +82,14 @@ impl Merge {
             }
             (Item::SigningKey(id), _) => self.draft.remove_signing_key(id),
             (Item::Share(id), None) => self.draft.put_document(documents::remove(SHARE, id)),
-            (Item::Repository(name, created), Some(state)) => {
+            (Item::Repository(name, created), _) => {
                 let own = directory.repositories.by_name.get(name)?;
-                let narrowed = (own.created == *created).then(|| narrow::repository(own, state))?;
+                let narrowed =
+                    (own.created == *created).then(|| narrow::repository(own, theirs))?;
                 let bytes = record::encode_repository(&narrowed);
                 self.draft.put_document(documents::write(REPOSITORY, name, bytes));
             }
-            // A deleted repository is data that only this site has.
-            (Item::SecondFactor(_) | Item::Repository(..), None)
+            (Item::SecondFactor(_), None)
             | (Item::Group(..) | Item::Token(_) | Item::Share(_), Some(_))
             | (Item::EncryptionKey(..) | Item::Bucket(..) | Item::Document(..), _) => return None,
         }

@@ -264,7 +264,13 @@ impl Sites {
     ) -> Result<()> {
         self.put_identity(merge.draft.into_puts()).await?;
         for bucket in self.buckets()? {
-            self.narrow_bucket(&bucket, theirs).await?;
+            let token = self.note(&bucket)?.token;
+            let changed = Setting::ALL.into_iter().filter_map(|it| {
+                let state = *theirs.get(&Item::Bucket(bucket.name.clone(), token, it))?;
+                Some(state.cloned().unwrap_or_else(|| it.state_when_deleted()))
+            });
+            let changed: Vec<State> = changed.collect();
+            self.narrow_bucket(&bucket, &changed).await?;
         }
         let enabled = Some(&State::Enabled(true));
         for item in theirs.keys().copied() {
@@ -280,15 +286,13 @@ impl Sites {
         Ok(())
     }
 
-    /// A bucket that the other site has deleted is data that only this one has, and keeps its rules.
-    async fn narrow_bucket(
-        &self,
-        info: &BucketInfo,
-        theirs: &BTreeMap<&Item, Option<&State>>,
-    ) -> Result<()> {
+    /// Takes away all that the rules of a bucket allow. Its data and its denials stay.
+    pub(super) async fn revoke_bucket(&self, info: &BucketInfo) -> Result<()> {
+        self.narrow_bucket(info, &Setting::ALL.map(Setting::state_when_deleted)).await
+    }
+
+    async fn narrow_bucket(&self, info: &BucketInfo, settings: &[State]) -> Result<()> {
         let (bucket, note) = (BucketRef::from(info), self.note(info)?);
-        let items = Setting::ALL.map(|it| Item::Bucket(info.name.clone(), note.token, it));
-        let settings: Vec<&State> = items.iter().filter_map(|it| *theirs.get(it)?).collect();
         if settings.is_empty() {
             return Ok(());
         }

@@ -73,14 +73,19 @@ pub(super) fn role(own: &Role, theirs: &State) -> Role {
     role
 }
 
-pub(super) fn repository(own: &Repository, theirs: &State) -> Repository {
+/// One that the other site has deleted is data that only this site has. It stays, and is private.
+pub(super) fn repository(own: &Repository, theirs: Option<&State>) -> Repository {
+    let (is_public, anonymous_publish, registration) = match theirs {
+        Some(&State::Repository { is_public, anonymous_publish, registration }) => {
+            (is_public, anonymous_publish, registration)
+        }
+        _ => (false, false, false),
+    };
     let mut repository = own.clone();
-    if let State::Repository { is_public, anonymous_publish, registration } = *theirs {
-        let terms = &mut repository.terms;
-        terms.is_public &= is_public;
-        terms.settings.anonymous_publish &= anonymous_publish && is_public;
-        terms.settings.registration &= registration;
-    }
+    let terms = &mut repository.terms;
+    terms.is_public &= is_public;
+    terms.settings.anonymous_publish &= anonymous_publish && is_public;
+    terms.settings.registration &= registration;
     repository
 }
 
