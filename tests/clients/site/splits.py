@@ -3,6 +3,7 @@
 import datetime
 import unittest
 
+from rot import rot, sound_body
 from sites import Pair, delivery, migration, read, run_offline, wait
 
 KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
@@ -78,6 +79,22 @@ class Splits(Pair):
         a.coffer("site", "promote")
         a.sync()
         self.assertEqual(read(self.new, "vault", "deed"), b"mine")
+
+    def test_a_damaged_unsent_version_is_listed_and_blocks_nothing(self):
+        a, old = self.a, self.old
+        with self.split():
+            for key in "rotten", "sound":
+                old.put_object(Bucket="plain", Key=key, Body=sound_body(key))
+            # After a crash, recovery would take damage in the last write for a torn one.
+            a.node.stop()
+            a.start()
+        rot(a, sound_body("rotten"))
+        self.rejoin()
+        self.assertEqual(a.kept(), {("plain", "sound"): sound_body("sound")})
+        [line] = [it for it in a.kept_lines() if it["change"] == "unreadable"]
+        self.assertEqual(line["key"], "rotten")
+        self.assertIn("damaged", line["reason"])
+        self.b.coffer("site", "verify")
 
     def test_a_split_without_changes_keeps_nothing(self):
         with self.split():

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::feed::{Placement, VersionIdentity};
-use coffer_storage_engine::jobs;
 use coffer_storage_engine::keys::{EncryptionError, EncryptionInfo};
 use coffer_storage_engine::object::body::BodyError;
 use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo};
+use coffer_storage_engine::{ErrorKind, jobs};
 use coffer_types::{ObjectKey, Timestamp, VersionSeq};
 use futures::{StreamExt, TryStreamExt};
 
@@ -207,15 +207,34 @@ impl<'a> Batch<'a> {
                 content: Some(content),
                 ..line(Change::Version)
             })),
-            Err(SiteError::Object(error)) if is_key_missing(&error) => {
-                Ok(Some(line(Change::Unreadable)))
-            }
-            Err(error) => Err(SiteError::Rejected(format!(
-                "this site cannot follow the primary, because only it has {bucket}/{}, which cannot \
-                 be copied to {to}: {error}. If space is lacking, add a drive",
-                info.key.as_str()
-            ))),
+            Err(error) => Ok(Some(Line {
+                reason: Some(self.excuse(info, &to, error).await?),
+                content: Some(Content::of(info)),
+                ..line(Change::Unreadable)
+            })),
         }
+    }
+
+    /// Why a version whose copy has failed can never be read here. Fails if a later attempt may succeed.
+    async fn excuse(&self, info: &VersionInfo, to: &BucketRef, error: SiteError) -> Result<String> {
+        let (engine, bucket) = (&self.sites.engine, BucketRef::from(self.bucket));
+        let advice = match &error {
+            SiteError::Object(error) if is_key_missing(error) => return Ok(error.to_string()),
+            SiteError::Object(error) if error.kind() == ErrorKind::Full => "Add a drive",
+            _ => {
+                // The error of a copy may be that of its destination.
+                let reader = content::reader(engine, &bucket)?;
+                if let Some(damage) = content::damage(engine, &reader, info).await {
+                    return Ok(damage.to_string());
+                }
+                "It keeps trying: see `coffer status` for drives and tiers that are unavailable"
+            }
+        };
+        Err(SiteError::Rejected(format!(
+            "this site cannot follow the primary, because only it has {bucket}/{}, which cannot \
+             be copied to {to}: {error}. {advice}",
+            info.key.as_str()
+        )))
     }
 
     /// Returns the id of the copy, and the content of the original.

@@ -8,14 +8,16 @@ use bytes::Bytes;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
+use coffer_storage_engine::engine::DriveState;
 use coffer_storage_engine::feed::{
     Destination, FeedReader, FeedRules, Reader, SealedBody, SealedVersion,
 };
 use coffer_storage_engine::import::VersionImport;
+use coffer_storage_engine::jobs;
 use coffer_storage_engine::keys::{DefaultEncryption, EncryptionInfo, EncryptionRequest};
 use coffer_storage_engine::multipart::UploadChecksum;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
-use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::get::{ByteStream, GetObject};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
     ChecksumKind, ObjectError, PartLayout, ReadCondition, ReadOptions, StoredHeader, VersionId,
@@ -23,8 +25,8 @@ use coffer_storage_engine::object::{
 };
 use coffer_types::ChecksumAlgorithm::{Crc32, Crc32c, Crc64Nvme};
 use coffer_types::{ChecksumAlgorithm, ChecksumValue, ObjectKey, TargetName, Timestamp};
-use futures::StreamExt;
 use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 
 pub(crate) type Pieces<'a> = BoxStream<'a, Result<Bytes, BodyError>>;
@@ -81,6 +83,45 @@ pub(crate) fn reader(engine: &Engine, bucket: &BucketRef) -> Result<FeedReader, 
     };
     let (feed, rules) = (engine.bucket_feed(bucket)?, FeedRules::default());
     Ok(FeedReader { feed, reader, rules, created: Timestamp::default() })
+}
+
+/// The bytes of exactly this version, as ciphertext if only a customer has its key.
+pub(crate) async fn bytes(
+    reader: &FeedReader,
+    info: &VersionInfo,
+) -> Result<ByteStream, ObjectError> {
+    if info.encryption == Some(EncryptionInfo::Customer) {
+        return reader.read_sealed(info, 0).await;
+    }
+    Ok(reader.read(info, None).await?.body)
+}
+
+/// Reads all of a version, and so verifies its checksums.
+pub(crate) async fn read_all(reader: &FeedReader, info: &VersionInfo) -> Result<(), ObjectError> {
+    let mut pieces = bytes(reader, info).await?;
+    while pieces.try_next().await?.is_some() {
+        jobs::progress();
+    }
+    Ok(())
+}
+
+/// Reads a version, and returns the error if that proves damage which waiting would not end.
+pub(crate) async fn damage(
+    engine: &Engine,
+    reader: &FeedReader,
+    info: &VersionInfo,
+) -> Option<ObjectError> {
+    // Without peers, a read does not tell shards on an absent drive from lost ones.
+    let lacks_drive =
+        || engine.status().drives.iter().any(|it| matches!(it.state, DriveState::Failed(_)));
+    let lacked_drive = lacks_drive();
+    read_all(reader, info).await.err().filter(|error| match error {
+        ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
+            !lacked_drive && !lacks_drive()
+        }
+        ObjectError::Tier(error) => error.problem.is_damage(),
+        _ => false,
+    })
 }
 
 impl Content {

@@ -18,7 +18,7 @@ pub(crate) enum Change {
     Deletion,
     Attributes,
     Acl,
-    /// A version whose encryption key was deleted.
+    /// A version whose encryption key was deleted, or whose bytes are damaged. It has no copy.
     Unreadable,
     /// A version that also stays in its bucket. It has another line as well.
     Locked,
@@ -56,6 +56,9 @@ pub(crate) struct Line {
     /// The other site's ACL and this one's, if the other site is known not to have changed its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) acl: Option<[Option<Vec<u8>>; 2]>,
+    /// Why it is unreadable.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) reason: Option<String>,
 }
 
 /// Where a version or a delete marker was.
@@ -112,6 +115,7 @@ impl Line {
             content: None,
             place: None,
             acl: None,
+            reason: None,
         }
     }
 
