@@ -72,6 +72,10 @@ class Splits(Pair):
         self.assertIn(("acl", "public"), lines)
         self.assertEqual(read(old, "records", "held", VersionId=held["VersionId"]), b"evidence")
         self.assertEqual(read(a.s3(reader), "vault", "deed"), "AccessDenied")
+        salaries = lines["version", "salaries"]
+        self.assertIn("Disabled", read(old, salaries["in"], salaries["keptAs"]))
+        self.b.coffer("kms", "enable", "payroll")
+        self.b.sync()
         for change, body in (("attributes", "held"), b"evidence"), (("version", "salaries"), b"secret"):
             where = lines[change]["in"], lines[change]["keptAs"]
             self.assertEqual(read(old, *where), body)
@@ -95,6 +99,20 @@ class Splits(Pair):
         self.assertEqual(line["key"], "rotten")
         self.assertIn("damaged", line["reason"])
         self.b.coffer("site", "verify")
+
+    def test_a_kept_copy_stays_under_a_key_that_was_never_sent(self):
+        a, b = self.a, self.b
+        with self.split():
+            a.coffer("kms", "create", "payroll")
+            self.old.put_object(Bucket="plain", Key="salaries", Body=b"secret", **KMS)
+        self.rejoin()
+        self.assertEqual(a.kept(), {("plain", "salaries"): b"secret"})
+        b.coffer("site", "verify")
+        b.coffer("site", "put-back", "--yes")
+        self.assertEqual(read(self.new, "plain", "salaries"), b"secret")
+        b.coffer("kms", "disable", "payroll", "--yes")
+        b.sync()
+        self.assertIn("Disabled", a.kept()["plain", "salaries"])
 
     def test_a_split_without_changes_keeps_nothing(self):
         with self.split():

@@ -247,7 +247,13 @@ impl<'a> Batch<'a> {
         let (engine, from) = (&self.sites.engine, BucketRef::from(self.bucket));
         let original = content::head(engine, &from, &info.key, Some(info.version)).await?;
         let original = Content::of(&original);
-        if info.encryption != Some(EncryptionInfo::Customer) {
+        let keeps_key = match info.encryption {
+            Some(EncryptionInfo::Customer) => true,
+            // So that disabling the key covers the copy. A bucket can use only its own account's keys.
+            Some(EncryptionInfo::Named(_)) => self.bucket.owner == self.sites.root(),
+            Some(EncryptionInfo::Managed) | None => false,
+        };
+        if !keeps_key {
             return Ok((super::copy(engine, &from, info, to, key).await?, original));
         }
         let mut identity = VersionIdentity::of(info);
@@ -257,14 +263,18 @@ impl<'a> Batch<'a> {
         }
         if engine.find_replica(to, &key, &identity)?.is_none() {
             let reader = content::reader(engine, &from)?;
-            let sealed = reader.describe_sealed(info).await?;
-            let pieces = reader.read_sealed(info, 0).await?.map_err(BodyError::from).boxed();
+            let sealed = if info.encryption == Some(EncryptionInfo::Customer) {
+                Some(reader.describe_sealed(info).await?)
+            } else {
+                None
+            };
+            let pieces = content::bytes(&reader, info).await?.map_err(BodyError::from).boxed();
             let mut copy = original.clone();
             copy.attributes = Attributes { tags: copy.attributes.tags, ..Attributes::default() };
             let placement = Placement { previous: None, is_latest: true };
             let put = copy.put(to.clone(), key.clone());
             let import = engine.add_replica(put, identity.clone(), placement);
-            copy.store(import, Some(&sealed), pieces).await?;
+            copy.store(import, sealed.as_ref(), pieces).await?;
         }
         Ok((engine.find_replica(to, &key, &identity)?.map(|it| it.version), original))
     }

@@ -9,7 +9,7 @@ use coffer_access::{Access, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef};
 use coffer_storage_engine::documents::PutDocument;
 use coffer_storage_engine::feed::VersionIdentity;
-use coffer_storage_engine::keys::EncryptionInfo;
+use coffer_storage_engine::keys::{EncryptionInfo, KEY_DOCUMENTS};
 use coffer_storage_engine::object::{ObjectError, VersionInfo};
 use coffer_types::{BucketName, ObjectKey};
 use serde::{Deserialize, Serialize};
@@ -48,9 +48,12 @@ impl Sites {
         Ok(self.leftovers()?.iter().any(|(_, it)| it.bucket == *bucket))
     }
 
-    /// The names of the documents of the named keys that leftovers are encrypted with.
+    /// The names of the documents of the named keys that leftovers are encrypted with, and of root's
+    /// keys that wait to be put back, which kept copies may need.
     pub(in crate::sites) fn keys_of_leftovers(&self) -> Result<BTreeSet<String>> {
-        let mut names = BTreeSet::new();
+        let (mut saved, of_root) = (self.saved_settings()?, format!("{}/", self.root()));
+        saved.retain(|it| it.section == KEY_DOCUMENTS.name() && it.name.starts_with(&of_root));
+        let mut names: BTreeSet<_> = saved.into_iter().map(|it| it.name).collect();
         for (_, Leftover { bucket, key, version, .. }) in self.leftovers()? {
             if let Some((bucket, info)) = self.find_version(&bucket, &key, &version)?
                 && let Some(EncryptionInfo::Named(name)) = info.encryption

@@ -48,7 +48,7 @@ pub(crate) struct Line {
     /// The version id of its copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kept_version_id: Option<String>,
-    /// The version as it was. Its copy has no lock, no ACL and no named key.
+    /// The version as it was. Its copy has no lock and no ACL.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) content: Option<Content>,
     #[serde(skip_serializing_if = "Option::is_none")]
