@@ -7,6 +7,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from rot import rot, sound_body
 from sites import Pair, migration, read, wait
 
 KINDS = "onlyHere", "onlyThere", "different"
@@ -147,6 +148,34 @@ class Verifying(Pair):
             wait(
                 "an alert names it", lambda site=site: "in records" in site.coffer("alert", "list")
             )
+
+    def test_damage_is_a_difference_and_a_repair_loses_no_good_copy(self):
+        a, b, s3 = self.a, self.b, self.first
+        for key in "at-primary", "at-standby", "at-both":
+            s3.put_object(Bucket="plain", Key=key, Body=sound_body(key))
+        for key, hold in ("older", "OFF"), ("held", "ON"):
+            options = {"Body": sound_body(key), "ObjectLockLegalHoldStatus": hold}
+            s3.put_object(Bucket="records", Key=key, **options)
+        older = s3.head_object(Bucket="records", Key="older")["VersionId"]
+        self.put("records", "older")
+        self.pair()
+        damaged = (a, ["at-primary", "at-both"]), (b, ["at-standby", "at-both", "older", "held"])
+        for site, keys in damaged:
+            site.node.stop()
+            rot(site, *map(sound_body, keys))
+            site.start()
+            site.coffer("scrub", code=None)
+        a.sync()
+
+        for site in a, b:
+            self.assertEqual(verify(site, code=1)[0], {"plain": [0, 0, 3], "records": [0, 0, 2]})
+        counts, result = verify(a, "--repair", code=1)
+        self.assertEqual(counts, {"plain": [0, 0, 2], "records": [0, 0, 1]})
+        self.assertEqual(result["repairedVersions"], 2)
+        for key in "at-primary", "at-standby":
+            self.assertEqual(read(self.second, "plain", key), sound_body(key))
+        self.assertEqual(read(self.second, "records", "older", VersionId=older), sound_body("older"))
+        self.assert_same("plain", "records")
 
     @staticmethod
     def hold(s3, version):

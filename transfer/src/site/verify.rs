@@ -145,7 +145,8 @@ impl SiteService {
         let (contact, shares_history) = self.contact_for_comparison().await?;
         if shares_history {
             let compared = AtomicU64::default();
-            self.compare_in(&contact, situation, true, &compared, &|| false).await?;
+            // Whether the standby is current must not wait for a count of unreadable versions.
+            self.compare_in(&contact, situation, true, false, &compared, &|| false).await?;
         } else if let Some(comparison) = situation.comparison {
             self.sites.scan_all_again().await?;
             self.sites.finish_comparison(comparison).await?;
@@ -194,7 +195,8 @@ impl SiteService {
             self.sites.require_comparison(Extras::Keep).await?;
         }
         let is_replaced = || !Arc::ptr_eq(&lock(&self.verifications.0).compared, compared);
-        self.compare_in(&contact, self.sites.situation()?, repair, compared, &is_replaced).await
+        self.compare_in(&contact, self.sites.situation()?, repair, true, compared, &is_replaced)
+            .await
     }
 
     /// Also returns whether the other site knows the calls of a comparison.
@@ -210,6 +212,7 @@ impl SiteService {
         contact: &'a Contact,
         situation: Situation,
         repairs: bool,
+        checks_damage: bool,
         compared: &'a AtomicU64,
         is_replaced: &'a (dyn Fn() -> bool + Sync),
     ) -> BoxFuture<'a, Result<Option<Findings>>> {
@@ -220,7 +223,8 @@ impl SiteService {
                     self.world.runtime.sleep(INTERVAL).await;
                 }
             });
-            let work = self.sites.compare_sites(contact, situation, repairs, compared);
+            let work =
+                self.sites.compare_sites(contact, situation, repairs, checks_damage, compared);
             let findings = match select(change, work).await {
                 Either::Right((result, _)) if holds() => result?,
                 _ => return Ok(None),

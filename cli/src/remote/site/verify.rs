@@ -31,7 +31,7 @@ impl Verify {
             return Ok(());
         }
         Err(Failure::failed(if result.repair {
-            "the sites still differ: a repair lifts no lock, and `coffer site status` lists the keys that fail"
+            "the sites still differ: a repair lifts no lock, and replaces no damaged version that is locked or at the primary; `coffer site status` lists the keys that fail"
         } else {
             "the sites differ: run `coffer site verify --repair` at the primary"
         }))
@@ -82,6 +82,12 @@ pub(super) fn describe(result: &SiteVerification) -> String {
             let (number, keys) = (count(versions.count, "version"), versions.examples.join(", "));
             lines.push(format!("  {how}: {number}, such as {keys}"));
         }
+    }
+    if result.buckets.iter().any(|it| it.different.count > 0) {
+        lines.push(
+            "A version is also different if a site cannot read it: see `coffer object unreadable` at both."
+                .to_owned(),
+        );
     }
     if result.different_settings > 0 {
         lines.push(format!("Settings that differ: {}", result.different_settings));

@@ -9,10 +9,12 @@
 //! | `walk` | finds the versions of one site that the other lacks, or has differently |
 //! | `backlog` | tells those from changes that are on their way |
 //! | `settings` | the same for everything except objects |
+//! | `damage` | counts the versions that a site cannot read, and replaces those of the standby |
 //! | `repair` | sends versions again, and sets aside those that only the standby has |
 //! | `run` | a whole comparison |
 
 mod backlog;
+mod damage;
 mod repair;
 mod run;
 mod settings;
@@ -62,6 +64,10 @@ enum Step {
     ApplyAgain,
     /// Makes the standby give up these versions.
     SetAside { bucket: Bucket, versions: Vec<Name>, extras: Extras },
+    /// One page of the versions that the site knows to be unreadable.
+    Unreadable { cursor: Vec<u8> },
+    /// Makes the standby delete these versions if they are damaged, so that it takes them again.
+    DeleteDamaged { bucket: Bucket, versions: Vec<Name> },
 }
 
 /// A bucket as both sites know it. A site whose bucket of this name has another token lacks it.
@@ -198,7 +204,7 @@ impl Sites {
         from: &Report,
         Request(step): Request,
     ) -> Result<Box<RawValue>> {
-        if matches!(*step, Step::ApplyAgain | Step::SetAside { .. }) {
+        if matches!(*step, Step::ApplyAgain | Step::SetAside { .. } | Step::DeleteDamaged { .. }) {
             let (primary, own) = (&from.standing, self.history()?);
             let follows = site.role.receives()
                 && own.gave_way_to.is_none()
@@ -244,7 +250,11 @@ impl Sites {
                     answer(&true)
                 }
                 Step::SetAside { bucket, versions, extras } => {
-                    answer(&self.begin_setting_aside(bucket, versions, extras).await?)
+                    answer(&self.begin_setting_aside(bucket, versions, Some(extras)).await?)
+                }
+                Step::Unreadable { cursor } => answer(&self.unreadable_page(cursor).await?),
+                Step::DeleteDamaged { bucket, versions } => {
+                    answer(&self.begin_setting_aside(bucket, versions, None).await?)
                 }
             })
         })

@@ -109,12 +109,13 @@ impl Both<'_> {
 }
 
 impl Sites {
-    /// The work outlives the request. If it fails later, the next request gets its error.
+    /// The work outlives the request. If it fails later, the next request gets its error. Without
+    /// `extras`, the primary has these versions too, and only damaged ones are removed.
     pub(super) async fn begin_setting_aside(
         &self,
         bucket: Bucket,
         names: Vec<Name>,
-        extras: Extras,
+        extras: Option<Extras>,
     ) -> Result<Aside> {
         let runtime = &self.changes.world.runtime;
         let turn = pin!(Arc::clone(&self.setting_aside).lock_owned());
@@ -136,10 +137,18 @@ impl Sites {
         }
     }
 
-    async fn set_named_aside(&self, bucket: &Bucket, names: &[Name], extras: Extras) -> Result<()> {
+    async fn set_named_aside(
+        &self,
+        bucket: &Bucket,
+        names: &[Name],
+        extras: Option<Extras>,
+    ) -> Result<()> {
         let site = self.site()?.filter(|it| it.role.receives()).ok_or_else(not_following)?;
         let info = self.compared_bucket(bucket)?;
         let versions = self.versions_named(&info, names)?;
+        let Some(extras) = extras else {
+            return Box::pin(self.delete_damaged(&site, &info, &versions)).await;
+        };
         if !versions.is_empty() {
             Box::pin(self.set_aside(&site, &info, versions, extras)).await?;
         }

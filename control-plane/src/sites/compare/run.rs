@@ -1,5 +1,6 @@
 //! A whole comparison: the settings, and then the versions of each bucket in both directions.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use coffer_types::{BucketName, ObjectKey};
@@ -43,7 +44,7 @@ pub struct BucketFindings {
     pub only_here: Count,
     /// Those that only the other has.
     pub only_there: Count,
-    /// Those that both have, with other attributes or in another order.
+    /// Those that both have, with other attributes, in another order, or unreadable at a site.
     pub different: Count,
 }
 
@@ -60,7 +61,21 @@ pub struct Findings {
     pub repaired_settings: u64,
 }
 
+impl Count {
+    pub(super) fn add(&mut self, key: &ObjectKey) {
+        self.versions += 1;
+        if self.examples.len() < EXAMPLES && !self.examples.contains(key) {
+            self.examples.push(key.clone());
+        }
+    }
+}
+
 impl BucketFindings {
+    fn new(bucket: &Bucket) -> Self {
+        let (only_here, only_there, different) = Default::default();
+        Self { name: bucket.name.clone(), only_here, only_there, different }
+    }
+
     fn total(&self) -> u64 {
         self.only_here.versions + self.only_there.versions + self.different.versions
     }
@@ -71,10 +86,7 @@ impl BucketFindings {
             (Held::Yes(_), _) => &mut self.only_here,
             _ => &mut self.only_there,
         };
-        count.versions += 1;
-        if count.examples.len() < EXAMPLES && !count.examples.contains(&difference.name.key) {
-            count.examples.push(difference.name.key.clone());
-        }
+        count.add(&difference.name.key);
     }
 }
 
@@ -84,24 +96,27 @@ struct Run<'a> {
     primary: Option<Side>,
     /// `None` if it does not repair.
     extras: Option<Extras>,
+    checks_damage: bool,
     compared: &'a AtomicU64,
 }
 
 impl Sites {
     /// Compares both sites, and counts the versions in `compared`. If it `repairs`, it is the comparison
-    /// that is pending at this primary. Drop the future when the situation changes.
+    /// that is pending at this primary. Drop the future when the situation changes. Only if it
+    /// `checks_damage` does it wait until both sites know which versions they cannot read.
     pub fn compare_sites<'a>(
         &'a self,
         peer: &'a dyn Peer,
         situation: Situation,
         repairs: bool,
+        checks_damage: bool,
         compared: &'a AtomicU64,
     ) -> BoxFuture<'a, Result<Findings>> {
         Box::pin(async move {
             let Situation { primary, comparison, .. } = situation;
             let own = comparison.filter(|_| repairs && primary == Some(Side::Here));
             let (both, extras) = (Both { sites: self, peer }, own.map(|it| it.extras));
-            let findings = Run { both, primary, extras, compared }.all().await?;
+            let findings = Run { both, primary, extras, checks_damage, compared }.all().await?;
             // Otherwise differences are expected.
             if primary.is_some() && comparison == own {
                 let names = findings.buckets.iter().take(BUCKETS_REMEMBERED);
@@ -134,21 +149,35 @@ impl<'a> Run<'a> {
         }
         let repaired_settings = found.saturating_sub(settings.len()) as u64;
         let mut findings = Findings { settings, repaired_settings, ..Findings::default() };
+        let replaced = if self.checks_damage && self.extras.is_some() {
+            Box::pin(self.both.replace_damaged()).await?
+        } else {
+            BTreeMap::new()
+        };
+        let mut all = BTreeMap::new();
         let work: Vec<_> = buckets.into_iter().map(|bucket| self.bucket(bucket)).collect();
         let mut results = stream::iter(work).buffer_unordered(BUCKETS_AT_ONCE).boxed();
         while let Some(result) = results.next().await {
-            let (remaining, repaired) = result?;
-            findings.repaired_versions += repaired;
-            if remaining.total() > 0 {
-                findings.buckets.push(remaining);
+            let (bucket, remaining, repaired) = result?;
+            let sent = replaced.get(&bucket).copied().unwrap_or(0);
+            findings.repaired_versions +=
+                repaired + sent.saturating_sub(remaining.only_here.versions);
+            all.insert(bucket, remaining);
+        }
+        if self.checks_damage {
+            for (bucket, unreadable) in Box::pin(self.both.count_unreadable()).await? {
+                let Some(BucketFindings { different, .. }) = all.get_mut(&bucket) else { continue };
+                different.versions += unreadable.versions;
+                different.examples.extend(unreadable.examples);
+                different.examples.truncate(EXAMPLES);
             }
         }
-        findings.buckets.sort_by(|a, b| a.name.cmp(&b.name));
+        findings.buckets = all.into_values().filter(|it| it.total() > 0).collect();
         Ok(findings)
     }
 
     /// Returns what remains, and how many versions were repaired.
-    fn bucket(self, bucket: Bucket) -> BoxFuture<'a, Result<(BucketFindings, u64)>> {
+    fn bucket(self, bucket: Bucket) -> BoxFuture<'a, Result<(Bucket, BucketFindings, u64)>> {
         Box::pin(async move {
             let mut counted = 0;
             let repair = self.extras.map(|extras| (extras, true));
@@ -160,7 +189,7 @@ impl<'a> Run<'a> {
                 findings = self.pass(&bucket, repair, &mut counted).await?;
             }
             let repaired = found.saturating_sub(findings.total());
-            Ok((findings, repaired))
+            Ok((bucket, findings, repaired))
         })
     }
 
@@ -172,8 +201,7 @@ impl<'a> Run<'a> {
         counted: &mut u64,
     ) -> Result<BucketFindings> {
         let (both, sites) = (self.both, self.both.sites);
-        let (name, (only_here, only_there, different)) = (bucket.name.clone(), Default::default());
-        let mut findings = BucketFindings { name, only_here, only_there, different };
+        let mut findings = BucketFindings::new(bucket);
         if let Some(primary) = self.primary
             && both.drain(primary, bucket).await?.is_none()
         {
