@@ -1,5 +1,7 @@
 //! Makes a standby's settings equal to the primary's. Every step can be repeated.
 
+pub(super) mod early;
+
 use std::collections::BTreeSet;
 
 use coffer_access::model::identity::Who;
@@ -35,7 +37,12 @@ fn parse_bucket(name: &str, section: &Section) -> Result<(BucketName, BucketCopy
 impl Sites {
     /// Returns why sections of buckets were not applied. Those hold up neither each other nor users
     /// and keys, which come first.
-    pub(super) async fn apply(&self, from: &Report, sections: Sections) -> Result<Vec<String>> {
+    pub(super) async fn apply(
+        &self,
+        from: &Report,
+        mut sections: Sections,
+        early: &BTreeSet<String>,
+    ) -> Result<Vec<String>> {
         let _changes = self.changes.lock().await;
         let (site, history) = self.site_with_history()?.ok_or(SiteError::NotPaired)?;
         let (primary, tip) = (&from.standing, from.standing.history.tip());
@@ -47,6 +54,7 @@ impl Sites {
         {
             return Err(SiteError::Rejected("this site is not the sender's standby".to_owned()));
         }
+        self.hold_back(site.role, &mut sections, early)?;
         if site.has_diverged {
             self.list_differences(&site, &sections, primary.history.promoted_at).await?;
         }
@@ -343,7 +351,8 @@ impl Sites {
         )))
     }
 
-    /// A bucket that the primary closes must not stay open here. The rest waits for the rehearsal's end.
+    /// A bucket that the primary closes must not stay open here. The rest waits for the rehearsal's end,
+    /// and [`Self::hold_back`] has taken out what would open it.
     async fn apply_in_rehearsal(&self, name: &str, section: &Section) -> Result<()> {
         let (name, copy) = parse_bucket(name, section)?;
         let own = match self.engine.bucket(&name) {

@@ -134,6 +134,8 @@ pub struct Observed {
     span: Option<u64>,
     /// The digest of the settings when this leader last looked for changes.
     settings: Option<String>,
+    /// The changes of objects that settings wait for.
+    awaited: apply::early::Awaited,
 }
 
 /// The pair of a store. Cheap to clone; a store must have only one.
@@ -278,8 +280,8 @@ impl Sites {
             let (mut known, mut problems, mut answer) = (None, Vec::new(), None);
             match call {
                 Call::Hello { digest } => known = digest,
-                Call::Sync { sections } => {
-                    problems = self.apply(&from, sections).await?;
+                Call::Sync { sections, early } => {
+                    problems = self.apply(&from, sections, &early).await?;
                     known = Some(String::new());
                 }
                 Call::Join { .. } => return Err(SiteError::Malformed),

@@ -6,7 +6,7 @@
 //!
 //! Sites of different releases exchange these messages, so no field may be renamed or removed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use coffer_types::{AccessKeyId, Timestamp};
@@ -105,6 +105,9 @@ pub enum Call {
     Sync {
         /// The sections that differ.
         sections: Sections,
+        /// Those that must open nothing yet, because earlier changes of objects are on their way.
+        #[serde(default)]
+        early: BTreeSet<String>,
     },
     /// Makes an empty store the standby.
     Join {

@@ -2,7 +2,7 @@
 
 pub(super) mod translated;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use coffer_access::record::share::SHARE;
 use coffer_access::record::{self, ACCESS_KEY, BUCKET_RULES, REPOSITORY_NAME};
@@ -100,9 +100,9 @@ impl Snapshot {
         missing.map(|(name, section)| (name.clone(), section.clone())).collect()
     }
 
-    /// Whether a standby with these digests has every section.
-    pub fn is_applied(&self, applied: &Digests) -> bool {
-        self.digests.keys().all(|name| self.has_arrived(name, applied))
+    /// The names of the sections that a standby with these digests lacks.
+    pub fn unapplied(&self, applied: &Digests) -> BTreeSet<String> {
+        self.digests.keys().filter(|name| !self.has_arrived(name, applied)).cloned().collect()
     }
 
     pub(super) fn has_arrived(&self, section: &str, applied: &Digests) -> bool {

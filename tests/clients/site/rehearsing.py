@@ -177,6 +177,58 @@ class PublicAccess(Pair):
             self.s3.put_object(Bucket=bucket, Key="file", Body=b"1")
         publish(self.a, "open")
 
+    def open_after_deletions(self):
+        """Returns the paths of what the primary has deleted, once the standby has heard of it."""
+        a, b, secret = self.a, self.b, PACKAGE.format("1.0.0")
+        a.coffer("registry", "create", "files", "--format", "files")
+        package(a, "PUT", "1.0.0", b"secret").expect(200, 201)
+        self.pair()
+        b.rehearse()
+        self.s3.delete_object(Bucket="site", Key="file")
+        a.node.ask("DELETE", "/r/files/tool/1.0.0").expect(200, 204)
+        publish(a, "site")
+        a.coffer("registry", "set", "files", "--public=true", warnings=True)
+        self.s3.delete_bucket_policy(Bucket="open")
+        wait("the revocation arrives", lambda: anonymous(b, "/open/file") == 403)
+        return "/site/file", secret
+
+    def assert_hidden(self, paths):
+        self.assertNotIn(200, [anonymous(self.b, path) for path in paths])
+
+    def test_wider_rules_never_reach_a_rehearsal(self):
+        paths = self.open_after_deletions()
+        self.assert_hidden(paths)
+        self.a.kill()
+        self.b.coffer("site", "promote", "--force", "--yes", warnings=True)
+        self.assert_hidden(paths)
+
+    def test_wider_rules_arrive_after_the_backlog(self):
+        a, b, paths = self.a, self.b, self.open_after_deletions()
+        self.s3.put_object(Bucket="site", Key="page", Body=b"1")
+        b.coffer("site", "rehearse", "--end", "--yes")
+        a.sync()
+        self.assertEqual(anonymous(b, "/site/page"), 200)
+        self.assert_hidden(paths)
+        a.coffer("site", "verify")
+
+    def test_wider_rules_wait_for_a_deletion_that_an_outage_has_delayed(self):
+        a, b = self.a, self.b
+        self.pair()
+        b.kill()
+        for number in range(100):
+            self.s3.put_object(Bucket="site", Key=f"page-{number}", Body=b"1")
+        self.s3.delete_object(Bucket="site", Key="file")
+        publish(a, "site")
+        b.start()
+
+        def is_open():
+            found = anonymous(b, "/site/page-0") == 200
+            self.assert_hidden(["/site/file"])
+            return found
+
+        wait("the bucket is public", is_open, 90)
+        a.sync()
+
     def test_a_bucket_that_the_primary_deletes_is_closed(self):
         a, b = self.a, self.b
         self.pair()

@@ -185,18 +185,19 @@ impl SiteService {
             self.sites.require_comparison(Extras::Delete).await?;
         }
         let sent = self.send(job, contact, site, &snapshot).await;
-        self.measure(site, &snapshot, began, sent.is_ok())?;
-        sent
+        self.measure(site, &snapshot, began, matches!(sent, Ok(true)))?;
+        sent.map(drop)
     }
 
-    /// Succeeds if the standby has the whole snapshot afterwards.
+    /// Returns whether the standby has the whole snapshot afterwards. Settings that wait for objects are
+    /// no error, which would stop the comparison that they may wait for.
     async fn send(
         &self,
         job: &mut Job,
         contact: &Contact,
         site: &Site,
         snapshot: &Snapshot,
-    ) -> Result<(), SiteError> {
+    ) -> Result<bool, SiteError> {
         // A mark after deliveries shows a standby that is rolled back to before them.
         let Progress { backlog, failed_keys, pending_buckets, .. } = self.sites.observed().progress;
         let is_due = backlog + failed_keys + pending_buckets > 0 && self.is_followed();
@@ -213,16 +214,19 @@ impl SiteService {
             return Err(SiteError::Rejected("the other site is becoming the standby".to_owned()));
         }
         let sections = reply.applied.as_ref().map(|applied| snapshot.missing(applied, role));
-        if let Some(sections) = sections.filter(|it| is_same_epoch && !it.is_empty()) {
-            reply = contact.call(Call::Sync { sections }).await?;
+        let sections = sections.filter(|_| is_same_epoch).unwrap_or_default();
+        let early = self.sites.early_sections(snapshot, &sections).await?;
+        if !sections.is_empty() {
+            reply = contact.call(Call::Sync { sections, early: early.clone() }).await?;
         }
         if !role.receives() || !is_same_epoch {
             return Err(SiteError::Rejected(refusal()));
         }
         let applied: &Digests = reply.applied.as_ref().unwrap_or(snapshot.digests());
         self.sites.start_sending(snapshot, applied).await?;
-        if snapshot.is_applied(applied) {
-            return Ok(());
+        let unapplied = snapshot.unapplied(applied);
+        if reply.problems.is_empty() && unapplied.is_subset(&early) {
+            return Ok(unapplied.is_empty());
         }
         let problem = reply.problems.first().map_or("it has lost them meanwhile", String::as_str);
         Err(SiteError::Rejected(format!("the standby has not applied all settings: {problem}")))

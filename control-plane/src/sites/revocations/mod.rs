@@ -79,6 +79,11 @@ fn item_of(kind: DocumentKind, name: String) -> Item {
     if kind == ACCESS_KEY { Item::Key(name) } else { Item::Document(kind.name().to_owned(), name) }
 }
 
+/// What is left of the rules `own` if they may allow nothing that `theirs` do not.
+pub(super) fn common_rules(own: BucketRules, theirs: &BucketRules, of: &BucketRef) -> BucketRules {
+    Setting::ALL.iter().fold(own, |own, it| narrow::rules(own, &it.state(theirs), of))
+}
+
 impl Sites {
     /// Whether this site has had a document that it now lacks.
     pub(super) fn was_removed(&self, kind: DocumentKind, name: &str) -> Result<bool> {

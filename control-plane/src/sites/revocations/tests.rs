@@ -212,9 +212,7 @@ fn a_bucket_keeps_the_stricter_of_each_setting() {
         let ownership = Some(Ownership::ObjectWriter);
         BucketRules { block: None, ownership, acl: Some(acl), ..BucketRules::NEW }
     };
-    let both = |own: BucketRules, theirs: &BucketRules| {
-        Setting::ALL.iter().fold(own, |own, it| narrow::rules(own, &it.state(theirs), &bucket))
-    };
+    let both = |own: BucketRules, theirs: &BucketRules| common_rules(own, theirs, &bucket);
     let (full, read) = (open(Permission::FullControl), open(Permission::Read));
     assert_eq!(both(full.clone(), &read), read);
     assert_eq!(both(read.clone(), &full), read);
