@@ -164,7 +164,7 @@ class Verifying(Pair):
             site.node.stop()
             rot(site, *map(sound_body, keys))
             site.start()
-            site.coffer("scrub", code=None)
+            site.coffer("scrub", code=3)
         a.sync()
 
         for site in a, b:

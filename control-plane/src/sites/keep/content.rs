@@ -112,8 +112,10 @@ pub(crate) async fn damage(
     info: &VersionInfo,
 ) -> Option<ObjectError> {
     // Without peers, a read does not tell shards on an absent drive from lost ones.
-    let lacks_drive =
-        || engine.status().drives.iter().any(|it| matches!(it.state, DriveState::Failed(_)));
+    let lacks_drive = || {
+        let Ok(status) = engine.status() else { return true };
+        status.drives.iter().any(|it| matches!(it.state, DriveState::Failed(_)))
+    };
     let lacked_drive = lacks_drive();
     read_all(reader, info).await.err().filter(|error| match error {
         ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
