@@ -26,7 +26,7 @@ fn promotion() {
 
 #[test]
 fn splits() {
-    site_script("splits.py").passes(7, LIMIT);
+    site_script("splits.py").passes(9, LIMIT);
 }
 
 #[test]
@@ -70,13 +70,18 @@ fn rehearsing_at_three_nodes() {
 }
 
 #[test]
+fn public_access() {
+    site_script("rehearsing.py").arg("PublicAccess").passes(5, LIMIT);
+}
+
+#[test]
 fn verifying() {
-    site_script("verifying.py").passes(4, LIMIT);
+    site_script("verifying.py").passes(5, LIMIT);
 }
 
 #[test]
 fn revoking() {
-    site_script("revoking.py").passes(6, LIMIT);
+    site_script("revoking.py").passes(7, LIMIT);
 }
 
 #[test]

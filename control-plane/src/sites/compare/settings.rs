@@ -38,6 +38,13 @@ pub struct SettingName {
     pub name: String,
 }
 
+impl SettingName {
+    fn is_in(&self, sections: &BTreeSet<String>) -> bool {
+        sections.contains(&self.kind)
+            || (self.kind == BUCKET_KIND && sections.contains(&format!("{BUCKET}{}", self.name)))
+    }
+}
+
 /// A setting that the sites do not have alike.
 #[derive(Clone, Debug)]
 pub struct SettingDifference {
@@ -153,7 +160,8 @@ impl Both<'_> {
             world.runtime.sleep(pause).await;
             pause = POLL_MAX.min(pause * 2);
             sides = self.read_sides(primary).await?;
-            open.retain(|name, _| sides.differs(name));
+            let held = self.sites.waiting_for_comparison()?;
+            open.retain(|name, _| sides.differs(name) && !name.is_in(&held));
         }
         // What has changed at the standby does arrive there, and only changes again too soon.
         open.retain(|name, first| sides.at_standby(name) == *first);
@@ -182,6 +190,14 @@ impl Both<'_> {
 }
 
 impl Sites {
+    /// The sections that the standby may apply in full only after the pending comparison.
+    fn waiting_for_comparison(&self) -> Result<BTreeSet<String>> {
+        if self.history()?.comparison.is_none() {
+            return Ok(BTreeSet::new());
+        }
+        Ok(self.observed().awaited.keys().map(|(section, ..)| section.clone()).collect())
+    }
+
     pub(super) fn settings_after(
         &self,
         after: Option<&SettingName>,
