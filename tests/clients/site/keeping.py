@@ -61,8 +61,9 @@ class Keeping(Pair):
 
     def test_changes_return_once_and_overwrite_nothing(self):
         a, b, old, new = self.a, self.b, self.old, self.new
-        for key in "both", "overwritten", "deleted", "rewritten", "tagged", "opened":
+        for key in "both", "overwritten", "deleted", "rewritten", "tagged", "opened", "republished":
             old.put_object(Bucket="plain", Key=key, Body=b"shared")
+        old.put_object(Bucket="plain", Key="closed", Body=b"shared", ACL="public-read")
         old.put_object(Bucket="records", Key="both", Body=b"shared")
         large = {"Bucket": "plain", "Key": "large"}
         with self.split():
@@ -75,6 +76,8 @@ class Keeping(Pair):
                 old.delete_object(Bucket="plain", Key=key)
             old.put_object_tagging(Bucket="plain", Key="tagged", Tagging={"TagSet": TAGS})
             old.put_object_acl(Bucket="plain", Key="opened", ACL="public-read")
+            old.put_object_acl(Bucket="plain", Key="closed", ACL="private")
+            old.put_object(Bucket="plain", Key="republished", Body=b"at a", ACL="public-read")
             reader = a.node.user("unsent", "readonly")
         for bucket, key in ("plain", "both"), ("plain", "rewritten"), ("records", "both"):
             new.put_object(Bucket=bucket, Key=key, Body=b"at b")
@@ -94,7 +97,9 @@ class Keeping(Pair):
         self.assertEqual(read(new, "plain", "sealed", **CUSTOMER), b"at a")
         self.assertEqual(migration.described(new, **large), described)
         self.assertEqual(new.get_object_tagging(Bucket="plain", Key="tagged")["TagSet"], TAGS)
-        self.assertEqual(len(new.get_object_acl(Bucket="plain", Key="opened")["Grants"]), 2)
+        for key in "opened", "republished", "closed":
+            self.assertEqual(len(new.get_object_acl(Bucket="plain", Key=key)["Grants"]), 1)
+            self.assertEqual(f"plain/{key}" in left(done), key != "closed")
         ids = [it[1] for it in migration.versions(new, "records")]
         history = [read(new, "records", "both", VersionId=it) for it in ids]
         self.assertEqual(history, [b"at b", b"at a", b"shared"])

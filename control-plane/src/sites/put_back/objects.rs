@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use coffer_access::REPOSITORY_MARKER;
+use coffer_access::acl::{Acl, AclGrant, Grantee};
 use coffer_access::internal::EngineAccess;
 use coffer_storage_engine::attributes::{
     AttributeChange, ChangeAttributes, LegalHold, Retention, RetentionMode,
@@ -14,7 +15,7 @@ use coffer_storage_engine::import::{Origin, StoredVersion, VersionImport};
 use coffer_storage_engine::keys::{DefaultEncryption, KEY_DOCUMENTS};
 use coffer_storage_engine::object::body::BodyError;
 use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo};
-use coffer_types::{ObjectKey, Timestamp};
+use coffer_types::{AccountId, ObjectKey, Timestamp};
 use futures::{StreamExt, stream};
 
 use super::Step;
@@ -30,6 +31,7 @@ use crate::sites::{Result, SiteError};
 const WRITTEN: &str = "the primary has an object under this key that may have been written since";
 const CHANGED: &str = "its tags, lock or ACL may have been changed at the primary too";
 const WEAKER: &str = "a lock is never released or shortened: repeat that if you need it";
+const OPENS: &str = "its ACL grants more than the primary's: repeat that if you need it";
 
 /// The changes that give the primary's version the `wanted` attributes, and why one is left out.
 /// `sent` are those that both sites had.
@@ -84,6 +86,27 @@ fn merge(
 
 fn acl_of(info: &VersionInfo) -> Option<&Vec<u8>> {
     info.attributes.as_ref()?.access.as_ref()
+}
+
+/// The list that begins a version's record of access, whose first byte is its version.
+fn decode_acl(record: Option<&Vec<u8>>, bucket_owner: AccountId) -> Option<Acl> {
+    let Some(record) = record else { return Some(Acl::private(bucket_owner)) };
+    let [1, fields @ ..] = record.as_slice() else { return None };
+    let (acl, _): (Acl, _) = postcard::take_from_bytes(fields).ok()?;
+    Some(acl)
+}
+
+/// Whether the `wanted` ACL may allow more than the primary's own. An ACL has no date, so nothing shows
+/// whether an operator has set that one since, in order to close the object.
+fn adds_grants(own: &VersionInfo, wanted: Option<&Vec<u8>>, bucket: &BucketInfo) -> bool {
+    let [own, wanted] = [acl_of(own), wanted].map(|it| decode_acl(it, bucket.owner));
+    let (Some(own), Some(wanted)) = (own, wanted) else { return true };
+    let is_granted = |grant: &AclGrant| {
+        let mut holders = own.holders(grant.permission);
+        [own.owner, wanted.owner].map(Grantee::Account).contains(&grant.grantee)
+            || holders.any(|it| it == grant.grantee || it == Grantee::AllUsers)
+    };
+    !wanted.grants.iter().all(is_granted)
 }
 
 fn null_version(history: &[StoredVersion]) -> Option<&StoredVersion> {
@@ -183,6 +206,7 @@ impl Run<'_> {
     ) -> Result<Outcome> {
         match &line.acl {
             Some([_, wanted]) if wanted.as_ref() == acl_of(info) => Ok(Outcome::Present),
+            Some([_, wanted]) if adds_grants(info, wanted.as_ref(), bucket) => Ok(left(OPENS)),
             Some([before, wanted]) if before.as_ref() == acl_of(info) => {
                 self.set(bucket, info, AttributeChange::Access(wanted.clone())).await?;
                 Ok(Outcome::Changed)
@@ -247,6 +271,9 @@ impl Run<'_> {
         if let Some(reason) = self.obstacle_in_history(kept, bucket, line, &identity, &history)? {
             return Ok(left(reason));
         }
+        if self.opens_key(bucket, line, &history) {
+            return Ok(left(OPENS));
+        }
         if self.is_preview {
             return Ok(added(line));
         }
@@ -279,6 +306,21 @@ impl Run<'_> {
             sites.own_repositories(sites.store.engine(), bucket, &before).await?;
         }
         Ok(added(line))
+    }
+
+    /// Whether a version would take the place of one that grants less.
+    fn opens_key(&self, bucket: &BucketInfo, line: &Line, history: &[StoredVersion]) -> bool {
+        let Some(content) = &line.content else { return false };
+        let replaces = line.place.as_ref().and_then(|it| it.replaces);
+        // A preview does not see the versions that the pass adds, so they never count.
+        let current = history.iter().map(|it| &it.info).find(|it| {
+            replaces == Some(it.modified) || !self.listed.contains(&fingerprint(line, it.modified))
+        });
+        current.is_some_and(|it| {
+            Some(it.modified) <= line.modified
+                && !it.is_delete_marker
+                && adds_grants(it, content.attributes.access.as_ref(), bucket)
+        })
     }
 
     fn obstacle_in_bucket(
