@@ -6,6 +6,7 @@
 
 mod holder;
 mod objects;
+mod packages;
 mod run;
 mod settings;
 pub(super) mod winner;

@@ -24,6 +24,10 @@ def counts(report):
     return {name: report[name] for name in CHANGES}
 
 
+def package(site, method, repository, version, body=b""):
+    return site.node.ask(method, f"/r/{repository}/tool/{version}/file.bin", body, key=site.root)
+
+
 class Keeping(Pair):
     def setUp(self):
         self.create()
@@ -136,6 +140,28 @@ class Keeping(Pair):
         self.assertEqual(json.loads(old.get_bucket_policy(Bucket="unsent")["Policy"]), policy)
         a.coffer("site", "put-back", "--discard", "--yes")
         wait("neither site has a kept bucket", lambda: not a.status()["kept"] + b.status()["kept"])
+
+    def test_the_changes_of_a_repository_return_together_or_not_at_all(self):
+        a, b = self.a, self.b
+        for name in "published", "withdrawn", "quiet":
+            a.coffer("registry", "create", name, "--format", "files")
+            package(a, "PUT", name, "1.0.0", b"shared").expect(200, 201)
+        with self.split():
+            for name in "published", "quiet":
+                package(a, "PUT", name, "2.0.0", b"at a").expect(200, 201)
+            package(a, "DELETE", "withdrawn", "1.0.0").expect(200, 204)
+        for name in "published", "withdrawn":
+            package(b, "PUT", name, "3.0.0", b"at b").expect(200, 201)
+        self.rejoin()
+
+        preview, done = put_back(b, "--dry-run"), put_back(b, "--yes")
+        self.assertEqual((counts(done), left(done)), (counts(preview), left(preview)))
+        self.assertIn("publish it again", str(done["items"]))
+        self.assertEqual(counts(put_back(b, "--yes")), dict.fromkeys(CHANGES, 0))
+        self.assertEqual(package(b, "GET", "quiet", "2.0.0").body, b"at a")
+        self.assertEqual(package(b, "GET", "withdrawn", "1.0.0").body, b"shared")
+        package(b, "GET", "published", "2.0.0").expect(404)
+        package(b, "PUT", "published", "2.0.0", b"again").expect(200, 201)
 
 
 if __name__ == "__main__":

@@ -175,6 +175,31 @@ impl Run<'_> {
         })
     }
 
+    /// Whether the primary has written the key of a line since, so that the line would have no effect
+    /// on the current object.
+    pub(super) fn is_overtaken(&self, kept: &Kept, line: &Line) -> Result<bool> {
+        let bucket = match self.sites.engine.bucket(&line.bucket) {
+            Err(BucketError::NotFound(_)) => return Ok(false),
+            other => other?,
+        };
+        let is_pending = match line.change {
+            Change::Version | Change::DeleteMarker => self.find(&bucket, line)?.is_none(),
+            other => other == Change::Deletion,
+        };
+        let history = self.sites.engine.history(&BucketRef::from(&bucket), &line.key)?;
+        let Some(newest) = history.first().map(|it| &it.info) else { return Ok(false) };
+        if !is_pending
+            || Some(newest.modified) == line.modified
+            || self.listed.contains(&fingerprint(line, newest.modified))
+        {
+            return Ok(false);
+        }
+        match &line.place {
+            Some(place) => Ok(!place.above.contains(&newest.modified)),
+            None => Ok(!self.predates_fork(kept, &bucket, newest)?),
+        }
+    }
+
     async fn delete(
         &self,
         kept: &Kept,

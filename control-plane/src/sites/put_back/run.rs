@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_access::action::ManageSite;
+use coffer_access::directory::Directory;
 use coffer_access::model::entry::properties;
 use coffer_access::record::site::SITE_KEPT;
 use coffer_access::{Authorized, Entry, Server, documents};
@@ -16,6 +17,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::holder::PIECE;
+use super::packages::left_whole;
 use super::{Step, ask, decode};
 use crate::sites::keep::line::{Change, Line};
 use crate::sites::protocol::{self, Peer, from_text};
@@ -128,6 +130,10 @@ pub(super) struct Run<'a> {
     pub(super) added: BTreeSet<(String, String)>,
     /// The [fingerprints](fingerprint) of all kept versions, and of the null versions that those replaced.
     pub(super) listed: BTreeSet<[u8; 16]>,
+    /// The primary's, once the settings are put back.
+    pub(super) directory: Arc<Directory>,
+    /// The names of the repositories whose changes are left out.
+    pub(super) left_repositories: BTreeSet<String>,
 }
 
 /// Stands for a version in less memory.
@@ -136,7 +142,12 @@ pub(super) fn fingerprint(line: &Line, modified: Timestamp) -> [u8; 16] {
     *digest.as_bytes().first_chunk().expect("a digest is longer")
 }
 
-fn lines_of(list: &[u8]) -> Vec<&[u8]> {
+/// The key of the numbers of a list's lines that were put back.
+fn done_key(list: &ObjectKey) -> Result<ObjectKey> {
+    ObjectKey::parse(format!("done/{}", list.as_str())).or(Err(SiteError::Malformed))
+}
+
+pub(super) fn lines_of(list: &[u8]) -> Vec<&[u8]> {
     list.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).collect()
 }
 
@@ -187,10 +198,18 @@ impl Sites {
         tally: &'a Mutex<Tally>,
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
-            let (is_preview, (planned, added, listed)) =
-                (task == Task::Preview, Default::default());
-            let mut run =
-                Run { sites: self, site, peer, tally, is_preview, planned, added, listed };
+            let mut run = Run {
+                sites: self,
+                site,
+                peer,
+                tally,
+                is_preview: task == Task::Preview,
+                planned: Vec::new(),
+                added: BTreeSet::new(),
+                listed: BTreeSet::new(),
+                directory: self.store.access.snapshot(),
+                left_repositories: BTreeSet::new(),
+            };
             if let Task::Discard(names) = task {
                 return run.discard(names).await;
             }
@@ -204,6 +223,7 @@ impl Sites {
                     lists.push((kept, key));
                 }
             }
+            run.check_packages(&lists).await?;
             for (kept, key) in lists {
                 run.list(kept, &key).await?;
             }
@@ -308,24 +328,36 @@ impl Run<'_> {
         Ok(())
     }
 
-    async fn list(&self, kept: &Kept, key: &ObjectKey) -> Result<()> {
-        self.sites.check_unchanged(&self.site)?;
-        let done_key = ObjectKey::parse(format!("done/{}", key.as_str()));
-        let done_key = done_key.or(Err(SiteError::Malformed))?;
-        let (list, done) = (self.read(kept, key).await?, self.read(kept, &done_key).await?);
-        let mut done: BTreeSet<usize> = match done.as_slice() {
+    /// A list, and the numbers of its lines that were put back.
+    pub(super) async fn read_list(
+        &self,
+        kept: &Kept,
+        key: &ObjectKey,
+    ) -> Result<(Vec<u8>, BTreeSet<usize>)> {
+        let (list, done) = (self.read(kept, key).await?, self.read(kept, &done_key(key)?).await?);
+        let done = match done.as_slice() {
             [] => BTreeSet::new(),
             json => serde_json::from_slice(json).or(Err(SiteError::Malformed))?,
         };
+        Ok((list, done))
+    }
+
+    async fn list(&mut self, kept: &Kept, key: &ObjectKey) -> Result<()> {
+        self.sites.check_unchanged(&self.site)?;
+        let (list, mut done) = self.read_list(kept, key).await?;
         let (earlier, mut versions, mut result) = (done.len(), Vec::new(), Ok(()));
         for (number, text) in lines_of(&list).into_iter().enumerate() {
             let Ok(line) = serde_json::from_slice::<Line>(text) else {
                 self.report_other(text, key);
                 continue;
             };
-            let outcome = match line.change {
-                Change::Locked => continue,
+            let repository = self.repository_of(&line);
+            let outcome = match (line.change, &repository) {
+                (Change::Locked, _) => continue,
                 _ if done.contains(&number) => Ok(Outcome::Present),
+                (_, Some(it)) if self.left_repositories.contains(it.name.as_str()) => {
+                    Ok(left_whole(kept, it))
+                }
                 _ => self.change(kept, &line).await,
             };
             let outcome = match outcome {
@@ -343,8 +375,9 @@ impl Run<'_> {
                     None => error.to_string(),
                 }),
             };
-            if !matches!(outcome, Outcome::Left(_) | Outcome::Failed(_))
-                && done.insert(number)
+            if matches!(outcome, Outcome::Left(_) | Outcome::Failed(_)) {
+                self.left_repositories.extend(repository.map(|it| it.name.to_string()));
+            } else if done.insert(number)
                 && let Some(identity) = line.identity().filter(|_| line.kept_as.is_some())
             {
                 versions.push((line.bucket.clone(), line.key.clone(), identity));
@@ -354,7 +387,7 @@ impl Run<'_> {
         }
         if !self.is_preview && done.len() > earlier {
             self.ask::<bool>(kept.holder, Step::Release { versions }).await?;
-            let step = Step::Done { kept: kept.name.clone(), key: done_key, lines: done };
+            let step = Step::Done { kept: kept.name.clone(), key: done_key(key)?, lines: done };
             self.ask::<bool>(kept.holder, step).await?;
         }
         result
