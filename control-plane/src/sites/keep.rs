@@ -9,6 +9,7 @@ mod aside;
 pub(super) mod content;
 mod leftovers;
 pub(super) mod line;
+pub(super) mod names;
 mod rejoin;
 pub(super) mod settings;
 

@@ -7,6 +7,7 @@
 mod holder;
 mod objects;
 mod packages;
+mod rights;
 mod run;
 mod settings;
 pub(super) mod winner;

@@ -163,6 +163,36 @@ class Keeping(Pair):
         package(b, "GET", "published", "2.0.0").expect(404)
         package(b, "PUT", "published", "2.0.0", b"again").expect(200, 201)
 
+    def test_nobody_gets_the_rights_of_something_else_with_the_same_name(self):
+        a, b, old, new = self.a, self.b, self.old, self.new
+        with self.split():
+            for bucket in "twice", "unsent":
+                old.create_bucket(Bucket=bucket)
+            old.put_object(Bucket="unsent", Key="key", Body=b"at a")
+            a.coffer("group", "create", "ops", "--policy", "readonly")
+            a.coffer("user", "create", "member", "--group", "ops")
+            a.coffer("policy", "create", "app", "--read", "plain")
+            a.coffer("user", "create", "attached", "--policy", "app")
+            for user, bucket in ("granted", "twice"), ("namesake", "plain"), ("fine", "unsent"):
+                a.coffer("user", "create", user, "--read", bucket)
+            keys = {it: a.node.key(user=it) for it in ("member", "attached", "granted", "fine")}
+        new.create_bucket(Bucket="twice")
+        b.coffer("user", "create", "namesake")
+        namesake = b.s3(b.node.key(user="namesake", key=b.root))
+        b.coffer("group", "create", "ops", "--policy", "administrator")
+        self.rejoin()
+        b.coffer("policy", "create", "app", "--write", "records")
+
+        for flag in "--dry-run", "--yes", "--yes":
+            omitted = left(put_back(b, flag)).splitlines()
+            self.assertNotIn("user fine", omitted)
+            for user in "member", "attached", "granted":
+                self.assertIn(f"user {user}", omitted)
+                self.assertIn(f"access_key {keys[user].access} of user {user}", omitted)
+        bodies = [read(b.s3(key), "unsent", "key") for key in keys.values()]
+        self.assertEqual(bodies, ["InvalidAccessKeyId"] * 3 + [b"at a"])
+        self.assertEqual(migration.outcome(namesake.list_objects_v2, Bucket="plain"), "AccessDenied")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -19,7 +19,7 @@ use crate::sites::protocol::{Sections, from_text, to_text};
 use crate::sites::snapshot::{BUCKET, BUCKETS, SETTINGS, copied, kinds};
 use crate::sites::{Result, Site, Sites};
 
-const PREFIX: &str = "settings/";
+pub(super) const PREFIX: &str = "settings/";
 
 /// A setting that only one site had.
 #[derive(Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub(crate) struct Saved {
     /// The name of its document.
     pub(crate) id: String,
     pub(crate) kept: String,
-    /// The name of a kind of document, or [`BUCKETS`].
+    /// The name of a kind of document, [`BUCKETS`] or [`super::names::NAMES`].
     pub(crate) section: String,
     pub(crate) name: String,
     /// In base64.
@@ -61,6 +61,7 @@ impl Sites {
     ) -> Result<()> {
         let (own, mut lines, mut puts) = (self.snapshot(site)?, Vec::new(), Vec::new());
         let kept = super::bucket_name(site, site.epoch);
+        self.save_names(&kept, theirs).await?;
         // Each site has a root key of its own.
         let their_root = self.observed().peer.as_ref().and_then(|it| it.root_key.clone());
         let (root_keys, all) = ([own.root_key, their_root], own.sections);

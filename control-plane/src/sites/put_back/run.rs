@@ -1,6 +1,6 @@
 //! One pass of the primary over all kept buckets: first their settings, then their lists in order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -20,6 +20,7 @@ use super::holder::PIECE;
 use super::packages::left_whole;
 use super::{Step, ask, decode};
 use crate::sites::keep::line::{Change, Line};
+use crate::sites::keep::names::Names;
 use crate::sites::protocol::{self, Peer, from_text};
 use crate::sites::{Result, Site, SiteError, SiteRole, Sites};
 
@@ -130,6 +131,8 @@ pub(super) struct Run<'a> {
     pub(super) added: BTreeSet<(String, String)>,
     /// The [fingerprints](fingerprint) of all kept versions, and of the null versions that those replaced.
     pub(super) listed: BTreeSet<[u8; 16]>,
+    /// Those that were saved with the settings, by kept bucket.
+    pub(super) names: BTreeMap<String, Names>,
     /// The primary's, once the settings are put back.
     pub(super) directory: Arc<Directory>,
     /// The names of the repositories whose changes are left out.
@@ -207,6 +210,7 @@ impl Sites {
                 planned: Vec::new(),
                 added: BTreeSet::new(),
                 listed: BTreeSet::new(),
+                names: BTreeMap::new(),
                 directory: self.store.access.snapshot(),
                 left_repositories: BTreeSet::new(),
             };
@@ -395,7 +399,7 @@ impl Run<'_> {
 
     fn report_other(&self, text: &[u8], list: &ObjectKey) {
         let line: OtherLine = serde_json::from_slice(text).unwrap_or_default();
-        let setting = format!("{} {}", line.kind, line.name);
+        let setting = self.subject(&line.kind, &line.name, None);
         let (subject, outcome) = match line.change.as_str() {
             _ if line.saved => return,
             "undelivered" => (

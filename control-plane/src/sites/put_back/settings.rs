@@ -1,12 +1,15 @@
 //! Puts back the users, keys, buckets and other settings that only the other site had. It only adds, and
 //! never what the site that won has deleted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use coffer_access::directory::Directory;
 use coffer_access::record::{
-    self, ACCESS_KEY, ACCOUNT, CONNECTIONS, REPOSITORY, REPOSITORY_NAME, USER,
+    self, ACCESS_KEY, ACCOUNT, BEARER_TOKEN, CONNECTIONS, ENTITY_DETAILS, GROUP, POLICY,
+    REPOSITORY, REPOSITORY_NAME, ROLE, USER,
 };
-use coffer_access::{KeyOrigin, documents};
+use coffer_access::{Entity, KeyOrigin, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::documents::kinds::KEYRING;
@@ -15,8 +18,10 @@ use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::{BucketName, UserId};
 
 use super::Step;
+use super::rights::Meanings;
 use super::run::{Holder, Kept, Outcome, Run, left};
 use crate::sites::buckets::BucketNote;
+use crate::sites::keep::names::{NAMES, Names};
 use crate::sites::keep::settings::{Saved, restorable};
 use crate::sites::protocol::from_text;
 use crate::sites::snapshot::{BUCKETS, BucketCopy};
@@ -25,6 +30,10 @@ use crate::sites::{Result, SiteError};
 /// The document that the engine rewrites with each change of an encryption key.
 const KEYRING_REVISION: &str = "revision";
 const DELETED: &str = "it was deleted at the site that took over";
+static NO_NAMES: Names = Names::new();
+
+/// The saved inline policies and tags in base64, by kept bucket and document.
+type Details = BTreeMap<(String, String), String>;
 
 impl Run<'_> {
     /// An error ends the pass, since a user must not return without the settings that limit them.
@@ -40,6 +49,12 @@ impl Run<'_> {
                 pending.extend(page);
             }
             pending.retain(|saved| kept.iter().any(|it| it.name.as_str() == saved.kept));
+            for piece in pending.extract_if(.., |it| it.section == NAMES) {
+                let entries: Vec<(String, String)> =
+                    serde_json::from_slice(&from_text(&piece.value)?)
+                        .or(Err(SiteError::Malformed))?;
+                self.names.entry(piece.kept).or_default().extend(entries);
+            }
             pending.sort_by_key(|saved| {
                 let all = DocumentKind::ALL;
                 all.iter().position(|kind| kind.name() == saved.section).unwrap_or(all.len())
@@ -51,26 +66,27 @@ impl Run<'_> {
 
     /// Repeats while that adds something, because settings refer to each other.
     async fn add_settings(&mut self, holder: Holder, mut pending: Vec<Saved>) -> Result<()> {
-        let subject = |saved: &Saved| match saved.section.as_str() {
-            BUCKETS => format!("bucket {}", saved.name),
-            section => format!("{section} {}", saved.name),
-        };
+        let details = pending.iter().filter(|it| it.section == ENTITY_DETAILS.name());
+        let details: Details =
+            details.map(|it| ((it.kept.clone(), it.name.clone()), it.value.clone())).collect();
         loop {
             let (mut ids, mut omitted) = (Vec::new(), Vec::new());
             for saved in std::mem::take(&mut pending) {
                 let outcome = match restorable(&saved.section) {
-                    Some(kind) => self.document(holder, kind, &saved).await?,
+                    Some(kind) => self.document(holder, kind, &saved, &details).await?,
                     None => self.bucket(holder, &saved).await?,
                 };
+                let owner = self.owner(&saved);
+                let subject = self.subject(&saved.section, &saved.name, owner);
                 if let Outcome::Left(_) = outcome {
-                    omitted.push((subject(&saved), outcome));
+                    omitted.push((subject, outcome));
                     pending.push(saved);
                     continue;
                 }
                 if outcome == Outcome::Setting {
                     self.added.insert((saved.section.clone(), saved.name.clone()));
                 }
-                self.count(subject(&saved), outcome);
+                self.count(subject, outcome);
                 ids.push(saved.id);
             }
             if ids.is_empty() {
@@ -83,6 +99,84 @@ impl Run<'_> {
                 self.ask::<bool>(holder, Step::Forget { ids }).await?;
             }
         }
+    }
+
+    /// The user of a saved key or token.
+    fn owner(&self, saved: &Saved) -> Option<UserId> {
+        let bytes = from_text(&saved.value).ok()?;
+        if saved.section == ACCESS_KEY.name() {
+            // Its own account may not exist here, and does not matter.
+            record::decode_access_key(&bytes).ok()?.of(self.sites.store.access.root()?).ok()?.user
+        } else if saved.section == BEARER_TOKEN.name() {
+            record::decode_token(&bytes).ok()?.user
+        } else {
+            None
+        }
+    }
+
+    /// The name that a user has at the primary, or had at the other site.
+    fn user_name(&self, id: &str) -> String {
+        let own = UserId::parse(id).ok().and_then(|id| self.directory.users.get(&id));
+        let saved = || {
+            let (key, _) = self.names.values().flatten().find(|(_, value)| *value == id)?;
+            key.split('/').nth(1)
+        };
+        own.map(|it| it.name.as_str()).or_else(saved).unwrap_or(id).to_owned()
+    }
+
+    /// What the report calls a setting.
+    pub(super) fn subject(&self, section: &str, name: &str, owner: Option<UserId>) -> String {
+        if section == USER.name() {
+            return format!("user {}", self.user_name(name));
+        }
+        let key = self.directory.keys.get(name).filter(|_| section == ACCESS_KEY.name());
+        if let Some(owner) = owner.or_else(|| key?.user.clone()) {
+            return format!("{section} {name} of user {}", self.user_name(&owner.to_string()));
+        }
+        let section = if section == BUCKETS { "bucket" } else { section };
+        let scoped = name.split_once('/').and_then(|(id, rest)| {
+            Some((self.directory.accounts.values().find(|it| it.id.to_string() == id)?, rest))
+        });
+        match scoped {
+            Some((account, name)) if account.root => format!("{section} {name}"),
+            Some((account, name)) => format!("{section} {name} of account {}", account.name),
+            None => format!("{section} {name}"),
+        }
+    }
+
+    fn meanings(&self, saved: &Saved, after: &Directory) -> Result<Meanings<'_>> {
+        let then = self.names.get(&saved.kept).unwrap_or(&NO_NAMES);
+        let mut meanings = Meanings { then, now: self.sites.names(after)? };
+        for (_, name) in self.added.iter().filter(|(section, _)| section == BUCKETS) {
+            meanings.assume_bucket(name);
+        }
+        Ok(meanings)
+    }
+
+    /// The write of the inline policies and tags of an entity. They belong to its name, so alone they
+    /// could pass to another, and without them it could lack a denial.
+    fn details_for(
+        &self,
+        kind: DocumentKind,
+        saved: &Saved,
+        details: &Details,
+    ) -> Result<Option<PutDocument>> {
+        let name = if kind == USER {
+            let user = record::decode_user(&from_text(&saved.value)?)?;
+            let (id, root) = (UserId::parse(&saved.name).ok(), self.directory.root());
+            let (id, root) = id.zip(root).ok_or(SiteError::Malformed)?;
+            let account = user.account();
+            record::name_in(account, &Entity::User(user.of(id, Arc::clone(root)).name))
+        } else if [GROUP, ROLE, POLICY].contains(&kind) {
+            saved.name.replacen('/', &format!("/{kind}/"), 1)
+        } else {
+            return Ok(None);
+        };
+        let Some(value) = details.get(&(saved.kept.clone(), name.clone())) else { return Ok(None) };
+        if self.sites.engine.document(ENTITY_DETAILS, &name)?.is_some() {
+            return Ok(None);
+        }
+        Ok(Some(documents::write(ENTITY_DETAILS, name, from_text(value)?)))
     }
 
     pub(super) fn has_added(&self, section: &str, name: &str) -> bool {
@@ -101,21 +195,26 @@ impl Run<'_> {
         holder: Holder,
         kind: DocumentKind,
         saved: &Saved,
+        details: &Details,
     ) -> Result<Outcome> {
         let (sites, bytes) = (self.sites, from_text(&saved.value)?);
         let was_deleted = self.was_deleted(holder, saved, 0).await?;
         let _changes = sites.changes.lock().await;
         sites.check_unchanged(&self.site)?;
-        match sites.engine.document(kind, &saved.name)? {
-            Some(own) if own.bytes == bytes => return Ok(Outcome::Present),
+        let planned = self.planned.iter().find(|it| it.kind == kind && it.name == saved.name);
+        let stored = sites.engine.document(kind, &saved.name)?.map(|it| it.bytes);
+        match stored.or_else(|| planned?.bytes.clone()) {
+            Some(own) if own == bytes => return Ok(Outcome::Present),
             Some(_) => return Ok(left("the primary has another value")),
             None if was_deleted => return Ok(left(DELETED)),
             None => {}
         }
-        let put = documents::write(kind, &saved.name, bytes);
-        self.planned.push(PutDocument { expected_revision: Some(0), ..put });
+        let (put, before) = (documents::write(kind, &saved.name, bytes), self.planned.len());
+        for put in self.details_for(kind, saved, details)?.into_iter().chain([put]) {
+            self.planned.push(PutDocument { expected_revision: Some(0), ..put });
+        }
         if let Some(reason) = self.obstacle(kind, saved)? {
-            self.planned.pop();
+            self.planned.truncate(before);
             return Ok(Outcome::Left(reason));
         }
         if !self.is_preview {
@@ -157,14 +256,9 @@ impl Run<'_> {
             let user = UserId::parse(name).ok().and_then(|id| after.users.get(&id));
             let user = user.ok_or(SiteError::Malformed)?;
             let (account, mut users) = (user.account.id, after.users.values());
-            if users.any(|it| it.id != user.id && it.account.id == account && it.name == user.name)
-            {
-                Some("the primary has another user of this name")
-            } else {
-                let has_groups =
-                    user.groups.iter().all(|it| after.groups.contains_key(&(account, it.clone())));
-                (!has_groups).then_some("one of its groups does not exist")
-            }
+            users
+                .any(|it| it.id != user.id && it.account.id == account && it.name == user.name)
+                .then_some("the primary has another user of this name")
         } else if kind == ACCOUNT {
             let names: BTreeSet<_> =
                 after.accounts.values().map(|it| it.name.to_string()).collect();
@@ -177,7 +271,11 @@ impl Run<'_> {
             (is_of_repository && !self.has_added(REPOSITORY.name(), name))
                 .then_some("its repository was not put back")
         };
-        Ok(reason.map(str::to_owned))
+        if let Some(reason) = reason {
+            return Ok(Some(reason.to_owned()));
+        }
+        let bytes = from_text(&saved.value)?;
+        Ok(self.meanings(saved, &after)?.document(&after, kind, name, &bytes).err())
     }
 
     fn obstacle_to_repository(&self, saved: &Saved) -> Result<Option<&'static str>> {
@@ -221,6 +319,13 @@ impl Run<'_> {
         if !has_owner && !self.has_added(ACCOUNT.name(), &copy.owner.to_string()) {
             return Ok(left("its account does not exist"));
         }
+        if let Some(policy) = record::decode_rules(&from_text(&copy.rules)?)?.policy {
+            let after = sites.store.access.preview(&sites.engine, &self.planned)?;
+            if let Err(reason) = self.meanings(saved, &after)?.statements(&policy.text, "Principal")
+            {
+                return Ok(Outcome::Left(reason));
+            }
+        }
         if self.is_preview {
             return Ok(Outcome::Setting);
         }
@@ -231,6 +336,7 @@ impl Run<'_> {
         let BucketCopy { owner, location, versioning, lock, encryption, compression, .. } = copy;
         let create = CreateBucket { name, owner, location, object_lock: false };
         let own = sites.engine.create_bucket(create).await?;
+        sites.note_return(&own, copy.token).await?;
         let (lifecycle, quota) = (copy.lifecycle, None);
         let wanted =
             BucketConfiguration { versioning, lock, encryption, lifecycle, quota, compression };
