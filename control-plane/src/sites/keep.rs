@@ -16,10 +16,12 @@ pub(super) mod settings;
 use std::pin::pin;
 use std::sync::Arc;
 
+use coffer_access::record::site::SITE_KEPT;
 use coffer_access::record::{self, BUCKET_RULES};
 use coffer_access::{BucketPolicy, BucketRules, documents};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket, Versioning};
+use coffer_storage_engine::documents::PutDocument;
 use coffer_storage_engine::feed::{RemoteChange, VersionIdentity};
 use coffer_storage_engine::import::NEWER_REPLICA;
 use coffer_storage_engine::keys::EncryptionRequest;
@@ -54,6 +56,21 @@ pub struct KeptBucket {
 /// beforehand, and so own the bucket.
 pub(super) fn bucket_name(site: &Site, epoch: u64) -> BucketName {
     name_beside(site, &site.peer_store, epoch)
+}
+
+/// The document which shows that a bucket is a kept one. Unlike the name, it outlasts the pair.
+pub(super) fn voucher(bucket: &BucketInfo) -> String {
+    format!("bucket/{}", record::name_of(bucket.id))
+}
+
+/// The document which shows that a site has received the other's objects since it kept its own.
+pub(super) fn followed(kept: &BucketName) -> String {
+    format!("followed/{kept}")
+}
+
+/// Writes one of those two.
+fn flag(name: String) -> PutDocument {
+    documents::write(SITE_KEPT, name, protocol::encode(&true).into())
 }
 
 fn name_beside(site: &Site, other_store: &str, epoch: u64) -> BucketName {
@@ -146,6 +163,30 @@ impl Sites {
         })
     }
 
+    pub(super) fn is_vouched_for(&self, bucket: &BucketInfo) -> Result<bool> {
+        Ok(self.engine.document(SITE_KEPT, &voucher(bucket))?.is_some())
+    }
+
+    /// Whether this site was forced before it had finished the rejoin that filled a kept bucket.
+    pub(super) fn has_never_followed(&self, kept: &BucketName) -> Result<bool> {
+        Ok(self.is_vouched_for(&self.engine.bucket(kept)?)?
+            && self.engine.document(SITE_KEPT, &followed(kept))?.is_none())
+    }
+
+    /// Vouches for the kept buckets that only the pair's secret identifies: those of the previous
+    /// release, and the copies of the other site's.
+    pub(super) async fn vouch_for_kept(&self, site: &Site) -> Result<()> {
+        let mut puts = Vec::new();
+        for KeptBucket { name, .. } in self.kept_buckets()? {
+            let info = self.engine.bucket(&name)?;
+            let is_own = info.created <= site.since || site.kept.contains(&name);
+            if is_own && self.is_kept_name(site, &name) && !self.is_vouched_for(&info)? {
+                puts.extend([followed(&name), voucher(&info)].map(flag));
+            }
+        }
+        self.put_in_batches(puts).await
+    }
+
     /// Adds a bucket to [`Site::kept`], or takes it out. Call it under the lock of the changes.
     pub(super) async fn set_kept(&self, bucket: &BucketName, is_kept: bool) -> Result<()> {
         let next = |site: &Site| {
@@ -182,7 +223,9 @@ impl Sites {
             Err(BucketError::NotFound(_)) => {
                 let create =
                     CreateBucket { name, owner: self.root(), location: None, object_lock: false };
-                self.engine.urgent().create_bucket(create).await?
+                let info = self.engine.urgent().create_bucket(create).await?;
+                self.put_in_batches(vec![flag(voucher(&info))]).await?;
+                info
             }
             other => other?,
         };

@@ -1,5 +1,6 @@
 //! Puts kept changes back at the primary. It reads them from the site that has kept them, which is the
-//! standby, or the primary itself after a switch back.
+//! standby, or the primary itself after a switch back. The primary's own need neither the other site nor
+//! a pair.
 //!
 //! Nothing is overwritten or hidden that the primary has written since the histories forked. The kept
 //! bucket records below `done/` which lines were put back, so that what is deleted afterwards stays so.
@@ -24,6 +25,8 @@ pub use self::run::{Item, Tally, Task};
 use super::keep::line::Line;
 use super::protocol::{self, Call, Peer, Report};
 use super::{Result, Site, SiteError, SiteRole, Sites};
+
+const NOT_YET: &str = "the sites are not a primary and its standby yet: see `coffer site status`";
 
 /// What one site asks the other.
 #[derive(Serialize, Deserialize)]
@@ -85,14 +88,13 @@ impl Sites {
             _ => site.role.receives() && !site.has_diverged && sender.role == SiteRole::Primary,
         };
         if !is_entitled || sender.epoch != site.epoch {
-            let text = "the sites are not a primary and its standby yet: see `coffer site status`";
-            return Err(SiteError::Rejected(text.to_owned()));
+            return Err(SiteError::Rejected(NOT_YET.to_owned()));
         }
-        let answer: Answer = self.serve(site, step).await.map_err(|error| error.to_string());
+        let answer: Answer = self.serve(Some(site), step).await.map_err(|error| error.to_string());
         Ok(protocol::answer(&answer))
     }
 
-    async fn serve(&self, site: &Site, step: Step) -> Result<Box<RawValue>> {
+    async fn serve(&self, site: Option<&Site>, step: Step) -> Result<Box<RawValue>> {
         use protocol::answer;
         match step {
             Step::Buckets => return Ok(answer(&self.own_kept(site)?)),

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from sites import Pair, migration, read, wait
+from sites import Key, Pair, Site, is_revoked, migration, read, wait
 
 CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
 KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
@@ -192,6 +192,56 @@ class Keeping(Pair):
         bodies = [read(b.s3(key), "unsent", "key") for key in keys.values()]
         self.assertEqual(bodies, ["InvalidAccessKeyId"] * 3 + [b"at a"])
         self.assertEqual(migration.outcome(namesake.list_objects_v2, Bucket="plain"), "AccessDenied")
+
+    def lose_the_winner(self):
+        """`a` rejoins, and is forced. Returns the key of a user that only it had, and a revoked one."""
+        a, b = self.a, self.b
+        revoked = a.node.user("dismissed", "readonly")
+        with self.split():
+            self.old.create_bucket(Bucket="unsent")
+            self.old.put_object(Bucket="unsent", Key="key", Body=b"at a")
+            key = a.node.user("unsent", "readonly")
+        b.coffer("user", "delete", "dismissed", "--yes")
+        a.start()
+        a.becomes("standby")
+        self.assertIn("user unsent", b.coffer("site", "put-back", "--dry-run"))
+        b.sync()
+        b.kill()
+        a.coffer("site", "promote", "--force", "--yes")
+        return key, revoked
+
+    def assert_put_back_and_discarded(self, key, revoked, code=0):
+        a = self.a
+        output = a.coffer("site", "put-back", "--yes", code=code)
+        self.assertEqual("not asked" in output, code != 0)
+        self.assertEqual(read(a.s3(key), "unsent", "key"), b"at a")
+        self.assertTrue(is_revoked(a, revoked))
+        self.assertNotIn("Would put", a.coffer("site", "put-back", "--discard", "--yes", code=code))
+        self.assertEqual(a.status()["kept"], [])
+
+    def test_changes_return_while_the_other_site_is_lost(self):
+        self.assert_put_back_and_discarded(*self.lose_the_winner(), code=None)
+
+    def test_changes_return_after_the_end_of_the_pair(self):
+        keys = self.lose_the_winner()
+        self.a.coffer("site", "unpair", "--yes")
+        self.assert_put_back_and_discarded(*keys)
+        self.old.create_bucket(Bucket="coffer-kept-2-0123456789ab")
+        self.assertEqual(put_back(self.a, "--yes")["kept"], [])
+        self.a.coffer("site", "put-back", "--discard", "--yes", code=None)
+
+    def test_changes_return_with_a_new_standby(self):
+        a, keys = self.a, self.lose_the_winner()
+        third = Site(self, Key("third-root", "the-secret-of-the-third-site"))
+        a.coffer("site", "unpair", "--yes")
+        a.add_target("third", third)
+        a.coffer("site", "pair", "third", "--allow-plaintext")
+        a.sync()
+        third.rehearse()
+        self.assertIn("rehearse --end", a.coffer("site", "put-back", "--yes", code=None))
+        third.coffer("site", "rehearse", "--end", "--yes")
+        a.sync()
+        self.assert_put_back_and_discarded(*keys)
 
 
 if __name__ == "__main__":

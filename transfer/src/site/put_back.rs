@@ -4,6 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_control_plane::sites::SiteError;
+use coffer_control_plane::sites::protocol::Peer;
 use coffer_control_plane::sites::put_back::{Item, Tally, Task};
 use coffer_mgmt_api::{PutBack, PutBackItem, PutBackKept};
 use coffer_storage_engine::replica::LeaderTerm;
@@ -87,12 +88,14 @@ impl SiteService {
                 (false, true) => Task::PutBack,
                 (false, false) => Task::Discard(request.discard.clone()),
             };
-            let (contact, sites) = (self.contact(&site)?, self.sites.clone());
+            let contact = site.as_ref().map(|it| self.contact(it)).transpose()?;
+            let sites = self.sites.clone();
             let pass = self.put_backs.begin(self.world.rand.next_u64(), request.dry_run)?;
             sites.audit_put_back(allowed, &task).await?;
             let begun = describe(&pass);
             let work = async move {
-                let result = sites.put_back(site, task, &contact, &pass.tally).await;
+                let peer = contact.as_ref().map(|it| it as &dyn Peer);
+                let result = sites.put_back(site, task, peer, &pass.tally).await;
                 *lock(&pass.error) = result.err().map(|error| error.to_string());
             };
             self.world.runtime.spawn("put-back", Box::pin(LeaderTerm::inherit(work)));

@@ -14,6 +14,8 @@ use crate::remote::session::Session;
 use crate::terminal::one_line;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+/// The subject of the failure to reach it.
+const OTHER_SITE: &str = "the other site";
 
 #[derive(Args)]
 pub(crate) struct PutBack {
@@ -30,24 +32,41 @@ pub(crate) struct PutBack {
 impl PutBack {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
         let preview = follow(session, &PutBackKept { dry_run: true, discard: Vec::new() })?;
-        let needs_answer = self.confirmation.is_needed() && !self.discard;
+        if self.discard {
+            return self.discard(session, &preview);
+        }
+        let needs_answer = self.confirmation.is_needed();
         if self.dry_run || preview.kept.is_empty() || (needs_answer && changes(&preview) == 0) {
             return finish(session, &preview);
         }
-        if self.discard || needs_answer {
+        if needs_answer {
             describe(&preview).lines().for_each(note);
         }
-        if !self.discard {
-            self.confirmation.ask("Put these changes back?")?;
-            return finish(session, &follow(session, &PutBackKept::default())?);
+        self.confirmation.ask("Put these changes back?")?;
+        finish(session, &follow(session, &PutBackKept::default())?)
+    }
+
+    fn discard(&self, session: &Session, preview: &api::PutBack) -> Result<(), Failure> {
+        let text = report(preview, "Discarding loses what is kept in");
+        if self.dry_run || preview.kept.is_empty() {
+            session.print(preview, || text)?;
+            if !self.dry_run && preview.left > 0 {
+                return Err(Failure::failed("nothing was deleted"));
+            }
+            return check(preview);
         }
-        let lost = changes(&preview) + preview.left + preview.failed;
+        text.lines().for_each(note);
+        let unasked = preview.items.iter().any(|it| it.subject == OTHER_SITE);
+        let lost = changes(preview) + preview.left + preview.failed - u64::from(unasked);
         if lost > 0 {
             warn(&format!("this loses {} that the primary lacks", count(lost, "change")));
         }
-        self.confirmation.ask(&format!("Delete {}?", names(&preview)))?;
-        let done = follow(session, &PutBackKept { dry_run: false, discard: preview.kept })?;
-        session.report(&done, &format!("Deleted {}.", names(&done)))
+        self.confirmation.ask(&format!("Delete {}?", names(preview)))?;
+        let done = follow(session, &PutBackKept { dry_run: false, discard: preview.kept.clone() })?;
+        if !done.kept.is_empty() {
+            session.report(&done, &format!("Deleted {}.", names(&done)))?;
+        }
+        check(&done)
     }
 }
 
@@ -80,13 +99,24 @@ fn follow(session: &Session, request: &PutBackKept) -> Result<api::PutBack, Fail
 
 fn finish(session: &Session, pass: &api::PutBack) -> Result<(), Failure> {
     session.print(pass, || describe(pass))?;
-    if pass.failed > 0 {
-        return Err(Failure::failed(format!("{} failed", count(pass.failed, "change"))));
-    }
+    check(pass)?;
     if !pass.dry_run {
         note("Once you need nothing that was left, run `coffer site put-back --discard`.");
     }
     Ok(())
+}
+
+fn check(pass: &api::PutBack) -> Result<(), Failure> {
+    match pass.items.iter().find(|it| it.subject == OTHER_SITE) {
+        Some(_) if pass.failed == 1 => Err(Failure::failed(
+            "the other site cannot be reached, so it was not asked for its kept changes: run the \
+             command again when it is back, or `coffer site unpair` if it is lost",
+        )),
+        _ if pass.failed > 0 => {
+            Err(Failure::failed(format!("{} failed", count(pass.failed, "change"))))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn changes(pass: &api::PutBack) -> u64 {
@@ -98,12 +128,20 @@ fn names(pass: &api::PutBack) -> String {
 }
 
 fn describe(pass: &api::PutBack) -> String {
-    if pass.kept.is_empty() && pass.left == 0 {
-        return "Neither site has kept any changes.\n".to_owned();
+    report(pass, if pass.dry_run { "Would put back from" } else { "Put back from" })
+}
+
+/// The names of the kept buckets follow the `heading`.
+fn report(pass: &api::PutBack, heading: &str) -> String {
+    if pass.kept.is_empty() {
+        let items = pass.items.iter().map(|it| {
+            one_line(&format!("{}: {}", it.subject, it.reason.as_deref().unwrap_or_default()))
+                + "\n"
+        });
+        return std::iter::once("No kept changes were found.\n".to_owned()).chain(items).collect();
     }
-    let heading = if pass.dry_run { "Would put back" } else { "Put back" };
     let mut lines = vec![
-        format!("{heading} from {}:", names(pass)),
+        format!("{heading} {}:", names(pass)),
         format!("Versions: {}, {}", pass.versions, bytes(pass.bytes)),
         format!("Changes of tags, locks and ACLs: {}", pass.attributes),
     ];

@@ -16,7 +16,7 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use crate::sites::protocol::{Sections, from_text, to_text};
-use crate::sites::snapshot::{BUCKET, BUCKETS, SETTINGS, copied, kinds};
+use crate::sites::snapshot::{BUCKET, BUCKETS, SETTINGS, copied, is_for_standby, kinds};
 use crate::sites::{Result, Site, Sites};
 
 pub(super) const PREFIX: &str = "settings/";
@@ -101,6 +101,7 @@ impl Sites {
         if !lines.is_empty() {
             self.set_kept(&kept, true).await?;
         }
+        puts.extend(is_for_standby(theirs).then(|| super::flag(super::followed(&kept))));
         self.put_in_batches(puts).await?;
         self.write_list(site, lines).await
     }

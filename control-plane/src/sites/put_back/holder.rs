@@ -1,5 +1,7 @@
 //! What the site with a kept bucket does for the primary.
 
+use coffer_access::documents;
+use coffer_access::record::site::SITE_KEPT;
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::feed::SealedVersion;
 use coffer_storage_engine::keys::EncryptionInfo;
@@ -47,21 +49,37 @@ fn copy_of<'a>(line: &Line, copies: &'a [VersionInfo]) -> Option<&'a VersionInfo
 impl Sites {
     /// The kept buckets whose lists this site vouches for. A user who has planted lists in a bucket
     /// with such a name would write to all accounts, and no primary creates a kept bucket.
-    pub(super) fn own_kept(&self, site: &Site) -> Result<Vec<BucketName>> {
+    pub(super) fn own_kept(&self, site: Option<&Site>) -> Result<Vec<BucketName>> {
         let mut names: Vec<_> = self.kept_buckets()?.into_iter().map(|it| it.name).collect();
         names.retain(|name| self.kept(site, name).is_ok());
         Ok(names)
     }
 
     /// One of those.
-    pub(super) fn kept(&self, site: &Site, name: &BucketName) -> Result<BucketRef> {
+    pub(super) fn kept(&self, site: Option<&Site>, name: &BucketName) -> Result<BucketRef> {
         let info = self.engine.bucket(name)?;
-        let is_own =
-            if site.role.leads() { info.created <= site.since } else { site.kept.contains(name) };
-        if is_own && info.owner == self.root() && self.is_kept_name(site, name) {
+        let is_vouched_for = self.is_vouched_for(&info)?;
+        let is_own = match site {
+            None => is_vouched_for,
+            Some(site) if site.role.leads() => {
+                is_vouched_for || (info.created <= site.since && self.is_kept_name(site, name))
+            }
+            // The others are copies of the primary's.
+            Some(site) => site.kept.contains(name) && self.is_kept_name(site, name),
+        };
+        if is_own && info.owner == self.root() {
             return Ok(BucketRef::from(&info));
         }
-        Err(SiteError::Rejected(format!("{name} is not a kept bucket of this pair")))
+        Err(SiteError::Rejected(format!("{name} is not a kept bucket")))
+    }
+
+    /// Fails if this site has another role than it had, or has been paired since.
+    pub(super) fn check_role(&self, site: Option<&Site>) -> Result<()> {
+        match site {
+            Some(site) => self.check_unchanged(site),
+            None if self.site()?.is_none() => Ok(()),
+            None => Err(SiteError::Rejected("this site has been paired meanwhile".to_owned())),
+        }
     }
 
     /// The keys of its lists, oldest first.
@@ -153,14 +171,20 @@ impl Sites {
     }
 
     /// Deletes a kept bucket with its saved settings, and the spared buckets that no lock holds any more.
-    pub(super) async fn discard(&self, site: &Site, kept: &BucketName) -> Result<()> {
+    pub(super) async fn discard(&self, site: Option<&Site>, kept: &BucketName) -> Result<()> {
         let _changes = self.changes.lock().await;
-        self.check_unchanged(site)?;
+        self.check_role(site)?;
         // A copy of the primary's bucket goes when the standby follows.
         if self.kept(site, kept).is_ok() {
-            self.remove_bucket(&self.engine.bucket(kept)?, false).await?;
+            let info = self.engine.bucket(kept)?;
+            if self.remove_bucket(&info, false).await? {
+                let names = [keep::voucher(&info), keep::followed(kept)];
+                self.put_in_batches(names.map(|it| documents::remove(SITE_KEPT, it)).into())
+                    .await?;
+            }
         }
         self.forget_settings(&[]).await?;
+        let Some(site) = site else { return Ok(()) };
         for name in &site.kept {
             let is_gone = match self.engine.bucket(name) {
                 Err(BucketError::NotFound(_)) => true,

@@ -327,7 +327,7 @@ impl Run<'_> {
         if let Some(before) = before {
             // A repository whose marker is a replica would be read-only.
             let _changes = sites.changes.lock().await;
-            sites.check_unchanged(&self.site)?;
+            sites.check_role(self.site.as_ref())?;
             sites.own_repositories(sites.store.engine(), bucket, &before).await?;
         }
         Ok(added(line))
@@ -410,7 +410,13 @@ impl Run<'_> {
         if identity.id == VersionId::Null {
             match null_version(history) {
                 Some(null) if !was_known(&null.info)? => return Ok(Some(WRITTEN)),
-                None if replaces.is_some() => return Ok(Some("the primary has deleted this key")),
+                // A site that never followed lacks the key only because it has moved this version.
+                None if replaces.is_some()
+                    && (kept.holder == Holder::Standby
+                        || !self.sites.has_never_followed(&kept.name)?) =>
+                {
+                    return Ok(Some("the primary has deleted this key"));
+                }
                 _ => {}
             }
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use coffer_access::action::ManageSite;
 use coffer_access::directory::Directory;
@@ -18,16 +19,20 @@ use serde::de::DeserializeOwned;
 
 use super::holder::PIECE;
 use super::packages::left_whole;
-use super::{Step, ask, decode};
+use super::{NOT_YET, Step, ask, decode};
 use crate::sites::keep::line::{Change, Line};
 use crate::sites::keep::names::Names;
-use crate::sites::protocol::{self, Peer, from_text};
+use crate::sites::protocol::{self, Call, Peer, from_text};
 use crate::sites::{Result, Site, SiteError, SiteRole, Sites};
 
 /// Of each outcome.
 const ITEMS_MAX: u64 = 200;
 /// The name of the document with the time of the last pass that could change something.
 const LAST_PASS: &str = "last-put-back";
+/// A site that has just become the standby needs a round or two for the primary's settings.
+const STANDBY_PAUSE: Duration = Duration::from_millis(250);
+const STANDBY_ATTEMPTS: u32 = 40;
+const REHEARSING: &str = "the standby is rehearsing: first run `coffer site rehearse --end` there";
 
 /// What an operator asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -121,8 +126,9 @@ struct OtherLine {
 
 pub(super) struct Run<'a> {
     pub(super) sites: &'a Sites,
-    pub(super) site: Site,
-    peer: &'a dyn Peer,
+    pub(super) site: Option<Site>,
+    /// `None` without a pair, and if the other site cannot be reached.
+    pub(super) peer: Option<&'a dyn Peer>,
     tally: &'a Mutex<Tally>,
     pub(super) is_preview: bool,
     /// The documents that a preview would have written.
@@ -155,13 +161,18 @@ pub(super) fn lines_of(list: &[u8]) -> Vec<&[u8]> {
 }
 
 impl Sites {
-    /// The record of the pair, if this caller can put changes back here and now.
-    pub fn check_put_back(&self, allowed: &Authorized<ManageSite, Server>) -> Result<Site> {
-        let site = self.site()?.ok_or(SiteError::NotPaired)?;
+    /// Fails unless this caller can put changes back here and now. Returns the record of the pair.
+    pub fn check_put_back(&self, allowed: &Authorized<ManageSite, Server>) -> Result<Option<Site>> {
         let reject = |text: &str| Err(SiteError::Rejected(text.to_owned()));
         // It writes for all accounts, and its report names their objects.
         if !allowed.principal().is_account() {
             return Err(SiteError::NotRoot);
+        }
+        let Some(site) = self.site()? else { return Ok(None) };
+        if site.role == SiteRole::Rehearsing {
+            return reject(
+                "kept changes are put back at the primary, after `coffer site rehearse --end` here",
+            );
         }
         if site.role != SiteRole::Primary {
             return reject("kept changes are put back at the primary: run this command there");
@@ -170,7 +181,7 @@ impl Sites {
         if peer.is_some_and(|peer| !self.shares_history(&peer)) {
             return reject("putting changes back needs this release on all nodes of both sites");
         }
-        Ok(site)
+        Ok(Some(site))
     }
 
     /// Records in the audit log who has asked for a task.
@@ -195,9 +206,9 @@ impl Sites {
     /// Does a task at the site that [`Self::check_put_back`] has returned. It can be repeated.
     pub fn put_back<'a>(
         &'a self,
-        site: Site,
+        site: Option<Site>,
         task: Task,
-        peer: &'a dyn Peer,
+        peer: Option<&'a dyn Peer>,
         tally: &'a Mutex<Tally>,
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
@@ -214,10 +225,11 @@ impl Sites {
                 directory: self.store.access.snapshot(),
                 left_repositories: BTreeSet::new(),
             };
-            if let Task::Discard(names) = task {
-                return run.discard(names).await;
-            }
             let kept = run.find_kept().await?;
+            if let Task::Discard(names) = task {
+                return run.discard(&kept, names).await;
+            }
+            run.report_kept(&kept)?;
             run.settings(&kept).await?;
             let mut lists = Vec::new();
             for kept in &kept {
@@ -239,8 +251,8 @@ impl Sites {
 impl Run<'_> {
     pub(super) async fn ask<T: DeserializeOwned>(&self, holder: Holder, step: Step) -> Result<T> {
         let answer = match holder {
-            Holder::Primary => self.sites.serve(&self.site, step).await?,
-            Holder::Standby => ask(self.peer, step).await?,
+            Holder::Primary => self.sites.serve(self.site.as_ref(), step).await?,
+            Holder::Standby => ask(self.peer.ok_or(SiteError::NotPaired)?, step).await?,
         };
         decode(&answer)
     }
@@ -270,32 +282,78 @@ impl Run<'_> {
         }
     }
 
-    async fn find_kept(&self) -> Result<Vec<Kept>> {
-        let mut all = Vec::<Kept>::new();
-        for holder in [Holder::Standby, Holder::Primary] {
-            for name in self.ask::<Vec<BucketName>>(holder, Step::Buckets).await? {
-                if all.iter().all(|it| it.name != name) {
-                    all.push(Kept { holder, name });
+    /// The sites that can be asked.
+    pub(super) fn holders(&self) -> Vec<Holder> {
+        self.peer.map(|_| Holder::Standby).into_iter().chain([Holder::Primary]).collect()
+    }
+
+    /// The standby's kept buckets. If it cannot be reached, that counts as a failure, and the pass goes on
+    /// without it.
+    async fn kept_at_standby(&mut self) -> Result<Vec<BucketName>> {
+        let Some(peer) = self.peer else { return Ok(Vec::new()) };
+        let mut attempts = 0;
+        loop {
+            let role = match peer.call(Call::Hello { digest: None }).await {
+                Err(SiteError::Unreachable(error)) => {
+                    let reason = format!("it was not asked for its kept changes: {error}");
+                    self.count("the other site".to_owned(), Outcome::Failed(reason));
+                    self.peer = None;
+                    return Ok(Vec::new());
                 }
+                other => other?.from.standing.role,
+            };
+            if role == SiteRole::Rehearsing {
+                return Err(SiteError::Rejected(REHEARSING.to_owned()));
+            }
+            attempts += 1;
+            let may_wait = attempts < STANDBY_ATTEMPTS
+                && matches!(role, SiteRole::Standby | SiteRole::Rejoining | SiteRole::Discarding);
+            match self.ask::<Vec<BucketName>>(Holder::Standby, Step::Buckets).await {
+                Err(error) if may_wait && error.to_string().contains(NOT_YET) => {}
+                other => return other,
+            }
+            self.sites.changes.world.runtime.sleep(STANDBY_PAUSE).await;
+        }
+    }
+
+    async fn find_kept(&mut self) -> Result<Vec<Kept>> {
+        let theirs = self.kept_at_standby().await?;
+        let mut all: Vec<_> =
+            theirs.into_iter().map(|name| Kept { holder: Holder::Standby, name }).collect();
+        for name in self.sites.own_kept(self.site.as_ref())? {
+            if all.iter().all(|it| it.name != name) {
+                all.push(Kept { holder: Holder::Primary, name });
             }
         }
-        for bucket in self.sites.kept_buckets()? {
-            if all.iter().all(|it| it.name != bucket.name) {
-                self.count(bucket.name.to_string(), left("it is not a kept bucket of this pair"));
-            }
-        }
-        self.tally().kept = all.iter().map(|it| it.name.clone()).collect();
         Ok(all)
     }
 
-    async fn discard(&self, names: Vec<BucketName>) -> Result<()> {
-        if self.sites.history()?.comparison.is_some() {
+    fn report_kept(&self, all: &[Kept]) -> Result<()> {
+        for bucket in self.sites.kept_buckets()? {
+            if all.iter().all(|it| it.name != bucket.name) {
+                let reason = "it only has the name of a kept bucket: delete it like any other";
+                self.count(bucket.name.to_string(), left(reason));
+            }
+        }
+        self.tally().kept = all.iter().map(|it| it.name.clone()).collect();
+        Ok(())
+    }
+
+    async fn discard(&self, all: &[Kept], names: Vec<BucketName>) -> Result<()> {
+        if self.peer.is_some() && self.sites.history()?.comparison.is_some() {
             let text = "the sites are being compared, and the standby may keep more: first run \
                         `coffer site status --wait`";
             return Err(SiteError::Rejected(text.to_owned()));
         }
         for kept in names {
-            for holder in [Holder::Standby, Holder::Primary] {
+            if all.iter().all(|it| it.name != kept) {
+                self.count(
+                    kept.to_string(),
+                    Outcome::Failed("no such kept bucket was found".to_owned()),
+                );
+                continue;
+            }
+            for holder in self.holders() {
                 self.ask::<bool>(holder, Step::Discard { kept: kept.clone() }).await?;
             }
             self.tally().kept.push(kept);
@@ -347,7 +405,7 @@ impl Run<'_> {
     }
 
     async fn list(&mut self, kept: &Kept, key: &ObjectKey) -> Result<()> {
-        self.sites.check_unchanged(&self.site)?;
+        self.sites.check_role(self.site.as_ref())?;
         let (list, mut done) = self.read_list(kept, key).await?;
         let (earlier, mut versions, mut result) = (done.len(), Vec::new(), Ok(()));
         for (number, text) in lines_of(&list).into_iter().enumerate() {

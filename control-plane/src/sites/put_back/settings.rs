@@ -21,7 +21,7 @@ use super::Step;
 use super::rights::Meanings;
 use super::run::{Holder, Kept, Outcome, Run, left};
 use crate::sites::buckets::BucketNote;
-use crate::sites::keep::names::{NAMES, Names};
+use crate::sites::keep::names::{NAMES, Names, SAVED, of_shared};
 use crate::sites::keep::settings::{Saved, restorable};
 use crate::sites::protocol::from_text;
 use crate::sites::snapshot::{BUCKETS, BucketCopy};
@@ -38,7 +38,7 @@ type Details = BTreeMap<(String, String), String>;
 impl Run<'_> {
     /// An error ends the pass, since a user must not return without the settings that limit them.
     pub(super) async fn settings(&mut self, kept: &[Kept]) -> Result<()> {
-        for holder in [Holder::Standby, Holder::Primary] {
+        for holder in self.holders() {
             let mut pending = Vec::<Saved>::new();
             loop {
                 let after = pending.last().map(|it| it.id.clone()).unwrap_or_default();
@@ -185,6 +185,14 @@ impl Run<'_> {
 
     /// The site that has saved a setting has removed it when it followed, so only the other can tell.
     async fn was_deleted(&self, holder: Holder, saved: &Saved, token: u64) -> Result<bool> {
+        let kept = BucketName::parse(&saved.kept).or(Err(SiteError::Malformed))?;
+        let is_of_pair = self.site.as_ref().is_some_and(|it| self.sites.is_kept_name(it, &kept));
+        if holder == Holder::Primary && !(is_of_pair && self.peer.is_some()) {
+            // That site is lost. If it ever had the setting, it lacked it because it had deleted it.
+            let names = self.names.get(&saved.kept).unwrap_or(&NO_NAMES);
+            let shared = of_shared(&saved.section, &saved.name);
+            return Ok(!names.contains_key(SAVED) || names.contains_key(&shared));
+        }
         let winner = if holder == Holder::Primary { Holder::Standby } else { Holder::Primary };
         let (section, name) = (saved.section.clone(), saved.name.clone());
         self.ask(winner, Step::HasDeleted { section, name, token }).await
@@ -200,7 +208,7 @@ impl Run<'_> {
         let (sites, bytes) = (self.sites, from_text(&saved.value)?);
         let was_deleted = self.was_deleted(holder, saved, 0).await?;
         let _changes = sites.changes.lock().await;
-        sites.check_unchanged(&self.site)?;
+        sites.check_role(self.site.as_ref())?;
         let planned = self.planned.iter().find(|it| it.kind == kind && it.name == saved.name);
         let stored = sites.engine.document(kind, &saved.name)?.map(|it| it.bytes);
         match stored.or_else(|| planned?.bytes.clone()) {
@@ -304,7 +312,7 @@ impl Run<'_> {
             serde_json::from_slice(&from_text(&saved.value)?).or(Err(SiteError::Malformed))?;
         let (sites, was_deleted) = (self.sites, self.was_deleted(holder, saved, copy.token).await?);
         let _changes = sites.changes.lock().await;
-        sites.check_unchanged(&self.site)?;
+        sites.check_role(self.site.as_ref())?;
         let spared = match sites.engine.bucket(&name) {
             Ok(own) if sites.note(&own)?.token != copy.token => {
                 return Ok(left("the primary has another bucket of this name"));
@@ -346,7 +354,7 @@ impl Run<'_> {
         sites
             .set_note(&own, &BucketNote { waiting: Some(copy.waiting), ..sites.note(&own)? })
             .await?;
-        sites.prepare_for_writes(&self.site, false).await?;
+        sites.end_waiting(&own).await?;
         Ok(Outcome::Setting)
     }
 }
