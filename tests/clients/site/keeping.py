@@ -149,7 +149,7 @@ class Keeping(Pair):
         with self.split():
             for name in "published", "quiet":
                 package(a, "PUT", name, "2.0.0", b"at a").expect(200, 201)
-            package(a, "DELETE", "withdrawn", "1.0.0").expect(200, 204)
+            a.node.ask("DELETE", "/r/withdrawn/tool/1.0.0", b"", key=a.root).expect(200, 204)
         for name in "published", "withdrawn":
             package(b, "PUT", name, "3.0.0", b"at b").expect(200, 201)
         self.rejoin()
@@ -178,7 +178,8 @@ class Keeping(Pair):
             keys = {it: a.node.key(user=it) for it in ("member", "attached", "granted", "fine")}
         new.create_bucket(Bucket="twice")
         b.coffer("user", "create", "namesake")
-        namesake = b.s3(b.node.key(user="namesake", key=b.root))
+        made = b.manage("POST", "access-keys", {"user": "namesake"}).expect(201).json()
+        namesake = b.s3(Key(made["accessKey"], made["secretKey"]))
         b.coffer("group", "create", "ops", "--policy", "administrator")
         self.rejoin()
         b.coffer("policy", "create", "app", "--write", "records")
@@ -191,10 +192,11 @@ class Keeping(Pair):
                 self.assertIn(f"access_key {keys[user].access} of user {user}", omitted)
         bodies = [read(b.s3(key), "unsent", "key") for key in keys.values()]
         self.assertEqual(bodies, ["InvalidAccessKeyId"] * 3 + [b"at a"])
-        self.assertEqual(migration.outcome(namesake.list_objects_v2, Bucket="plain"), "AccessDenied")
+        listing = migration.outcome(namesake.list_objects_v2, Bucket="plain")
+        self.assertEqual(listing, "AccessDenied")
 
     def lose_the_winner(self):
-        """`a` rejoins, and is forced. Returns the key of a user that only it had, and a revoked one."""
+        """`a` rejoins, and is forced. Returns a key that only it had, and a revoked one."""
         a, b = self.a, self.b
         revoked = a.node.user("dismissed", "readonly")
         with self.split():

@@ -66,6 +66,7 @@ impl Meanings<'_> {
         let (kinds, name): (&[&str], &str) = match (service, &segments[..]) {
             ("sts", &["assumed-role", name, ..]) => return self.identity("role", name),
             ("iam", &[kind, .., name]) => return self.identity(kind, name),
+            ("iam" | "sts" | "kms", _) => return Ok(()),
             ("s3", _) => (&["bucket"], segments[0]),
             ("coffer", _) => (&["repository"], segments[0]),
             _ => (&["bucket", "repository"], segments[0]),
