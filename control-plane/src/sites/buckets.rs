@@ -275,13 +275,19 @@ impl Sites {
                 // Asking for each version is cheaper than sending it again.
                 compare(&feed).await?;
             }
-            let Some(waiting) = note.waiting.take() else { continue };
-            self.own_repositories(&self.engine, &info, &waiting).await?;
-            self.set_quota(&bucket, waiting.quota).await?;
-            set_rules(&feed, waiting.rules).await?;
-            self.set_note(&info, &BucketNote { rules: None, ..note }).await?;
+            self.end_waiting(&info).await?;
         }
         Ok(())
+    }
+
+    /// Puts the waiting settings of one bucket into effect.
+    pub(super) async fn end_waiting(&self, info: &BucketInfo) -> Result<()> {
+        let (bucket, mut note) = (BucketRef::from(info), self.note(info)?);
+        let Some(waiting) = note.waiting.take() else { return Ok(()) };
+        self.own_repositories(&self.engine, info, &waiting).await?;
+        self.set_quota(&bucket, waiting.quota).await?;
+        set_rules(&self.engine.urgent().bucket_feed(&bucket)?, waiting.rules).await?;
+        self.set_note(info, &BucketNote { rules: None, ..note }).await
     }
 
     /// Makes the repositories of a bucket writable, by making their markers objects of this store.

@@ -150,6 +150,7 @@ impl Sites {
                     "this site has the writes of a rehearsal: run `coffer site rehearse --end`";
                 return Err(SiteError::Rejected(text.to_owned()));
             }
+            self.vouch_for_kept(&site).await?;
             self.remove_standby_rules().await?;
             if site.role != SiteRole::Primary {
                 self.prepare_for_writes(&site, false).await?;

@@ -184,6 +184,8 @@ impl Sites {
             }
         }
         self.forget_settings(&[]).await?;
+        // The encryption keys that stayed for the copies go with the next settings.
+        self.applied().clear();
         let Some(site) = site else { return Ok(()) };
         for name in &site.kept {
             let is_gone = match self.engine.bucket(name) {

@@ -125,7 +125,8 @@ impl Run<'_> {
     pub(super) async fn change(&self, kept: &Kept, line: &Line) -> Result<Outcome> {
         let is_addition = matches!(line.change, Change::Version | Change::DeleteMarker);
         if line.change == Change::Unreadable {
-            return Ok(left("its encryption key was deleted, so it was not kept"));
+            let reason = line.reason.as_deref().unwrap_or("its encryption key was deleted");
+            return Ok(left(&format!("it was not kept: {reason}")));
         }
         let bucket = match self.sites.engine.bucket(&line.bucket) {
             Ok(bucket) => bucket,

@@ -137,6 +137,16 @@ impl Ledger {
         self.records.get(item).is_some_and(|record| !record.changes.is_empty())
     }
 
+    /// The items that exist, and may have existed at this position.
+    pub(super) fn had_by(&self, position: u64) -> impl Iterator<Item = &Item> {
+        let existed = move |record: &Record| {
+            let then = record.changes.iter().rfind(|it| it.position <= position);
+            then.map_or(record.changes.len() >= CHANGES_MAX, |it| it.digest != ABSENT)
+        };
+        let all = self.records.iter();
+        all.filter(move |(_, it)| it.digest() != ABSENT && existed(it)).map(|(item, _)| item)
+    }
+
     /// Records what differs from `states` as a change of this site, with a random `id`.
     pub(super) fn stamp(&mut self, states: &States, position: u64, id: u64) {
         let position = if self.records.is_empty() { 0 } else { position };

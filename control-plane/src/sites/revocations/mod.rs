@@ -38,7 +38,7 @@ use self::ledger::{Ledger, Remote};
 use self::merge::{Merge, Successor};
 use super::buckets::BucketNote;
 use super::protocol::{self, Call, Peer, Report, from_text, to_text};
-use super::snapshot::copied;
+use super::snapshot::{BUCKETS, copied};
 use super::{Result, SiteError, Sites};
 use crate::iam::retired_keys;
 
@@ -90,6 +90,18 @@ impl Sites {
         let item = item_of(kind, name.to_owned());
         let record = self.engine.document(SITE_LEDGER, &ledger::name_of(&item))?;
         Ok(Ledger::read(record.as_slice()).has_had(&item))
+    }
+
+    /// The sections and names of the documents and buckets that this site had by this position.
+    pub(super) fn settings_at(&self, position: u64) -> Result<Vec<(String, String)>> {
+        let ledger = Ledger::read(&self.engine.documents(SITE_LEDGER)?);
+        let settings = ledger.had_by(position).filter_map(|item| match item {
+            Item::Document(kind, name) => Some((kind.clone(), name.clone())),
+            Item::Key(id) => Some((ACCESS_KEY.name().to_owned(), id.clone())),
+            Item::Bucket(name, ..) => Some((BUCKETS.to_owned(), name.to_string())),
+            _ => None,
+        });
+        Ok(settings.collect())
     }
 
     /// Records that the items which differ from the ledger have changed at this position. Call it under
