@@ -286,7 +286,7 @@ impl Sites {
                 }
                 Call::Join { .. } => return Err(SiteError::Malformed),
                 Call::Revocations(request) => {
-                    answer = Some(self.revocations(&from, &request).await?)
+                    answer = Some(self.revocations(&from, &request).await?);
                 }
                 Call::Compare(request) => {
                     answer = Some(self.answer_comparison(&site, &from, request).await?);

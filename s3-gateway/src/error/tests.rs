@@ -41,7 +41,7 @@ fn object_errors_have_their_codes() {
     let modified = Timestamp::from_millis(0);
     let name = || BucketName::parse("photos").expect("valid");
     let unreadable = coffer_access::AccessError::KeyTaken("key".to_owned());
-    let cases: [(ObjectError, &str, u16); 18] = [
+    let cases: [(ObjectError, &str, u16); 19] = [
         (ObjectError::NoSuchBucket(name()), "NoSuchBucket", 404),
         (ObjectError::NoSuchKey { delete_marker: None }, "NoSuchKey", 404),
         (ObjectError::NoSuchVersion(version), "NoSuchVersion", 404),

@@ -134,5 +134,7 @@ pub(super) fn end_rehearsal(session: &Session, confirmation: Confirmation) -> Re
 }
 
 fn show_rehearsal(pair: &SitePair) {
-    describe_rehearsal(pair).iter().for_each(|line| note(line));
+    for line in describe_rehearsal(pair) {
+        note(&line);
+    }
 }

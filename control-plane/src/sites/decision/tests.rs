@@ -259,7 +259,7 @@ impl Pair {
             Step::RollBack => match self.snapshots[site].take() {
                 // No request outlasts the rollback of its sender or its receiver.
                 Some(old) => {
-                    (self.nodes[site], self.late, self.may_split) = (old, [None, None], true)
+                    (self.nodes[site], self.late, self.may_split) = (old, [None, None], true);
                 }
                 None => return false,
             },
