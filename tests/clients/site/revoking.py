@@ -136,7 +136,10 @@ class Revoking(Pair):
         self.rejoin()
 
         for site in a, b:
-            self.assertEqual((served(site), served(site, site.root)), ([False] * 3, [True] * 3))
+            self.assertEqual(served(site), [False] * 3)
+            self.assertTrue(served(site, site.root)[2])
+            for name in "by-policy", "by-acl":
+                site.s3().head_object(Bucket="leak", Key=name)
             policy = json.loads(site.s3().get_bucket_policy(Bucket="leak")["Policy"])
             self.assertEqual(policy["Statement"], [deny])
 
