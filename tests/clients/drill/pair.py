@@ -150,10 +150,12 @@ class PairedWorld(World):
         if "locked" not in own_buckets(self.standby):
             return []
         ours = self.model.buckets.get("locked", Bucket(versioned=True))
-        ids = {it.id for _, it in ours.versions()}
+        # Two primaries give the same IDs to different versions.
+        ids = {(key, it.id) for key, it in ours.versions()}
         listed = s3.list_versions(self.standby, "locked")
-        there = {row.id for rows in listed.values() for row in rows} - ids
-        return [it for it in self.written.values() if it[2].id in there and it[2].lock != "none"]
+        there = {(key, row.id) for key, rows in listed.items() for row in rows} - ids
+        written = self.written.values()
+        return [it for it in written if (it[1], it[2].id) in there and it[2].lock != "none"]
 
     def take_over(self, leftovers):
         """Only a switch can make the sites equal, since the standby may not remove these."""
