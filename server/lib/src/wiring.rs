@@ -167,8 +167,7 @@ fn assemble(
     let oauth = configure_sign_in(settings, &access)?;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     store.keep_metadata_resident(coffer_package_registries::is_metadata);
-    let tiers = Tiers::new(engine.clone(), Arc::clone(&access));
-    engine.start_tiers(Arc::new(coffer_transfer::tiers::S3Targets::new(tiers, system_world())));
+    start_tiers(&engine, &access);
     store.start_lifecycle();
     access.set_grant_recognizer(|text| coffer_mgmt_api::grants_from_policy(text).is_some());
     let changes = ChangeQueue::new(engine.clone(), Arc::clone(&access), system_world());
@@ -228,6 +227,11 @@ fn assemble(
         report,
         took: begun.elapsed(),
     })
+}
+
+fn start_tiers(engine: &Engine, access: &Arc<Access>) {
+    let tiers = Tiers::new(engine.clone(), Arc::clone(access));
+    engine.start_tiers(Arc::new(coffer_transfer::tiers::S3Targets::new(tiers, system_world())));
 }
 
 fn senders(s3: &S3Gateway, settings: &Settings) -> Result<(Deliveries, SiteService), Failure> {
