@@ -41,6 +41,7 @@ fn object_errors_have_their_codes() {
     let modified = Timestamp::from_millis(0);
     let name = || BucketName::parse("photos").expect("valid");
     let unreadable = coffer_access::AccessError::KeyTaken("key".to_owned());
+    let switching = MetadataError::Switching("this site is being promoted".into());
     let cases: [(ObjectError, &str, u16); 19] = [
         (ObjectError::NoSuchBucket(name()), "NoSuchBucket", 404),
         (ObjectError::NoSuchKey { delete_marker: None }, "NoSuchKey", 404),
@@ -59,7 +60,7 @@ fn object_errors_have_their_codes() {
         (ObjectError::Corrupt, "InternalError", 500),
         (ObjectError::Metadata(MetadataError::DriveFull), "ServiceUnavailable", 503),
         (ObjectError::Metadata(MetadataError::Unavailable), "SlowDown", 503),
-        (ObjectError::Metadata(MetadataError::Switching("why".into())), "ServiceUnavailable", 503),
+        (ObjectError::Metadata(switching), "ServiceUnavailable", 503),
         (ObjectError::Metadata(MetadataError::Row { table: "t" }), "InternalError", 500),
     ];
     for (error, code, status) in cases {
