@@ -16,11 +16,11 @@ texts! {
     site_promote_title = "Promote this site";
     site_promote_effect = "The primary stops its writes, sends its backlog, and becomes the standby. Nothing is lost. Applications must then use this site.";
     site_force = "Force";
-    site_force_title = "Promote without the primary";
+    site_force_title = "Force a promotion without the primary";
     site_force_effect(time) = "Changes that the primary acknowledged since {time} may be missing. If it still runs, it accepts writes until it reaches this site, so stop it first.";
     site_force_effect_incomplete = "This site is not known to have had a complete copy, so anything may be missing. If the primary still runs, stop it first.";
     site_unpair = "Unpair";
-    site_unpair_title = "End the pair";
+    site_unpair_title = "Unpair this site";
     site_unpair_effect = "This site keeps its data and accepts writes. The other site is not told. A pair can be formed again only with an empty standby.";
     site_lag = "Lag";
     site_until(time) = "Complete until {time}";

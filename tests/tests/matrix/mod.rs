@@ -288,6 +288,9 @@ fn expected(line: &Line, caller: Caller) -> u16 {
             404
         }
         Caller::OtherAccount => expected_for_other_account(line),
+        // Kept changes are those of all accounts, and need no pair.
+        Caller::Administrator if line.path == "/api/v1/site/put-back" => 403,
+        _ if line.path == "/api/v1/site/put-back" => 200,
         // The server has no pair, and no such target.
         _ if line.name == "PairSite" => 404,
         _ if line.needs["action"] == "coffer:ManageSite" => 409,
