@@ -50,6 +50,7 @@ class Histories(Pair):
             wait("the alert ends", lambda site=site: CONFLICT not in site.alerts())
 
     def resolve(self, winner, loser, objects):
+        wait("it knows", lambda: (winner.status()["pair"]["conflict"] or {}).get("id"))
         winner.coffer("site", "resolve", "--yes")
         self.assert_follows(winner, loser, objects)
 
