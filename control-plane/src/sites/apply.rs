@@ -11,7 +11,6 @@ use coffer_access::record::{
 };
 use coffer_access::{DocumentStore, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket};
-use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::documents::PutDocument;
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_storage_engine::object::ObjectError;
@@ -52,7 +51,7 @@ impl Sites {
             && primary.epoch == site.epoch
             && history.anchor() == tip)
         {
-            return Err(SiteError::Rejected("this site is not the sender's standby".to_owned()));
+            return Err(super::not_following());
         }
         self.hold_back(site.role, &mut sections, early)?;
         if site.has_diverged {
@@ -325,16 +324,7 @@ impl Sites {
     async fn apply_bucket(&self, name: &str, section: &Section) -> Result<()> {
         let (own, copy) = self.ensure_bucket(name, section).await?;
         self.apply_rules(&own, &copy.rules).await?;
-        let BucketCopy { versioning, lock, encryption, compression, lifecycle, .. } = copy;
-        // The primary's quota waits for a promotion.
-        let wanted = BucketConfiguration {
-            versioning,
-            lock,
-            encryption,
-            lifecycle,
-            quota: None,
-            compression,
-        };
+        let wanted = copy.configuration();
         let (waiting, rules) = (Some(copy.waiting), Some(copy.rules));
         self.set_note(&own, &BucketNote { waiting, rules, ..self.note(&own)? }).await?;
         let bucket = BucketRef::from(&own);
@@ -342,8 +332,8 @@ impl Sites {
         // It had them as a primary, and they cannot be turned off.
         let applied = self.engine.configuration(&bucket)?;
         let remedy = match applied.versioning {
-            _ if applied.lock != lock => "enable versioning and object lock",
-            other if other != versioning => "enable or suspend versioning",
+            _ if applied.lock != copy.lock => "enable versioning and object lock",
+            other if other != copy.versioning => "enable or suspend versioning",
             _ => return Ok(()),
         };
         Err(SiteError::Rejected(format!(

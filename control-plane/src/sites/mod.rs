@@ -105,6 +105,15 @@ pub enum SiteError {
     Metadata(#[from] MetadataError),
 }
 
+/// Fails with [`SiteError::Rejected`].
+pub fn reject<T>(text: &str) -> Result<T> {
+    Err(SiteError::Rejected(text.to_owned()))
+}
+
+fn not_following() -> SiteError {
+    SiteError::Rejected("this site is not the sender's standby".to_owned())
+}
+
 /// What the leader knows about the pair. It starts empty in each term and each epoch.
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
@@ -310,6 +319,11 @@ impl Sites {
 
     fn applied(&self) -> MutexGuard<'_, Digests> {
         self.applied.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reading the index never waits, and would keep the thread.
+    fn yield_thread(&self) -> BoxFuture<'static, ()> {
+        self.changes.world.runtime.sleep(std::time::Duration::from_millis(1))
     }
 
     fn store_id(&self) -> String {

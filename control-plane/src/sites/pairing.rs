@@ -13,7 +13,9 @@ use coffer_types::{AccessKeyId, Timestamp};
 use futures::future::BoxFuture;
 
 use super::protocol::{Call, Reply, Request, from_text, to_text};
-use super::{Result, Site, SiteError, SiteRole, Sites, buckets, roles, root_keys, snapshot};
+use super::{
+    Result, Site, SiteError, SiteRole, Sites, buckets, reject, roles, root_keys, snapshot,
+};
 use crate::iam::ensure::inherited;
 use crate::targets::{Protocol, S3Settings, Target, TargetSecret};
 
@@ -175,7 +177,6 @@ impl Sites {
 
     /// Following the primary would delete whatever this store has.
     fn check_empty(&self) -> Result<()> {
-        let reject = |why: &str| Err(SiteError::Rejected(why.to_owned()));
         if self.site()?.is_some() {
             return reject("it is paired already: run `coffer site unpair` there");
         }

@@ -11,7 +11,7 @@ pub use coffer_storage_engine::rehearsal::BucketChanges;
 use coffer_types::Timestamp;
 use futures::future::BoxFuture;
 
-use super::{Result, Site, SiteError, SiteRole, Sites};
+use super::{Result, Site, SiteError, SiteRole, Sites, reject};
 
 type Allowed = Authorized<ManageSite, Server>;
 
@@ -38,7 +38,6 @@ impl Sites {
     }
 
     fn check_rehearsal(&self, site: &Site) -> Result<()> {
-        let reject = |text: &str| Err(SiteError::Rejected(text.to_owned()));
         if site.role != SiteRole::Standby {
             return reject("only a standby can rehearse: see `coffer site status`");
         }

@@ -18,7 +18,7 @@ use super::marks::{self, HISTORY};
 use super::protocol::{self, HISTORY_LEVEL, Peer, Progress, Report};
 use super::{
     Activity, Asked, History, Relation, Result, Site, SiteError, SiteRole, Sites, keep, read_site,
-    snapshot,
+    reject, snapshot,
 };
 
 type Allowed = Authorized<ManageSite, Server>;
@@ -78,10 +78,6 @@ pub(super) fn puts(site: &Site, revision: u64, level: u32) -> Vec<PutDocument> {
         PutDocument { expected_revision: Some(revision), ..record },
         PutDocument { bytes: bytes.map(Into::into), ..fence },
     ]
-}
-
-fn reject<T>(text: &str) -> Result<T> {
-    Err(SiteError::Rejected(text.to_owned()))
 }
 
 impl Sites {

@@ -10,7 +10,7 @@ use coffer_storage_engine::documents::PutDocument;
 use coffer_types::Timestamp;
 
 use super::protocol::{self, Fingerprint, Report, Section, from_text, to_text};
-use super::{Result, SiteError, Sites};
+use super::{Result, SiteError, Sites, Snapshot};
 use crate::Bootstrap;
 use crate::iam::retired_keys;
 
@@ -44,6 +44,12 @@ pub(super) fn collision(key: &Fingerprint) -> SiteError {
 impl Sites {
     pub(super) fn root_key(&self) -> Option<Fingerprint> {
         self.store.access.keys_of(self.root(), KeyOrigin::Root).first().map(|it| fingerprint(it))
+    }
+
+    /// The ids of both root keys, in which the sites may differ.
+    pub(super) fn root_key_ids(&self, snapshot: &Snapshot) -> Vec<String> {
+        let theirs = self.observed().peer.as_ref().and_then(|it| it.root_key.clone());
+        snapshot.root_key.iter().chain(&theirs).map(|it| it.id.to_string()).collect()
     }
 
     pub(super) fn shared_root_key(&self) -> Result<Option<Fingerprint>> {

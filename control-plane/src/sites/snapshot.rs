@@ -78,6 +78,20 @@ pub(super) struct BucketCopy {
     pub(super) waiting: Waiting,
 }
 
+impl BucketCopy {
+    /// Those that the engine enforces. The quota is among the settings that wait for a promotion.
+    pub(super) fn configuration(&self) -> BucketConfiguration {
+        BucketConfiguration {
+            versioning: self.versioning,
+            lock: self.lock,
+            encryption: self.encryption.clone(),
+            lifecycle: self.lifecycle.clone(),
+            quota: None,
+            compression: self.compression,
+        }
+    }
+}
+
 /// The settings of a store at one moment.
 pub struct Snapshot {
     pub(super) sections: Sections,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_control_plane::sites::protocol::{self, Call, Digests, Peer, Progress, Reply};
-use coffer_control_plane::sites::{Extras, Relation, Site, SiteError, SiteRole, Snapshot};
+use coffer_control_plane::sites::{Extras, Relation, Site, SiteError, SiteRole, Snapshot, reject};
 use coffer_storage_engine::jobs::{self, Step};
 use coffer_types::Timestamp;
 use futures::future::{BoxFuture, Either, select};
@@ -40,6 +40,10 @@ struct Job {
     next_merge: Duration,
     /// Whether the last round has merged the revocations of a site that has given way.
     has_merged: bool,
+}
+
+fn not_receiving(role: SiteRole) -> SiteError {
+    SiteError::Rejected(format!("the other site does not receive: it is {}", role_text(role)))
 }
 
 impl SiteService {
@@ -206,7 +210,6 @@ impl SiteService {
         let mut reply = self.confirm(contact, Some(snapshot), is_due).await?;
         let (role, is_same_epoch) =
             (reply.from.standing.role, reply.from.standing.epoch == site.epoch);
-        let refusal = || format!("the other site does not receive: it is {}", role_text(role));
         if reply.from.standing.history.gave_way_to.is_some() && !has_merged {
             // This snapshot would undo them there.
             self.sites.merge_revocations(contact).await?;
@@ -220,7 +223,7 @@ impl SiteService {
             reply = contact.call(Call::Sync { sections, early: early.clone() }).await?;
         }
         if !role.receives() || !is_same_epoch {
-            return Err(SiteError::Rejected(refusal()));
+            return Err(not_receiving(role));
         }
         let applied: &Digests = reply.applied.as_ref().unwrap_or(snapshot.digests());
         self.sites.start_sending(snapshot, applied).await?;
@@ -247,14 +250,10 @@ impl SiteService {
             let digest = snapshot.map(|it| protocol::digest(it.digests()));
             let reply = contact.call(Call::Hello { digest }).await?;
             let relation = self.sites.observed().relation;
-            if relation != Relation::Following {
-                return Err(SiteError::Rejected(match relation {
-                    Relation::Conflict => "the histories of the sites conflict".to_owned(),
-                    _ => format!(
-                        "the other site does not receive: it is {}",
-                        role_text(reply.from.standing.role)
-                    ),
-                }));
+            match relation {
+                Relation::Following => {}
+                Relation::Conflict => return reject("the histories of the sites conflict"),
+                Relation::Unsettled => return Err(not_receiving(reply.from.standing.role)),
             }
             if is_marked && self.sites.is_confirmed_by(&reply.from)? {
                 self.marks.confirmed.send_replace(ticket);

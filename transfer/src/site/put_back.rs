@@ -1,7 +1,7 @@
 //! Runs `coffer site put-back` in a task of the leader. Only that node's memory has the progress: a pass
 //! that is interrupted is run again.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use coffer_control_plane::sites::SiteError;
 use coffer_control_plane::sites::protocol::Peer;
@@ -11,6 +11,7 @@ use coffer_storage_engine::replica::LeaderTerm;
 use futures::future::BoxFuture;
 
 use super::{Allowed, SiteService};
+use crate::sync::lock;
 
 const INTERRUPTED: &str = "it was interrupted: run the command again";
 
@@ -25,10 +26,6 @@ struct Pass {
     tally: Mutex<Tally>,
     /// Why it has not succeeded. That is set in advance, for a task that never ends by itself.
     error: Mutex<Option<String>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn is_running(pass: &Arc<Pass>) -> bool {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use coffer_control_plane::sites::compare::{Count, Findings, Remaining, Side, Situation};
 use coffer_control_plane::sites::protocol::{Call, Peer};
-use coffer_control_plane::sites::{Extras, SiteError};
+use coffer_control_plane::sites::{Extras, SiteError, reject};
 use coffer_mgmt_api::{
     Alert, AlertKind, BucketDifferences, DifferentSetting, DifferentVersions, SettingDifference,
     SiteVerification, VerificationState,
@@ -57,10 +57,6 @@ impl Drop for Term<'_> {
     fn drop(&mut self) {
         *lock(&self.0.0) = State::default();
     }
-}
-
-fn reject<T>(text: &str) -> Result<T> {
-    Err(SiteError::Rejected(text.to_owned()))
 }
 
 impl SiteService {

@@ -212,7 +212,7 @@ impl Sites {
                 && primary.epoch == site.epoch
                 && primary.history.contains(own.tip());
             if !follows {
-                return Err(repair::not_following());
+                return Err(super::not_following());
             }
         }
         self.answer_step(*step).await
@@ -266,10 +266,5 @@ impl Sites {
             return Err(BucketError::NotFound(info.name).into());
         }
         Ok(info)
-    }
-
-    /// Reading the index never waits, and would keep the thread.
-    fn yield_thread(&self) -> BoxFuture<'static, ()> {
-        self.changes.world.runtime.sleep(std::time::Duration::from_millis(1))
     }
 }

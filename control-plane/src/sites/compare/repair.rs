@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::versions::{Held, Locks};
 use super::walk::Difference;
 use super::{Both, Bucket, Name, Side, Step, unless_deleted};
-use crate::sites::{Extras, Result, SiteError, Sites, buckets};
+use crate::sites::{Extras, Result, Sites, buckets, not_following};
 
 /// The error of a key that waits to be sent again. An attempt that fails replaces it.
 pub(super) const REPAIR: &str = "it differs at the standby, and is being sent again";
@@ -33,10 +33,6 @@ pub(super) enum Aside {
     Busy,
     Begun,
     Done,
-}
-
-pub(super) fn not_following() -> SiteError {
-    SiteError::Rejected("this site is not the sender's standby".to_owned())
 }
 
 impl Locks {

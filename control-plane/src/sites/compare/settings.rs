@@ -208,10 +208,7 @@ impl Sites {
 
     fn comparable_settings(&self, site: &Site) -> Result<Settings> {
         let (snapshot, tiers) = (self.snapshot(site)?, self.engine.tiers()?);
-        // Each site has a root key of its own.
-        let their_root = self.observed().peer.as_ref().and_then(|it| it.root_key.clone());
-        let root_keys = [snapshot.root_key.clone(), their_root];
-        let is_root_key = |name: &str| root_keys.iter().flatten().any(|it| it.id.as_str() == name);
+        let root_keys = self.root_key_ids(&snapshot);
         let has_tier = |target: &str| tiers.iter().any(|it| it.tier.location.target == target);
         let mut all = Settings::new();
         for (kind, section) in &snapshot.sections {
@@ -227,7 +224,7 @@ impl Sites {
                 if let Some(bucket) = kind.strip_prefix(BUCKET) {
                     let stays = site.kept.iter().any(|kept| kept.as_str() == bucket);
                     all.insert(named(BUCKET_KIND, bucket), comparable_bucket(text, stays)?);
-                } else if kind != ACCESS_KEY.name() || !is_root_key(name) {
+                } else if kind != ACCESS_KEY.name() || !root_keys.contains(name) {
                     let stays = kind == TARGET.name() && has_tier(name);
                     let setting = Setting { digest: short_digest(text), stays, bucket: None };
                     all.insert(named(kind, name), setting);

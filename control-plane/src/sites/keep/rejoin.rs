@@ -2,7 +2,6 @@
 //! or else by a comparison. Every step can be repeated.
 
 use std::fmt::Display;
-use std::time::Duration;
 
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::feed::{
@@ -79,7 +78,7 @@ impl Sites {
 
     async fn between_pages(&self, site: &Site) -> Result<()> {
         jobs::progress();
-        self.changes.world.runtime.sleep(Duration::from_millis(1)).await;
+        self.yield_thread().await;
         self.check_unchanged(site)
     }
 

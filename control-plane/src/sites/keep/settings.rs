@@ -62,10 +62,7 @@ impl Sites {
         let (own, mut lines, mut puts) = (self.snapshot(site)?, Vec::new(), Vec::new());
         let kept = super::bucket_name(site, site.epoch);
         self.save_names(&kept, theirs).await?;
-        // Each site has a root key of its own.
-        let their_root = self.observed().peer.as_ref().and_then(|it| it.root_key.clone());
-        let (root_keys, all) = ([own.root_key, their_root], own.sections);
-        let is_root_key = |name: &str| root_keys.iter().flatten().any(|it| it.id.as_str() == name);
+        let (root_keys, all) = (self.root_key_ids(&own), own.sections);
         for (section, theirs) in theirs {
             let Some(own) = all.get(section) else { continue };
             for name in own.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
@@ -75,7 +72,7 @@ impl Sites {
                     None => (section.as_str(), name.as_str()),
                 };
                 if (kind == "bucket" && site.kept.iter().any(|kept| kept.as_str() == shown))
-                    || (kind == ACCESS_KEY.name() && is_root_key(name))
+                    || (kind == ACCESS_KEY.name() && root_keys.contains(name))
                 {
                     continue;
                 }

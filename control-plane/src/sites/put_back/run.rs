@@ -23,7 +23,7 @@ use super::{NOT_YET, Step, ask, decode};
 use crate::sites::keep::line::{Change, Line};
 use crate::sites::keep::names::Names;
 use crate::sites::protocol::{self, Call, Peer, from_text};
-use crate::sites::{Result, Site, SiteError, SiteRole, Sites};
+use crate::sites::{Result, Site, SiteError, SiteRole, Sites, reject};
 
 /// Of each outcome.
 const ITEMS_MAX: u64 = 200;
@@ -163,7 +163,6 @@ pub(super) fn lines_of(list: &[u8]) -> Vec<&[u8]> {
 impl Sites {
     /// Fails unless this caller can put changes back here and now. Returns the record of the pair.
     pub fn check_put_back(&self, allowed: &Authorized<ManageSite, Server>) -> Result<Option<Site>> {
-        let reject = |text: &str| Err(SiteError::Rejected(text.to_owned()));
         // It writes for all accounts, and its report names their objects.
         if !allowed.principal().is_account() {
             return Err(SiteError::NotRoot);

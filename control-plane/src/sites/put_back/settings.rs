@@ -11,7 +11,6 @@ use coffer_access::record::{
 };
 use coffer_access::{Entity, KeyOrigin, documents};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
-use coffer_storage_engine::configuration::BucketConfiguration;
 use coffer_storage_engine::documents::kinds::KEYRING;
 use coffer_storage_engine::documents::{DocumentKind, PutDocument};
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
@@ -341,14 +340,11 @@ impl Run<'_> {
             sites.apply_rules(&own, &copy.rules).await?;
             return sites.reload().map(|()| Outcome::Setting);
         }
-        let BucketCopy { owner, location, versioning, lock, encryption, compression, .. } = copy;
+        let (owner, location) = (copy.owner, copy.location.clone());
         let create = CreateBucket { name, owner, location, object_lock: false };
         let own = sites.engine.create_bucket(create).await?;
         sites.note_return(&own, copy.token).await?;
-        let (lifecycle, quota) = (copy.lifecycle, None);
-        let wanted =
-            BucketConfiguration { versioning, lock, encryption, lifecycle, quota, compression };
-        sites.engine.configure(&BucketRef::from(&own), wanted).await?;
+        sites.engine.configure(&BucketRef::from(&own), copy.configuration()).await?;
         sites.apply_rules(&own, &copy.rules).await?;
         sites.reload()?;
         sites
