@@ -57,7 +57,7 @@ impl Sites {
         if site.has_diverged {
             self.list_differences(&site, &sections, primary.history.promoted_at).await?;
         }
-        if history.gave_way_to.is_some() {
+        if history.stepped_down_for.is_some() {
             // The primary sends settings only after it has merged this site's revocations.
             let adopt = |_: &mut Site, history: &mut History| {
                 history.adopt(&primary.history);

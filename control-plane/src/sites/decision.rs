@@ -110,10 +110,10 @@ pub(super) fn decide(
     let (mut next, is_fresh) = (own.clone(), asked == Some(own.asked()));
     let relation = if own.role == Restored || peer.role == Restored {
         Some(Relation::Unsettled)
-    } else if gives_way(own, peer, is_fresh) {
-        give_way(&mut next, peer);
+    } else if steps_down(own, peer, is_fresh) {
+        step_down(&mut next, peer);
         Some(Relation::Unsettled)
-    } else if gives_way(peer, own, true) {
+    } else if steps_down(peer, own, true) {
         is_fresh.then_some(Relation::Unsettled)
     } else if own.role.leads() && !peer.has_led() && own.extends(peer) {
         lead(&mut next, peer, is_fresh, token)
@@ -134,7 +134,7 @@ pub(super) fn decide(
 }
 
 /// Whether a site sets aside what only it has, and becomes the standby.
-fn gives_way(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
+fn steps_down(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
     let (own, theirs) = (&loser.history, &winner.history);
     if !winner.role.leads()
         || winner.epoch <= loser.epoch
@@ -160,11 +160,11 @@ fn gives_way(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
             && (was_replaced || has_nothing_new || is_previous_release))
 }
 
-fn give_way(own: &mut Standing, winner: &Standing) {
+fn step_down(own: &mut Standing, winner: &Standing) {
     let has_records = own.has_led() && winner.history.contains(own.history.shared);
     let history = &mut own.history;
     (history.must_compare, history.diverged_from) = (!has_records, None);
-    history.gave_way_to = Some(winner.history.tip());
+    history.stepped_down_for = Some(winner.history.tip());
     if own.drained_for.is_some() && has_records {
         history.adopt(&winner.history);
     }
@@ -192,7 +192,7 @@ fn stops(own: &Standing, peer: &Standing) -> bool {
 /// The primary's step, if its history extends the other's.
 fn lead(own: &mut Standing, peer: &Standing, is_fresh: bool, token: u64) -> Option<Relation> {
     let (history, anchor) = (&mut own.history, peer.history.anchor());
-    if peer.history.gave_way_to.is_some() {
+    if peer.history.stepped_down_for.is_some() {
         history.forget_before(anchor.position);
         history.require_comparison(Extras::Keep, own.now);
     } else if peer.history.contains(history.shared) {
@@ -227,7 +227,7 @@ fn follow(own: &mut Standing, peer: &Standing, token: u64) -> Relation {
         own.role = Standby;
     }
     own.epoch = peer.epoch;
-    if let Some(anchor) = &mut own.history.gave_way_to {
+    if let Some(anchor) = &mut own.history.stepped_down_for {
         *anchor = peer.history.tip();
         return Relation::Following;
     }

@@ -84,7 +84,7 @@ pub struct History {
     /// The role that it had before it diverged.
     pub(super) diverged_from: Option<SiteRole>,
     /// The winner's last mark. It keeps its own marks until the winner has merged its revocations.
-    pub gave_way_to: Option<Mark>,
+    pub stepped_down_for: Option<Mark>,
     /// Whether its records of what it sent do not tell what the winner lacks.
     pub(super) must_compare: bool,
 }
@@ -97,7 +97,7 @@ impl History {
 
     /// The mark that a primary must have for this site to follow it.
     pub fn anchor(&self) -> Mark {
-        self.gave_way_to.unwrap_or_else(|| self.tip())
+        self.stepped_down_for.unwrap_or_else(|| self.tip())
     }
 
     /// Whether a mark is its tip, or precedes that.
@@ -138,7 +138,7 @@ impl History {
             self.mark(None, writer, epoch, token);
         }
         (self.promoted_at, self.changed_at) = (now, now);
-        (self.overruled, self.diverged_from, self.gave_way_to) = (None, None, None);
+        (self.overruled, self.diverged_from, self.stepped_down_for) = (None, None, None);
         self.require_comparison(Extras::Keep, now);
     }
 

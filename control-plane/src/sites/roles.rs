@@ -140,7 +140,7 @@ impl Sites {
         *history = next.history;
         if next.epoch > own.epoch && next.role == SiteRole::Rejoining {
             site.kept.push(keep::bucket_name(site, next.epoch));
-            site.has_diverged |= history.gave_way_to.is_some();
+            site.has_diverged |= history.stepped_down_for.is_some();
         }
         relation
     }
@@ -325,7 +325,7 @@ impl Sites {
         if new != old {
             writes.extend(puts(&new, revision, self.level()));
         }
-        // With a condition for each write, any node can give way at its start, not only the leader.
+        // With a condition for each write, any node can step down at its start, not only the leader.
         for put in writes.iter_mut().filter(|put| put.expected_revision.is_none()) {
             let stored = self.engine.document(put.kind, &put.name)?;
             put.expected_revision = Some(stored.map_or(0, |it| it.revision));

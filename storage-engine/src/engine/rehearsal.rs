@@ -10,7 +10,7 @@ use crate::rehearsal::{self, BucketChanges};
 impl Engine {
     /// Begins a rehearsal, unless one is on; one that is half discarded is finished first. From now
     /// on, buckets and objects change only under
-    /// [`WriteFence::for_rehearsal`](super::WriteFence::for_rehearsal), whoever asks.
+    /// [`WriteFence::for_rehearsal`](super::WriteFence::for_rehearsal), for all callers.
     pub fn begin_rehearsal(&self) -> BoxFuture<'_, Result<(), MetadataError>> {
         Box::pin(rehearsal::begin(&self.store))
     }

@@ -73,7 +73,7 @@ class PairedWorld(World):
         self.is_paired = False
         # Every object version that a site has acknowledged, with its bucket and key, by serial.
         self.written = {}
-        # The serials of those that a site has deleted or overwritten before it had to give way.
+        # The serials of those that a site has deleted or overwritten before it had to step down.
         self.removed_by_losers = set()
 
     def nodes(self):

@@ -35,7 +35,7 @@ class Link(Proxy):
                 with contextlib.suppress(OSError):
                     upstream.shutdown(socket.SHUT_RDWR)
 
-    def mend(self):
+    def reconnect(self):
         self.is_cut = False
 
 
@@ -47,7 +47,7 @@ def cut(*links):
         yield
     finally:
         for link in links:
-            link.mend()
+            link.reconnect()
 
 
 class Snapshot:

@@ -165,7 +165,7 @@ class TwoPrimaries(Histories):
         self.resolve(a, b, dict.fromkeys(["shared", "order", "later"], b"1"))
         self.assertEqual(b.kept(), {("data", "at-b"): b"1"})
 
-    def test_a_site_in_use_does_not_give_way_to_one_that_was_dead(self):
+    def test_a_site_in_use_does_not_step_down_to_one_that_was_dead(self):
         self.outlive_the_promoted_site(is_restarted=False)
 
     def test_nor_if_it_was_restarted_just_before(self):

@@ -38,7 +38,7 @@ struct Job {
     snapshot_time: Duration,
     next_save: Duration,
     next_merge: Duration,
-    /// Whether the last round has merged the revocations of a site that has given way.
+    /// Whether the last round has merged the revocations of a site that has stepped down.
     has_merged: bool,
 }
 
@@ -121,7 +121,7 @@ impl SiteService {
         let observed = self.sites.observed();
         let peer = observed.peer.as_ref().map(|peer| &peer.standing);
         observed.relation == Relation::Following
-            && peer.is_some_and(|it| it.role.receives() && it.history.gave_way_to.is_none())
+            && peer.is_some_and(|it| it.role.receives() && it.history.stepped_down_for.is_none())
     }
 
     /// Whether this site has changes that may not count, which the users' rules must not pass on.
@@ -210,7 +210,7 @@ impl SiteService {
         let mut reply = self.confirm(contact, Some(snapshot), is_due).await?;
         let (role, is_same_epoch) =
             (reply.from.standing.role, reply.from.standing.epoch == site.epoch);
-        if reply.from.standing.history.gave_way_to.is_some() && !has_merged {
+        if reply.from.standing.history.stepped_down_for.is_some() && !has_merged {
             // This snapshot would undo them there.
             self.sites.merge_revocations(contact).await?;
             job.has_merged = true;

@@ -179,7 +179,7 @@ impl Sites {
             primary.leads()
                 && primary != SiteRole::Promoting
                 && standby.receives()
-                && of_standby.gave_way_to.is_none()
+                && of_standby.stepped_down_for.is_none()
         };
         let (primary, comparison) = match peer.map(|it| &it.standing) {
             Some(it) if flows(site.role, it.role, &it.history) => {
@@ -207,7 +207,7 @@ impl Sites {
         if matches!(*step, Step::ApplyAgain | Step::SetAside { .. } | Step::DeleteDamaged { .. }) {
             let (primary, own) = (&from.standing, self.history()?);
             let follows = site.role.receives()
-                && own.gave_way_to.is_none()
+                && own.stepped_down_for.is_none()
                 && primary.role.leads()
                 && primary.epoch == site.epoch
                 && primary.history.contains(own.tip());

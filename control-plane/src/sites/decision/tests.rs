@@ -150,7 +150,7 @@ impl Pair {
             let is_moved = (unsent & !theirs) >> number & 1 == 1;
             assert!(
                 !(is_later && is_moved) || winner.history.overruled.is_some(),
-                "a site in use gave way by itself"
+                "a site in use stepped down by itself"
             );
         }
         (node.has, node.kept, node.sent) = (node.has & !unsent, node.kept | unsent, 0);
@@ -197,7 +197,7 @@ impl Pair {
     fn send(&mut self, site: usize) {
         let [primary, standby] = self.nodes.get_disjoint_mut([site, 1 - site]).unwrap();
         let before = (standby.has, primary.sent);
-        if standby.standing.history.gave_way_to.is_some() {
+        if standby.standing.history.stepped_down_for.is_some() {
             standby.standing.history.adopt(&primary.standing.history);
         }
         standby.has |= primary.has & !primary.sent;

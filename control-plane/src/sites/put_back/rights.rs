@@ -1,5 +1,5 @@
 //! A setting returns only if all that it names is the same at the primary as at the site that had it.
-//! Otherwise somebody could get rights that neither site has given.
+//! Otherwise a user could get rights that neither site has given.
 
 use coffer_access::directory::Directory;
 use coffer_access::record::{

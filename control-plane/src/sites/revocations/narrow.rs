@@ -57,7 +57,7 @@ pub(super) fn second_factor(own: &User, theirs: &State) -> User {
     match own.totp.as_ref().filter(|it| it.is_confirmed) {
         None => user.totp = Some(totp.clone()),
         Some(it) if it.setup_key() == totp.setup_key() => {}
-        // The old one has to stop working, and the new one would let in whoever has it.
+        // The old one has to stop working, and the new one may be in the hands of an intruder.
         Some(_) => (user.password, user.active) = (None, own.active && own.external.is_none()),
     }
     user

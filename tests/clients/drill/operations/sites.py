@@ -59,7 +59,7 @@ def write(world, bucket="plain", key="mark"):
 
 def perform_some(world, choices, names, count):
     for name in choices.choices(names, k=count):
-        # Enabling a user is no revocation, so a site that gives way would lose it.
+        # Enabling a user is no revocation, so a site that steps down would lose it.
         if name != "toggle_user" or all(it.enabled for it in world.model.users.values()):
             chosen = {it: choices.choice(values) for it, values in OPERATIONS[name].choices.items()}
             attempt(world, name, **chosen)
@@ -106,7 +106,7 @@ def snapshot_of(site, is_cold):
     return snapshot
 
 
-def give_way(world, winner, models, fork):
+def step_down(world, winner, models, fork):
     """The other site becomes the standby, and keeps what only it had."""
     loser = world.other_than(winner)
     world.lead(winner, models[winner].with_revocations_of(models[loser], fork))
@@ -126,7 +126,7 @@ def resolve(world, winner, models, fork):
         result = site.attempt("site", "status", "--wait", "--timeout", "1s")
         require(result.code != 0, "sites in conflict are not current", result.output)
     winner.run("site", "resolve", "--yes")
-    give_way(world, winner, models, fork)
+    step_down(world, winner, models, fork)
 
 
 @operation(1)
@@ -202,7 +202,7 @@ def lose_primary(world, work, is_killed=True, unsent_bucket=None):
     # A primary that runs dates a change when it notices it, which may be after the promotion.
     eventually("the sites meet", lambda: role(old) == "standby" or status(old)["conflict"])
     is_conflict = not is_killed and role(old) != "standby"
-    (resolve if is_conflict else give_way)(world, new, models, fork)
+    (resolve if is_conflict else step_down)(world, new, models, fork)
     return models[old].beyond(fork)
 
 
@@ -228,7 +228,7 @@ def put_back(world, work):
 
 @operation(2, work=WORK)
 def force_twice(world, work):
-    """The former primary has given way, but has received nothing when it is forced."""
+    """The former primary has stepped down, but has received nothing when it is forced."""
     first, second, fork = prepare(world)
     with cut(world.to[first]):
         with cut(world.to[second]):
@@ -237,7 +237,7 @@ def force_twice(world, work):
             force(second)
             newer = use(world, second, fork, (work, "promoted"))
         start(first)
-        rule = "a former primary gives way"
+        rule = "a former primary steps down"
         eventually(rule, lambda: role(first) == "standby", lambda: status(first))
         crash(second)
         force(first)
@@ -267,7 +267,7 @@ def outlive_promoted_site(world, winner, is_restarted, work):
     start(new)
     eventually("the sites meet", lambda: status(old)["conflict"], lambda: status(old))
     shown = role(old)
-    require(shown == "primary", "a site in use does not give way to one that was dead", shown)
+    require(shown == "primary", "a site in use does not step down for one that was dead", shown)
     resolve(world, old if winner == "primary" else new, models, fork)
 
 
@@ -348,7 +348,7 @@ def rehearse(world, end, is_restarted, work):
         force(standby)
         Comparison(standby, fork.with_revocations_of(world.model, fork)).run()
         start(primary)
-        give_way(world, standby, {primary: world.model, standby: fork}, fork)
+        step_down(world, standby, {primary: world.model, standby: fork}, fork)
     else:
         if end == "switch":
             world.switch()

@@ -333,7 +333,7 @@ impl<'a> Run<'a> {
         self.task.may_be_there || self.remote.is_scanning.load(Ordering::Relaxed)
     }
 
-    /// A record has no class, so a standby site is told whenever it may have missed a transition. None
+    /// A record has no class, so it is sent whenever a standby site may have missed a transition. None
     /// leads to the standard class, and a new version changes the class of no other.
     async fn update_class(&self, version: &TrackedVersion) -> Result<()> {
         let class = native::class_of(self.remote, &version.info);
