@@ -71,7 +71,15 @@ class Site:
             node.environment["COFFER_ROOT_SECRET_KEY"] = key.secret
 
     def coffer(self, *arguments, **options):
-        return self.node.coffer(*arguments, key=self.root, **options)
+        """Runs the site's own binary, since the new one cannot read the status of an old server."""
+        environment = {
+            "COFFER_ENDPOINT": f"http://127.0.0.1:{self.node.management}",
+            "COFFER_ACCESS_KEY": self.root.access,
+            "COFFER_SECRET_KEY": self.root.secret,
+        }
+        return migration.run(
+            [self.node.binary, *arguments], self.node.folder, environment, **options
+        )
 
     def manage(self, method, path, body=None):
         return self.node.manage(method, path, body, key=self.root)

@@ -6,7 +6,7 @@
 import os
 import unittest
 
-from sites import COFFER, SECOND_ROOT, Key, Pair, Site, Snapshot, contents, is_revoked, migration
+from sites import COFFER, SECOND_ROOT, Key, Pair, Site, Snapshot, contents, is_revoked
 
 PREVIOUS = os.environ["PREVIOUS_COFFER"]
 
@@ -18,17 +18,6 @@ class OldSite(Site):
         super().__init__(test, binary=PREVIOUS, **options)
         self.cluster.announce("upgraded the drive")
         self.copy = None
-
-    def coffer(self, *arguments, **options):
-        """Runs the site's own binary, since the new one cannot read the status of an old server."""
-        environment = {
-            "COFFER_ENDPOINT": f"http://127.0.0.1:{self.node.management}",
-            "COFFER_ACCESS_KEY": self.root.access,
-            "COFFER_SECRET_KEY": self.root.secret,
-        }
-        return migration.run(
-            [self.node.binary, *arguments], self.node.folder, environment, **options
-        )
 
     def user(self, name):
         self.manage("POST", "users", {"name": name, "policies": ["readonly"]}).expect(201)
