@@ -6,15 +6,14 @@
 //! keeps other writes to the same path, and the replacements that it gets through S3 for the same
 //! bucket, out of the time between that check and the commit.
 
-use coffer_mgmt_api::{
-    GetBucketSettings, GetObjectDetails, IF_REVISION_HEADER, ListAlerts, ListLimits, signature,
-};
+use coffer_mgmt_api::{IF_REVISION_HEADER, Method, Visitor, signature, visit_endpoints};
 use hyper::{HeaderMap, Uri};
+use percent_encoding::percent_decode_str;
 use serde::Serialize;
 
 use crate::answer;
 use crate::failure::Failure;
-use crate::route::Route;
+use crate::route::{Handled, Route};
 
 /// The digest of what a read shows, without figures that change by themselves.
 pub(crate) fn digest(editable: &impl Serialize) -> String {
@@ -44,18 +43,38 @@ impl Condition {
         let (digest, target) = text.split_once(' ')?;
         let target: Uri = target.parse().ok()?;
         let placeholder = target.path().split('/').nth(4).unwrap_or_default();
-        let reads = [
-            Route::of::<GetBucketSettings>(),
-            Route::of::<GetObjectDetails>(),
-            Route::of::<ListAlerts>(),
-            Route::of::<ListLimits>(),
-        ];
-        let is_target = |it: &Route| it.line.path.replace("{bucket}", placeholder) == target.path();
+        let mut search = FindRead { path: target.path(), found: None };
+        visit_endpoints(&mut search);
         Some(Self {
             digest: digest.to_owned(),
-            read: reads.into_iter().find(is_target)?,
-            placeholder: placeholder.to_owned(),
+            read: search.found?,
+            placeholder: percent_decode_str(placeholder).decode_utf8().ok()?.into_owned(),
             query: target.query().unwrap_or_default().to_owned(),
         })
+    }
+}
+
+/// Finds the GET endpoint of a path. A read that returns no revision fails every condition.
+struct FindRead<'a> {
+    path: &'a str,
+    found: Option<Route>,
+}
+
+impl FindRead<'_> {
+    fn consider(&mut self, route: Route) {
+        let (pattern, path) = (route.line.path.split('/'), self.path.split('/'));
+        let is_match = pattern.clone().count() == path.clone().count()
+            && pattern.zip(path).all(|(wanted, given)| wanted == given || wanted.starts_with('{'));
+        // As in the router, a fixed path wins over one with a placeholder.
+        let is_better = self.found.is_none() || route.line.path == self.path;
+        if route.line.method == Method::Get && is_match && is_better {
+            self.found = Some(route);
+        }
+    }
+}
+
+impl<E: Handled> Visitor<E> for FindRead<'_> {
+    fn visit(&mut self) {
+        self.consider(Route::of::<E>());
     }
 }

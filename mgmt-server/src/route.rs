@@ -128,7 +128,7 @@ impl<T> Reply<T> {
         Self { answer, cookie: None, digest: None }
     }
 
-    /// The response of a read that [`Condition`] knows.
+    /// The response of a read on which a write can depend; see [`Condition`].
     pub(crate) fn with_revision(digest: String, answer: T) -> Self {
         Self { digest: Some(digest), ..Self::new(answer) }
     }

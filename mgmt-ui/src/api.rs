@@ -75,11 +75,12 @@ pub(crate) async fn call_to_edit<E: Endpoint>(
 }
 
 /// The revision for [`Question::depending_on`]. Fails unless the server still has what a form showed.
-pub(crate) async fn revision_if<E: Endpoint<At = ()>>(
+pub(crate) async fn revision_if<E: Endpoint>(
+    at: E::At,
     request: E,
     is_unchanged: impl FnOnce(E::Answer) -> bool,
 ) -> Result<Option<String>, Failed> {
-    let (stored, revision) = call_to_edit(&(), &request).await?;
+    let (stored, revision) = call_to_edit(&at, &request).await?;
     if is_unchanged(stored) { Ok(revision) } else { Err(Failed::told(text::setting_changed())) }
 }
 

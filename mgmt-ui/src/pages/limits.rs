@@ -173,7 +173,7 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
             let shown = rate.clone();
             prompt.revision = Some(Box::new(move || {
                 let shown = shown.clone();
-                api::revision_if(ListLimits {}, move |now: Limits| now.rates.contains(&shown))
+                api::revision_if((), ListLimits {}, move |now: Limits| now.rates.contains(&shown))
                     .boxed_local()
             }));
         }

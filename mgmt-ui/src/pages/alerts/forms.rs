@@ -131,7 +131,7 @@ fn form(page: Dialogs, settings: &AlertSettings) -> AnyView {
 /// The list of addresses is replaced as a whole, so it must still be the one that the form showed.
 async fn save(request: SetAlertSettings, shown_mail: Vec<String>) -> Result<Checks, Failed> {
     let is_unchanged = |now: Alerts| request.mail.is_none() || now.settings.mail == shown_mail;
-    let revision = api::revision_if(ListAlerts {}, is_unchanged).await?;
+    let revision = api::revision_if((), ListAlerts {}, is_unchanged).await?;
     let saved = api::text_of(Question::of(&(), &request).depending_on(revision)).await?;
     api::read::<SetAlertSettings>(&saved)
 }
