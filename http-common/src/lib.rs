@@ -3,12 +3,14 @@
 
 pub mod budget;
 pub mod conditions;
+mod fold;
 mod gather;
 pub mod metadata;
 pub mod paced;
 pub mod slots;
 pub mod zip;
 
+pub use fold::folded;
 pub use gather::Gathered;
 
 /// Like `Box::pin(make())`, but allocates first. The compiler can then build a large future in its

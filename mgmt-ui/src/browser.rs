@@ -10,6 +10,11 @@ use web_sys::{Blob, Element, HtmlElement, Url};
 
 const THEME: &str = "theme";
 
+/// The form in which a search compares text: it ignores case, Unicode composition and outer spaces.
+pub(crate) fn folded(text: &str) -> String {
+    js_sys::JsString::from(text.trim().to_lowercase()).normalize("NFD").into()
+}
+
 /// The time on this machine, which may differ from the server's.
 pub(crate) fn now() -> Timestamp {
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)] // a positive whole number

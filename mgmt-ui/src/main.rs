@@ -24,6 +24,7 @@ mod json_source;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
+mod location;
 mod manual;
 mod markdown;
 mod package_name;

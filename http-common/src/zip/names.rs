@@ -6,9 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use icu_normalizer::DecomposingNormalizerBorrowed;
-
 use super::{ENTRIES_MAX, NAME_BYTES_MAX, ZipError};
+use crate::folded;
 
 /// File systems allow 255 bytes. The rest is left for the suffix of a duplicate.
 const COMPONENT_MAX: usize = 240;
@@ -111,11 +110,6 @@ fn is_device(name: &str) -> bool {
     let is_digit = |text: &str| text.chars().count() == 1 && "0123456789¹²³".contains(text);
     port.is_some_and(is_digit)
         || matches!(stem.as_str(), "CON" | "PRN" | "AUX" | "NUL" | "CONIN$" | "CONOUT$")
-}
-
-/// The form in which two names are equal if a file system may take them for the same.
-fn folded(name: &str) -> String {
-    DecomposingNormalizerBorrowed::new_nfd().normalize(&name.to_lowercase()).into_owned()
 }
 
 fn split_extension(name: &str) -> (&str, &str) {

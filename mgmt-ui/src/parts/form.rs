@@ -7,6 +7,7 @@ use leptos::html;
 use leptos::prelude::*;
 use web_sys::{File, HtmlInputElement};
 
+use super::flags::with_labels;
 use crate::api::Failed;
 use crate::{browser, format};
 
@@ -131,7 +132,7 @@ pub(crate) fn field(field: Field, input: Input) -> AnyView {
             {choices}
             <p id=about class=move || if is_wrong() { "wrong" } else { "" }
                 data-server=move || is_wrong().then_some("")>
-                {move || field.wrong.get().unwrap_or_else(|| help.clone())}
+                {move || field.wrong.get().map_or_else(|| help.clone(), |it| with_labels(&it))}
             </p>
         </div>
     }

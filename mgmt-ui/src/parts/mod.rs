@@ -12,10 +12,12 @@ mod document;
 mod draft;
 mod editor;
 mod filter;
+mod flags;
 mod form;
 mod grants;
 mod index;
 mod loaded;
+mod location;
 mod markdown;
 mod meanwhile;
 mod menu;
@@ -42,12 +44,14 @@ pub(crate) use document::{Document, rule_list};
 pub(crate) use draft::{Draft, actions, warnings};
 pub(crate) use editor::{Editor, check_while_typing};
 pub(crate) use filter::{filter, filter_among};
+pub(crate) use flags::flag;
 pub(crate) use form::{
     Field, Input, checkbox, field, file_field, known_name, submit, tell, text_area,
 };
 pub(crate) use grants::{BucketNames, GrantsForm};
 pub(crate) use index::{Group, indexed, jump_link};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};
+pub(crate) use location::LocationField;
 pub(crate) use markdown::{markdown, markdown_with_links};
 pub(crate) use meanwhile::{meanwhile, meanwhile_view};
 pub(crate) use menu::{item, menu};

@@ -4,6 +4,7 @@
 use leptos::prelude::*;
 
 use super::anew;
+use super::flags::with_labels;
 use crate::api::Failed;
 use crate::format;
 use crate::icon::{self, icon};
@@ -12,7 +13,11 @@ use crate::icon::{self, icon};
 pub(crate) fn words(text: &str) -> AnyView {
     let sentence = format::sentence(&format::without_bidi(text));
     let pieces = format::pieces(&sentence).into_iter().map(|(command, piece)| {
-        if command { view! { <code>{piece}</code> }.into_any() } else { piece.into_any() }
+        if command {
+            view! { <code>{piece}</code> }.into_any()
+        } else {
+            with_labels(&piece).into_any()
+        }
     });
     view! { <span data-server="">{pieces.collect::<Vec<_>>()}</span> }.into_any()
 }

@@ -1,6 +1,10 @@
 //! Texts for the shell, signing in, and those shared by several areas.
 
 texts! {
+    location_has_scheme = "Type a path, or an address that begins with s3://.";
+    location_has_dots = "A path cannot contain . or .. as a folder. Type the full path.";
+    location_is_elsewhere(bucket) = "Type a path in the bucket {bucket}.";
+    location_is = "Read as";
     // Pages and the shell.
     overview = "Overview";
     connect = "Connect";
