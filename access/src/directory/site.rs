@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use coffer_storage_engine::feed::VersionIdentity;
 use coffer_storage_engine::object::VersionInfo;
 use coffer_types::BucketId;
 
@@ -19,7 +20,9 @@ impl Access {
     /// primary has been authorized to override that.
     pub fn leftover_name(bucket: BucketId, info: &VersionInfo) -> String {
         let (bucket, modified) = (record::name_of(bucket), info.modified.as_millis());
-        format!("{}{bucket}/{modified}/{}/{}", Self::LEFTOVERS, info.version, info.key.as_str())
+        // Its id changes if a version of the primary needs it.
+        let [id, _] = VersionIdentity::of(info).ids();
+        format!("{}{bucket}/{modified}/{id}/{}", Self::LEFTOVERS, info.key.as_str())
     }
 
     /// Whether this site is paired, and not the primary. Work that writes or sends by itself waits.

@@ -161,6 +161,23 @@ impl Store {
         })
     }
 
+    /// Gives a version the id that it has at the primary, and returns the id that it then has.
+    pub fn follow_id<'a>(
+        &'a self,
+        receive: &'a Receive,
+        info: &'a VersionInfo,
+        version: &'a VersionIdentity,
+    ) -> BoxFuture<'a, Result<VersionId, ObjectError>> {
+        Box::pin(async move {
+            if !self.follows_classes(receive) {
+                return Ok(info.version);
+            }
+            let engine = self.changed_by(receive);
+            engine.follow_id(receive.input(), info.key.clone(), version.clone()).await?;
+            Ok(version.id)
+        })
+    }
+
     fn spare_own_repositories(
         &self,
         receive: &Receive,

@@ -83,6 +83,16 @@ impl Engine {
         class::is_supported(&self.store)
     }
 
+    /// Gives a version the id that it has at the primary site. It needs [`Self::supports_class_changes`].
+    pub fn follow_id<'a>(
+        &'a self,
+        bucket: &'a BucketRef,
+        key: ObjectKey,
+        version: VersionIdentity,
+    ) -> BoxFuture<'a, Result<(), ObjectError>> {
+        Box::pin(replica::follow_id(&self.store, bucket, key, version))
+    }
+
     /// Gives a version the class that it has at the primary site.
     pub fn follow_class<'a>(
         &'a self,

@@ -138,6 +138,20 @@ pub(crate) async fn follow(
     }
 }
 
+pub(crate) async fn follow_id(
+    store: &Store,
+    bucket: &BucketRef,
+    key: ObjectKey,
+    version: VersionIdentity,
+) -> Result<(), ObjectError> {
+    let find::Target { bucket: id, group, .. } = find::target(store, bucket)?;
+    let command = Box::new(FeedCommand::SetId { key, version });
+    match store.commit(group, Command::BucketFeed(id, command)).await? {
+        Outcome::Done | Outcome::VersionGone => Ok(()),
+        rejected => Err(object::refusal(rejected, bucket)),
+    }
+}
+
 /// The source may have replaced its null version, and deleted the new one before that was sent. So
 /// a removal also applies to an older null version, but never to a newer one.
 fn null_version_to_remove(

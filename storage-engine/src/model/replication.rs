@@ -45,7 +45,7 @@ impl VersionIdentity {
     }
 
     /// The id that its first store gave it, and the one that it gets where that is taken.
-    pub(crate) fn ids(&self) -> [VersionId; 2] {
+    pub fn ids(&self) -> [VersionId; 2] {
         let text = self.id.to_string();
         let position = text.strip_prefix(RENAMED).and_then(|rest| rest.split_once('.'));
         let position = position.and_then(|(digits, _)| u64::from_str_radix(digits, 16).ok());

@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import functools
+import re
 import types
 
 import s3
@@ -60,6 +61,12 @@ def await_model(site, model):
 
     rule = "a site that follows no other keeps its data, and gets the other's revocations"
     eventually(rule, matches, lambda: failures[-1], limit=30)
+
+
+def first_id(version_id):
+    """Two primaries give the same IDs to different versions. Where they meet, one is renamed."""
+    renamed = re.fullmatch(r"r\.(\w{16})\.\w+", version_id or "")
+    return f"v{renamed[1]:0>31}" if renamed else version_id
 
 
 class PairedWorld(World):
@@ -150,12 +157,14 @@ class PairedWorld(World):
         if "locked" not in own_buckets(self.standby):
             return []
         ours = self.model.buckets.get("locked", Bucket(versioned=True))
-        # Two primaries give the same IDs to different versions.
         ids = {(key, it.id) for key, it in ours.versions()}
         listed = s3.list_versions(self.standby, "locked")
         there = {(key, row.id) for key, rows in listed.items() for row in rows} - ids
+        there = {(key, first_id(it)) for key, it in there}
         written = self.written.values()
-        return [it for it in written if (it[1], it[2].id) in there and it[2].lock != "none"]
+        shared = {it.serial for _, it in ours.objects()}
+        locked = [it for it in written if it[2].lock != "none" and it[2].serial not in shared]
+        return [it for it in locked if (it[1], first_id(it[2].id)) in there]
 
     def take_over(self, leftovers):
         """Only a switch can make the sites equal, since the standby may not remove these."""

@@ -118,7 +118,11 @@ pub(crate) fn respond(
         receiver.apply(action, api.store.find_replica(allowed, &find, version)?, body).await?;
 
         let mut headers = HeaderMap::new();
-        if let Some(info) = api.store.find_replica(allowed, &find, version)? {
+        if let Some(mut info) = api.store.find_replica(allowed, &find, version)? {
+            if info.version != version.id {
+                let id = api.store.follow_id(allowed, &info, version).await;
+                info.version = id.map_err(explained)?;
+            }
             if let Some(class) = receiver.hints.class {
                 api.store.follow_class(allowed, &info, class).await.map_err(explained)?;
             }

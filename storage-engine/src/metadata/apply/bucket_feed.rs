@@ -49,6 +49,9 @@ pub(super) fn apply(
             let exists = lifecycle::set_class(tables, at, bucket, key, *position, *class)?;
             return Ok(if exists { Outcome::Done } else { Outcome::VersionGone });
         }
+        (_, FeedCommand::SetId { key, version }) => {
+            return replica::set_id(tables, at, bucket, key, version);
+        }
         (Some(stored), _) => stored,
         (None, FeedCommand::Configure { feed, .. } | FeedCommand::Listen { feed, .. })
             if tables.open_bucket(bucket)?.is_some() =>
@@ -80,7 +83,8 @@ pub(super) fn apply(
         FeedCommand::Configure { .. }
         | FeedCommand::Follow { .. }
         | FeedCommand::FollowExactly { .. }
-        | FeedCommand::SetClass { .. } => return Ok(Outcome::NoFeed),
+        | FeedCommand::SetClass { .. }
+        | FeedCommand::SetId { .. } => return Ok(Outcome::NoFeed),
     }
     Ok(feed.save(tables))
 }

@@ -139,6 +139,34 @@ fn newer_versions(
     Ok(newer)
 }
 
+/// Gives a version the id in `version`. Two primaries give out the same ids, so a version that only
+/// this site has may hold it. That one gets the id that it would get at the other site.
+pub(super) fn set_id(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    bucket: BucketId,
+    key: &ObjectKey,
+    version: &VersionIdentity,
+) -> Result<Outcome, MetadataError> {
+    let Some(change) = Change::begin(tables, at, bucket, key)? else {
+        return Ok(Outcome::NoBucket);
+    };
+    let Some((seq, row)) = find(tables, &change, version)? else { return Ok(Outcome::VersionGone) };
+    let wanted = VersionName::from(version.id);
+    if row.name(seq) == wanted {
+        return Ok(Outcome::Done);
+    }
+    if let Some((holder_seq, holder)) = change.find(tables, wanted)? {
+        let [_, renamed] = holder.identity(holder_seq).ids().map(VersionName::from);
+        if change.find(tables, renamed)?.is_some() {
+            return Ok(Outcome::PreconditionFailed("version id"));
+        }
+        change.rename(tables, holder_seq, holder, renamed)?;
+    }
+    change.rename(tables, seq, row, wanted)?;
+    Ok(Outcome::Done)
+}
+
 /// A change that another store has made to a version.
 #[derive(Clone, Copy)]
 pub(super) struct Followed<'a> {

@@ -15,6 +15,7 @@ use super::attributes::{self, Extras};
 use super::events::Changed;
 use super::{LogPoint, Tables, drop, extent, key_changed, quota, rehearsal, sweep, tier};
 use crate::metadata::MetadataError;
+use crate::metadata::bucket_feed::times_key;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
 use crate::metadata::rows::{
@@ -24,8 +25,8 @@ use crate::metadata::tables::{
     alias_key, object_key, parse_version_key, version_key, version_prefix,
 };
 use crate::model::{
-    Cause, EventKind, ForeignId, LockReason, Origin, PartLayout, VersionId, VersionName,
-    Versioning, WriteCondition,
+    Cause, ChangeTimes, EventKind, ForeignId, LockReason, Origin, PartLayout, VersionId,
+    VersionName, Versioning, WriteCondition,
 };
 use crate::planted::PlantedBug;
 
@@ -209,6 +210,31 @@ impl<'c> Change<'c> {
         }
         self.show(tables, (!row.delete_marker).then(|| row.summary(seq)));
         self.finish(tables)
+    }
+
+    /// Gives a version another id, which must be free. Neither id may be null.
+    pub(super) fn rename(
+        &self,
+        tables: &mut Tables<'_, '_>,
+        seq: VersionSeq,
+        mut row: VersionRow,
+        name: VersionName,
+    ) -> Result<(), MetadataError> {
+        let [old, new] =
+            [row.name(seq), name].map(|it| times_key(self.bucket, self.key, it.into()));
+        if let Some(times) = tables.get::<ChangeTimes>(&old)? {
+            tables.remove::<ChangeTimes>(&old);
+            tables.put(&new, &times);
+        }
+        if let Some(old) = row.foreign_version {
+            tables.remove::<AliasRow>(&self.alias_key(old));
+        }
+        row.foreign_version = (name != VersionName::Seq(seq)).then_some(name);
+        if row.foreign_version.is_some() {
+            tables.put(&self.alias_key(name), &AliasRow { version: seq });
+        }
+        tables.put(&self.version_key(seq), &row);
+        Ok(())
     }
 
     /// Removes a version of a rehearsal, whatever its lock and without an event.

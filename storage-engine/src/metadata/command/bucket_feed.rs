@@ -34,6 +34,8 @@ pub enum FeedCommand {
     FollowExactly { key: ObjectKey, version: VersionIdentity, change: RemoteChange },
     /// Gives a version the class that it has at the primary site. In a cluster, it needs level 11.
     SetClass { key: ObjectKey, position: VersionSeq, class: u8 },
+    /// Gives a version the id that it has at the primary site. In a cluster, it needs level 11.
+    SetId { key: ObjectKey, version: VersionIdentity },
 }
 
 /// A change of a reader.
@@ -94,7 +96,7 @@ pub struct NewReplica {
 impl FeedCommand {
     pub(super) fn frees_space(&self) -> bool {
         match self {
-            Self::Configure { .. } | Self::Listen { .. } => false,
+            Self::Configure { .. } | Self::Listen { .. } | Self::SetId { .. } => false,
             Self::Reader { change, .. } => !matches!(
                 change,
                 ReaderChange::Record { .. }

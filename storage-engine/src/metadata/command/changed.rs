@@ -31,7 +31,8 @@ impl Changed {
                 FeedCommand::Configure { .. }
                 | FeedCommand::Follow { .. }
                 | FeedCommand::FollowExactly { .. }
-                | FeedCommand::SetClass { .. } => Self::Data,
+                | FeedCommand::SetClass { .. }
+                | FeedCommand::SetId { .. } => Self::Data,
                 _ => Self::Nothing,
             },
             Command::Lifecycle(

@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::metadata::command::{
-    BucketSetting, ExtendedWrite, ObjectWrite, RestoreVersion, Restored,
+    BucketSetting, ExtendedWrite, FeedCommand, ObjectWrite, RestoreVersion, Restored,
 };
-use crate::model::{ForeignId, LegalHold, LockConfiguration, Versioning};
+use crate::model::{ForeignId, LegalHold, LockConfiguration, VersionIdentity, Versioning};
 
 fn versioned() -> Machine {
     let mut machine = Machine::new();
@@ -29,6 +29,29 @@ fn size_of(machine: &Machine, name: VersionName) -> Option<u64> {
     let (view, key) = (machine.view(), key("a"));
     let at = query::KeyView::new(&view, BUCKET, &settings(&view), &key);
     query::version(at, name).unwrap().map(|(_, row)| row.size)
+}
+
+#[test]
+fn a_replica_takes_its_id_from_a_version_that_only_this_site_has() {
+    let mut machine = versioned();
+    let own = machine.write(&put("a", 1, 1, false));
+    let identity = |machine: &Machine, name| {
+        let (view, key) = (machine.view(), key("a"));
+        let at = query::KeyView::new(&view, BUCKET, &settings(&view), &key);
+        query::version(at, name).unwrap().map(|(seq, row)| row.identity(seq)).unwrap()
+    };
+    let local = identity(&machine, VersionName::Seq(own));
+    let [contested, local_renamed] = local.ids();
+    let [_, renamed] = VersionIdentity { modified: Timestamp::from_millis(9), ..local }.ids();
+    machine.write(&import(renamed.into(), 2, Some(own)));
+
+    let version = VersionIdentity { id: contested, ..identity(&machine, renamed.into()) };
+    let set = Box::new(FeedCommand::SetId { key: key("a"), version });
+    for _ in 0..2 {
+        assert_eq!(machine.apply(&Command::BucketFeed(BUCKET, set.clone())), Outcome::Done);
+        let sizes = [contested, local_renamed, renamed].map(|id| size_of(&machine, id.into()));
+        assert_eq!(sizes, [Some(2), Some(1), None]);
+    }
 }
 
 #[test]
