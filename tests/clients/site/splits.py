@@ -1,6 +1,7 @@
 """What a former primary did before a forced promotion, and histories that dates would get wrong."""
 
 import datetime
+import json
 import unittest
 
 from rot import rot, sound_body
@@ -60,6 +61,9 @@ class Splits(Pair):
         remedy = "enable versioning and object lock at the primary"
         wait("it says what it cannot undo", lambda: remedy in self.b.coffer("site", "status"))
         self.b.coffer("site", "status", "--wait", "--timeout", "1s", code=1)
+        printed = self.b.coffer("site", "verify", "--json", code=1)
+        different = json.JSONDecoder().raw_decode(printed)[0]["settings"]
+        self.assertIn("plain", [it["name"] for it in different])
         migration.set_versioning(self.new, "plain")
         self.new.put_object_lock_configuration(
             Bucket="plain", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"}

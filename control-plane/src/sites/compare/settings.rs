@@ -6,8 +6,6 @@ use std::time::Duration;
 use coffer_access::record::ACCESS_KEY;
 use coffer_access::record::share::SHARE;
 use coffer_access::record::target::TARGET;
-use coffer_storage_engine::attributes::LockConfiguration;
-use coffer_storage_engine::bucket::Versioning;
 use coffer_storage_engine::keys::{KEY_DOCUMENTS, KeyName};
 use coffer_types::{AccountId, BucketName};
 use futures::future::try_join;
@@ -59,26 +57,8 @@ pub(super) struct Setting {
     digest: u128,
     /// Whether a standby keeps it if the primary lacks it.
     stays: bool,
-    bucket: Option<BucketState>,
-}
-
-/// A bucket's token, and those of its settings that cannot be turned off.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-struct BucketState {
-    token: u64,
-    versioning: Versioning,
-    lock: Option<LockConfiguration>,
-}
-
-impl BucketState {
-    /// Whether the engine would leave it as it is when it is given the primary's settings.
-    fn follows(self, primary: Self) -> bool {
-        let is_suspended =
-            (self.versioning, primary.versioning) == (Versioning::Suspended, Versioning::Off);
-        let lock = primary.lock.or(self.lock.and(Some(LockConfiguration::default())));
-        self.lock == lock
-            && (self.lock.is_some() || is_suspended || self.versioning == primary.versioning)
-    }
+    /// The token of a bucket.
+    bucket: Option<u64>,
 }
 
 type Settings = BTreeMap<SettingName, Setting>;
@@ -93,15 +73,7 @@ struct Sides {
 impl Sides {
     fn differs(&self, name: &SettingName) -> bool {
         match (self.here.get(name), self.there.get(name)) {
-            (Some(here), Some(there)) => {
-                let follows =
-                    here.bucket.zip(there.bucket).is_none_or(|(here, there)| match self.primary {
-                        Some(Side::Here) => there.follows(here),
-                        Some(Side::There) => here.follows(there),
-                        None => here == there,
-                    });
-                here.digest != there.digest || !follows
-            }
+            (Some(here), Some(there)) => here.digest != there.digest,
             (Some(here), None) => !here.stays || self.primary == Some(Side::Here),
             (None, Some(there)) => !there.stays || self.primary == Some(Side::There),
             (None, None) => false,
@@ -128,9 +100,8 @@ impl Sides {
         let mut all = BTreeSet::new();
         for (own, other) in [(&self.here, &self.there), (&self.there, &self.here)] {
             for (name, setting) in own {
-                let token_of = |it: &Setting| it.bucket.map(|bucket| bucket.token);
-                let Some(token) = token_of(setting) else { continue };
-                let is_shared = other.get(name).and_then(token_of) == Some(token);
+                let Some(token) = setting.bucket else { continue };
+                let is_shared = other.get(name).and_then(|it| it.bucket) == Some(token);
                 if is_shared || (self.primary.is_none() && !setting.stays) {
                     all.extend(BucketName::parse(&name.name).map(|name| Bucket { name, token }));
                 }
@@ -259,18 +230,16 @@ fn named(kind: &str, name: &str) -> SettingName {
 
 fn comparable_bucket(json: &str, stays: bool) -> Result<Setting> {
     let copy: BucketCopy = serde_json::from_str(json).or(Err(SiteError::Malformed))?;
-    let state = BucketState { token: copy.token, versioning: copy.versioning, lock: copy.lock };
-    let rest = BucketCopy { versioning: Versioning::Off, lock: None, ..copy };
-    Ok(Setting { digest: short_digest(&rest), stays, bucket: Some(state) })
+    Ok(Setting { digest: short_digest(&copy), stays, bucket: Some(copy.token) })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn bucket(token: u64, versioning: Versioning, stays: bool) -> Settings {
-        let bucket = Some(BucketState { token, versioning, lock: None });
-        [(named(BUCKET_KIND, "data"), Setting { digest: token.into(), stays, bucket })].into()
+    fn bucket(token: u64, stays: bool) -> Settings {
+        let setting = Setting { digest: token.into(), stays, bucket: Some(token) };
+        [(named(BUCKET_KIND, "data"), setting)].into()
     }
 
     /// Whether the bucket differs, and how many buckets have their versions compared.
@@ -280,20 +249,11 @@ mod tests {
     }
 
     #[test]
-    fn a_standby_need_not_undo_what_cannot_be_undone() {
-        let off = bucket(1, Versioning::Off, false);
-        let suspended = bucket(1, Versioning::Suspended, false);
-        assert_eq!(compare(&off, &suspended, Some(Side::Here)), (false, 1));
-        assert_eq!(compare(&off, &suspended, Some(Side::There)), (true, 1));
-        assert_eq!(compare(&off, &suspended, None), (true, 1));
-    }
-
-    #[test]
     fn kept_buckets_do_not_count_and_other_tokens_are_other_buckets() {
-        let (none, kept) = (Settings::new(), bucket(1, Versioning::Off, true));
+        let (none, kept) = (Settings::new(), bucket(1, true));
         assert_eq!(compare(&none, &kept, Some(Side::Here)), (false, 0));
         assert_eq!(compare(&none, &kept, None), (false, 0));
-        let [first, second] = [1, 2].map(|token| bucket(token, Versioning::Off, false));
+        let [first, second] = [1, 2].map(|token| bucket(token, false));
         assert_eq!(compare(&first, &kept, Some(Side::Here)), (false, 1));
         assert_eq!(compare(&first, &second, None), (true, 2));
     }
