@@ -147,6 +147,10 @@ impl Deliveries {
         if std::mem::take(is_first) {
             lock(&self.tests).inherited = readers.keys().copied().collect();
         }
+        let to_standby = readers.iter().filter(|(_, it)| it.reader.destination.is_standby());
+        let mut activities =
+            to_standby.filter_map(|(id, _)| lock(&self.activities).get(id).cloned());
+        self.sites.note_delivery(activities.find_map(|it| lock(&it.recent).error.clone()));
         // Reading a target decrypts it, and many buckets can have the same one.
         let (mut targets, is_superseded) = (BTreeMap::new(), self.sites.is_superseded());
         for (id, reader) in readers {

@@ -7,7 +7,7 @@ mod put_back;
 mod status;
 mod verify;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coffer_access::action::ManageSite;
@@ -38,6 +38,8 @@ pub struct SiteService {
     marks: Arc<MarkRequests>,
     verifications: Arc<verify::Verifications>,
     put_backs: Arc<put_back::PutBacks>,
+    /// Why the standby takes no objects of some bucket.
+    delivery_error: Arc<Mutex<Option<String>>>,
 }
 
 /// The numbers of the last request for a mark, and of the last one whose mark the standby has.
@@ -50,8 +52,8 @@ struct MarkRequests {
 impl SiteService {
     /// Sends nothing before [`Self::run`].
     pub fn new(sites: Sites, world: World) -> Self {
-        let (marks, verifications, put_backs) = Default::default();
-        Self { sites, world, marks, verifications, put_backs }
+        let (marks, verifications, put_backs, delivery_error) = Default::default();
+        Self { sites, world, marks, verifications, put_backs, delivery_error }
     }
 
     /// Makes the store at `target` the standby, which reaches this one at `url`.

@@ -10,6 +10,7 @@ use coffer_mgmt_api::{
 use coffer_types::Timestamp;
 
 use super::SiteService;
+use crate::sync::lock;
 
 const FAILURES_SHOWN: usize = 100;
 /// A restart of the other site raises no alert.
@@ -82,6 +83,11 @@ impl SiteService {
             kept: kept.map(|it| KeptBucket { name: it.name, bytes: it.bytes }).collect(),
             not_replicated: NOT_REPLICATED.map(str::to_owned).into(),
         })
+    }
+
+    /// Records why objects cannot be sent at present, so that a backlog is shown with its cause.
+    pub(crate) fn note_delivery(&self, error: Option<String>) {
+        *lock(&self.delivery_error) = error;
     }
 
     /// The pair, if there is one and this node is the leader.
@@ -176,12 +182,15 @@ impl SiteService {
         let known = |time: Timestamp| Some(time).filter(|it| *it != Timestamp::default());
         let is_conflict =
             observed.relation == Relation::Conflict || site.role == SiteRole::Diverged;
+        // An error of the rounds is the cause, if there is one.
+        let is_sending = site.role.leads() && observed.error.is_none() && progress.backlog > 0;
+        let delivery_error = lock(&self.delivery_error).clone().filter(|_| is_sending);
         SitePair {
             this: member(&site.url, Some(site.role), observed.error.clone()),
             other: member(
                 &site.peer.url,
                 peer.map(|it| it.standing.role),
-                peer.and_then(|it| it.error.clone()),
+                peer.and_then(|it| it.error.clone()).or(delivery_error),
             ),
             last_contact: observed.last_contact,
             replicated_until: progress

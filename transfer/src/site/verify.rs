@@ -89,7 +89,8 @@ impl SiteService {
             loop {
                 self.run_required().await;
                 self.run_requested().await;
-                self.world.runtime.sleep(INTERVAL).await;
+                let is_unpaired = matches!(self.sites.site(), Ok(None));
+                self.world.runtime.sleep(if is_unpaired { RETRY_MIN } else { INTERVAL }).await;
             }
         })
     }
