@@ -4,6 +4,9 @@
 //! one line of JSON for everything that was moved or will be replaced. A version is removed from its
 //! bucket only after its copy and its line are durable. The old values of settings may be secrets, so
 //! they are sealed documents.
+//!
+//! A named key encrypts only in its account's buckets, so the copies of another account's SSE-KMS
+//! versions go into a *key bucket* of that account. It has no lists, which could write to all accounts.
 
 mod aside;
 pub(super) mod content;
@@ -13,6 +16,7 @@ pub(super) mod names;
 mod rejoin;
 pub(super) mod settings;
 
+use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::Arc;
 
@@ -31,12 +35,12 @@ use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
     ObjectError, ReadCondition, ReadOptions, VersionId, VersionInfo, WriteCondition, WriteOptions,
 };
-use coffer_types::{BucketName, ObjectKey};
+use coffer_types::{AccountId, BucketName, ObjectKey};
 use serde::Serialize;
 use serde_json::json;
 
 use super::protocol::{self, digest_of};
-use super::{Result, Site, Sites};
+use super::{Result, Site, SiteError, Sites};
 use crate::reports::writer::WholeBody;
 
 const PREFIX: &str = "coffer-kept-";
@@ -48,7 +52,7 @@ pub(super) const LISTS: &str = "lists/";
 pub struct KeptBucket {
     /// Its name.
     pub name: BucketName,
-    /// The bytes in it.
+    /// The bytes in it, and in its key buckets.
     pub bytes: u64,
 }
 
@@ -77,6 +81,16 @@ fn name_beside(site: &Site, other_store: &str, epoch: u64) -> BucketName {
     let seed = format!("{} {other_store} {epoch}", site.secret());
     let name = format!("{PREFIX}{epoch}-{:.12}", digest_of(seed.as_bytes()));
     BucketName::parse(&name).expect("letters, digits and hyphens, and short")
+}
+
+/// The name of an account's key bucket. It does not reveal that of the kept bucket.
+pub(super) fn key_bucket_name(kept: &BucketName, owner: AccountId) -> BucketName {
+    let name = key_bucket_text(kept, &owner.to_string()[..16]);
+    BucketName::parse(&name).expect("letters, digits and hyphens, and short")
+}
+
+fn key_bucket_text(kept: &BucketName, short_id: &str) -> String {
+    format!("{PREFIX}{:.12}-{short_id}", digest_of(format!("{kept} {short_id}").as_bytes()))
 }
 
 /// Copies a version with its tags, and returns the id of the copy. That does not depend on a named
@@ -150,13 +164,32 @@ impl Sites {
         let list =
             coffer_storage_engine::bucket::ListBuckets { owner, prefix, after: None, limit: 100 };
         let kept = |BucketInfo { name, .. }| {
-            Ok(KeptBucket { bytes: self.engine.bucket_stats(&name)?.bytes, name })
+            let mut bytes = self.engine.bucket_stats(&name)?.bytes;
+            for info in self.key_buckets(&name)? {
+                bytes += self.engine.bucket_stats(&info.name)?.bytes;
+            }
+            Ok(KeptBucket { name, bytes })
         };
         self.engine.list_buckets(&list)?.buckets.into_iter().map(kept).collect()
     }
 
-    /// Whether one of the two sites has chosen this name for a kept bucket.
+    /// The key buckets that belong to a kept bucket.
+    pub(super) fn key_buckets(&self, kept: &BucketName) -> Result<Vec<BucketInfo>> {
+        let mut all = self.buckets()?;
+        all.retain(|it| it.name == key_bucket_name(kept, it.owner));
+        Ok(all)
+    }
+
+    /// Whether this is the name of a kept bucket, or of a key bucket of one in [`Site::kept`].
     pub(super) fn is_kept_name(&self, site: &Site, name: &BucketName) -> bool {
+        let short_id = name.as_str().rsplit('-').next().unwrap_or_default();
+        let mut kept = site.kept.iter().filter(|it| self.is_chosen_name(site, it));
+        self.is_chosen_name(site, name)
+            || kept.any(|it| key_bucket_text(it, short_id) == name.as_str())
+    }
+
+    /// Whether one of the two sites has chosen this name for a kept bucket.
+    pub(super) fn is_chosen_name(&self, site: &Site, name: &BucketName) -> bool {
         let epoch = name.as_str().strip_prefix(PREFIX).and_then(|rest| rest.split_once('-'));
         epoch.and_then(|(epoch, _)| epoch.parse::<u64>().ok()).is_some_and(|epoch| {
             [bucket_name(site, epoch), name_beside(site, &self.store_id(), epoch)].contains(name)
@@ -180,7 +213,7 @@ impl Sites {
         for KeptBucket { name, .. } in self.kept_buckets()? {
             let info = self.engine.bucket(&name)?;
             let is_own = info.created <= site.since || site.kept.contains(&name);
-            if is_own && self.is_kept_name(site, &name) && !self.is_vouched_for(&info)? {
+            if is_own && self.is_chosen_name(site, &name) && !self.is_vouched_for(&info)? {
                 puts.extend([followed(&name), voucher(&info)].map(flag));
             }
         }
@@ -200,6 +233,21 @@ impl Sites {
         self.change(None, next).await.map(drop)
     }
 
+    /// Adds the kept bucket of this epoch to [`Site::kept`], with the key buckets that the objects of
+    /// these buckets may need. Returns whether any was missing. It takes the lock of the changes.
+    async fn reserve_names(&self, site: &Site, buckets: &[BucketInfo]) -> Result<bool> {
+        let kept = bucket_name(site, site.epoch);
+        let others = buckets.iter().filter(|it| it.owner != self.root());
+        let mut names: BTreeSet<_> = others.map(|it| key_bucket_name(&kept, it.owner)).collect();
+        names.insert(kept);
+        let _changes = self.changes.lock().await;
+        self.check_unchanged(site)?;
+        for name in &names {
+            self.set_kept(name, true).await?;
+        }
+        Ok(names.iter().any(|it| !site.kept.contains(it)))
+    }
+
     /// Whether a bucket has the rules that [`Self::close_bucket`] gives.
     pub(super) fn is_closed(&self, info: &BucketInfo) -> bool {
         let rules = self.store.access.rules_of(info.id);
@@ -216,19 +264,25 @@ impl Sites {
         self.reload()
     }
 
-    /// That of this epoch, whose name must be in [`Site::kept`].
-    async fn kept_bucket(&self, site: &Site) -> Result<BucketRef> {
-        let name = bucket_name(site, site.epoch);
+    /// That of this epoch for root, and otherwise the account's key bucket. Its name must be in
+    /// [`Site::kept`].
+    async fn kept_bucket(&self, site: &Site, owner: AccountId) -> Result<BucketRef> {
+        let (kept, is_root) = (bucket_name(site, site.epoch), owner == self.root());
+        let name = if is_root { kept } else { key_bucket_name(&kept, owner) };
         let info = match self.engine.bucket(&name) {
             Err(BucketError::NotFound(_)) => {
-                let create =
-                    CreateBucket { name, owner: self.root(), location: None, object_lock: false };
+                let create = CreateBucket { name, owner, location: None, object_lock: false };
                 let info = self.engine.urgent().create_bucket(create).await?;
-                self.put_in_batches(vec![flag(voucher(&info))]).await?;
+                if is_root {
+                    self.put_in_batches(vec![flag(voucher(&info))]).await?;
+                }
                 info
             }
             other => other?,
         };
+        if info.owner != owner {
+            return Err(SiteError::Rejected(format!("{} belongs to another account", info.name)));
+        }
         let bucket = BucketRef::from(&info);
         if info.versioning != Versioning::Enabled {
             // It gets objects of all accounts, without the policies that have protected them.
@@ -249,7 +303,7 @@ impl Sites {
         }
         let key = format!("{LISTS}{:.16}.jsonl", digest_of(&bytes));
         let key = ObjectKey::parse(key).expect("it is short");
-        self.write_object(self.kept_bucket(site).await?, key, bytes).await
+        self.write_object(self.kept_bucket(site, self.root()).await?, key, bytes).await
     }
 
     /// Writes a small object, also to a full drive.

@@ -40,7 +40,13 @@ enum Step {
     /// [`Sites::lists`].
     Lists { kept: BucketName },
     /// [`Sites::read_piece`].
-    Read { kept: BucketName, key: ObjectKey, version: Option<VersionId>, offset: u64 },
+    Read {
+        kept: BucketName,
+        kept_in: Option<BucketName>,
+        key: ObjectKey,
+        version: Option<VersionId>,
+        offset: u64,
+    },
     /// [`Sites::open_copy`].
     Open { kept: BucketName, line: Box<Line> },
     /// [`Sites::write_object`] for the numbers of a list's lines that were put back.
@@ -99,12 +105,13 @@ impl Sites {
         match step {
             Step::Buckets => return Ok(answer(&self.own_kept(site)?)),
             Step::Lists { kept } => return Ok(answer(&self.lists(self.kept(site, &kept)?).await?)),
-            Step::Read { kept, key, version, offset } => {
-                let bucket = self.kept(site, &kept)?;
+            Step::Read { kept, kept_in, key, version, offset } => {
+                let bucket = self.kept_or_key_bucket(site, &kept, kept_in.as_ref())?;
                 return Ok(answer(&self.read_piece(&bucket, &key, version, offset).await?));
             }
             Step::Open { kept, line } => {
-                return Ok(answer(&self.open_copy(&self.kept(site, &kept)?, &line).await?));
+                let bucket = self.kept_or_key_bucket(site, &kept, line.kept_in.as_ref())?;
+                return Ok(answer(&self.open_copy(&bucket, &line).await?));
             }
             Step::Settings { after } => return Ok(answer(&self.saved_after(&after)?)),
             Step::HasDeleted { section, name, token } => {

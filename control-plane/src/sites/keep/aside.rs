@@ -71,10 +71,7 @@ impl Sites {
             }
             return Ok(locked);
         }
-        let changes = self.changes.lock().await;
-        self.check_unchanged(site)?;
-        self.set_kept(&super::bucket_name(site, site.epoch), true).await?;
-        drop(changes);
+        self.reserve_names(site, std::slice::from_ref(bucket)).await?;
         let mut batch = Batch::new(self, site, bucket);
         batch.move_all(versions).await?;
         Ok(batch.locked)
@@ -194,7 +191,14 @@ impl<'a> Batch<'a> {
             ObjectKey::parse(format!("objects/{bucket}/{}", info.key.as_str())).or_else(|_| {
                 ObjectKey::parse(format!("objects/{bucket}/{}", digest_of(info.key.as_bytes())))
             });
-        let (key, to) = (key.expect("a digest is short"), self.sites.kept_bucket(self.site).await?);
+        let (key, root) = (key.expect("a digest is short"), self.sites.root());
+        // Also for a key bucket, which is found and discarded through this one.
+        let mut to = self.sites.kept_bucket(self.site, root).await?;
+        let needs_key_bucket =
+            self.bucket.owner != root && matches!(info.encryption, Some(EncryptionInfo::Named(_)));
+        if needs_key_bucket {
+            to = self.sites.kept_bucket(self.site, self.bucket.owner).await?;
+        }
         let copied = self.copy_to(info, &to, key.clone()).await;
         jobs::progress();
         if engine.find_replica(&bucket, &info.key, &VersionIdentity::of(info))?.is_none() {
@@ -203,6 +207,7 @@ impl<'a> Batch<'a> {
         match copied {
             Ok((id, content)) => Ok(Some(Line {
                 kept_as: Some(key),
+                kept_in: needs_key_bucket.then(|| to.name().clone()),
                 kept_version_id: id.map(|id| id.to_string()),
                 content: Some(content),
                 ..line(Change::Version)
@@ -247,13 +252,8 @@ impl<'a> Batch<'a> {
         let (engine, from) = (&self.sites.engine, BucketRef::from(self.bucket));
         let original = content::head(engine, &from, &info.key, Some(info.version)).await?;
         let original = Content::of(&original);
-        let keeps_key = match info.encryption {
-            Some(EncryptionInfo::Customer) => true,
-            // So that disabling the key covers the copy. A bucket can use only its own account's keys.
-            Some(EncryptionInfo::Named(_)) => self.bucket.owner == self.sites.root(),
-            Some(EncryptionInfo::Managed) | None => false,
-        };
-        if !keeps_key {
+        // Other copies stay under their key, so that disabling or deleting it covers them.
+        if matches!(info.encryption, Some(EncryptionInfo::Managed) | None) {
             return Ok((super::copy(engine, &from, info, to, key).await?, original));
         }
         let mut identity = VersionIdentity::of(info);

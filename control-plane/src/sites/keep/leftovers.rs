@@ -48,11 +48,11 @@ impl Sites {
         Ok(self.leftovers()?.iter().any(|(_, it)| it.bucket == *bucket))
     }
 
-    /// The names of the documents of the named keys that leftovers are encrypted with, and of root's
+    /// The names of the documents of the named keys that leftovers are encrypted with, and of the
     /// keys that wait to be put back, which kept copies may need.
     pub(in crate::sites) fn keys_of_leftovers(&self) -> Result<BTreeSet<String>> {
-        let (mut saved, of_root) = (self.saved_settings()?, format!("{}/", self.root()));
-        saved.retain(|it| it.section == KEY_DOCUMENTS.name() && it.name.starts_with(&of_root));
+        let mut saved = self.saved_settings()?;
+        saved.retain(|it| it.section == KEY_DOCUMENTS.name());
         let mut names: BTreeSet<_> = saved.into_iter().map(|it| it.name).collect();
         for (_, Leftover { bucket, key, version, .. }) in self.leftovers()? {
             if let Some((bucket, info)) = self.find_version(&bucket, &key, &version)?

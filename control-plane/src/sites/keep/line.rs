@@ -40,6 +40,9 @@ pub(crate) struct Line {
     /// The key of its copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kept_as: Option<ObjectKey>,
+    /// The key bucket with its copy, unless that is beside the list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) kept_in: Option<BucketName>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) attributes: Option<SharedAttributes>,
     /// Those that the other site had received.
@@ -109,6 +112,7 @@ impl Line {
             size: None,
             etag: Some(version.etag.clone()),
             kept_as: None,
+            kept_in: None,
             attributes: None,
             sent_attributes: None,
             kept_version_id: None,

@@ -33,6 +33,10 @@ impl Sites {
         self.forget_earlier_leftovers(site).await?;
         let mut buckets = self.buckets()?;
         buckets.retain(|it| !site.kept.contains(&it.name));
+        if self.reserve_names(site, &buckets).await? {
+            // The role does not advance from an outdated record, so the next round does the work.
+            return Ok(());
+        }
         for info in &buckets {
             self.check_unchanged(site)?;
             let feed = self.engine.bucket_feed(&info.into())?;

@@ -62,15 +62,32 @@ impl Sites {
         let is_own = match site {
             None => is_vouched_for,
             Some(site) if site.role.leads() => {
-                is_vouched_for || (info.created <= site.since && self.is_kept_name(site, name))
+                is_vouched_for || (info.created <= site.since && self.is_chosen_name(site, name))
             }
             // The others are copies of the primary's.
-            Some(site) => site.kept.contains(name) && self.is_kept_name(site, name),
+            Some(site) => site.kept.contains(name) && self.is_chosen_name(site, name),
         };
         if is_own && info.owner == self.root() {
             return Ok(BucketRef::from(&info));
         }
         Err(SiteError::Rejected(format!("{name} is not a kept bucket")))
+    }
+
+    /// The same, or its key bucket with the name `kept_in`.
+    pub(super) fn kept_or_key_bucket(
+        &self,
+        site: Option<&Site>,
+        kept: &BucketName,
+        kept_in: Option<&BucketName>,
+    ) -> Result<BucketRef> {
+        let bucket = self.kept(site, kept)?;
+        let Some(name) = kept_in else { return Ok(bucket) };
+        let info = self.engine.bucket(name)?;
+        // Its account may have deleted it, and another may have taken the name.
+        if *name != keep::key_bucket_name(kept, info.owner) {
+            return Err(SiteError::Rejected(format!("{name} belongs to another account")));
+        }
+        Ok(BucketRef::from(&info))
     }
 
     /// Fails if this site has another role than it had, or has been paired since.
@@ -170,12 +187,16 @@ impl Sites {
         Ok(page)
     }
 
-    /// Deletes a kept bucket with its saved settings, and the spared buckets that no lock holds any more.
+    /// Deletes a kept bucket with its key buckets and its saved settings, and the spared buckets that no
+    /// lock holds any more.
     pub(super) async fn discard(&self, site: Option<&Site>, kept: &BucketName) -> Result<()> {
         let _changes = self.changes.lock().await;
         self.check_role(site)?;
         // A copy of the primary's bucket goes when the standby follows.
         if self.kept(site, kept).is_ok() {
+            for info in self.key_buckets(kept)? {
+                self.remove_bucket(&info, false).await?;
+            }
             let info = self.engine.bucket(kept)?;
             if self.remove_bucket(&info, false).await? {
                 let names = [keep::voucher(&info), keep::followed(kept)];

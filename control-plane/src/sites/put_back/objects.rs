@@ -323,7 +323,7 @@ impl Run<'_> {
         let is_marker = line.key.as_str().ends_with(REPOSITORY_MARKER);
         let before = is_marker.then(|| sites.in_effect(bucket)).transpose()?;
         let import = self.import(bucket, line, &content, identity, &history);
-        let pieces = self.pieces(kept, key, version, piece);
+        let pieces = self.pieces(kept, line, key, version, piece);
         content.store(import, sealed.as_ref(), pieces).await?;
         if let Some(before) = before {
             // A repository whose marker is a replica would be read-only.
@@ -457,6 +457,7 @@ impl Run<'_> {
     fn pieces<'b>(
         &'b self,
         kept: &'b Kept,
+        line: &'b Line,
         key: &'b ObjectKey,
         version: VersionId,
         first: String,
@@ -466,7 +467,9 @@ impl Run<'_> {
                 Some(text) => text,
                 None => {
                     let (name, version) = (kept.name.clone(), Some(version));
-                    let step = Step::Read { kept: name, key: key.clone(), version, offset };
+                    let kept_in = line.kept_in.clone();
+                    let step =
+                        Step::Read { kept: name, kept_in, key: key.clone(), version, offset };
                     self.ask::<String>(kept.holder, step).await?
                 }
             };

@@ -365,7 +365,8 @@ impl Run<'_> {
         let mut bytes = Vec::new();
         loop {
             let (name, offset) = (kept.name.clone(), bytes.len() as u64);
-            let step = Step::Read { kept: name, key: key.clone(), version: None, offset };
+            let step =
+                Step::Read { kept: name, kept_in: None, key: key.clone(), version: None, offset };
             let piece = from_text(&self.ask::<String>(kept.holder, step).await?)?;
             bytes.extend_from_slice(&piece);
             if piece.len() < PIECE {

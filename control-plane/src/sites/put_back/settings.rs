@@ -185,7 +185,7 @@ impl Run<'_> {
     /// The site that has saved a setting has removed it when it followed, so only the other can tell.
     async fn was_deleted(&self, holder: Holder, saved: &Saved, token: u64) -> Result<bool> {
         let kept = BucketName::parse(&saved.kept).or(Err(SiteError::Malformed))?;
-        let is_of_pair = self.site.as_ref().is_some_and(|it| self.sites.is_kept_name(it, &kept));
+        let is_of_pair = self.site.as_ref().is_some_and(|it| self.sites.is_chosen_name(it, &kept));
         if holder == Holder::Primary && !(is_of_pair && self.peer.is_some()) {
             // That site is lost. If it ever had the setting, it lacked it because it had deleted it.
             let names = self.names.get(&saved.kept).unwrap_or(&NO_NAMES);
