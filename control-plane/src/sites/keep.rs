@@ -271,6 +271,7 @@ impl Sites {
         let name = if is_root { kept } else { key_bucket_name(&kept, owner) };
         let info = match self.engine.bucket(&name) {
             Err(BucketError::NotFound(_)) => {
+                self.remove_receipts().await?;
                 let create = CreateBucket { name, owner, location: None, object_lock: false };
                 let info = self.engine.urgent().create_bucket(create).await?;
                 if is_root {

@@ -4,10 +4,12 @@
 //!
 //! Nothing is overwritten or hidden that the primary has written since the histories forked. The kept
 //! bucket records below `done/` which lines were put back, so that what is deleted afterwards stays so.
+//! The other site has receipts for the same purpose.
 
 mod holder;
 mod objects;
 mod packages;
+mod receipts;
 mod rights;
 mod run;
 mod settings;
@@ -21,6 +23,7 @@ use coffer_types::{BucketName, ObjectKey};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use self::run::Digest;
 pub use self::run::{Item, Tally, Task};
 use super::keep::line::Line;
 use super::protocol::{self, Call, Peer, Report};
@@ -53,8 +56,10 @@ enum Step {
     Done { kept: BucketName, key: ObjectKey, lines: BTreeSet<usize> },
     /// [`Sites::release`].
     Release { versions: Vec<(BucketName, ObjectKey, VersionIdentity)> },
-    /// [`Sites::saved_after`].
-    Settings { after: String },
+    /// [`Sites::store_receipts`].
+    Receipts { receipts: Vec<Digest> },
+    /// [`Sites::documents_after`].
+    Documents { prefix: String, after: String },
     /// [`Sites::forget_settings`].
     Forget { ids: Vec<String> },
     /// [`Sites::discard`].
@@ -113,7 +118,9 @@ impl Sites {
                 let bucket = self.kept_or_key_bucket(site, &kept, line.kept_in.as_ref())?;
                 return Ok(answer(&self.open_copy(&bucket, &line).await?));
             }
-            Step::Settings { after } => return Ok(answer(&self.saved_after(&after)?)),
+            Step::Documents { prefix, after } => {
+                return Ok(answer(&self.documents_after(&prefix, &after)?));
+            }
             Step::HasDeleted { section, name, token } => {
                 return Ok(answer(&self.has_deleted(&section, &name, token)?));
             }
@@ -128,6 +135,7 @@ impl Sites {
                 self.write_object(self.kept(site, &kept)?, key, protocol::encode(&lines)).await?;
             }
             Step::Release { versions } => self.release(versions).await?,
+            Step::Receipts { receipts } => self.store_receipts(&receipts).await?,
             Step::Forget { ids } => {
                 let _changes = self.changes.lock().await;
                 self.forget_settings(&ids).await?;

@@ -59,6 +59,9 @@ pub(crate) struct Line {
     /// The other site's ACL and this one's, if the other site is known not to have changed its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) acl: Option<[Option<Vec<u8>>; 2]>,
+    /// Tells the write from a later one of the same version, or of the same ACL, at this site.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) position: Option<u64>,
     /// Why it is unreadable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reason: Option<String>,
@@ -119,13 +122,14 @@ impl Line {
             content: None,
             place: None,
             acl: None,
+            position: None,
             reason: None,
         }
     }
 
     pub(crate) fn of(change: Change, bucket: &BucketName, info: &VersionInfo) -> Self {
         let line = Self::new(change, bucket, &info.key, &VersionIdentity::of(info));
-        Self { size: Some(info.size), ..line }
+        Self { size: Some(info.size), position: Some(info.position.0), ..line }
     }
 
     pub(crate) fn identity(&self) -> Option<VersionIdentity> {

@@ -149,6 +149,7 @@ impl Sites {
                     theirs = Some(self.unsent_at_winner(peer, bucket.name()).await?);
                 }
                 let mut line = Line::of(Change::Acl, bucket.name(), &info);
+                line.position = Some(event.position);
                 if theirs.as_ref().is_some_and(|it| it.has_same_acl(key, version.modified)) {
                     let before = winner::acl(peer, bucket.name(), key, version).await?;
                     line.acl = Some([before, info.attributes.and_then(|it| it.access)]);

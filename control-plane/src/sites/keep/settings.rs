@@ -11,7 +11,6 @@ use coffer_access::record::{ACCESS_KEY, SIGNING_KEY};
 use coffer_storage_engine::documents::DocumentKind;
 use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::{BucketName, Timestamp};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 use zeroize::Zeroizing;
 
@@ -19,10 +18,9 @@ use crate::sites::protocol::{Sections, from_text, to_text};
 use crate::sites::snapshot::{BUCKET, BUCKETS, SETTINGS, copied, is_for_standby, kinds};
 use crate::sites::{Result, Site, Sites};
 
-pub(super) const PREFIX: &str = "settings/";
+pub(crate) const PREFIX: &str = "settings/";
 
 /// A setting that only one site had.
-#[derive(Serialize, Deserialize)]
 pub(crate) struct Saved {
     /// The name of its document.
     pub(crate) id: String,
@@ -32,6 +30,16 @@ pub(crate) struct Saved {
     pub(crate) name: String,
     /// In base64.
     pub(crate) value: String,
+}
+
+impl Saved {
+    /// `None` for other documents.
+    pub(crate) fn new(id: String, value: String) -> Option<Self> {
+        let (kept, rest) = id.strip_prefix(PREFIX)?.split_once('/')?;
+        let (section, name) = rest.split_once('/')?;
+        let [kept, section, name] = [kept, section, name].map(str::to_owned);
+        Some(Self { id, kept, section, name, value })
+    }
 }
 
 /// The kind of a section whose documents can be put back. A signing key would make temporary
@@ -121,15 +129,9 @@ impl Sites {
 
     /// In the order of their ids.
     pub(in crate::sites) fn saved_settings(&self) -> Result<Vec<Saved>> {
-        let documents = self.engine.documents(SITE_KEPT)?;
-        let saved = documents.iter().filter_map(|document| {
-            let (kept, rest) = document.name.strip_prefix(PREFIX)?.split_once('/')?;
-            let (section, name) = rest.split_once('/')?;
-            let [kept, section, name] = [kept, section, name].map(str::to_owned);
-            let (id, value) = (document.name.clone(), to_text(&document.bytes));
-            Some(Saved { id, kept, section, name, value })
-        });
-        Ok(saved.collect())
+        let mut all = self.engine.documents(SITE_KEPT)?;
+        all.retain(|it| it.name.starts_with(PREFIX));
+        Ok(all.into_iter().filter_map(|it| Saved::new(it.name, to_text(&it.bytes))).collect())
     }
 
     /// Removes the saved settings with these ids, and those of kept buckets that no longer exist.

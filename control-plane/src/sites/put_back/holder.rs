@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::sites::keep::content::{self, Content};
 use crate::sites::keep::line::Line;
-use crate::sites::keep::settings::Saved;
 use crate::sites::keep::{self, LISTS};
 use crate::sites::protocol::to_text;
 use crate::sites::{Result, Site, SiteError, Sites};
@@ -176,15 +175,20 @@ impl Sites {
         Ok(Opened { version, content, sealed, piece })
     }
 
-    /// A page of the saved settings.
-    pub(super) fn saved_after(&self, after: &str) -> Result<Vec<Saved>> {
-        let (mut page, mut bytes) = (self.saved_settings()?, 0);
+    /// A page of the saved settings or the receipts: the name of each document, and its bytes in base64.
+    pub(super) fn documents_after(
+        &self,
+        prefix: &str,
+        after: &str,
+    ) -> Result<Vec<(String, String)>> {
+        let (mut page, mut bytes) = (self.engine.documents(SITE_KEPT)?, 0);
         page.retain(|it| {
-            let is_wanted = it.id.as_str() > after && bytes < PIECE;
-            bytes += if is_wanted { it.value.len() + 2 * it.id.len() } else { 0 };
+            let is_wanted =
+                it.name.starts_with(prefix) && it.name.as_str() > after && bytes < PIECE;
+            bytes += if is_wanted { it.bytes.len() + it.name.len() } else { 0 };
             is_wanted
         });
-        Ok(page)
+        Ok(page.into_iter().map(|it| (it.name, to_text(&it.bytes))).collect())
     }
 
     /// Deletes a kept bucket with its key buckets and its saved settings, and the spared buckets that no

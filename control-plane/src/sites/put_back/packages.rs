@@ -44,7 +44,10 @@ impl Run<'_> {
             for (number, text) in lines_of(&list).into_iter().enumerate() {
                 let Ok(line) = serde_json::from_slice::<Line>(text) else { continue };
                 let Some(repository) = self.repository_of(&line) else { continue };
-                if line.change == Change::Locked || done.contains(&number) {
+                if line.change == Change::Locked
+                    || done.contains(&number)
+                    || self.has_receipt(kept.holder, &line)
+                {
                     continue;
                 }
                 let outcome = self.change(kept, &line).await;

@@ -14,12 +14,12 @@ use coffer_storage_engine::documents::PutDocument;
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::{BucketName, ObjectKey, Timestamp};
 use futures::future::BoxFuture;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use super::holder::PIECE;
 use super::packages::left_whole;
-use super::{NOT_YET, Step, ask, decode};
+use super::{Step, ask, decode, receipts};
 use crate::sites::keep::line::{Change, Line};
 use crate::sites::keep::names::Names;
 use crate::sites::protocol::{self, Call, Peer, from_text};
@@ -100,10 +100,16 @@ pub(super) fn left(reason: &str) -> Outcome {
 }
 
 /// One of the two sites.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Holder {
     Primary,
     Standby,
+}
+
+impl Holder {
+    pub(super) fn other(self) -> Self {
+        if self == Self::Primary { Self::Standby } else { Self::Primary }
+    }
 }
 
 /// A kept bucket, and where it is read.
@@ -136,7 +142,9 @@ pub(super) struct Run<'a> {
     /// The sections and names of the settings that this pass has added, or would have.
     pub(super) added: BTreeSet<(String, String)>,
     /// The [fingerprints](fingerprint) of all kept versions, and of the null versions that those replaced.
-    pub(super) listed: BTreeSet<[u8; 16]>,
+    pub(super) listed: BTreeSet<Digest>,
+    /// Those of earlier passes, with the site that has kept the change.
+    pub(super) receipts: BTreeSet<(Holder, Digest)>,
     /// Those that were saved with the settings, by kept bucket.
     pub(super) names: BTreeMap<String, Names>,
     /// The primary's, once the settings are put back.
@@ -145,10 +153,15 @@ pub(super) struct Run<'a> {
     pub(super) left_repositories: BTreeSet<String>,
 }
 
+pub(super) type Digest = [u8; 16];
+
+pub(super) fn digest(value: &impl Serialize) -> Digest {
+    *blake3::hash(&protocol::encode(value)).as_bytes().first_chunk().expect("a digest is longer")
+}
+
 /// Stands for a version in less memory.
-pub(super) fn fingerprint(line: &Line, modified: Timestamp) -> [u8; 16] {
-    let digest = blake3::hash(&protocol::encode(&(&line.bucket, &line.key, modified)));
-    *digest.as_bytes().first_chunk().expect("a digest is longer")
+pub(super) fn fingerprint(line: &Line, modified: Timestamp) -> Digest {
+    digest(&(&line.bucket, &line.key, modified))
 }
 
 /// The key of the numbers of a list's lines that were put back.
@@ -220,6 +233,7 @@ impl Sites {
                 planned: Vec::new(),
                 added: BTreeSet::new(),
                 listed: BTreeSet::new(),
+                receipts: BTreeSet::new(),
                 names: BTreeMap::new(),
                 directory: self.store.access.snapshot(),
                 left_repositories: BTreeSet::new(),
@@ -229,6 +243,7 @@ impl Sites {
                 return run.discard(&kept, names).await;
             }
             run.report_kept(&kept)?;
+            run.read_receipts().await?;
             run.settings(&kept).await?;
             let mut lists = Vec::new();
             for kept in &kept {
@@ -308,7 +323,7 @@ impl Run<'_> {
             let may_wait = attempts < STANDBY_ATTEMPTS
                 && matches!(role, SiteRole::Standby | SiteRole::Rejoining | SiteRole::Discarding);
             match self.ask::<Vec<BucketName>>(Holder::Standby, Step::Buckets).await {
-                Err(error) if may_wait && error.to_string().contains(NOT_YET) => {}
+                Err(_) if may_wait => {}
                 other => return other,
             }
             self.sites.changes.world.runtime.sleep(STANDBY_PAUSE).await;
@@ -360,6 +375,24 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// All pages of [`Sites::documents_after`].
+    pub(super) async fn documents(
+        &self,
+        site: Holder,
+        prefix: &str,
+    ) -> Result<Vec<(String, String)>> {
+        let mut all = Vec::<(String, String)>::new();
+        loop {
+            let after = all.last().map(|(name, _)| name.clone()).unwrap_or_default();
+            let step = Step::Documents { prefix: prefix.to_owned(), after };
+            let page: Vec<(String, String)> = self.ask(site, step).await?;
+            if page.is_empty() {
+                return Ok(all);
+            }
+            all.extend(page);
+        }
+    }
+
     /// All bytes of a small object; none if there is no such object.
     async fn read(&self, kept: &Kept, key: &ObjectKey) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
@@ -408,15 +441,18 @@ impl Run<'_> {
         self.sites.check_role(self.site.as_ref())?;
         let (list, mut done) = self.read_list(kept, key).await?;
         let (earlier, mut versions, mut result) = (done.len(), Vec::new(), Ok(()));
+        let mut new_receipts = Vec::new();
         for (number, text) in lines_of(&list).into_iter().enumerate() {
             let Ok(line) = serde_json::from_slice::<Line>(text) else {
                 self.report_other(text, key);
                 continue;
             };
             let repository = self.repository_of(&line);
+            let (was_done, has_receipt) =
+                (done.contains(&number), self.has_receipt(kept.holder, &line));
             let outcome = match (line.change, &repository) {
                 (Change::Locked, _) => continue,
-                _ if done.contains(&number) => Ok(Outcome::Present),
+                _ if was_done || has_receipt => Ok(Outcome::Present),
                 (_, Some(it)) if self.left_repositories.contains(it.name.as_str()) => {
                     Ok(left_whole(kept, it))
                 }
@@ -439,14 +475,22 @@ impl Run<'_> {
             };
             if matches!(outcome, Outcome::Left(_) | Outcome::Failed(_)) {
                 self.left_repositories.extend(repository.map(|it| it.name.to_string()));
-            } else if done.insert(number)
-                && let Some(identity) = line.identity().filter(|_| line.kept_as.is_some())
-            {
-                versions.push((line.bucket.clone(), line.key.clone(), identity));
+            } else {
+                if !has_receipt {
+                    let is_at_other_site = kept.holder == Holder::Standby && !was_done;
+                    new_receipts.extend(receipts::of_line(&line, is_at_other_site));
+                }
+                if done.insert(number)
+                    && let Some(identity) = line.identity().filter(|_| line.kept_as.is_some())
+                {
+                    versions.push((line.bucket.clone(), line.key.clone(), identity));
+                }
             }
             let id = &line.version_id;
             self.count(format!("{}/{}, version {id}", line.bucket, line.key.as_str()), outcome);
         }
+        // A failure must not keep the other site from recording its half.
+        result = result.and(self.send_receipts(kept.holder, new_receipts).await);
         if !self.is_preview && done.len() > earlier {
             self.ask::<bool>(kept.holder, Step::Release { versions }).await?;
             let step = Step::Done { kept: kept.name.clone(), key: done_key(key)?, lines: done };

@@ -18,10 +18,10 @@ use coffer_types::{BucketName, UserId};
 
 use super::Step;
 use super::rights::Meanings;
-use super::run::{Holder, Kept, Outcome, Run, left};
+use super::run::{Digest, Holder, Kept, Outcome, Run, digest, left};
 use crate::sites::buckets::BucketNote;
 use crate::sites::keep::names::{NAMES, Names, SAVED, of_shared};
-use crate::sites::keep::settings::{Saved, restorable};
+use crate::sites::keep::settings::{PREFIX, Saved, restorable};
 use crate::sites::protocol::from_text;
 use crate::sites::snapshot::{BUCKETS, BucketCopy};
 use crate::sites::{Result, SiteError};
@@ -34,19 +34,26 @@ static NO_NAMES: Names = Names::new();
 /// The saved inline policies and tags in base64, by kept bucket and document.
 type Details = BTreeMap<(String, String), String>;
 
+fn bucket_copy(saved: &Saved) -> Result<BucketCopy> {
+    serde_json::from_slice(&from_text(&saved.value)?).or(Err(SiteError::Malformed))
+}
+
+/// The ledger shows that a document was deleted, also if it is saved again in another epoch. It cannot
+/// for a bucket, which returns with a new token.
+fn receipt(saved: &Saved) -> Result<Digest> {
+    if saved.section == BUCKETS {
+        return Ok(digest(&(&saved.name, bucket_copy(saved)?.token)));
+    }
+    Ok(digest(&saved.id))
+}
+
 impl Run<'_> {
     /// An error ends the pass, since a user must not return without the settings that limit them.
     pub(super) async fn settings(&mut self, kept: &[Kept]) -> Result<()> {
         for holder in self.holders() {
-            let mut pending = Vec::<Saved>::new();
-            loop {
-                let after = pending.last().map(|it| it.id.clone()).unwrap_or_default();
-                let page: Vec<Saved> = self.ask(holder, Step::Settings { after }).await?;
-                if page.is_empty() {
-                    break;
-                }
-                pending.extend(page);
-            }
+            let all = self.documents(holder, PREFIX).await?;
+            let mut pending: Vec<_> =
+                all.into_iter().filter_map(|(id, value)| Saved::new(id, value)).collect();
             pending.retain(|saved| kept.iter().any(|it| it.name.as_str() == saved.kept));
             for piece in pending.extract_if(.., |it| it.section == NAMES) {
                 let entries: Vec<(String, String)> =
@@ -69,9 +76,11 @@ impl Run<'_> {
         let details: Details =
             details.map(|it| ((it.kept.clone(), it.name.clone()), it.value.clone())).collect();
         loop {
-            let (mut ids, mut omitted) = (Vec::new(), Vec::new());
+            let (mut ids, mut receipts, mut omitted) = (Vec::new(), Vec::new(), Vec::new());
             for saved in std::mem::take(&mut pending) {
+                let receipt = receipt(&saved)?;
                 let outcome = match restorable(&saved.section) {
+                    _ if self.receipts.contains(&(holder, receipt)) => Outcome::Present,
                     Some(kind) => self.document(holder, kind, &saved, &details).await?,
                     None => self.bucket(holder, &saved).await?,
                 };
@@ -87,6 +96,7 @@ impl Run<'_> {
                 }
                 self.count(subject, outcome);
                 ids.push(saved.id);
+                receipts.push(receipt);
             }
             if ids.is_empty() {
                 for (subject, outcome) in omitted {
@@ -94,6 +104,7 @@ impl Run<'_> {
                 }
                 return Ok(());
             }
+            self.send_receipts(holder, receipts).await?;
             if !self.is_preview {
                 self.ask::<bool>(holder, Step::Forget { ids }).await?;
             }
@@ -192,9 +203,8 @@ impl Run<'_> {
             let shared = of_shared(&saved.section, &saved.name);
             return Ok(!names.contains_key(SAVED) || names.contains_key(&shared));
         }
-        let winner = if holder == Holder::Primary { Holder::Standby } else { Holder::Primary };
         let (section, name) = (saved.section.clone(), saved.name.clone());
-        self.ask(winner, Step::HasDeleted { section, name, token }).await
+        self.ask(holder.other(), Step::HasDeleted { section, name, token }).await
     }
 
     async fn document(
@@ -307,8 +317,7 @@ impl Run<'_> {
     /// The bucket gets all its settings before its first object, and until then it is private.
     async fn bucket(&self, holder: Holder, saved: &Saved) -> Result<Outcome> {
         let name = BucketName::parse(&saved.name).or(Err(SiteError::Malformed))?;
-        let copy: BucketCopy =
-            serde_json::from_slice(&from_text(&saved.value)?).or(Err(SiteError::Malformed))?;
+        let copy = bucket_copy(saved)?;
         let (sites, was_deleted) = (self.sites, self.was_deleted(holder, saved, copy.token).await?);
         let _changes = sites.changes.lock().await;
         sites.check_role(self.site.as_ref())?;
