@@ -1,14 +1,17 @@
 """Following spares locked versions and their keys, and `coffer site put-back` returns changes."""
 
+import copy
 import json
 import unittest
 
-from sites import Key, Pair, Site, is_revoked, migration, read, wait
+from same_server import account, restart
+from sites import Key, Pair, Site, Snapshot, is_revoked, migration, read, wait
 
 CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
 KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
 HELD = {"ObjectLockLegalHoldStatus": "ON"}
 TAGS = [{"Key": "state", "Value": "paid"}]
+TEAM = Key("team", "the-secret-of-the-team")
 CHANGES = "versions", "deletions", "attributes", "settings"
 
 
@@ -244,6 +247,95 @@ class Keeping(Pair):
         third.coffer("site", "rehearse", "--end", "--yes")
         a.sync()
         self.assert_put_back_and_discarded(*keys)
+
+    def split_with_objects(self):
+        """Returns a snapshot of `a` from before it has kept them."""
+        self.announce("have diverged", "standby site")
+        with self.split():
+            self.old.create_bucket(Bucket="unsent")
+            for bucket in "plain", "unsent":
+                self.old.put_object(Bucket=bucket, Key="key", Body=b"at a")
+            snapshot = Snapshot(self.a.cluster.nodes)
+        self.rejoin()
+        return snapshot
+
+    def assert_deletions_outlast(self, snapshot):
+        a, b, new = self.a, self.b, self.new
+        self.assertEqual(put_back(b, "--yes")["versions"], 2)
+        for bucket in "plain", "unsent":
+            new.delete_object(Bucket=bucket, Key="key")
+        new.delete_bucket(Bucket="unsent")
+        b.sync()
+        b.coffer("site", "put-back", "--discard", "--yes")
+        a.kill()
+        snapshot.swap()
+        self.rejoin()
+
+        self.assertEqual(set(a.kept()), {("plain", "key"), ("unsent", "key")})
+        for flag in "--dry-run", "--yes":
+            self.assertEqual(counts(put_back(b, flag)), dict.fromkeys(CHANGES, 0))
+        self.assertEqual(read(new, "plain", "key"), "NoSuchKey")
+        self.assertEqual(read(new, "unsent", "key"), "NoSuchBucket")
+
+    def test_changes_that_are_kept_again_after_a_rollback_return_only_once(self):
+        self.assert_deletions_outlast(self.split_with_objects())
+
+    def test_a_kept_bucket_that_is_rolled_back_returns_only_once(self):
+        self.split_with_objects()
+        self.assert_deletions_outlast(Snapshot(self.a.cluster.nodes))
+
+
+def as_team(site):
+    """The same site, for the commands and clients of another account."""
+    site = copy.copy(site)
+    site.root = TEAM
+    return site
+
+
+class OtherAccount(Pair):
+    def test_copies_stay_under_the_keys_of_their_account(self):
+        self.create()
+        for site in self.a, self.b:
+            restart(site, account("team", "a", TEAM))
+        a, b = self.a, self.b
+        team_a, team_b = as_team(a), as_team(b)
+        old, new = team_a.s3(), team_b.s3()
+        old.create_bucket(Bucket="team")
+        team_a.coffer("kms", "create", "shared")
+        self.pair()
+        bodies = {"shared": b"small", "unsent": b"large" * 1_000_000}
+        with self.split():
+            team_a.coffer("kms", "create", "unsent")
+            for name, body in bodies.items():
+                old.put_object(Bucket="team", Key=name, Body=body, **KMS | {"SSEKMSKeyId": name})
+        self.rejoin()
+
+        lines = [it for it in a.kept_lines() if "keptAs" in it]
+        copies = {it["key"]: (it["keptIn"], it["keptAs"]) for it in lines}
+        self.assertEqual({name: read(old, *where) for name, where in copies.items()}, bodies)
+        self.assertEqual(read(a.s3(), *copies["shared"]), "AccessDenied")
+        self.assertEqual(set(a.kept().values()), {"NoSuchKey"})
+        self.assertGreater(a.status()["kept"][0]["bytes"], len(bodies["unsent"]))
+        b.coffer("site", "verify")
+
+        team_b.coffer("kms", "disable", "shared", "--yes")
+        b.sync()
+        self.assertIn("Disabled", read(old, *copies["shared"]))
+        self.assertIn("team/shared", left(put_back(b, "--yes")))
+        team_b.coffer("kms", "enable", "shared")
+        b.sync()
+
+        a.coffer("site", "promote")
+        a.sync()
+        self.assertEqual(read(new, *copies["shared"]), b"small")
+        put_back(a, "--yes")
+        for name, body in bodies.items():
+            self.assertEqual(read(old, "team", name), body)
+            self.assertIn(name, old.head_object(Bucket="team", Key=name)["SSEKMSKeyId"])
+        a.coffer("site", "put-back", "--discard", "--yes")
+        a.sync()
+        for s3 in old, new:
+            self.assertEqual([it["Name"] for it in s3.list_buckets()["Buckets"]], ["team"])
 
 
 if __name__ == "__main__":
