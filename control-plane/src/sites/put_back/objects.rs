@@ -4,6 +4,7 @@ use bytes::Bytes;
 use coffer_access::REPOSITORY_MARKER;
 use coffer_access::acl::{Acl, AclGrant, Grantee};
 use coffer_access::internal::EngineAccess;
+use coffer_access::record::decode_acl;
 use coffer_storage_engine::attributes::{
     AttributeChange, ChangeAttributes, LegalHold, Retention, RetentionMode,
 };
@@ -15,7 +16,7 @@ use coffer_storage_engine::import::{Origin, StoredVersion, VersionImport};
 use coffer_storage_engine::keys::{DefaultEncryption, KEY_DOCUMENTS};
 use coffer_storage_engine::object::body::BodyError;
 use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo};
-use coffer_types::{AccountId, ObjectKey, Timestamp};
+use coffer_types::{ObjectKey, Timestamp};
 use futures::{StreamExt, stream};
 
 use super::Step;
@@ -88,19 +89,12 @@ fn acl_of(info: &VersionInfo) -> Option<&Vec<u8>> {
     info.attributes.as_ref()?.access.as_ref()
 }
 
-/// The list that begins a version's record of access, whose first byte is its version.
-fn decode_acl(record: Option<&Vec<u8>>, bucket_owner: AccountId) -> Option<Acl> {
-    let Some(record) = record else { return Some(Acl::private(bucket_owner)) };
-    let [1, fields @ ..] = record.as_slice() else { return None };
-    let (acl, _): (Acl, _) = postcard::take_from_bytes(fields).ok()?;
-    Some(acl)
-}
-
 /// Whether the `wanted` ACL may allow more than the primary's own. An ACL has no date, so nothing shows
 /// whether an operator has set that one since, in order to close the object.
 fn adds_grants(own: &VersionInfo, wanted: Option<&Vec<u8>>, bucket: &BucketInfo) -> bool {
-    let [own, wanted] = [acl_of(own), wanted].map(|it| decode_acl(it, bucket.owner));
-    let (Some(own), Some(wanted)) = (own, wanted) else { return true };
+    let [own, wanted] = [acl_of(own), wanted]
+        .map(|it| it.map_or(Ok(Acl::private(bucket.owner)), |bytes| decode_acl(bytes)));
+    let (Ok(own), Ok(wanted)) = (own, wanted) else { return true };
     let is_granted = |grant: &AclGrant| {
         let mut holders = own.holders(grant.permission);
         [own.owner, wanted.owner].map(Grantee::Account).contains(&grant.grantee)
