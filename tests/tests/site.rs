@@ -86,7 +86,7 @@ fn revoking() {
 
 #[test]
 fn keeping() {
-    site_script("keeping.py").passes(8, LIMIT);
+    site_script("keeping.py").passes(11, LIMIT);
 }
 
 #[test]

@@ -81,6 +81,7 @@ pub use self::entity_details::{decode_details, encode_details};
 pub use self::entry::{decode_entry, encode_entry, trail};
 pub use self::group::{decode_group, encode_group};
 pub use self::link::{decode_link, encode_link};
+pub use self::object_access::decode_acl;
 pub(crate) use self::object_access::{access_of, encode_access};
 pub use self::policy::{decode_policy, encode_policy};
 pub use self::policy_history::{decode_history, encode_history};

@@ -5,11 +5,17 @@
 use coffer_storage_engine::attributes::Attributes;
 use coffer_types::AccountId;
 
+use super::RecordError;
 use crate::acl::{Acl, ObjectAccess};
 
 /// Encodes the owner and the access control list of a version.
 pub(crate) fn encode_access(access: &ObjectAccess) -> Vec<u8> {
     super::encode(1, access).to_vec()
+}
+
+/// Decodes the access control list of a version.
+pub fn decode_acl(bytes: &[u8]) -> Result<Acl, RecordError> {
+    super::decode::<ObjectAccess>(bytes).map(|access| access.acl)
 }
 
 /// The owner and the list of a version in a bucket of `bucket_owner`. Bytes that do not decode
