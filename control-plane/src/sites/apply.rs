@@ -19,6 +19,7 @@ use coffer_types::{BucketName, UserId};
 
 use super::buckets::BucketNote;
 use super::protocol::{Report, Section, Sections, digest, from_text};
+use super::revocations::Stamps;
 use super::snapshot::{
     BUCKET, BUCKETS, BucketCopy, SETTINGS, copied, is_for_standby, takes, translated,
 };
@@ -41,6 +42,7 @@ impl Sites {
         from: &Report,
         mut sections: Sections,
         early: &BTreeSet<String>,
+        stamps: &Stamps,
     ) -> Result<Vec<String>> {
         let _changes = self.changes.lock().await;
         let (site, history) = self.site_with_history()?.ok_or(SiteError::NotPaired)?;
@@ -53,10 +55,10 @@ impl Sites {
         {
             return Err(super::not_following());
         }
-        self.hold_back(site.role, &mut sections, early)?;
         if site.has_diverged {
             self.list_differences(&site, &sections, primary.history.promoted_at).await?;
         }
+        self.hold_back(site.role, from, &mut sections, early, stamps)?;
         if history.stepped_down_for.is_some() {
             // The primary sends settings only after it has merged this site's revocations.
             let adopt = |_: &mut Site, history: &mut History| {
@@ -101,7 +103,7 @@ impl Sites {
             }
         }
         self.reload()?;
-        self.stamp_changes(tip.position).await.map(|()| problems)
+        self.stamp_received(tip.position, stamps).await.map(|()| problems)
     }
 
     /// Removals come first, so that a revocation takes effect even if the rest fails. Accounts go

@@ -173,6 +173,7 @@ impl Sites {
             progress.pending_buckets += u64::from(is_pending || !is_compared);
         }
         let mut observed = self.observed();
+        progress.has_waiting_grants = observed.awaited.is_held;
         observed.has_undated_backlog =
             is_ahead || (observed.has_undated_backlog && progress.backlog > 0);
         let is_known =

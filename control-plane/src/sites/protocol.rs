@@ -46,6 +46,9 @@ pub struct Progress {
     pub failed_keys: u64,
     /// The buckets whose settings or existing objects are still being sent or compared.
     pub pending_buckets: u64,
+    /// Whether new users, keys or rights wait for the changes of objects that preceded them.
+    #[serde(default)]
+    pub has_waiting_grants: bool,
 }
 
 /// What a site says about itself.
@@ -105,9 +108,12 @@ pub enum Call {
     Sync {
         /// The sections that differ.
         sections: Sections,
-        /// Those that must open nothing yet, because earlier changes of objects are on their way.
+        /// Those that must grant nothing yet, because earlier changes of objects are on their way.
         #[serde(default)]
         early: BTreeSet<String>,
+        /// When users, keys and permissions have changed.
+        #[serde(default)]
+        stamps: revocations::Stamps,
     },
     /// Makes an empty store the standby.
     Join {

@@ -2,9 +2,10 @@
 
 import json
 import shutil
+import time
 import unittest
 
-from sites import ROOT, Key, Pair, Request, read, wait
+from sites import ROOT, Key, Pair, Request, Snapshot, read, wait
 
 BUCKET = "app"
 
@@ -182,6 +183,27 @@ class Revoking(Pair):
         wait("the key ends again", lambda: not reads(a, leaked), 90)
         self.assertEqual([reads(a, key) for key in (kept, later)], [True, False])
         self.assertEqual([reads(b, key) for key in (leaked, kept, later)], [False, True, True])
+
+    def test_a_rollback_does_not_restore_rights_that_the_standby_has_never_seen(self):
+        self.prepare()
+        a, b = self.a, self.b
+        idle, kept = a.node.user("idle"), a.node.user("kept", "readonly")
+        self.pair()
+        b.kill()
+        leaked = a.node.key(user="kept")
+        a.coffer("policy", "attach", "readonly", "--user", "idle")
+        # Several rounds, of which nothing shows while the standby is down.
+        time.sleep(3)
+        snapshot = Snapshot(a.cluster.nodes)
+        a.coffer("key", "delete", leaked.access, "--yes")
+        a.coffer("policy", "detach", "readonly", "--user", "idle")
+        b.start()
+        a.sync()
+        a.kill()
+        snapshot.swap()
+        a.start()
+        wait("both end again", lambda: not (reads(a, leaked) or reads(a, idle)), 90)
+        self.assertTrue(reads(a, kept))
 
     def test_both_sites_are_in_use(self):
         self.prepare()

@@ -207,7 +207,7 @@ impl SiteService {
         let is_due = backlog + failed_keys + pending_buckets > 0 && self.is_followed();
         let has_merged = std::mem::take(&mut job.has_merged);
         // Secrets are sent only to a server that has just proved its identity.
-        let mut reply = self.confirm(contact, Some(snapshot), is_due).await?;
+        let reply = self.confirm(contact, Some(snapshot), is_due).await?;
         let (role, is_same_epoch) =
             (reply.from.standing.role, reply.from.standing.epoch == site.epoch);
         if reply.from.standing.history.stepped_down_for.is_some() && !has_merged {
@@ -216,13 +216,16 @@ impl SiteService {
             job.has_merged = true;
             return Err(SiteError::Rejected("the other site is becoming the standby".to_owned()));
         }
-        let sections = reply.applied.as_ref().map(|applied| snapshot.missing(applied, role));
-        let sections = sections.filter(|_| is_same_epoch).unwrap_or_default();
-        let early = self.sites.early_sections(snapshot, &sections).await?;
-        if !sections.is_empty() {
-            reply = contact.call(Call::Sync { sections, early: early.clone() }).await?;
+        if !is_same_epoch {
+            return Err(not_receiving(role));
         }
-        if !role.receives() || !is_same_epoch {
+        let sections = reply.applied.as_ref().map(|applied| snapshot.missing(applied, role));
+        let is_blank = reply.applied.as_ref().is_some_and(Digests::is_empty);
+        let sections = sections.unwrap_or_default();
+        let (synced, early) =
+            self.sites.send_settings(contact, snapshot, sections, is_blank).await?;
+        let reply = synced.unwrap_or(reply);
+        if !role.receives() {
             return Err(not_receiving(role));
         }
         let applied: &Digests = reply.applied.as_ref().unwrap_or(snapshot.digests());

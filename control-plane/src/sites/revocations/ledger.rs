@@ -53,6 +53,27 @@ pub(super) struct Remote {
     earlier: Option<Change>,
 }
 
+/// A part of the primary's ledger, for its standby. Sections show only the result of changes, and so
+/// none that was undone between two rounds.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Stamps {
+    /// Items, with the digest and the position of their last change.
+    changes: Vec<(Item, u64, u64)>,
+    /// The standby has the changes of objects that preceded the changes up to this position.
+    released: Option<u64>,
+}
+
+impl Stamps {
+    /// Tells whether an item may take this state without waiting for objects.
+    pub(super) fn released(&self) -> impl Fn(&Item, Option<&State>) -> bool + '_ {
+        let due = self.changes.iter().filter(|(_, _, position)| Some(*position) <= self.released);
+        let due: BTreeMap<&Item, u64> = due.map(|(item, digest, _)| (item, *digest)).collect();
+        move |item: &Item, state: Option<&State>| {
+            due.get(item).is_some_and(|it| *it == state.map_or(ABSENT, State::digest))
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     records: BTreeMap<Item, Record>,
@@ -166,6 +187,28 @@ impl Ledger {
         for item in old.map(|(_, item)| item.clone()).collect::<Vec<_>>() {
             self.records.remove(&item);
             self.unsaved.insert(item);
+        }
+    }
+
+    /// The last changes that were made at `from` or later, or that are `released`.
+    pub(super) fn stamps(&self, from: u64, released: Option<u64>) -> Stamps {
+        let all = self.records.iter().filter_map(|(item, it)| Some((item, it.changes.last()?)));
+        let wanted = all.filter(|(_, it)| it.position >= from || Some(it.position) <= released);
+        let changes = wanted.map(|(item, it)| (item.clone(), it.digest, it.position)).collect();
+        Stamps { changes, released }
+    }
+
+    /// Records, with a random `id`, the primary's changes up to `tip` that have led to a state which this
+    /// site had already. A primary that is rolled back to the state in between then gets them as news.
+    pub(super) fn learn(&mut self, stamps: &Stamps, tip: u64, id: u64) {
+        for (item, digest, position) in &stamps.changes {
+            let (digest, position) = (*digest, *position);
+            let own = self.records.get(item).map_or((ABSENT, 0), |it| (it.digest(), it.position()));
+            if own.0 == digest && own.1 < position && position <= tip {
+                let change = Change { id, digest, position, is_merged: false };
+                self.records.entry(item.clone()).or_default().push(change);
+                self.unsaved.insert(item.clone());
+            }
         }
     }
 

@@ -12,6 +12,7 @@ mod items;
 mod ledger;
 mod merge;
 mod narrow;
+mod withhold;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,8 +35,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use self::items::{Item, Setting, State, States};
+pub use self::ledger::Stamps;
 use self::ledger::{Ledger, Remote};
 use self::merge::{Merge, Successor};
+pub(super) use self::withhold::GRANTING;
 use super::buckets::BucketNote;
 use super::protocol::{self, Call, Peer, Report, from_text, to_text};
 use super::snapshot::{BUCKETS, copied};
@@ -110,11 +113,24 @@ impl Sites {
         self.stamp(position).await.map(drop)
     }
 
+    /// The same at a standby, which also learns of the primary's changes.
+    pub(super) async fn stamp_received(&self, position: u64, stamps: &Stamps) -> Result<()> {
+        let mut ledger = self.stamp(position).await?.ledger;
+        ledger.learn(stamps, position, self.token());
+        self.put_in_batches(ledger.save()).await
+    }
+
+    /// See [`Ledger::stamps`].
+    pub(super) fn stamps(&self, from: u64, released: Option<u64>) -> Result<Stamps> {
+        Ok(Ledger::read(&self.engine.documents(SITE_LEDGER)?).stamps(from, released))
+    }
+
     async fn stamp(&self, position: u64) -> Result<Stamped> {
         let (directory, states) = self.read_items()?;
         let mut ledger = Ledger::read(&self.engine.documents(SITE_LEDGER)?);
         ledger.stamp(&states, position, self.token());
         self.put_in_batches(ledger.save()).await?;
+        self.observed().awaited.stamped_at = position;
         Ok(Stamped { directory, states, ledger, position })
     }
 

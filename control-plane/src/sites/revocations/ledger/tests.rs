@@ -128,3 +128,27 @@ fn what_the_other_site_has_never_had_stays() {
     one.pull(&other, 5);
     assert!(one.allows("new") && !other.allows("new"));
 }
+
+#[test]
+fn a_standby_learns_of_changes_that_it_has_never_seen() {
+    let (mut primary, mut standby, mut rolled_back) = (Site::new(), Site::new(), Site::new());
+    for site in [&mut primary, &mut rolled_back] {
+        site.set("new", Some(true), 6, 1);
+    }
+    primary.set("new", None, 6, 2);
+    standby.ledger.learn(&primary.ledger.stamps(6, None), 6, 3);
+    assert_eq!(primary.pull(&standby, 6), 0);
+    rolled_back.pull(&standby, 5);
+    assert!(!rolled_back.allows("new") && rolled_back.allows("a"));
+}
+
+#[test]
+fn only_the_state_that_an_item_had_by_then_is_released() {
+    let mut site = Site::new();
+    site.set("early", Some(true), 5, 1);
+    site.set("late", Some(true), 6, 2);
+    let stamps = site.ledger.stamps(0, Some(5));
+    let (released, enabled) = (stamps.released(), State::Enabled(true));
+    assert!(released(&item("early"), Some(&enabled)));
+    assert!(!released(&item("early"), None) && !released(&item("late"), Some(&enabled)));
+}
