@@ -124,6 +124,8 @@ pub enum Call {
     },
     /// Asks for the users, keys and permissions that it may have revoked.
     Revocations(revocations::Request),
+    /// Makes the primary intersect its ACLs with those of a site that steps down.
+    NarrowAcls(revocations::Acls),
     /// A step of a comparison, or of its repair.
     Compare(compare::Request),
     /// A step of putting kept changes back.

@@ -144,6 +144,44 @@ class Revoking(Pair):
             policy = json.loads(site.s3().get_bucket_policy(Bucket="leak")["Policy"])
             self.assertEqual(policy["Statement"], [deny])
 
+    def publish_by_acl(self):
+        """Pairs the sites, and returns a function that lists the public objects of one."""
+        self.prepare()
+        s3, names = self.a.s3(), ("closed", "open")
+        s3.create_bucket(Bucket="acls", ObjectOwnership="ObjectWriter")
+        s3.delete_public_access_block(Bucket="acls")
+        for name in names:
+            s3.put_object(Bucket="acls", Key=name, Body=b"1", ACL="public-read")
+        s3.put_object(Bucket="acls", Key="private", Body=b"1")
+        self.pair()
+        return lambda site: [
+            name
+            for name in (*names, "private")
+            if site.node.ask("GET", f"/acls/{name}", key=None).status == 200
+        ]
+
+    def test_an_unsent_revocation_in_the_acl_of_an_object(self):
+        public, s3 = self.publish_by_acl(), self.a.s3()
+        with self.split():
+            s3.put_object_acl(Bucket="acls", Key="closed", ACL="private")
+        self.b.s3().put_object_acl(Bucket="acls", Key="private", ACL="public-read")
+        self.rejoin()
+        self.assertEqual([public(self.a), public(self.b)], [["open", "private"]] * 2)
+
+    def test_a_revocation_in_an_acl_that_the_winner_has_lost(self):
+        public, a, b = self.publish_by_acl(), self.a, self.b
+        snapshot = Snapshot(a.cluster.nodes)
+        a.s3().put_object_acl(Bucket="acls", Key="closed", ACL="private")
+        a.sync()
+        a.kill()
+        snapshot.swap()
+        a.start()
+        wait("the conflict is known", lambda: (a.status()["pair"].get("conflict") or {}).get("id"))
+        a.coffer("site", "resolve", "--yes", warnings=True)
+        b.becomes("standby")
+        a.sync()
+        self.assertEqual([public(a), public(b)], [["open"]] * 2)
+
     def rotate_root_key_in_a_split(self):
         a, b = self.a, self.b
         self.pair()

@@ -8,6 +8,7 @@
 //! Invariant: a merge only takes rights away. The exception is a revoked root key, whose place the other
 //! site's root key takes.
 
+mod acls;
 mod items;
 mod ledger;
 mod merge;
@@ -34,6 +35,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+pub use self::acls::Acls;
 use self::items::{Item, Setting, State, States};
 pub use self::ledger::Stamps;
 use self::ledger::{Ledger, Remote};

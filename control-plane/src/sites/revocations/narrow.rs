@@ -122,7 +122,7 @@ pub(super) fn rules(mut own: BucketRules, theirs: &State, bucket: &BucketRef) ->
     own
 }
 
-fn acl(own: &Acl, theirs: &[AclGrant]) -> Acl {
+pub(super) fn acl(own: &Acl, theirs: &[AclGrant]) -> Acl {
     let is_within = |part: &AclGrant, list: &[AclGrant]| {
         list.iter().any(|whole| {
             [part.grantee, Grantee::AllUsers].contains(&whole.grantee)
