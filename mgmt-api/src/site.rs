@@ -104,6 +104,9 @@ pub struct SitePair {
     pub pending_buckets: u64,
     /// The keys that have failed, and are retried.
     pub failed_keys: u64,
+    /// Whether new users, keys or rights wait for the changes of objects that preceded them.
+    #[serde(default)]
+    pub has_waiting_grants: bool,
     /// Some of them. Only the primary lists them, and only to callers with `coffer:ManageSite`.
     pub failures: Vec<SiteFailure>,
     /// Present while neither site follows the other, and an operator has to choose one.

@@ -81,7 +81,12 @@ fn verifying() {
 
 #[test]
 fn revoking() {
-    site_script("revoking.py").passes(7, LIMIT);
+    site_script("revoking.py").passes(10, LIMIT);
+}
+
+#[test]
+fn ordering() {
+    site_script("ordering.py").passes(3, LIMIT);
 }
 
 #[test]

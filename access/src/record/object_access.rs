@@ -18,6 +18,11 @@ pub fn decode_acl(bytes: &[u8]) -> Result<Acl, RecordError> {
     super::decode::<ObjectAccess>(bytes).map(|access| access.acl)
 }
 
+/// The record of a version with another access control list.
+pub fn replace_acl(bytes: &[u8], acl: Acl) -> Result<Vec<u8>, RecordError> {
+    Ok(encode_access(&ObjectAccess { acl, ..super::decode(bytes)? }))
+}
+
 /// The owner and the list of a version in a bucket of `bucket_owner`. Bytes that do not decode
 /// grant nothing, and leave the version to the bucket's owner, who can replace them.
 pub(crate) fn access_of(attributes: &Attributes, bucket_owner: AccountId) -> ObjectAccess {

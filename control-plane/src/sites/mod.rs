@@ -289,14 +289,15 @@ impl Sites {
             let (mut known, mut problems, mut answer) = (None, Vec::new(), None);
             match call {
                 Call::Hello { digest } => known = digest,
-                Call::Sync { sections, early } => {
-                    problems = self.apply(&from, sections, &early).await?;
+                Call::Sync { sections, early, stamps } => {
+                    problems = self.apply(&from, sections, &early, &stamps).await?;
                     known = Some(String::new());
                 }
                 Call::Join { .. } => return Err(SiteError::Malformed),
                 Call::Revocations(request) => {
                     answer = Some(self.revocations(&from, &request).await?);
                 }
+                Call::NarrowAcls(acls) => self.narrow_acls(&site, &from, &acls).await?,
                 Call::Compare(request) => {
                     answer = Some(self.answer_comparison(&site, &from, request).await?);
                 }

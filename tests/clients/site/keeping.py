@@ -96,7 +96,7 @@ class Keeping(Pair):
         self.assertEqual(read(new, "plain", "deleted"), b"shared")
         done = put_back(b, "--yes")
         self.assertEqual(counts(done), counts(preview))
-        self.assertEqual((done["versions"], done["deletions"], done["attributes"]), (4, 1, 2))
+        self.assertEqual((done["versions"], done["deletions"], done["attributes"]), (4, 1, 1))
         self.assertIn("plain/both", left(done))
         keys = "both", "rewritten", "overwritten", "deleted"
         bodies = [read(b.s3(reader), "plain", key) for key in keys]

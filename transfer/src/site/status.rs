@@ -167,7 +167,8 @@ impl SiteService {
             }
             _ => return None,
         };
-        Some(Alert::new(AlertKind::Site, message))
+        let effect = if pair.has_waiting_grants { "; new users and rights wait too" } else { "" };
+        Some(Alert::new(AlertKind::Site, format!("{message}{effect}")))
     }
 
     /// Whether the other site, when it last reported, had changes that this one has lost.
@@ -200,6 +201,7 @@ impl SiteService {
             backlog: progress.backlog,
             pending_buckets: progress.pending_buckets,
             failed_keys: progress.failed_keys,
+            has_waiting_grants: progress.has_waiting_grants,
             failures: Vec::new(),
             conflict: is_conflict.then(|| SiteConflict {
                 id: peer.map(|it| it.standing.history.anchor().id()),

@@ -193,6 +193,8 @@ fn describe(status: &SiteStatus) -> String {
                 None => "Replicated until: the standby is not known to be complete yet".to_owned(),
             });
             lines.push(format!("Changes waiting: {}", pair.backlog));
+            let waiting = "New users, keys and rights wait for earlier changes of objects.";
+            lines.extend(pair.has_waiting_grants.then(|| waiting.to_owned()));
             lines.push(format!("Buckets being sent or compared: {}", pair.pending_buckets));
             lines.push(format!("Failed keys: {}", pair.failed_keys));
             lines.extend(

@@ -166,7 +166,7 @@ impl Sites {
         if self.history()?.comparison.is_none() {
             return Ok(BTreeSet::new());
         }
-        Ok(self.observed().awaited.keys().map(|(section, ..)| section.clone()).collect())
+        Ok(self.observed().awaited.sections.clone())
     }
 
     pub(super) fn settings_after(

@@ -129,6 +129,7 @@ impl Both<'_> {
 impl Sites {
     /// The next of this site's versions that the other site lacks, and where to go on; `None` at the
     /// end. The caller may delete them between calls. One that it leaves may be returned again.
+    /// The other site also merges the ACLs of the versions that differ.
     pub(in crate::sites) async fn only_here(
         &self,
         peer: &dyn Peer,
@@ -139,6 +140,11 @@ impl Sites {
         let mut walk = Walk { after, ..Walk::new(Both { sites: self, peer }, &shared, Side::Here) };
         loop {
             let found = walk.step().await?;
+            // Nothing shows which site has changed an ACL, so a grant stays only if both have it.
+            let unequal = found.iter().filter(|it| it.there.entry().is_some() && it.is_unequal());
+            let unequal: Vec<Name> = unequal.map(|it| it.name.clone()).collect();
+            let unequal = self.versions_named(bucket, &unequal)?;
+            self.send_acls(peer, &bucket.name, &unequal).await?;
             let names: Vec<Name> =
                 found.into_iter().filter(|it| it.there == Held::No).map(|it| it.name).collect();
             if walk.is_done || !names.is_empty() {

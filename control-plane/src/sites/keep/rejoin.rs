@@ -134,6 +134,7 @@ impl Sites {
             let (events, mut lines) = (reader.feed.events(next, PAGE)?, Vec::new());
             let Some(last) = events.last() else { return Ok(()) };
             next = last.number + 1;
+            let mut changed = Vec::new();
             for event in &events {
                 let EventSubject::Version(VersionChange {
                     kind: EventKind::AccessChanged,
@@ -148,6 +149,7 @@ impl Sites {
                 if theirs.is_none() {
                     theirs = Some(self.unsent_at_winner(peer, bucket.name()).await?);
                 }
+                changed.push(info.clone());
                 let mut line = Line::of(Change::Acl, bucket.name(), &info);
                 line.position = Some(event.position);
                 if theirs.as_ref().is_some_and(|it| it.has_same_acl(key, version.modified)) {
@@ -157,6 +159,7 @@ impl Sites {
                 lines.push(line);
             }
             self.write_list(site, lines).await?;
+            self.send_acls(peer, bucket.name(), &changed).await?;
             jobs::progress();
         }
     }

@@ -3,6 +3,7 @@
 
 use coffer_access::acl::Acl;
 use coffer_access::internal::EngineAccess;
+use coffer_access::record;
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::feed::VersionIdentity;
@@ -16,8 +17,6 @@ use crate::sites::{Result, Site, SiteRole, Sites, reject};
 
 /// The versions of one request. Few, because each may cost a flush.
 const VERSIONS_AT_ONCE: usize = 100;
-/// The first byte of a version's record of access.
-const FORMAT: u8 = 1;
 
 /// Versions of a bucket, with their records of access.
 #[derive(Serialize, Deserialize)]
@@ -30,13 +29,6 @@ fn record_of(info: &VersionInfo) -> Option<&[u8]> {
     info.attributes.as_ref()?.access.as_deref()
 }
 
-/// The list that begins a record of access, and the fields after it. `None` if it cannot be read.
-fn split(record: Option<&[u8]>, bucket_owner: AccountId) -> Option<(Acl, &[u8])> {
-    let Some(record) = record else { return Some((Acl::private(bucket_owner), &[])) };
-    let [FORMAT, fields @ ..] = record else { return None };
-    postcard::take_from_bytes(fields).ok()
-}
-
 /// The change after which `own` grants nothing that `theirs` does not, if one is needed. A record that
 /// cannot be read grants nothing.
 fn narrowing(
@@ -44,8 +36,10 @@ fn narrowing(
     theirs: Option<&[u8]>,
     bucket_owner: AccountId,
 ) -> Option<AttributeChange> {
-    let (list, rest) = split(own, bucket_owner)?;
-    let other = split(theirs, bucket_owner).map(|(acl, _)| acl);
+    let acl_of = |bytes: Option<&[u8]>| {
+        bytes.map_or(Some(Acl::private(bucket_owner)), |it| record::decode_acl(it).ok())
+    };
+    let (list, other) = (acl_of(own)?, acl_of(theirs));
     let both = narrow::acl(&list, other.as_ref().map_or(&[][..], |it| it.grants.as_slice()));
     if both == list {
         return None;
@@ -53,8 +47,7 @@ fn narrowing(
     if Some(&both) == other.as_ref() {
         return Some(AttributeChange::Access(theirs.map(<[u8]>::to_vec)));
     }
-    let list = postcard::to_vec(&both).expect("ids and numbers can be encoded");
-    Some(AttributeChange::Access(Some([&[FORMAT][..], &list[..], rest].concat())))
+    Some(AttributeChange::Access(Some(record::replace_acl(own?, both).ok()?)))
 }
 
 impl Sites {
@@ -73,8 +66,8 @@ impl Sites {
         for some in versions.chunks(VERSIONS_AT_ONCE) {
             let mut acls = Acls { bucket: bucket.clone(), versions: Vec::new() };
             for info in some {
-                let record = record_of(info).map(<[u8]>::to_vec);
-                acls.versions.push((info.key.clone(), VersionIdentity::of(info), record));
+                let access = record_of(info).map(<[u8]>::to_vec);
+                acls.versions.push((info.key.clone(), VersionIdentity::of(info), access));
             }
             peer.call(Call::NarrowAcls(acls)).await?;
         }
