@@ -52,6 +52,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   const lines = await page.evaluate(() => navigator.clipboard.readText());
   const listed = await paste(lines);
   assert.match(listed, / hello\.txt$/m, listed);
+  await assert.rejects(paste(`${lines}\naws s3 mb s3://another`), /AccessDenied/, "the key is limited to its bucket");
   const took = performance.now() - begun;
   console.log(`# from the link to the first object: ${(took / 1000).toFixed(1)} s`);
   assert.ok(took < LIMIT);

@@ -6,7 +6,7 @@
 
 mod steps;
 
-use coffer_mgmt_api::{BucketGrant, NewAccessKey, PersonKind};
+use coffer_mgmt_api::PersonKind;
 use coffer_types::{BucketName, UserName};
 use leptos::ev;
 use leptos::prelude::*;
@@ -15,7 +15,7 @@ use leptos::task::spawn_local;
 use crate::api::Failed;
 use crate::icon::mark;
 use crate::pages::buckets;
-use crate::pages::keys::{Credentials, Usage};
+use crate::pages::keys::Credentials;
 use crate::parts::{self, Field, Input};
 use crate::session::Session;
 use crate::text;
@@ -34,12 +34,12 @@ struct Form {
 }
 
 /// What exists already.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 struct Done {
     /// The user, who may still have to sign in.
     user: Option<UserName>,
     bucket: Option<BucketName>,
-    key: Option<NewAccessKey>,
+    key: Option<Credentials>,
 }
 
 /// The page.
@@ -117,10 +117,7 @@ impl Form {
 
     /// The new key. Its secret is only on this page, and gone with it.
     fn key(self) -> AnyView {
-        let Done { bucket, key, .. } = self.done.get_untracked();
-        let (Some(key), Some(bucket)) = (key, bucket) else { return ().into_any() };
-        let usage = Usage::Grants(vec![BucketGrant::read_write(bucket, String::new())]);
-        let credentials = Credentials { key, expires_at: None, usage };
+        let Some(credentials) = self.done.get_untracked().key else { return ().into_any() };
         view! {
             <section class="card roomy">
                 <div><h1>{text::your_key()}</h1><p class="sub">{text::your_key_why()}</p></div>

@@ -1,14 +1,15 @@
 //! What the button of the first page does, step by step.
 
 use coffer_mgmt_api::{
-    ALREADY_YOURS, CreateAccessKey, CreateBucket, CreateUser, Endpoint, Hidden, SetVersioning,
-    SignIn,
+    ALREADY_YOURS, BucketGrant, CreateAccessKey, CreateBucket, CreateUser, Endpoint, Hidden,
+    SetVersioning, SignIn,
 };
 use coffer_types::{BucketName, PolicyName, UserName};
 use leptos::prelude::*;
 
 use super::Form;
 use crate::api::{self, Failed};
+use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Field};
 
 /// The policy of whoever sets a store up.
@@ -43,8 +44,12 @@ impl Form {
         if self.versioning.get_untracked() {
             self.show(api::call(&bucket, &SetVersioning { enabled: true }).await, &[])?;
         }
-        let key = self.call(&CreateAccessKey::default(), &[]).await?;
-        self.done.update(|done| done.key = Some(key));
+        let grants = vec![BucketGrant::read_write(bucket, String::new())];
+        let create = CreateAccessKey { grants, ..CreateAccessKey::default() };
+        let key = self.call(&create, &[]).await?;
+        let credentials =
+            Credentials { key, expires_at: None, usage: Usage::Grants(create.grants) };
+        self.done.update(|done| done.key = Some(credentials));
         Ok(())
     }
 
