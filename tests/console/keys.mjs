@@ -15,7 +15,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await dialog.getByRole("textbox", { name: "Description" }).fill("the slide show");
   await dialog.getByRole("combobox", { name: "Permissions" }).selectOption({ index: 1 });
   await dialog.getByRole("combobox", { name: "Bucket", exact: true }).fill("photos");
-  await dialog.getByRole("textbox", { name: "Prefix" }).fill("2026/");
+  await dialog.getByRole("textbox", { name: "Folder" }).fill("2026/");
   await dialog.getByRole("combobox", { name: "Expires" }).selectOption("in 30 days");
   await look(page, "new");
   await dialog.getByRole("button", { name: "Create" }).click();

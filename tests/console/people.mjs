@@ -32,7 +32,7 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
     if (number > 1) await dialog.getByRole("button", { name: "Add bucket" }).click();
     const grant = dialog.getByRole("group", { name: `Grant ${number}` });
     await grant.getByRole("combobox", { name: "Bucket" }).fill("photos");
-    await grant.getByRole("textbox", { name: "Prefix" }).fill(prefix);
+    await grant.getByRole("textbox", { name: "Folder" }).fill(prefix);
     await grant.getByRole("checkbox", { name: "Write" }).check();
     await grant.getByRole("checkbox", { name: "Share", checked: true }).waitFor();
   }

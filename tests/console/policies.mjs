@@ -23,9 +23,10 @@ walk("a policy is written, and the second of two people sees both versions", asy
   const bucket = editor.getByRole("combobox", { name: "Bucket", exact: true });
   // The text still has the last valid input, which is the whole bucket. It must not be saved.
   await bucket.fill("logs");
-  await bucket.fill("logs/reports");
+  await bucket.fill("logs/../reports");
   await becomes(() => editor.getByRole("button", { name: "Create" }).isDisabled(), true);
-  await editor.getByText("Enter the folder under Prefix.").waitFor();
+  await bucket.fill("logs/reports");
+  await becomes(async () => (await draft.inputValue()).includes(":::logs/reports/*"), true);
   await bucket.fill("logs");
   await becomes(async () => (await draft.inputValue()).includes(":::logs/*"), true);
   const example = (await draft.inputValue()).replaceAll("logs", "photos");

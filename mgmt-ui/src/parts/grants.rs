@@ -8,6 +8,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::{Draft, Field, anew, button};
+use crate::location::{Expected, Location};
 use crate::{api, format, text};
 
 /// The id of the list of suggested buckets.
@@ -18,6 +19,8 @@ const BUCKET_LIST: &str = "grant-buckets";
 struct Row {
     bucket: String,
     prefix: String,
+    /// Whether `prefix` is still the stored one, which is literal. A typed one names a folder.
+    is_stored: bool,
     read: bool,
     write: bool,
     list: bool,
@@ -32,7 +35,8 @@ impl Row {
 
     fn of(grant: BucketGrant) -> Self {
         let BucketGrant { bucket, prefix, read, write, list, share } = grant;
-        Self { bucket: bucket.to_string(), prefix, read, write, list, share: Some(share) }
+        let (bucket, share) = (bucket.to_string(), Some(share));
+        Self { bucket, prefix, is_stored: true, read, write, list, share }
     }
 
     fn shares(&self) -> bool {
@@ -44,17 +48,42 @@ impl Row {
         self.bucket.trim().is_empty() && self.prefix.is_empty() && !self.write
     }
 
-    /// The grant, or the message for the user.
-    fn grant(&self) -> Result<BucketGrant, String> {
-        let Self { bucket, prefix, read, write, list, .. } = self.clone();
-        if bucket.trim().is_empty() {
-            return Err(text::grant_bucket_required());
+    /// The place that the two fields name, or the message for the user. Either may hold all of it.
+    fn location(&self) -> Result<Location, String> {
+        let parse = |typed: &str, within: Option<&BucketName>| {
+            let parsed = Location::parse(typed, within, Expected::Folder);
+            parsed.map_err(|error| format::sentence(&error))
+        };
+        if self.bucket.trim().is_empty() {
+            // A bare folder name must not be mistaken for a whole bucket.
+            let pasted = parse(&self.prefix, None).ok().filter(|_| self.prefix.contains("://"));
+            return pasted.ok_or_else(text::grant_bucket_required);
         }
-        if bucket.contains('/') {
+        let outer = parse(&self.bucket, None)?;
+        if self.prefix.is_empty() {
+            return Ok(outer);
+        }
+        if !outer.path.is_empty() {
             return Err(text::grant_bucket_is_path());
         }
-        let bucket = BucketName::parse(bucket.trim());
-        let bucket = bucket.map_err(|error| format::sentence(&error.to_string()))?;
+        if self.is_stored {
+            return Ok(Location { path: self.prefix.clone(), ..outer });
+        }
+        let inner = parse(&self.prefix, Some(&outer.bucket))?;
+        if inner.bucket != outer.bucket {
+            return Err(text::location_is_elsewhere(&outer.bucket));
+        }
+        Ok(inner)
+    }
+
+    fn set_prefix(&mut self, typed: String) {
+        (self.prefix, self.is_stored) = (typed, false);
+    }
+
+    /// The grant, or the message for the user.
+    fn grant(&self) -> Result<BucketGrant, String> {
+        let Location { bucket, path: prefix } = self.location()?;
+        let Self { read, write, list, .. } = *self;
         let grant = BucketGrant { bucket, prefix, read, write, list, share: self.shares() };
         if grant.is_empty() { Err(text::grant_empty(&grant.bucket)) } else { Ok(grant) }
     }
@@ -185,23 +214,10 @@ impl GrantsForm {
             self.edit(|rows| drop(rows.remove(index)));
             self.layout.notify();
         };
-        let is_partial = move |rows: &Vec<Row>| {
-            rows.get(index).is_some_and(|row| !row.prefix.is_empty() && !row.prefix.ends_with('/'))
-        };
-        let hint = move || self.rows.with(is_partial).then(text::grant_not_a_folder);
-        let mistake = move || {
-            let error = self.rows.with(|rows| rows.get(index)?.grant().ok()?.prefix_error());
-            error.map(|error| super::words(&error))
-        };
-        let unknown = move || {
-            let name =
-                self.rows.with(|rows| BucketName::parse(rows.get(index)?.bucket.trim()).ok());
-            name.filter(|name| buckets.lacks(name)).map(text::grant_bucket_unknown)
-        };
         view! {
             <div class="grant" role="group" aria-label=text::grant_number(index + 1)>
                 {input(text::bucket(), row.bucket, Some(BUCKET_LIST), |row, it| row.bucket = it)}
-                {input(text::grant_prefix(), row.prefix, None, |row, it| row.prefix = it)}
+                {input(text::grant_prefix(), row.prefix, None, Row::set_prefix)}
                 <div class="row">
                     {checkbox(text::grant_read(), |row| row.read, |row, it| row.read = it)}
                     {checkbox(text::grant_write(), |row| row.write, |row, it| row.write = it)}
@@ -209,9 +225,7 @@ impl GrantsForm {
                     {checkbox(text::grant_share(), Row::shares, |row, it| row.share = Some(it))}
                     {button("link bad spacer", text::grant_remove(), remove)}
                 </div>
-                <p class="sub caution">{anew(unknown)}</p>
-                <p class="sub caution">{anew(mistake)}</p>
-                <p class="sub">{anew(hint)}</p>
+                {anew(move || self.rows.with(|rows| reading(rows.get(index)?, buckets)))}
             </div>
         }
         .into_any()
@@ -254,6 +268,24 @@ impl GrantsForm {
     }
 }
 
+/// How a row was read, and what is doubtful about it. Reactive.
+fn reading(row: &Row, buckets: BucketNames) -> Option<AnyView> {
+    let location = row.location().ok()?;
+    let Location { bucket, path } = &location;
+    let unknown = buckets.lacks(bucket).then(|| text::grant_bucket_unknown(bucket));
+    let mistake = row.grant().ok().and_then(|grant| grant.prefix_error());
+    let mistake = mistake.map(|error| super::words(&error));
+    let partial = (!path.is_empty() && !path.ends_with('/')).then(text::grant_not_a_folder);
+    let shown = format::name(&location.to_string());
+    let lines = view! {
+        <p class="sub location">{text::location_is()}" "<code data-server="">{shown}</code></p>
+        <p class="sub caution">{unknown}</p>
+        <p class="sub caution">{mistake}</p>
+        <p class="sub">{partial}</p>
+    };
+    Some(lines.into_any())
+}
+
 fn rows_of(grants: Vec<BucketGrant>) -> Vec<Row> {
     if grants.is_empty() { vec![Row::blank()] } else { grants.into_iter().map(Row::of).collect() }
 }
@@ -282,5 +314,39 @@ impl BucketNames {
     fn lacks(self, bucket: &BucketName) -> bool {
         let is_listed = self.names.with(|names| names.iter().any(|name| name == bucket.as_str()));
         self.is_complete.get() && !is_listed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn typed(bucket: &str, prefix: &str) -> Row {
+        Row { bucket: bucket.to_owned(), prefix: prefix.to_owned(), ..Row::blank() }
+    }
+
+    #[test]
+    fn typed_text_names_a_folder() {
+        for (bucket, prefix) in [
+            ("logs", "reports"),
+            (" logs ", " /reports/ "),
+            ("s3://logs/reports", ""),
+            ("", "s3://logs/reports"),
+        ] {
+            let read = typed(bucket, prefix).location().unwrap();
+            assert_eq!(read.to_string(), "s3://logs/reports/", "{bucket} {prefix}");
+        }
+        for (bucket, prefix) in [("", "reports"), ("logs/a", "b"), ("logs", "s3://other/a")] {
+            assert!(typed(bucket, prefix).grant().is_err(), "{bucket} {prefix}");
+        }
+    }
+
+    #[test]
+    fn a_stored_prefix_stays_until_it_is_edited() {
+        let stored = BucketGrant::read_only(BucketName::parse("logs").unwrap(), "2026-".to_owned());
+        let mut row = Row::of(stored.clone());
+        assert_eq!(row.grant(), Ok(stored));
+        row.set_prefix("2026".to_owned());
+        assert_eq!(row.grant().unwrap().prefix, "2026/");
     }
 }

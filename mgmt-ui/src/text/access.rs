@@ -112,7 +112,7 @@ texts! {
         Without Share, links for visitors are denied there, whatever other grants allow.";
     policy_inline(name) = "{name} (inline)";
     grant_number(number) = "Grant {number}";
-    grant_prefix = "Prefix (optional)";
+    grant_prefix = "Folder (optional)";
     grant_prefix_column = "Prefix";
     grant_read = "Read";
     grant_write = "Write";
@@ -124,7 +124,7 @@ texts! {
     grant_not_a_folder = "This matches every key that starts with it. For a folder, end it with /.";
     grant_empty(bucket) = "Choose Read, Write or List for {bucket}.";
     grant_bucket_required = "Enter a bucket name, or remove the grant.";
-    grant_bucket_is_path = "A bucket name cannot contain /. Enter the folder under Prefix.";
+    grant_bucket_is_path = "Both fields name a folder. Enter it in only one of them.";
     grant_bucket_unknown(bucket) =
         "Bucket {bucket} was not found. Check the spelling, or create it later.";
     grant_required = "Choose at least one bucket.";
