@@ -174,6 +174,8 @@ texts! {
     key_expires_on(time) = "This key expires on {time}.";
     key_never_expires = "This key does not expire.";
     secret_access_key = "Secret key";
+    key_is_for = "For";
+    key_replacing(id) = "Replacing {id}";
     key_download = "Download .csv file";
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";

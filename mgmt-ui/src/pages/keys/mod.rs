@@ -36,6 +36,8 @@ pub(crate) fn path_of_new() -> String {
 pub(crate) fn page() -> AnyView {
     let address = Address::get();
     let shows_tokens = Memo::new(move |_| address.value("tab").as_deref() == Some("tokens"));
+    // Secrets stay while the tab changes.
+    let (secret, created) = (Secret::new(), RwSignal::new(Vec::new()));
     parts::anew(move || {
         let shows_tokens = shows_tokens.get();
         let to = address::to(PATH, &[("tab", "tokens")]);
@@ -48,19 +50,24 @@ pub(crate) fn page() -> AnyView {
             parts::Tab { to, label: text::bearer_tokens(), is_current: shows_tokens },
         ];
         let tabs = parts::tabs(text::access_keys(), tabs);
-        untrack(|| if shows_tokens { tokens::page(address, tabs) } else { keys(address, tabs) })
+        untrack(|| {
+            if shows_tokens {
+                tokens::page(address, tabs, created)
+            } else {
+                keys(address, tabs, secret)
+            }
+        })
     })
 }
 
-fn keys(address: Address, tabs: AnyView) -> AnyView {
+fn keys(address: Address, tabs: AnyView, secret: Secret) -> AnyView {
     let user = move || address.value("user").and_then(|user| UserName::parse(&user).ok());
     let question = move || ListAccessKeys { user: user(), after: address.value("after") };
     let live = live::follow::<ListAccessKeys>(move || ((), question()));
     let acts = Acts::new(live.pulse);
-    let secret = Secret::new();
     let may = Session::get().may::<CreateAccessKey>();
     let button = move || {
-        (may && secret.0.with(Option::is_none)).then(|| {
+        may.then(|| {
             view! { <a class="btn main" href=address.with("new", "yes")>{text::new_key()}</a> }
         })
     };

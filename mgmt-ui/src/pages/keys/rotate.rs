@@ -56,7 +56,9 @@ pub(super) fn sheet(acts: Acts, key: &AccessKey, secret: Secret) -> AnyView {
         let usage = Usage::Grants(grants.clone());
         let rotate = RotateAccessKey { overlap_seconds: overlap.seconds() };
         sending.send(async move { api::call(&id, &rotate).await }, Vec::new(), move |rotated| {
-            secret.show(Credentials { key: rotated.key, expires_at: rotated.expires_at, usage });
+            let credentials =
+                Credentials { key: rotated.key, expires_at: rotated.expires_at, usage };
+            secret.show(text::key_replacing(id), credentials);
             acts.close();
             acts.pulse.now();
         });

@@ -11,24 +11,31 @@ use super::ends::Ends;
 use crate::parts::{self, Field, Sending, Sheet};
 use crate::{api, text};
 
-/// The secret of a new key is only here: whoever leaves the page has seen it for the last time.
+/// The new keys whose secrets are on the page. Each stays until it is dismissed.
 #[derive(Clone, Copy)]
-pub(crate) struct Secret(pub(super) RwSignal<Option<Credentials>>);
+pub(crate) struct Secret(RwSignal<Vec<Shown>>);
+
+#[derive(Clone)]
+struct Shown {
+    /// What tells it from the others: its owner or description. It may be empty.
+    label: String,
+    credentials: Credentials,
+}
 
 impl Secret {
     /// There is none yet.
     pub(crate) fn new() -> Self {
-        Self(RwSignal::new(None))
+        Self(RwSignal::new(Vec::new()))
     }
 
-    /// Shows a new key.
-    pub(crate) fn show(self, credentials: Credentials) {
-        self.0.set(Some(credentials));
+    /// Adds a new key.
+    pub(crate) fn show(self, label: String, credentials: Credentials) {
+        self.0.update(|all| all.push(Shown { label, credentials }));
     }
 
-    /// Its card, while there is one.
+    /// A card for each key.
     pub(crate) fn view(self) -> AnyView {
-        parts::anew(move || self.0.get().map(|credentials| card(&credentials, self)))
+        parts::anew(move || self.0.get().iter().map(|it| card(it, self)).collect::<Vec<_>>())
     }
 
     /// The form for a key with this policy, which has to end. `close` takes it off the page.
@@ -73,8 +80,9 @@ impl Secret {
         close: Close,
     ) {
         let expires_at = create.ends;
+        let label = create.user.as_ref().map_or_else(|| create.about.clone(), ToString::to_string);
         sending.send(async move { api::call(&(), &create).await }, fields, move |key| {
-            self.show(Credentials { key, expires_at, usage });
+            self.show(label, Credentials { key, expires_at, usage });
             close();
         });
     }
@@ -83,7 +91,12 @@ impl Secret {
 /// What takes a form off the page.
 pub(super) type Close = Rc<dyn Fn()>;
 
-fn card(credentials: &Credentials, secret: Secret) -> AnyView {
+fn card(Shown { label, credentials }: &Shown, secret: Secret) -> AnyView {
+    let id = credentials.key.access_key;
+    let dismiss =
+        move || secret.0.update(|all| all.retain(|it| it.credentials.key.access_key != id));
+    let label =
+        (!label.is_empty()).then(|| parts::facts(vec![(text::key_is_for(), label.clone())]));
     let element = NodeRef::<html::Section>::new();
     element.on_load(|element| {
         let _ = element.focus();
@@ -92,10 +105,11 @@ fn card(credentials: &Credentials, secret: Secret) -> AnyView {
         <section class="card" aria-label=text::your_key() tabindex="-1" node_ref=element>
             <header><h2>{text::your_key()}</h2></header>
             <div class="in parts">
+                {label}
                 <p class="sub">{text::your_key_why()}</p>
                 {credentials.view()}
                 <div class="row">
-                    {parts::button("btn main", text::saved_it(), move || secret.0.set(None))}
+                    {parts::button("btn main", text::saved_it(), dismiss)}
                     {credentials.download_button()}
                 </div>
             </div>

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{CreateToken, ListTokens, RevokeToken, Token, TokenScope, Tokens};
+use coffer_mgmt_api::{CreateToken, ListTokens, NewToken, RevokeToken, Token, TokenScope, Tokens};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
@@ -13,13 +13,12 @@ use crate::pages::dialogs::Dialogs;
 use crate::parts::{self, Field, Input, Sheet};
 use crate::{browser, live, text};
 
-/// A new token. It stays while dialogs open and close, because it cannot be shown again.
-type Created = RwSignal<Option<String>>;
+/// The new tokens. Each stays until it is dismissed, because it cannot be shown again.
+type Created = RwSignal<Vec<NewToken>>;
 
-pub(super) fn page(address: Address, tabs: AnyView) -> AnyView {
+pub(super) fn page(address: Address, tabs: AnyView, created: Created) -> AnyView {
     let live = live::follow(move || ((), ListTokens { after: address.value("after") }));
     let page = Dialogs::new();
-    let created = Created::new(None);
     let create = page.session.may::<CreateToken>().then(|| {
         let open = move || page.form.set(Some(Arc::new(move || create(page, created))));
         parts::button("btn main", text::bearer_create(), open)
@@ -28,7 +27,7 @@ pub(super) fn page(address: Address, tabs: AnyView) -> AnyView {
         parts::head(text::access_keys(), text::bearer_about(), create.into_any()),
         tabs,
         parts::alert(page.sending.failed),
-        parts::anew(move || created.get().map(|token| show(token, created))),
+        parts::anew(move || created.get().iter().map(|new| show(new, created)).collect::<Vec<_>>()),
         page.outlet(),
         parts::within("card", parts::loaded(live, move |tokens| table(tokens, address, page))),
     ]
@@ -78,10 +77,12 @@ fn table(Tokens { tokens, next }: Tokens, address: Address, page: Dialogs) -> An
 }
 
 /// Not a dialog, which a stray click would close.
-fn show(token: String, created: Created) -> AnyView {
+fn show(new: &NewToken, created: Created) -> AnyView {
+    let (id, token) = (new.id, new.token.expose().to_owned());
     browser::focus_soon(".copy-field button".to_owned());
     let inside = parts::within("in", parts::copy_field(text::follow_token(), token));
-    let close = parts::button("btn", text::close(), move || created.set(None));
+    let dismiss = move || created.update(|all| all.retain(|it| it.id != id));
+    let close = parts::button("btn", text::close(), dismiss);
     parts::card("", text::bearer_created(), close, inside)
 }
 
@@ -114,7 +115,7 @@ fn create(page: Dialogs, created: Created) -> AnyView {
         };
         sending.send(async move { api::call(&(), &request).await }, Vec::new(), move |new| {
             page.close();
-            created.set(Some(new.token.expose().to_owned()));
+            created.update(|all| all.insert(0, new));
             page.pulse.now();
         });
     };

@@ -70,7 +70,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
         sending.send(async move { api::call(&(), &create).await }, fields, move |created| {
             if let Some(key) = created.key {
                 let usage = Usage::Grants(granted);
-                acts.secret.show(Credentials { key, expires_at: None, usage });
+                let owner = created.user.name.to_string();
+                acts.secret.show(owner, Credentials { key, expires_at: None, usage });
             }
             acts.close();
             pulse.now();
