@@ -55,8 +55,10 @@ pub struct AccessKey {
     pub changed: Timestamp,
     /// The day on which it was last used; `None` if it was never used.
     pub used: Option<Timestamp>,
-    /// Whether it gets in.
+    /// Whether it is switched on. [`AccessKey::state`] says whether it works.
     pub active: bool,
+    /// Whether it works now, or why not.
+    pub state: AccessKeyState,
     /// When it stops to work, if it does.
     pub ends: Option<Timestamp>,
     /// What it is limited to, in the language of AWS IAM; `None` for everything that its user may
@@ -67,6 +69,21 @@ pub struct AccessKey {
     pub warnings: Vec<String>,
     /// What the caller may do to it.
     pub allowed: AccessKeyPermissions,
+}
+
+/// Whether an access key works now. Of several reasons why not, the first one is given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum AccessKeyState {
+    /// It works.
+    Active,
+    /// Its expiry has passed.
+    Expired,
+    /// It was deactivated.
+    Inactive,
+    /// Its user is disabled, or suspended by an identity provider.
+    OwnerDisabled,
 }
 
 /// The changes that the caller may make to an access key.

@@ -128,6 +128,12 @@ impl Iam {
         Ok(KeyInfo::of(&directory, key.ok_or(IamError::Missing(Missing::AccessKey))?))
     }
 
+    /// Whether the key belongs to a user who is disabled or suspended.
+    pub fn is_owner_locked_out(&self, key: &AccessKey) -> bool {
+        let (directory, now) = (self.0.access.snapshot(), self.0.now());
+        key.user.clone().is_some_and(|id| directory.principal(&Who::User(id), now).is_none())
+    }
+
     /// Access keys, by id.
     pub fn keys(&self, list: &Authorized<action::ListAccessKeys, ListKeys>) -> Vec<KeyInfo> {
         let (directory, ListKeys { account, user }) = (self.0.access.snapshot(), list.input());

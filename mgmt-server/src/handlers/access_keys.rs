@@ -10,8 +10,9 @@ use coffer_access::{
 };
 use coffer_control_plane::{IamError, KeyInfo, KeyPermissions};
 use coffer_mgmt_api::{
-    AccessKey, AccessKeyPermissions, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey,
-    Endpoint, Hidden, KeySource, ListAccessKeys, NewAccessKey, RotateAccessKey, RotatedAccessKey,
+    AccessKey, AccessKeyPermissions, AccessKeyState, AccessKeys, ChangeAccessKey, CreateAccessKey,
+    DeleteAccessKey, Endpoint, Hidden, KeySource, ListAccessKeys, NewAccessKey, RotateAccessKey,
+    RotatedAccessKey,
 };
 use coffer_types::AccessKeyId;
 
@@ -158,6 +159,15 @@ fn shown<E: Endpoint>(api: &Api, asked: &ApiRequest<E>, info: KeyInfo) -> Access
     let KeyPermissions { update, activate, rotate, delete } =
         api.iam.key_permissions(&asked.principal, (&asked.visit.sent, asked.headers()), &key);
     let KeyTerms { active, about, ends, policy } = key.terms.clone();
+    let state = if ends.is_some_and(|ends| ends <= asked.visit.sent.time) {
+        AccessKeyState::Expired
+    } else if !active {
+        AccessKeyState::Inactive
+    } else if api.iam.is_owner_locked_out(&key) {
+        AccessKeyState::OwnerDisabled
+    } else {
+        AccessKeyState::Active
+    };
     AccessKey {
         id: key.id,
         user,
@@ -173,6 +183,7 @@ fn shown<E: Endpoint>(api: &Api, asked: &ApiRequest<E>, info: KeyInfo) -> Access
         changed: key.changed,
         used,
         active,
+        state,
         ends,
         warnings: warnings(policy.as_deref()),
         policy: policy.map(|policy| policy.text().to_owned()),

@@ -178,6 +178,7 @@ texts! {
     key_replacing(id) = "Replacing {id}";
     key_download = "Download .csv file";
     key_inactive = "Inactive";
+    key_owner_disabled = "Owner disabled";
     key_deactivate = "Deactivate";
     key_activate = "Activate";
     key_activate_denied = "Activating a key requires iam:UpdateAccessKey. Ask an administrator.";

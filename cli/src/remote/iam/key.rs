@@ -6,8 +6,8 @@ use clap::{Args, Subcommand};
 use coffer_cli_common::failure::Failure;
 use coffer_cli_common::units::date_time;
 use coffer_mgmt_api::{
-    AccessKey, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, ListAccessKeys, RotateAccessKey,
-    grants_from_policy,
+    AccessKey, AccessKeyState, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, ListAccessKeys,
+    RotateAccessKey, grants_from_policy,
 };
 use coffer_types::quantity::parse_duration;
 use coffer_types::{AccessKeyId, Timestamp, UserName};
@@ -382,10 +382,11 @@ const COLUMNS: [&str; 7] =
     ["ID", "Owner", "Status", "Expires", "Last used", "Permissions", "Description"];
 
 fn row(key: &AccessKey) -> [String; 7] {
-    let status = match key.ends {
-        Some(time) if time <= now() => "Expired",
-        _ if key.active => "Active",
-        _ => "Inactive",
+    let status = match key.state {
+        AccessKeyState::Active => "Active",
+        AccessKeyState::Expired => "Expired",
+        AccessKeyState::Inactive => "Inactive",
+        AccessKeyState::OwnerDisabled => "Owner disabled",
     };
     let permissions = match key.policy.as_deref().map(grants_from_policy) {
         Some(Some(grants)) => describe(&grants),

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::acts::{Acts, same};
 use super::ends::{self, Ends};
+use super::table;
 use crate::api::{self, CHANGED};
 use crate::parts::{self, Dialog, Draft, Field, GrantsForm, Input, Sending, Sheet};
 use crate::{browser, format, text};
@@ -73,7 +74,7 @@ async fn again(key: AccessKey) -> Option<AccessKey> {
 }
 
 fn facts(key: AccessKey) -> Vec<(String, String)> {
-    let state = if key.active { text::active() } else { text::key_inactive() };
+    let (_, state) = table::state(&key);
     let ends = ends::when(key.ends, browser::now());
     let policy = key.policy.unwrap_or_default();
     vec![

@@ -1,6 +1,6 @@
 //! The table of access keys.
 
-use coffer_mgmt_api::{AccessKey, AccessKeys, KeySource, grants_from_policy};
+use coffer_mgmt_api::{AccessKey, AccessKeyState, AccessKeys, KeySource, grants_from_policy};
 use coffer_types::UserName;
 use leptos::prelude::*;
 
@@ -49,16 +49,7 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         }
         Some(day) => format::day(now, day).into_any(),
     };
-    let has_ended = key.ends.is_some_and(|ends| ends <= now);
-    let state = if has_ended {
-        parts::badge(Mood::Plain, text::ended())
-    } else if key.active && !key.warnings.is_empty() {
-        parts::badge(Mood::Warning, text::warning())
-    } else if key.active {
-        parts::badge(Mood::Good, text::active())
-    } else {
-        parts::badge(Mood::Warning, text::key_inactive())
-    };
+    let (mood, state) = state(&key);
     let permissions = match key.policy.as_deref().map(grants_from_policy) {
         None if key.user.is_none() => {
             parts::cell("wrap dim wider", text::key_full_access().into_any())
@@ -70,13 +61,14 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
     let (id, about, ends) = (key.id.to_string(), description(&key), ends::when(key.ends, now));
     let user = key.user.as_ref().map_or_else(text::the_account, ToString::to_string);
     // After a rotation, only the expiry tells the old key from the new one.
-    let expiry = (key.ends.is_some() && !has_ended).then(|| text::key_expires(&ends));
+    let expiry = key.ends.filter(|_| key.state != AccessKeyState::Expired);
+    let expiry = expiry.map(|_| text::key_expires(&ends));
     let below = [Some(user), Some(about.clone()).filter(|about| !about.is_empty()), expiry];
     let below = parts::narrow(below.into_iter().flatten().collect::<Vec<_>>().join(" · "));
     let end = match key.source {
         KeySource::Start => text::from_the_start().into_any(),
         KeySource::Settings => text::from_the_settings().into_any(),
-        KeySource::Made => buttons(key, has_ended, acts),
+        KeySource::Made => buttons(key, acts),
     };
     parts::row(vec![
         parts::cell("mono", parts::data("", vec![id.into_any(), below].into_any())),
@@ -85,9 +77,20 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         permissions,
         parts::cell("dim wide", used),
         parts::cell("dim wider", ends.into_any()),
-        parts::cell("", state),
+        parts::cell("", parts::badge(mood, state)),
         parts::cell("acts dim iam-actions", end),
     ])
+}
+
+/// The state that the server reports, in words.
+pub(super) fn state(key: &AccessKey) -> (Mood, String) {
+    match key.state {
+        AccessKeyState::Active if key.warnings.is_empty() => (Mood::Good, text::active()),
+        AccessKeyState::Active => (Mood::Warning, text::warning()),
+        AccessKeyState::Expired => (Mood::Plain, text::ended()),
+        AccessKeyState::Inactive => (Mood::Warning, text::key_inactive()),
+        AccessKeyState::OwnerDisabled => (Mood::Warning, text::key_owner_disabled()),
+    }
 }
 
 /// What a key is for, and the key that it came from.
@@ -98,7 +101,7 @@ fn description(key: &AccessKey) -> String {
     about.into_iter().chain(lineage).collect::<Vec<_>>().join(" · ")
 }
 
-fn buttons(key: AccessKey, has_ended: bool, acts: Acts) -> AnyView {
+fn buttons(key: AccessKey, acts: Acts) -> AnyView {
     let (id, allowed) = (key.id, key.allowed);
     let change = allowed.update.then(|| {
         let (switched, changed) = (key.clone(), key.clone());
@@ -117,7 +120,7 @@ fn buttons(key: AccessKey, has_ended: bool, acts: Acts) -> AnyView {
         });
         (switch, change)
     });
-    let rotate = (allowed.rotate && !has_ended).then(|| {
+    let rotate = allowed.rotate.then(|| {
         let key = key.clone();
         parts::act(text::rotate_key(), text::rotate_this(id), false, move || {
             acts.open.set(Some(Open::Rotate(key.clone())));
