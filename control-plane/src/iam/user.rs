@@ -12,7 +12,9 @@ use coffer_access::{
     AccessKey, Account, Attached, Authorized, Entity, Grant, GroupOf, KeyLineage, KeyTerms, Labels,
     ListUsers, NewUser, Secret, Subject, User, UserOf, action,
 };
-use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName};
+use coffer_types::{
+    AccessKeyId, AccountId, AuditTopic, GroupName, PolicyName, Timestamp, UserId, UserName,
+};
 use futures::future::BoxFuture;
 
 use super::draft::{check_name, check_seen, next};
@@ -196,7 +198,30 @@ impl Inner {
         };
         self.label_new(&create, &mut draft, Entity::User(name.clone()), labels)?;
         self.commit(&create, draft, Target::User(name)).await?;
+        if let Some(key) = &key {
+            self.audit_first_key(&create, key.id).await;
+        }
         Ok(CreatedUser { info: with_details(&self.access.snapshot(), &[user]).remove(0), key })
+    }
+
+    /// Gives a key that was created with its user the entry that other new keys have. A commit has
+    /// room for one entry, and the user's lists the key, so a crash before this one hides nothing.
+    async fn audit_first_key(
+        &self,
+        create: &Authorized<action::CreateUser, NewUser>,
+        id: AccessKeyId,
+    ) {
+        let mut entry = self.access.entry(AuditTopic::Identity, create);
+        entry.action = action::CreateAccessKey.name().into();
+        entry.target = format!("key/{id}");
+        entry.after =
+            Target::Key(id, &[]).state(&self.access.snapshot(), entry.owner).unwrap_or_default();
+        let store = self.store.asked_by(create.asker());
+        // The key exists, so the caller has to get its secret in any case.
+        if store.commit(Vec::new(), &entry).await.is_err() {
+            entry.log();
+            self.access.tally.count(self.now(), entry);
+        }
     }
 
     async fn store_change(
