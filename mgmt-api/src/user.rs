@@ -48,7 +48,7 @@ pub struct User {
     pub name: UserName,
     /// When the user was created.
     pub created: Timestamp,
-    /// When the user was last changed, to be sent as [`ChangeUser::seen`].
+    /// When the user or their grants were last changed, to be sent as [`ChangeUser::seen`].
     pub changed: Timestamp,
     /// Whether the user and the user's keys get in.
     pub active: bool,

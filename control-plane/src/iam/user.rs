@@ -7,6 +7,7 @@ use coffer_access::action::Action;
 use coffer_access::directory::Directory;
 use coffer_access::model::account::LastUse;
 use coffer_access::model::credentials::draw_id;
+use coffer_access::model::identity::NamedPolicy;
 use coffer_access::policy::Principal;
 use coffer_access::{
     AccessKey, Account, Attached, Authorized, Entity, Grant, GroupOf, KeyLineage, KeyTerms, Labels,
@@ -39,6 +40,8 @@ pub struct UserInfo {
     pub used: Option<Timestamp>,
     /// The policy generated from the user's bucket grants, if it is attached.
     pub bucket_access: Option<PolicyName>,
+    /// The time of the last change to the user or to that policy.
+    pub changed: Timestamp,
 }
 
 /// A new user.
@@ -232,7 +235,8 @@ impl Inner {
         let UserChange { active, mut attached, bucket_access, seen } = change;
         let (mut draft, named) = (self.draft(), update.input());
         let user = User::clone(find(&draft.directory, named)?);
-        check_seen(user.changed, seen)?;
+        let last = last_change(&draft.directory, &user);
+        check_seen(last, seen)?;
         let sets_grants = matches!(bucket_access, BucketAccess::Set(_));
         self.change_bucket_access(
             &update,
@@ -253,7 +257,7 @@ impl Inner {
         if (user.active && !active) || (removes && !adds) {
             draft.use_reserve();
         }
-        let changed = next(user.changed, self.now());
+        let changed = next(last, self.now());
         if !active {
             draft.lock_out(&user.id);
         }
@@ -397,18 +401,25 @@ pub(super) fn check_policies(
     if all { Ok(()) } else { Err(IamError::Missing(Missing::Policy)) }
 }
 
+fn generated_policy<'a>(directory: &'a Directory, user: &User) -> Option<&'a Arc<NamedPolicy>> {
+    let name = generated_name::policy_name(&user.name);
+    let generated = directory.policies.get(&(user.account.id, name));
+    generated.filter(|policy| user.policies.contains(&policy.name))
+}
+
+/// A change of a user replaces the generated policy too, so it must conflict with an edit of that.
+fn last_change(directory: &Directory, user: &User) -> Timestamp {
+    generated_policy(directory, user).map_or(user.changed, |it| it.changed.max(user.changed))
+}
+
 fn with_details(directory: &Directory, users: &[Arc<User>]) -> Vec<UserInfo> {
-    let info = |user: &Arc<User>| {
-        let name = generated_name::policy_name(&user.name);
-        let generated = directory.policies.get(&(user.account.id, name));
-        let generated = generated.filter(|policy| user.policies.contains(&policy.name));
-        UserInfo {
-            user: Arc::clone(user),
-            grants: directory.grants.get(&user.id).cloned().unwrap_or_default(),
-            keys: 0,
-            used: user.used.time(),
-            bucket_access: generated.map(|policy| policy.name.clone()),
-        }
+    let info = |user: &Arc<User>| UserInfo {
+        user: Arc::clone(user),
+        grants: directory.grants.get(&user.id).cloned().unwrap_or_default(),
+        keys: 0,
+        used: user.used.time(),
+        bucket_access: generated_policy(directory, user).map(|policy| policy.name.clone()),
+        changed: last_change(directory, user),
     };
     let mut infos: Vec<_> = users.iter().map(info).collect();
     let positions: HashMap<&UserId, usize> =

@@ -168,7 +168,7 @@ fn shown<E: Endpoint>(api: &Api, asked: &ApiRequest<E>, info: UserInfo) -> User 
         mapped_policies: mapped.map(|name| AttachedPolicy { name, group: None }).collect(),
         name: user.name,
         created: user.created,
-        changed: user.changed,
+        changed: info.changed,
         active: user.active,
         groups: user.groups,
         policies: info.grants.iter().filter(is_attached).map(policy).collect(),

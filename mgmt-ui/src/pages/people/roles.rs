@@ -1,7 +1,7 @@
 //! The roles of the account: their table, their form, and ending their sessions.
 
 use coffer_mgmt_api::{
-    ChangeRole, CreateRole, DeleteRole, ListRoles, RevokeRoleSessions, Role, Roles,
+    ChangeRole, CreateRole, DeleteRole, GetRole, ListRoles, RevokeRoleSessions, Role, Roles,
     parse_role_name, trust_policy,
 };
 use coffer_types::{PolicyName, UserName};
@@ -11,11 +11,11 @@ use super::acts::{Acts, Open};
 use super::choices::{Choices, Chosen};
 use super::tabs;
 use crate::address::Address;
-use crate::api::{self, Question};
+use crate::api::{self, CHANGED, Failed, Question};
 use crate::live::Pulse;
 use crate::parts::{self, Field, Input, Sending, Sheet};
 use crate::session::Session;
-use crate::{icon, live, text};
+use crate::{format, icon, live, text};
 
 const HOUR: u32 = 3_600;
 
@@ -107,23 +107,21 @@ pub(super) fn form(acts: Acts, role: Option<Role>, choices: &Choices) -> AnyView
     let chosen = Chosen::new(&[], old.map_or(&[][..], |role| &role.policies));
     let old_position = old.map_or(0, |role| (role.max_session_seconds / HOUR).max(1) as usize - 1);
     let position = RwSignal::new(old_position);
-    let sending = Sending::new();
-    let pulse = expect_context::<Pulse>();
+    let (sending, pulse) = (Sending::new(), expect_context::<Pulse>());
+    // The stored role, if it was modified while this form was open.
+    let now = RwSignal::new(None::<Role>);
     let first = match old {
         Some(role) => parts::copy_field(text::iam_role_arn(), role.arn.clone()),
         None => parts::field(name, Input { first: true, ..Input::new("role-name", text::name()) }),
     };
+    let hours = (1..=12).map(text::hours).collect();
     let inside = vec![
         parts::alert(sending.failed),
+        parts::anew(move || now.get().map(|role| parts::meanwhile(facts(role)))),
         first,
         parts::field(description, Input::optional("role-description", text::iam_description())),
         parts::text_area(trust, Input::new("role-trust", text::iam_role_trust())),
-        parts::choose(
-            "role-hours",
-            text::iam_role_longest(),
-            (1..=12).map(text::hours).collect(),
-            position,
-        ),
+        parts::choose("role-hours", text::iam_role_longest(), hours, position),
         chosen.of_policies(choices).into_any(),
     ];
     let sheet = Sheet {
@@ -144,7 +142,7 @@ pub(super) fn form(acts: Acts, role: Option<Role>, choices: &Choices) -> AnyView
                 description: Some(description),
                 max_session_seconds,
                 policies: Some(policies),
-                seen: Some(role.changed),
+                seen: Some(now.get_untracked().map_or(role.changed, |now| now.changed)),
             };
             Question::of(&role.name, &change)
         } else {
@@ -154,12 +152,37 @@ pub(super) fn form(acts: Acts, role: Option<Role>, choices: &Choices) -> AnyView
                 &CreateRole { name, trust_policy, description, max_session_seconds, policies },
             )
         };
-        sending.send(api::text_of(request), vec![("name", name)], move |_| {
+        let edited = role.as_ref().map(|role| role.name.clone());
+        sending.send(save(request, edited, now), vec![("name", name)], move |_| {
             acts.close();
             pulse.now();
         });
     };
     parts::sheet(sheet, sending.works, send, move || acts.close())
+}
+
+/// Sends the form. After a conflict, `now` gets the stored state of the `edited` role.
+async fn save(
+    request: Question,
+    edited: Option<UserName>,
+    now: RwSignal<Option<Role>>,
+) -> Result<String, Failed> {
+    let response = api::text_of(request).await;
+    let is_conflict = response.as_ref().is_err_and(|failed| failed.is(CHANGED));
+    if let Some(name) = edited.filter(|_| is_conflict) {
+        now.set(api::call(&name, &GetRole {}).await.ok());
+    }
+    response
+}
+
+fn facts(role: Role) -> Vec<(String, String)> {
+    let policies = role.policies.iter().map(PolicyName::as_str).collect::<Vec<_>>().join(", ");
+    vec![
+        (text::iam_description(), role.description),
+        (text::iam_role_trust(), role.trust_policy),
+        (text::iam_role_longest(), format::lasting(u64::from(role.max_session_seconds) * 1_000)),
+        (text::policies(), policies),
+    ]
 }
 
 pub(super) fn end_sessions(acts: Acts, name: &UserName) -> AnyView {
