@@ -19,6 +19,9 @@ pub struct ListUsers {
     /// What their names begin with.
     #[serde(default)]
     pub prefix: String,
+    /// What their names contain, in any case.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub search: String,
     /// The group that they are in; `None` for all.
     #[serde(default)]
     pub group: Option<GroupName>,

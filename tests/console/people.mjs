@@ -200,7 +200,7 @@ walk("somebody gets a password, and then chooses another", async (open) => {
   assert.equal((await session(open, { name: "reader", password: SECOND }))[0], 401);
 });
 
-walk("users are found by how their names begin, and by their group", async (open) => {
+walk("users are found by a part of their names, and by their group", async (open) => {
   const page = await at(open, "/users");
   await heading(page, "Users");
   await call(page, "POST", "/api/v1/groups", { name: "artists", policies: [] });
@@ -209,10 +209,10 @@ walk("users are found by how their names begin, and by their group", async (open
     await call(page, "POST", "/api/v1/users", { name, groups, policies: [] });
   }
   const rows = page.getByRole("table").getByRole("row");
-  await page.getByRole("searchbox", { name: "Search users" }).fill("d");
+  await page.getByRole("searchbox", { name: "Search users" }).fill("VELOP ");
   // The first row has the names of the columns.
-  await until("designer and developer alone", async () => (await rows.count()) === 3);
-  assert.match(page.url(), /find=d/);
+  await until("developer alone", async () => (await rows.count()) === 2);
+  assert.match(page.url(), /find=VELOP/);
   await page.getByRole("link", { name: "Groups" }).click();
   await page.getByRole("link", { name: "Members of artists: 2" }).click();
   await page.getByText("Members of artists").waitFor();

@@ -74,8 +74,12 @@ impl Iam {
         users.any(|user| user.account.id == account && user.has_password())
     }
 
-    /// A page of users, and whether there are more.
-    pub fn users(&self, list: &Authorized<action::ListUsers, ListUsers>) -> (Vec<UserInfo>, bool) {
+    /// A page of the users whose names match, and whether there are more.
+    pub fn users(
+        &self,
+        list: &Authorized<action::ListUsers, ListUsers>,
+        is_match: impl Fn(&str) -> bool,
+    ) -> (Vec<UserInfo>, bool) {
         let directory = self.0.access.snapshot();
         let ListUsers { account, prefix, group, after, limit } = list.input();
         let wanted = |user: &&Arc<User>| {
@@ -83,6 +87,7 @@ impl Iam {
                 && user.name.as_str().starts_with(prefix.as_str())
                 && group.as_ref().is_none_or(|group| user.groups.contains(group))
                 && after.as_ref().is_none_or(|after| user.name > *after)
+                && is_match(user.name.as_str())
         };
         let mut users: Vec<_> = directory.users.values().filter(wanted).cloned().collect();
         users.sort_by(|a, b| a.name.cmp(&b.name));

@@ -7,6 +7,7 @@ use coffer_access::{
     self as access, Attached, Authorized, Grant, IamOf, NewUser, PolicyOf, Secret, UserOf, action,
 };
 use coffer_control_plane::{BucketAccess, Export, UserChange, UserInfo};
+use coffer_http_common::folded;
 use coffer_mgmt_api::{
     AttachedPolicy, BucketGrant, ChangePassword, ChangeUser, CreateUser, CreatedUser, DeleteUser,
     Endpoint, ExportIam, ExportedGroup, ExportedPolicy, ExportedUser, GetUser, IamExport,
@@ -24,10 +25,11 @@ use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListUsers {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Users>, Failure> {
-        let Self { prefix, group, after } = asked.what.clone();
+        let Self { prefix, search, group, after } = asked.what.clone();
         let account = asked.account()?;
         let list = access::ListUsers { account, prefix, group, after, limit: PAGE };
-        let (found, more) = api.iam.users(&asked.may(action::ListUsers, list)?);
+        let (list, search) = (asked.may(action::ListUsers, list)?, folded(search.trim()));
+        let (found, more) = api.iam.users(&list, |name| folded(name).contains(&search));
         let mut users = Vec::new();
         for user in found {
             users.push(shown(api, &asked, user));

@@ -21,7 +21,12 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     let find = move || address.value("find").unwrap_or_default();
     let group = move || address.value("group").and_then(|group| GroupName::parse(&group).ok());
     let after = move || address.value("after").and_then(|after| UserName::parse(&after).ok());
-    let question = move || ListUsers { prefix: find(), group: group(), after: after() };
+    let question = move || ListUsers {
+        search: find(),
+        group: group(),
+        after: after(),
+        ..ListUsers::default()
+    };
     let live = live::follow::<ListUsers>(move || ((), question()));
     let go = address::navigator();
     let search = parts::search(text::find_user(), untrack(find), move |typed| {
@@ -71,7 +76,7 @@ fn place(find: &str, group: Option<&GroupName>, after: Option<&UserName>) -> Str
     address::to(PATH, &parameters)
 }
 
-/// The table. `find` is what the names begin with, `group` the one that everybody in it is in.
+/// The table. `find` is what the names contain, `group` the one that everybody in it is in.
 pub(crate) fn table(users: Users, find: &str, group: Option<&GroupName>, acts: Acts) -> AnyView {
     if users.users.is_empty() {
         let all = find.is_empty() && group.is_none();
