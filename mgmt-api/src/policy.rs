@@ -189,7 +189,7 @@ pub struct TryAccess {
     pub who: String,
     /// The action, such as `s3:GetObject`.
     pub action: String,
-    /// A bucket, or a bucket and a key: `photos/2026/a.jpg`, also with `arn:aws:s3:::` before it.
+    /// A bucket, or a bucket and a key: `photos/2026/a.jpg`, also after `s3://` or `arn:aws:s3:::`.
     /// For listings, what follows the bucket is the prefix. For actions on people `user/anna`,
     /// `group/devs` or `policy/home`; for those on packages `crates/serde`. Empty for all others.
     #[serde(default)]
@@ -203,12 +203,15 @@ pub struct TryAccess {
 pub struct TriedAccess {
     /// Whether it is allowed.
     pub allowed: bool,
-    /// The statement that decided. Without one, nothing allows it, or the account's own key may do
-    /// everything.
+    /// The statement that decided. Without one, nothing allows it, it needs none, or the account's
+    /// own key may do everything.
     pub statement: Option<DecidingStatement>,
     /// Whether an ACL or the ownership of the object allows it, and no statement.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_acl: bool,
+    /// Why it is allowed without a statement, if neither an ACL nor the account's own key is why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
 }
 
 /// A statement that decided.

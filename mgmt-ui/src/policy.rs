@@ -35,7 +35,10 @@ pub(crate) fn verdict(tried: &TriedAccess) -> String {
     let Some(decided) = &tried.statement else {
         return match (tried.allowed, tried.by_acl) {
             (true, true) => text::allowed_by_acl(),
-            (true, false) => text::allowed_to_the_account(),
+            (true, false) => tried
+                .reason
+                .as_ref()
+                .map_or_else(text::allowed_to_the_account, text::allowed_because),
             (false, _) => text::nothing_allows(),
         };
     };
@@ -85,16 +88,21 @@ mod tests {
             sid: Some("ListAndRead".to_owned()),
             line: 3,
         };
-        let tried =
-            TriedAccess { allowed: true, statement: Some(statement.clone()), by_acl: false };
+        let tried = TriedAccess {
+            allowed: true,
+            statement: Some(statement.clone()),
+            by_acl: false,
+            reason: None,
+        };
         assert_eq!(
             verdict(&tried),
             "Allowed by statement “ListAndRead” of the policy readonly, via group devs."
         );
         let bucket = DecidingStatement { of: PolicyPlace::Bucket, sid: None, ..statement };
-        let tried = TriedAccess { allowed: false, statement: Some(bucket), by_acl: false };
+        let tried =
+            TriedAccess { allowed: false, statement: Some(bucket), by_acl: false, reason: None };
         assert_eq!(verdict(&tried), "Denied by statement “1” of the bucket policy.");
-        let nothing = TriedAccess { allowed: false, statement: None, by_acl: false };
+        let nothing = TriedAccess { allowed: false, statement: None, by_acl: false, reason: None };
         assert_eq!(verdict(&nothing), "Denied: no statement allows it.");
     }
 }

@@ -63,7 +63,22 @@ impl Handled for TryAccess {
                 }
             }
         };
-        Ok(Reply::new(TriedAccess { allowed, statement: decided.map(shown), by_acl }))
+        let is_implicit = allowed && decided.is_none() && !by_acl && !who.is_account();
+        let reason = is_implicit.then(|| implicit_reason(action.as_str()).to_owned());
+        Ok(Reply::new(TriedAccess { allowed, statement: decided.map(shown), by_acl, reason }))
+    }
+}
+
+/// Why a user or a visitor needs no statement for an action.
+fn implicit_reason(name: &str) -> &'static str {
+    if name.starts_with("iam:") {
+        "users manage their own credentials, unless a statement denies it"
+    } else if name == action::CreateShare.name() {
+        "users share what they may read or write, unless a statement denies it"
+    } else if action::ON_PACKAGES.contains(&name) {
+        "the settings of the repository permit it"
+    } else {
+        "this action needs no statement, and none denies it"
     }
 }
 
@@ -76,7 +91,8 @@ pub(super) fn simulated(visit: &Visit, is_signed: bool) -> (Sent, ApiHeaders) {
 /// A bucket, or a bucket and a key, as policies name them or without what they begin with.
 fn place(resource: &str) -> Result<(Option<BucketName>, Option<ObjectKey>), Failure> {
     let place = resource.trim();
-    let place = place.strip_prefix(ARN).unwrap_or(place);
+    let place = place.strip_prefix(ARN).or_else(|| place.strip_prefix("s3://")).unwrap_or(place);
+    let place = place.trim_start_matches('/');
     let (bucket, key) = place.split_once('/').unwrap_or((place, ""));
     let bucket = (!bucket.is_empty()).then(|| BucketName::parse(bucket)).transpose();
     let key = (!key.is_empty()).then(|| ObjectKey::parse(key)).transpose();

@@ -233,10 +233,12 @@ texts! {
     empty_for_anybody = "Leave empty for an anonymous request.";
     to_what = "Resource";
     such_as_photos = "A bucket, or an object such as photos/2026/a.jpg.";
+    simulator_other_resource = "Such as user/anna, REPOSITORY/PACKAGE or a bucket, depending on the action.";
     allowed_by(statement, place) = "Allowed by statement “{statement}” of {place}.";
     denied_by(statement, place) = "Denied by statement “{statement}” of {place}.";
     allowed_by_acl = "Allowed by an ACL, or as the owner of the object.";
     allowed_to_the_account = "Allowed: the account has full access to its own resources.";
+    allowed_because(reason) = "Allowed: {reason}.";
     nothing_allows = "Denied: no statement allows it.";
     of_the_policy(policy) = "the policy {policy}";
     of_the_group(policy, group) = "the policy {policy}, via group {group}";

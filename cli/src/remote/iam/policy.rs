@@ -335,7 +335,10 @@ fn simulate(session: &Session, args: SimulateArgs) -> Result<(), Failure> {
         (Some(statement), true) => format!("Allowed by {}.", describe(statement)),
         (Some(statement), false) => format!("Denied by {}.", describe(statement)),
         (None, true) if result.by_acl => "Allowed by an ACL, or as the object's owner.".to_owned(),
-        (None, true) => "Allowed: the account's own keys have full access.".to_owned(),
+        (None, true) => {
+            let reason = result.reason.as_deref();
+            format!("Allowed: {}.", reason.unwrap_or("the account's own keys have full access"))
+        }
         (None, false) => "Denied: no statement allows this request.".to_owned(),
     };
     session.report(&result, &sentence)?;

@@ -5,22 +5,43 @@ use leptos::ev;
 use leptos::prelude::*;
 
 use crate::icon::{self, icon};
-use crate::parts::{self, Field, Input, Sending};
+use crate::location::Expected;
+use crate::parts::{self, Field, Input, LocationField, Sending};
 use crate::{api, policy, text};
 
 /// The card with the question and its answer.
 pub(super) fn card() -> AnyView {
-    let (who, action, resource) = (Field::new(), Field::new(), Field::new());
+    let (who, action) = (Field::new(), Field::new());
+    let resource = LocationField::new("", Signal::stored(None), Expected::Key);
+    let is_of_s3 = Memo::new(move |_| {
+        let typed = action.value.get();
+        typed.split_once(':').is_none_or(|(service, _)| service.trim().eq_ignore_ascii_case("s3"))
+    });
     let sending = Sending::new();
     let tried = RwSignal::new(None::<TriedAccess>);
+    let input = Memo::new(move |_| [who, action, resource.field].map(|it| it.value.get()));
+    Effect::new(move |_| {
+        input.track();
+        tried.set(None);
+        sending.failed.set(None);
+    });
     let submit = move |event: ev::SubmitEvent| {
         event.prevent_default();
         tried.set(None);
-        let fields = vec![("who", who), ("action", action), ("resource", resource)];
-        let (who, action, resource) = (who.trimmed(), action.trimmed(), resource.trimmed());
-        let question = TryAccess { who, action, resource };
-        let answer = async move { api::call(&(), &question).await };
-        sending.send(answer, fields, move |answer| tried.set(Some(answer)));
+        let mut place = resource.field.trimmed();
+        if is_of_s3.get_untracked() && !place.is_empty() {
+            let Some(location) = resource.read() else { return };
+            place = location.to_string();
+        }
+        let fields = vec![("who", who), ("action", action), ("resource", resource.field)];
+        let request = TryAccess { who: who.trimmed(), action: action.trimmed(), resource: place };
+        let sent = input.try_get_untracked();
+        sending.send(async move { api::call(&(), &request).await }, fields, move |result| {
+            // The input may have changed while the request was running.
+            if input.try_get_untracked() == sent {
+                tried.set(Some(result));
+            }
+        });
     };
     let whom = Input {
         help: text::empty_for_anybody(),
@@ -28,17 +49,20 @@ pub(super) fn card() -> AnyView {
         ..Input::new("try-who", text::user_or_key())
     };
     let does = Input { among: Some(parts::actions()), ..Input::new("try-action", text::action()) };
-    let to = Input {
-        help: text::such_as_photos(),
-        optional: true,
-        ..Input::new("try-resource", text::to_what())
+    let to = move || {
+        let input = Input::optional("try-resource", text::to_what());
+        if is_of_s3.get() {
+            resource.view(input.help(text::such_as_photos()))
+        } else {
+            parts::field(resource.field, input.help(text::simulator_other_resource()))
+        }
     };
     let inside = view! {
         <form class="in form" on:submit=submit>
             {parts::alert(sending.failed)}
             {parts::field(who, whom)}
             {parts::field(action, does)}
-            {parts::field(resource, to)}
+            {parts::anew(to)}
             <button class="btn" type="submit" disabled=move || sending.works.get()>
                 {text::simulate()}
             </button>
