@@ -57,7 +57,8 @@ impl Handled for GetBucketQuota {
             Ok(operator) => api.store.any_quota(&operator, &bucket),
             Err(_) => api.store.quota(&asked.may(action::ListBucket, bucket)?),
         };
-        Ok(Reply::new(shown(usage?)))
+        let quota = shown(usage?);
+        Ok(Reply::with_revision(revision::digest(&quota.bytes), quota))
     }
 }
 

@@ -3,15 +3,16 @@
 use std::sync::Arc;
 
 use coffer_mgmt_api::{
-    DeleteBucketQuota, DeleteRateLimit, Limits, ListLimits, RateLimit, SetBucketQuota, SetRateLimit,
+    DeleteBucketQuota, DeleteRateLimit, GetBucketQuota, Limits, ListLimits, RateLimit,
+    SetBucketQuota, SetRateLimit,
 };
 use coffer_types::BucketName;
 use futures::FutureExt;
 use leptos::prelude::*;
 
-use super::dialogs::Dialogs;
-use crate::api::{self, Question};
-use crate::parts::{self, Input, Mood};
+use super::dialogs::{Dialogs, Prompt};
+use crate::api::{self, Failed, Question};
+use crate::parts::{self, Field, Input, Mood};
 use crate::{browser, format, live, size_input, text};
 
 /// Its address.
@@ -136,11 +137,25 @@ pub(super) fn quota_button(page: Dialogs, bucket: String, current: Option<u64>) 
         Some(_) => (text::change(), text::limits_edit(&bucket)),
         None => (text::limits_set_quota(), text::limits_set_quota()),
     };
+    let title = name.clone();
     let draw = move || {
-        let mut prompt = page.prompt(text::limits_set_quota());
-        let bucket = prompt.field(Input::new("name", text::bucket()), &bucket);
+        let mut prompt = page.prompt(title.clone());
+        let stored = BucketName::parse(&bucket).ok().filter(|_| current.is_some());
+        let bucket = subject_field(&mut prompt, Input::new("name", text::bucket()), &bucket);
         let input = Input::new("quota", text::limits_quota()).help(text::limits_size_help());
         let quota = prompt.field(input, &current.map(exact_size).unwrap_or_default());
+        if let Some(stored) = stored {
+            let remove = Question::of(&stored, &DeleteBucketQuota {});
+            prompt.add(parts::within("row", remove_button(page, stored.as_str(), remove)));
+        }
+        prompt.revision = Some(Box::new(move || {
+            let bucket = bucket.read(BucketName::parse).expect("the request has the same name");
+            async move {
+                let (stored, revision) = api::call_to_edit(&bucket, &GetBucketQuota {}).await?;
+                check_unchanged(current.as_ref(), stored.bytes.as_ref()).map(|()| revision)
+            }
+            .boxed_local()
+        }));
         let request = move || {
             let bucket = bucket.read(BucketName::parse)?;
             Some(Question::of(&bucket, &SetBucketQuota { bytes: quota.read(size)? }))
@@ -155,28 +170,31 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
         Some(rate) => (text::change(), text::limits_edit(&rate.subject)),
         None => (text::limits_set_rate(), text::limits_set_rate()),
     };
-    let rate = current.unwrap_or(RateLimit {
+    let rate = current.clone().unwrap_or(RateLimit {
         subject: String::new(),
         requests_per_second: 0,
         bytes_per_second: 0,
     });
+    let title = name.clone();
     let draw = move || {
-        let mut prompt = page.prompt(text::limits_set_rate());
+        let mut prompt = page.prompt(title.clone());
         let input = Input::new("name", text::limits_subject()).help(text::limits_subject_help());
-        let subject = prompt.field(input, &rate.subject);
+        let subject = subject_field(&mut prompt, input, &rate.subject);
         let input = Input::new("requests", text::limits_requests()).help(text::limits_zero_help());
         let requests = prompt.field(input, &rate.requests_per_second.to_string());
         let input =
             Input::new("bandwidth", text::limits_bytes()).help(text::limits_bandwidth_help());
         let bandwidth = prompt.field(input, &exact_size(rate.bytes_per_second));
-        if !rate.subject.is_empty() {
-            let shown = rate.clone();
-            prompt.revision = Some(Box::new(move || {
-                let shown = shown.clone();
-                api::revision_if((), ListLimits {}, move |now: Limits| now.rates.contains(&shown))
-                    .boxed_local()
-            }));
-        }
+        let shown = current.clone();
+        prompt.revision = Some(Box::new(move || {
+            let (shown, subject) = (shown.clone(), subject.trimmed());
+            async move {
+                let (limits, revision) = api::call_to_edit(&(), &ListLimits {}).await?;
+                let stored = limits.rates.iter().find(|it| it.subject == subject);
+                check_unchanged(shown.as_ref(), stored).map(|()| revision)
+            }
+            .boxed_local()
+        }));
         let request = move || {
             let limit = SetRateLimit {
                 subject: subject.trimmed(),
@@ -188,6 +206,19 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
         prompt.validated(text::save(), Box::new(request))
     };
     page.opener(label, name, Arc::new(draw))
+}
+
+/// Asks what a limit applies to, unless that is `known`: another name would be another limit.
+fn subject_field(prompt: &mut Prompt, input: Input, known: &str) -> Field {
+    if known.is_empty() { prompt.field(input, "") } else { Field::with(known) }
+}
+
+/// Fails if saving would replace a limit that the form did not show.
+fn check_unchanged<T: PartialEq>(shown: Option<&T>, stored: Option<&T>) -> Result<(), Failed> {
+    if shown == stored {
+        return Ok(());
+    }
+    Err(Failed::told(if shown.is_some() { text::setting_changed() } else { text::limits_exists() }))
 }
 
 /// A size for a field. Saving a rounded one would change the limit.

@@ -24,6 +24,7 @@ texts! {
     limits_bandwidth_help = "Enter a size such as 100 MiB. 0 is unlimited.";
     limits_edit(name) = "Edit the limit of {name}";
     limits_remove_effect = "The limit stops applying immediately.";
+    limits_exists = "this already has a limit: close this dialog and edit that one";
     limits_full = "Full";
     limits_usage(used, quota) = "{used} of {quota} used.";
     limits_no_quota = "This bucket has no quota.";
