@@ -72,6 +72,8 @@ pub struct Token {
     pub active: bool,
     /// When it expires: earlier than planned if its access key or signing key was rotated.
     pub expires_at: Timestamp,
+    /// Whether the caller may revoke it.
+    pub can_revoke: bool,
 }
 
 /// Creates a bearer token that acts for the caller. It needs either `scope` or `policy`.

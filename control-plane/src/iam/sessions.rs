@@ -11,7 +11,8 @@ use coffer_access::model::entry::properties;
 use coffer_access::model::identity::{Session, Who};
 use coffer_access::record::{self, SESSION};
 use coffer_access::{
-    Authorized, Entry, IamOf, Principal, Resource, Secret, Sent, SessionOf, action, documents,
+    Authorized, Entry, IamOf, Principal, Resource, Secret, Sent, SessionOf, UserOf, action,
+    documents,
 };
 use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
@@ -81,10 +82,14 @@ impl Iam {
 
     /// The sessions of an account, the last used first.
     pub fn sessions(&self, list: &Authorized<action::ListSessions, IamOf>) -> Vec<SessionInfo> {
+        self.sessions_in(list.input().0)
+    }
+
+    fn sessions_in(&self, account: AccountId) -> Vec<SessionInfo> {
         let (directory, now) = (self.0.access.snapshot(), self.0.now());
         let valid = directory.sessions.values().filter(|session| !session.is_over(now));
         let mut sessions: Vec<SessionInfo> = valid
-            .filter_map(|session| Some((session, of(&directory, session, list.input().0, now)?)))
+            .filter_map(|session| Some((session, of(&directory, session, account, now)?)))
             .map(|(session, principal)| SessionInfo {
                 id: session.id.clone(),
                 principal,
@@ -97,6 +102,28 @@ impl Iam {
             .collect();
         sessions.sort_by_key(|session| Reverse(session.used));
         sessions
+    }
+
+    /// The sessions of one user, by password or with a key, the last used first.
+    pub fn sessions_of_user(
+        &self,
+        list: &Authorized<action::ListSessions, UserOf>,
+    ) -> Vec<SessionInfo> {
+        let UserOf { account, name } = list.input();
+        let mut sessions = self.sessions_in(*account);
+        sessions.retain(|session| self.own_name(&session.principal).as_ref() == Some(name));
+        sessions
+    }
+
+    /// Looks up whether a session is the caller's own. That needs no proof: the decision about the
+    /// session depends on it.
+    pub fn find_session(&self, caller: &Principal, account: AccountId, id: SessionId) -> SessionOf {
+        let directory = self.0.access.snapshot();
+        let session = directory.sessions.get(&id);
+        let owner = session.and_then(|session| of(&directory, session, account, self.0.now()));
+        let owner = owner.and_then(|owner| directory.name_of(&owner));
+        let own_user = directory.name_of(caller).filter(|name| owner.as_ref() == Some(name));
+        SessionOf { account, id, own_user }
     }
 
     /// Ends a session. The next request with its cookie is refused, even if this fails: then a
@@ -206,14 +233,14 @@ impl Inner {
         self: Arc<Self>,
         revoke: Authorized<action::RevokeSession, SessionOf>,
     ) -> Result<(), IamError> {
-        let SessionOf { account, id } = revoke.input();
+        let SessionOf { account, id, .. } = revoke.input();
         let directory = self.access.snapshot();
         // Also one that was ended while its document could not be removed.
         let session = directory.sessions.get(id).filter(|session| self.now() < session.ends());
         let owner = session.and_then(|session| of(&directory, session, *account, self.now()));
         let owner = owner.ok_or(IamError::Missing(Missing::Session))?;
         let store = self.store.asked_by(revoke.asker()).urgent();
-        let mut entry = self.access.entry(AuditTopic::Identity, &revoke);
+        let mut entry = self.access.entry(self.topic_of(&revoke), &revoke);
         entry.target = target(&owner);
         entry.before = properties([("session", id.to_string())]);
         self.close(&store, id, entry).await?;

@@ -20,14 +20,20 @@ use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListTokens {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Tokens>, Failure> {
-        let mut list = ListKeys { account: asked.account()?, user: None };
+        let account = asked.account()?;
+        let mut list = ListKeys { account, user: None };
         if asked.allowed(action::ListAccessKeys, &list).is_err() {
             list.user = api.iam.own_name(&asked.principal);
         }
         let list = asked.may(action::ListAccessKeys, list)?;
-        let found = api.iam.bearer_tokens(&list, &asked.what.after.unwrap_or_default(), PAGE + 1);
+        let found =
+            api.iam.bearer_tokens(&list, asked.what.after.as_deref().unwrap_or_default(), PAGE + 1);
         let next = (found.len() > PAGE).then(|| found[PAGE - 1].token.id.to_string());
-        Ok(Reply::new(Tokens { tokens: found.into_iter().take(PAGE).map(to_api).collect(), next }))
+        let tokens = found.into_iter().take(PAGE).map(|info| {
+            let target = api.iam.find_bearer_token(account, info.token.id);
+            to_api(info, asked.allowed(action::DeleteAccessKey, target).is_ok())
+        });
+        Ok(Reply::new(Tokens { tokens: tokens.collect(), next }))
     }
 }
 
@@ -107,7 +113,7 @@ fn for_repository(scope: TokenScope, name: &RepositoryName) -> String {
     json!({"Version": "2012-10-17", "Statement": statement}).to_string()
 }
 
-fn to_api(TokenInfo { token, user, works_until }: TokenInfo) -> Token {
+fn to_api(TokenInfo { token, user, works_until }: TokenInfo, can_revoke: bool) -> Token {
     Token {
         id: token.id,
         user,
@@ -116,6 +122,7 @@ fn to_api(TokenInfo { token, user, works_until }: TokenInfo) -> Token {
         policy: token.policy.text().to_owned(),
         active: works_until.is_some(),
         expires_at: works_until.unwrap_or(token.expires),
+        can_revoke,
     }
 }
 

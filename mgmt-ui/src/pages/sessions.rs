@@ -32,8 +32,7 @@ pub(crate) fn table(sessions: Sessions, ending: RwSignal<Option<Row>>) -> AnyVie
         return view! { <section class="card"><p class="empty">{text::no_sessions()}</p></section> }
             .into_any();
     }
-    let may = Session::get().may::<RevokeSession>();
-    let rows = sessions.sessions.into_iter().map(|session| row(session, may, ending));
+    let rows = sessions.sessions.into_iter().map(|session| row(session, ending));
     let columns = vec![
         ("", text::who()),
         ("", text::session_device()),
@@ -46,7 +45,7 @@ pub(crate) fn table(sessions: Sessions, ending: RwSignal<Option<Row>>) -> AnyVie
     view! { <section class="card">{parts::table(columns, rows.collect())}</section> }.into_any()
 }
 
-fn row(session: Row, may: bool, ending: RwSignal<Option<Row>>) -> AnyView {
+fn row(session: Row, ending: RwSignal<Option<Row>>) -> AnyView {
     let now = browser::now();
     let ends = session.ends.as_millis().saturating_sub(now.as_millis());
     let from = place(&session);
@@ -54,7 +53,8 @@ fn row(session: Row, may: bool, ending: RwSignal<Option<Row>>) -> AnyView {
     let (began, used) = (format::ago(now, session.began), format::ago(now, session.used));
     let (name, agent, address) =
         (session.name.clone(), agent::name(&session.agent), session.address.clone());
-    let end = may.then(|| {
+    let can_revoke = session.can_revoke;
+    let end = can_revoke.then(|| {
         view! {
             <button class="btn" type="button" aria-label=text::end_session_of(&from)
                 on:click=move |_| ending.set(Some(session.clone()))>{text::end()}</button>

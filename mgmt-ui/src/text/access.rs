@@ -257,7 +257,7 @@ texts! {
     session_device = "Device";
     session_address = "IP address";
     last_seen = "Last seen";
-    sessions_why = "Active console sessions in this account.";
+    sessions_why = "Your console sessions, and those of other users if you may see them.";
     no_sessions = "No active sessions.";
     signed_in = "Signed in";
     last_used = "Last used";

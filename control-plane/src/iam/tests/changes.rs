@@ -79,7 +79,11 @@ async fn a_session_is_ended_by_its_own_account() {
     assert_eq!(house.sessions(&eve).len(), 1);
 
     let revoke = |principal: &Principal| {
-        let session = SessionOf { account: people_of(principal).0, id: signed_in.session.clone() };
+        let session = SessionOf {
+            account: people_of(principal).0,
+            id: signed_in.session.clone(),
+            own_user: None,
+        };
         house.people.revoke_session(allowed(principal, action::RevokeSession, session))
     };
     assert!(matches!(revoke(&eve).await, Err(IamError::Missing(Missing::Session))));

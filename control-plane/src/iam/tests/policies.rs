@@ -334,7 +334,8 @@ async fn nobody_comes_back_with_what_was_prepared() {
     let anna = principal(anna);
     let create = allowed(&anna, action::CreateSignInLink, people_of(&anna));
     let link = house.people.create_link(create).await.expect("created");
-    let session = SessionOf { account: people_of(&anna).0, id: thief.session.clone() };
+    let session =
+        SessionOf { account: people_of(&anna).0, id: thief.session.clone(), own_user: None };
     let revoke = allowed(&house.root(), action::RevokeSession, session);
     house.people.revoke_session(revoke).await.expect("ended");
     let back = house.people.sign_in_by_link(link.secret.expose(), visit("")).await;

@@ -127,7 +127,11 @@ async fn a_failed_drive_keeps_nobody_in() {
         (house.sign_in(ROOT, SECRET).await, house.sign_in(ROOT, SECRET).await.expect("right"));
     let one = one.expect("right");
     let revoke = || {
-        let session = SessionOf { account: people_of(&house.root()).0, id: other.session.clone() };
+        let session = SessionOf {
+            account: people_of(&house.root()).0,
+            id: other.session.clone(),
+            own_user: None,
+        };
         house.people.revoke_session(allowed(&house.root(), action::RevokeSession, session))
     };
     house.memory.fail_after(Some(0));

@@ -47,8 +47,8 @@ fn table(Tokens { tokens, next }: Tokens, address: Address, page: Dialogs) -> An
         ("unseen", text::change()),
     ];
     let row = |token: Token| {
-        let Token { id, user, description, scope, active, expires_at, .. } = token;
-        let revoke = page.session.may::<RevokeToken>().then(|| {
+        let Token { id, user, description, scope, active, expires_at, can_revoke, .. } = token;
+        let revoke = can_revoke.then(|| {
             page.confirm_button(
                 text::share_revoke(),
                 text::bearer_revoke(id),
