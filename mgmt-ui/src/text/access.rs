@@ -153,6 +153,7 @@ texts! {
         "New users: {users}, groups: {groups}, policies: {policies}, access keys: {keys}. Keys left out: {left_out}.";
     minio_import_follow = "Change and delete what an earlier import has created, to match the export";
     minio_import_changes = "To change";
+    minio_import_outdated = "nothing was imported, because the list of changes is different now: check it again";
     minio_import_unreadable = "the file cannot be read: choose it again";
     iam_import_conflict(conflict) = "nothing was imported: {conflict}";
     iam_import_stopped(name, reason) =

@@ -17,29 +17,35 @@ pub(super) fn import(acts: Acts) -> AnyView {
     let file = StoredValue::new_local(None::<File>);
     let (root_user, skip) = (RwSignal::new(String::new()), RwSignal::new(String::new()));
     let (report, follows) = (RwSignal::new(None::<IamImportReport>), RwSignal::new(false));
-    let run = move |dry_run: bool| {
+    // Counts the runs, so that the response for earlier options is dropped.
+    let runs = StoredValue::new(0_u32);
+    let run = move || {
         let Some(file) = file.get_value() else { return };
         let root_user =
             Some(root_user.get_untracked().trim().to_owned()).filter(|it| !it.is_empty());
         let skip = skip.get_untracked().replace(',', " ");
         let skip = skip.split_whitespace().map(str::to_owned).collect();
         let follow = follows.get_untracked();
+        let shown = report.get_untracked();
+        runs.update_value(|runs| *runs += 1);
+        let this_run = runs.try_get_value();
         let call = async move {
             let zip = read(&file).await?;
-            api::call(&(), &ImportMinioIam { zip, dry_run, root_user, skip, follow }).await
+            send(ImportMinioIam { zip, dry_run: true, root_user, skip, follow }, shown, report)
+                .await
         };
-        sending.send(call, Vec::new(), move |result| {
-            if dry_run {
-                report.set(Some(result));
-            } else {
+        sending.send(call, Vec::new(), move |preview| {
+            if preview.is_none() {
                 acts.close();
                 pulse.now();
+            } else if runs.try_get_value() == this_run {
+                report.set(preview);
             }
         });
     };
     let preview = move || {
         report.set(None);
-        run(true);
+        run();
     };
     Effect::watch(move || follows.get(), move |_, _, _| preview(), false);
     let chosen = move |event| {
@@ -62,25 +68,42 @@ pub(super) fn import(acts: Acts) -> AnyView {
             <input type="file" accept=".zip,application/zip" required=true on:change=chosen />
         </label>
         {option(text::minio_import_root(), root_user)}
-        {option(text::minio_import_skip(), skip)}
-        {parts::checkbox(text::minio_import_follow(), follows)}
+        {option(parts::flag("--skip", text::minio_import_skip()), skip)}
+        {parts::checkbox(parts::flag("--follow", text::minio_import_follow()), follows)}
         <div class="iam-stack" role="status">{parts::anew(shown)}</div>
     };
     let title = text::minio_import();
     let sheet = Sheet { title, inside: inside.into_any(), does: text::iam_import() };
-    let send = move || run(report.with_untracked(Option::is_none));
-    parts::sheet(sheet, sending.works, send, move || acts.close())
+    parts::sheet(sheet, sending.works, run, move || acts.close())
+}
+
+/// Returns the report of a dry run, or imports if one was `shown`. If the import would now change or
+/// delete other entries, it fails instead, and `report` gets the new ones.
+async fn send(
+    request: ImportMinioIam,
+    shown: Option<IamImportReport>,
+    report: RwSignal<Option<IamImportReport>>,
+) -> Result<Option<IamImportReport>, Failed> {
+    let preview = api::call(&(), &request).await?;
+    let Some(shown) = shown else { return Ok(Some(preview)) };
+    if preview.removed != shown.removed || preview.updated != shown.updated {
+        report.set(Some(preview));
+        return Err(Failed::told(text::minio_import_outdated()));
+    }
+    api::call(&(), &ImportMinioIam { dry_run: false, ..request }).await.map(|_| None)
 }
 
 fn describe(report: &IamImportReport) -> AnyView {
     let [users, groups, policies, keys] =
         ["user", "group", "policy", "key"].map(|kind| report.count(kind));
     let summary = text::minio_import_plan(users, groups, policies, keys, report.keys_left_out);
-    let updated = report.updated.iter().map(|it| (text::minio_import_changes(), format!(" {it}")));
-    let removed = report.removed.iter().map(|it| (text::imports_to_delete(), format!(" {it}")));
-    let notes = report.notes.iter();
-    let notes =
-        notes.map(|it| (it.kind.label().to_owned(), format!(" {}: {}", it.entry, it.message)));
+    let entry = |label: fn() -> String, name: &str| (label(), format!(" {name}").into_any());
+    let updated = report.updated.iter().map(|it| entry(text::minio_import_changes, it));
+    let removed = report.removed.iter().map(|it| entry(text::imports_to_delete, it));
+    let notes = report.notes.iter().map(|it| {
+        let details = (format!(" {}: ", it.entry), parts::words(&it.message));
+        (it.kind.label().to_owned(), details.into_any())
+    });
     let notes = removed.chain(updated).chain(notes);
     let notes = notes.map(|(label, details)| view! { <li><strong>{label}</strong>{details}</li> });
     view! { <p>{summary}</p><ul>{notes.collect_view()}</ul> }.into_any()
