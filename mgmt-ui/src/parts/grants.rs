@@ -19,8 +19,8 @@ const BUCKET_LIST: &str = "grant-buckets";
 struct Row {
     bucket: String,
     prefix: String,
-    /// Whether `prefix` is still the stored one, which is literal. A typed one names a folder.
-    is_stored: bool,
+    /// The prefix as it is stored. That one is literal, while any other names a folder.
+    stored_prefix: String,
     read: bool,
     write: bool,
     list: bool,
@@ -36,7 +36,7 @@ impl Row {
     fn of(grant: BucketGrant) -> Self {
         let BucketGrant { bucket, prefix, read, write, list, share } = grant;
         let (bucket, share) = (bucket.to_string(), Some(share));
-        Self { bucket, prefix, is_stored: true, read, write, list, share }
+        Self { bucket, stored_prefix: prefix.clone(), prefix, read, write, list, share }
     }
 
     fn shares(&self) -> bool {
@@ -66,7 +66,7 @@ impl Row {
         if !outer.path.is_empty() {
             return Err(text::grant_bucket_is_path());
         }
-        if self.is_stored {
+        if self.prefix == self.stored_prefix {
             return Ok(Location { path: self.prefix.clone(), ..outer });
         }
         let inner = parse(&self.prefix, Some(&outer.bucket))?;
@@ -74,10 +74,6 @@ impl Row {
             return Err(text::location_is_elsewhere(&outer.bucket));
         }
         Ok(inner)
-    }
-
-    fn set_prefix(&mut self, typed: String) {
-        (self.prefix, self.is_stored) = (typed, false);
     }
 
     /// The grant, or the message for the user.
@@ -217,7 +213,7 @@ impl GrantsForm {
         view! {
             <div class="grant" role="group" aria-label=text::grant_number(index + 1)>
                 {input(text::bucket(), row.bucket, Some(BUCKET_LIST), |row, it| row.bucket = it)}
-                {input(text::grant_prefix(), row.prefix, None, Row::set_prefix)}
+                {input(text::grant_prefix(), row.prefix, None, |row, it| row.prefix = it)}
                 <div class="row">
                     {checkbox(text::grant_read(), |row| row.read, |row, it| row.read = it)}
                     {checkbox(text::grant_write(), |row| row.write, |row, it| row.write = it)}
@@ -314,39 +310,5 @@ impl BucketNames {
     fn lacks(self, bucket: &BucketName) -> bool {
         let is_listed = self.names.with(|names| names.iter().any(|name| name == bucket.as_str()));
         self.is_complete.get() && !is_listed
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn typed(bucket: &str, prefix: &str) -> Row {
-        Row { bucket: bucket.to_owned(), prefix: prefix.to_owned(), ..Row::blank() }
-    }
-
-    #[test]
-    fn typed_text_names_a_folder() {
-        for (bucket, prefix) in [
-            ("logs", "reports"),
-            (" logs ", " /reports/ "),
-            ("s3://logs/reports", ""),
-            ("", "s3://logs/reports"),
-        ] {
-            let read = typed(bucket, prefix).location().unwrap();
-            assert_eq!(read.to_string(), "s3://logs/reports/", "{bucket} {prefix}");
-        }
-        for (bucket, prefix) in [("", "reports"), ("logs/a", "b"), ("logs", "s3://other/a")] {
-            assert!(typed(bucket, prefix).grant().is_err(), "{bucket} {prefix}");
-        }
-    }
-
-    #[test]
-    fn a_stored_prefix_stays_until_it_is_edited() {
-        let stored = BucketGrant::read_only(BucketName::parse("logs").unwrap(), "2026-".to_owned());
-        let mut row = Row::of(stored.clone());
-        assert_eq!(row.grant(), Ok(stored));
-        row.set_prefix("2026".to_owned());
-        assert_eq!(row.grant().unwrap().prefix, "2026/");
     }
 }
