@@ -147,6 +147,8 @@ pub struct Session {
     pub agent: String,
     /// Whether it is the one that asks.
     pub current: bool,
+    /// Whether the caller may revoke it.
+    pub can_revoke: bool,
 }
 
 /// A link that signs in.

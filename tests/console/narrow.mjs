@@ -39,7 +39,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   await page.getByText("No objects", { exact: true }).waitFor();
   assert.match(page.url(), /\/buckets\/photos\?prefix=intern%2F$/);
   const sections = page.getByRole("complementary", { name: "Sections" }).getByRole("link");
-  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Share links", "Jobs", "Connect", "Access keys", "Documentation"]);
+  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Share links", "Jobs", "Connect", "Sessions", "Access keys", "Documentation"]);
 
   // A multipart upload first looks for an earlier attempt and for an existing object.
   expect(page, /status of 403 .*\/uploads\?.*$/);

@@ -1,4 +1,4 @@
-//! Users manage their own access keys without a policy that allows it.
+//! Users manage their own access keys and console sessions without a policy that allows it.
 //!
 //! This only replaces a missing `Allow` in the user's policies. An explicit `Deny` still wins, and a
 //! key with a policy of its own gets nothing that this policy does not allow. It does not cover
@@ -68,7 +68,7 @@ impl Access {
     }
 }
 
-/// Whether this is an action on the access keys of the caller's own user.
+/// Whether this is an action on the access keys or sessions of the caller's own user.
 pub(super) fn is_own(
     directory: &Directory,
     principal: &Principal,
@@ -79,7 +79,7 @@ pub(super) fn is_own(
     is_key_action(action) && directory.name_of(principal).as_ref() == Some(owner)
 }
 
-/// Whether the caller is a user or a user's key, and the action is one on access keys.
+/// Whether the caller is a user or a user's key, and the action is one on access keys or sessions.
 pub(super) fn is_offered(principal: &Principal, action: &str) -> bool {
     principal.user_id().is_some() && is_key_action(action)
 }
@@ -90,6 +90,8 @@ fn is_key_action(action: &str) -> bool {
         action::CreateAccessKey.name(),
         action::UpdateAccessKey.name(),
         action::DeleteAccessKey.name(),
+        action::ListSessions.name(),
+        action::RevokeSession.name(),
     ]
     .contains(&action)
 }

@@ -296,7 +296,10 @@ subjects! {
     Server(Service) |_server| Resource::Server;
     TargetName(Service) |name| Resource::Target(name);
     IamOf(Service) |people| Resource::Identity(people.0, Identity::All);
-    SessionOf(Service) |session| Resource::Identity(session.account, Identity::All);
+    SessionOf(Service) |session| {
+        let own = session.own_user.as_ref();
+        Resource::Identity(session.account, own.map_or(Identity::All, Identity::User))
+    };
     ListUsers(Service) |list| Resource::Identity(list.account, Identity::All);
     NewUser(Service) |user| Resource::Identity(user.account, Identity::User(&user.name));
     UserOf(Service) |user| Resource::Identity(user.account, Identity::User(&user.name));

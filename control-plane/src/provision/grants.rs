@@ -88,7 +88,7 @@ impl Run<'_> {
 
     async fn change_grants(
         &self,
-        UserInfo { user, .. }: &UserInfo,
+        UserInfo { user, changed, .. }: &UserInfo,
         bucket_access: BucketAccess,
     ) -> Result<UserInfo, ProvisionError> {
         let named = UserOf { account: self.account, name: user.name.clone() };
@@ -98,7 +98,7 @@ impl Run<'_> {
             active: user.active,
             attached: Attached { policies: user.policies.clone(), groups: user.groups.clone() },
             bucket_access,
-            seen: Some(user.changed),
+            seen: Some(*changed),
         };
         let changed = self.iam.change_user(update, change).await?;
         tracing::info!(user = %user.name, "updated the grants of a provisioned user");

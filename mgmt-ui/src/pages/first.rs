@@ -4,8 +4,8 @@
 use coffer_mgmt_api::{
     Bucket, CreateBucket, Endpoint, GetBackupState, GetPackage, ListAuditEntries, ListBuckets,
     ListGroups, ListImports, ListKmsKeys, ListLimits, ListMetrics, ListPolicies, ListRoles,
-    ListSessions, ListSettings, ListTargets, ListTiers, ListUnreadableObjects, ListUsers, Needs,
-    RunSpeedTest, TraceRequests,
+    ListSettings, ListTargets, ListTiers, ListUnreadableObjects, ListUsers, Needs, RunSpeedTest,
+    TraceRequests,
 };
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -36,7 +36,6 @@ const PURPOSES: &[(Needs, &str)] = &[
     (ListKmsKeys::LINE.needs, encryption::PATH),
     (ListLimits::LINE.needs, limits::PATH),
     (ListSettings::LINE.needs, settings::PATH),
-    (ListSessions::LINE.needs, "/sessions"),
     (RunSpeedTest::LINE.needs, diagnostics::PATH),
     (ListUnreadableObjects::LINE.needs, unreadable::PATH),
 ];

@@ -197,7 +197,8 @@ fn row(request: TracedRequest, page: Dialogs) -> AnyView {
 }
 
 fn explain(Denial { action, reason, statement }: &Denial) -> String {
-    let denied = TriedAccess { allowed: false, statement: statement.clone(), by_acl: false };
+    let denied =
+        TriedAccess { allowed: false, statement: statement.clone(), by_acl: false, reason: None };
     let cause =
         if statement.is_some() { policy::verdict(&denied) } else { format::sentence(reason) };
     text::does_to(action, cause)

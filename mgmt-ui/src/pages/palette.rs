@@ -150,8 +150,8 @@ impl Palette {
             }
         }
         if self.session.may::<ListUsers>() {
-            for user in api::call(&(), &ListUsers { prefix, group: None, after: None }).await?.users
-            {
+            let list = ListUsers { search: prefix, ..ListUsers::default() };
+            for user in api::call(&(), &list).await?.users {
                 let name = user.name.as_str();
                 self.add(icon::PERSON, name, people::path_of(name));
             }

@@ -206,8 +206,9 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     }
 }
 
-/// The endpoints for one's own access keys and tokens.
-const OWN: [&str; 4] = ["ListAccessKeys", "CreateAccessKey", "ListTokens", "CreateToken"];
+/// The endpoints for one's own access keys, tokens and sessions.
+const OWN: [&str; 5] =
+    ["ListAccessKeys", "CreateAccessKey", "ListTokens", "CreateToken", "ListSessions"];
 const DRIVES: &str = "/api/v1/drives";
 const LIMITS: &str = "/api/v1/limits";
 const NODES: &str = "/api/v1/nodes";

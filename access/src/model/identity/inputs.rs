@@ -91,6 +91,8 @@ pub struct SessionOf {
     pub account: AccountId,
     /// The session.
     pub id: SessionId,
+    /// Its user, if that is the caller's own.
+    pub own_user: Option<UserName>,
 }
 
 /// An access key to be made.

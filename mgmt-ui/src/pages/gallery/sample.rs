@@ -39,12 +39,12 @@ const OVERVIEW: &str = r#"{
 
 const SESSIONS: &str = r#"{"sessions": [
     {
-        "id": "00112233445566778899aabbccddeeff", "name": "ada", "current": true,
+        "id": "00112233445566778899aabbccddeeff", "name": "ada", "current": true, "canRevoke": true,
         "began": 1793664000000, "used": 1793664600000, "ends": 1793707800000,
         "address": "192.0.2.7", "agent": "Mozilla/5.0 (X11; Linux x86_64) Firefox/145.0"
     },
     {
-        "id": "ffeeddccbbaa99887766554433221100", "name": "CF0123456789ABCDEF01", "current": false,
+        "id": "ffeeddccbbaa99887766554433221100", "name": "CF0123456789ABCDEF01", "current": false, "canRevoke": true,
         "began": 1793664000000, "used": 1793664600000, "ends": 1793707800000,
         "address": "2001:db8::7", "agent": "Mozilla/5.0 (iPhone) Version/19.1 Safari/604.1"
     }
@@ -104,25 +104,25 @@ const KEYS: &str = r#"{"next": null, "keys": [
     {
         "id": "CF0123456789ABCDEF01", "user": "ada", "source": "made", "about": "office backups",
         "created": 1793664000000, "changed": 1793664000000, "used": 1793664000000, "active": true,
-        "ends": 4102444800000, "policy": "{}",
+        "ends": 4102444800000, "policy": "{}", "state": "active",
         "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "CF0123456789ABCDEF02", "user": "grace", "source": "made", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": 1577836800000, "active": false,
-        "ends": null, "policy": null,
+        "ends": null, "policy": null, "state": "inactive",
         "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "CF0123456789ABCDEF03", "user": null, "source": "start", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": null, "active": true,
-        "ends": 1577836800000, "policy": null,
+        "ends": 1577836800000, "policy": null, "state": "expired",
         "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     },
     {
         "id": "TEAMAACCESSKEY123456", "user": null, "source": "settings", "about": "",
         "created": 1793664000000, "changed": 1793664000000, "used": null, "active": true,
-        "ends": null, "policy": null,
+        "ends": null, "policy": null, "state": "active",
         "allowed": {"update": false, "activate": false, "rotate": false, "delete": false}
     }
 ]}"#;

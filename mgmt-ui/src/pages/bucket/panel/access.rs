@@ -24,7 +24,7 @@ pub(super) fn view(panel: Panel) -> AnyView {
 
 fn list(Readers { readers, more, perhaps }: Readers) -> AnyView {
     let item = |Reader { name, statement, by_acl }| {
-        let why = policy::verdict(&TriedAccess { allowed: true, statement, by_acl });
+        let why = policy::verdict(&TriedAccess { allowed: true, statement, by_acl, reason: None });
         let name = name.unwrap_or_else(text::panel_anyone);
         view! { <li><b data-server="">{name}</b><span class="sub">{why}</span></li> }.into_any()
     };
