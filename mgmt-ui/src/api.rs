@@ -7,6 +7,7 @@ use coffer_mgmt_api::{
 };
 use futures::future::LocalBoxFuture;
 use gloo_net::http::RequestBuilder;
+use leptos::prelude::window;
 
 use crate::text;
 
@@ -15,6 +16,9 @@ const PATIENCE: u32 = 4_500;
 
 /// The kind of problem of saving something that somebody else has changed since it was read.
 pub(crate) const CHANGED: &str = coffer_mgmt_api::CHANGED_MEANWHILE;
+
+/// The event that the window gets when a user's action fails for lack of a session.
+pub(crate) const UNAUTHORIZED_EVENT: &str = "unauthorized";
 
 /// Why a call has no answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -177,6 +181,9 @@ async fn ask(
     let answer = sent.map_err(|_| Failed::Away)?.send().await.map_err(|_| Failed::Away)?;
     if answer.status() == 304 {
         return Ok(None);
+    }
+    if answer.status() == 401 && known.is_none() {
+        let _ = web_sys::Event::new(UNAUTHORIZED_EVENT).map(|it| window().dispatch_event(&it));
     }
     let (is_good, tag) = (answer.ok(), answer.headers().get("etag"));
     let revision = answer.headers().get(REVISION_HEADER);

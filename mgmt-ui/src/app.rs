@@ -125,7 +125,11 @@ fn layout() -> AnyView {
         (false, true) => "shell",
         (false, false) => "shell early",
     };
+    let is_locked = Memo::new(move |_| session.has_ended.get() && path.get() != "/signin");
+    let frame = move || format!("{}{}", frame(), if is_locked.get() { " locked" } else { "" });
+    // The form comes first, so that its labels find its own fields if the page has the same IDs.
     view! {
+        {anew(move || is_locked.get().then(|| untrack(sign_in::lock)))}
         {gone(session)}
         <div class=frame>
             {move || if bare.get() { ().into_any() } else { shell::page(session) }}

@@ -102,10 +102,10 @@ pub(crate) fn change_density() {
     }
 }
 
-/// Causes a `storage` event in the other tabs of this browser, which share the cookie.
-pub(crate) fn tell_other_tabs() {
+/// Causes a `storage` event with this key in the other tabs of this browser, which share the cookie.
+pub(crate) fn tell_other_tabs(key: &str) {
     if let Ok(Some(shared)) = window().local_storage() {
-        let _ = shared.set_item("signed-in", &now().as_millis().to_string());
+        let _ = shared.set_item(key, &now().as_millis().to_string());
     }
 }
 

@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use crate::api::{self, Failed, Question};
 use crate::browser;
-use crate::session::Session;
+use crate::session::{SIGNED_OUT, Session};
 
 const BEAT: Duration = Duration::from_secs(5);
 
@@ -36,15 +36,29 @@ impl Pulse {
         set_interval(move || pulse.ask(false), BEAT);
         // A tab that was hidden shows old figures: it asks as soon as somebody sees it.
         let _ = window_event_listener_untyped("visibilitychange", move |_| pulse.ask(false));
-        // Somebody else may have signed in, in another tab.
-        let _ = window_event_listener_untyped("storage", move |_| {
-            if session.me.with_untracked(Option::is_some) {
-                spawn_local(who(session, false));
+        // The cookie may have changed in another tab, or may no longer be valid.
+        for name in ["storage", api::UNAUTHORIZED_EVENT] {
+            let _ = window_event_listener_untyped(name, move |event| {
+                if session.me.with_untracked(Option::is_none) {
+                    return;
+                }
+                if js_sys::Reflect::get(&event, &"key".into()).is_ok_and(|key| key == SIGNED_OUT) {
+                    session.leave();
+                } else {
+                    spawn_local(who(session, false));
+                }
+            });
+        }
+        Effect::new(move |had_ended: Option<bool>| {
+            let has_ended = session.has_ended.get();
+            if had_ended == Some(true) && !has_ended {
+                pulse.now();
             }
+            has_ended
         });
         Effect::new(move |_| {
             let first = pulse.beat.get().0 == 0;
-            let idle = pulse.asking.get_untracked() == 0;
+            let idle = pulse.asking.get_untracked() == 0 || session.has_ended.get_untracked();
             if idle && !browser::here().starts_with("/signin") {
                 spawn_local(who(session, first));
             }
@@ -82,7 +96,7 @@ async fn who(session: Session, first: bool) {
     if session.heard(turn, &answer)
         && let Ok(Some(me)) = answer
     {
-        session.enter(me);
+        session.resume(me).await;
     }
 }
 
@@ -239,7 +253,8 @@ fn keep_asking(
             Refresh::OnDemand => first || matches!(status, Some(0 | 503)),
         };
         let busy = asked.with_value(|asked| asked.as_ref() == Some(&now));
-        let Some(turn) = session.asks().filter(|_| !busy && (wanted || is_due)) else {
+        let sends = !busy && (wanted || is_due) && !session.has_ended.get_untracked();
+        let Some(turn) = session.asks().filter(|_| sends) else {
             return now;
         };
         asked.set_value(Some(now.clone()));

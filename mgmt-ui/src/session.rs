@@ -7,11 +7,18 @@ use leptos::prelude::*;
 use crate::api::Failed;
 use crate::{browser, text, way};
 
+const SIGNED_IN: &str = "signed-in";
+/// What a tab tells the others when its user signs out.
+pub(crate) const SIGNED_OUT: &str = "signed-out";
+
 /// What all pages share.
 #[derive(Clone, Copy)]
 pub(crate) struct Session {
     /// Who is signed in; `None` until the server has said it, and if nobody is.
     pub(crate) me: RwSignal<Option<Me>>,
+    /// Whether the session of `me` has ended. The page then stays mounted with its drafts, hidden
+    /// behind a sign-in form, and polls nothing.
+    pub(crate) has_ended: RwSignal<bool>,
     /// Why the server did not serve the last request.
     pub(crate) away: RwSignal<Option<Failed>>,
     /// Where to go; `app` goes there.
@@ -26,6 +33,7 @@ impl Session {
     pub(crate) fn new() -> Self {
         Self {
             me: RwSignal::new(None),
+            has_ended: RwSignal::new(false),
             away: RwSignal::new(None),
             next: RwSignal::new(None),
             turn: RwSignal::new(0),
@@ -58,7 +66,7 @@ impl Session {
     pub(crate) fn turn(self) {
         self.turn.update(|turn| *turn += 1);
         if self.asks().is_some() {
-            browser::tell_other_tabs();
+            browser::tell_other_tabs(SIGNED_IN);
         }
     }
 
@@ -75,9 +83,36 @@ impl Session {
         }
     }
 
+    /// Continues with the user whom the server has named. If that is a different user, everything
+    /// that the previous one had open is discarded first.
+    pub(crate) async fn resume(self, me: Me) {
+        let is_other = |known: &Me| {
+            (&known.account_number, known.kind, &known.name) != (&me.account_number, me.kind, &me.name)
+        };
+        if self.me.with_untracked(|known| known.as_ref().is_some_and(is_other)) {
+            self.me.set(None);
+            // The effects that unmount the page must see that no user is signed in.
+            browser::sleep(0).await;
+        }
+        self.enter(me);
+        if self.has_ended.get_untracked() {
+            self.has_ended.set(false);
+        }
+    }
+
+    /// Calls `discard` when the user signs out or is replaced, for state that outlives a page.
+    pub(crate) fn on_leave(self, discard: impl Fn() + 'static) {
+        Effect::new(move |_| {
+            if self.me.with(Option::is_none) {
+                untrack(&discard);
+            }
+        });
+    }
+
     /// Nobody is signed in any more. Signing in leads back to the page that was open.
     pub(crate) fn leave(self) {
         self.me.set(None);
+        self.has_ended.set(false);
         let here = browser::here();
         let to = way::inside(&here);
         let query = if to == "/" {
@@ -102,7 +137,11 @@ impl Session {
             self.away.set(away.cloned());
         }
         if status == Some(401) {
-            self.leave();
+            if self.me.with_untracked(Option::is_some) {
+                self.has_ended.set(true);
+            } else {
+                self.leave();
+            }
         }
         status != Some(401)
     }

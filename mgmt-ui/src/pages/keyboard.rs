@@ -45,6 +45,10 @@ pub(crate) fn listen(session: Session) -> AnyView {
     });
     on_cleanup(move || keys.remove());
     let recent = RwSignal::new(Vec::new());
+    session.on_leave(move || {
+        finds.set(false);
+        recent.set(Vec::new());
+    });
     view! {
         <button class="btn jump" type="button" aria-label=text::go_to() aria-keyshortcuts="Control+K"
             on:click=move |_| finds.set(true)>

@@ -10,7 +10,7 @@ use crate::icon::{self, icon, mark};
 use crate::pages::sections::{self, Section};
 use crate::pages::{alerts, bucket, buckets, keyboard, packages, password, policies, totp};
 use crate::parts::Dialog;
-use crate::session::Session;
+use crate::session::{SIGNED_OUT, Session};
 use crate::{api, browser, format, manual, parts, text};
 
 const ACCOUNT: &str = "account-menu";
@@ -111,6 +111,11 @@ fn top(session: Session) -> AnyView {
         })
     };
     let is_leaving = RwSignal::new(false);
+    session.on_leave(move || {
+        step.set(None);
+        shows_totp.set(false);
+        is_leaving.set(false);
+    });
     let items = view! {
         {parts::anew(own_password)}
         {parts::item(icon::SLIDERS, text::density(), browser::change_density)}
@@ -195,9 +200,12 @@ fn sign_out(session: Session) {
             return;
         };
         let answer = api::call(&(), &SignOut {}).await;
-        if session.heard(turn, &answer) && answer.is_ok() {
-            session.me.set(None);
+        if answer.as_ref().is_err_and(|failed| failed.status() != 401) {
+            session.heard(turn, &answer);
+        } else {
+            session.leave();
             session.next.set(Some("/signin".to_owned()));
+            browser::tell_other_tabs(SIGNED_OUT);
         }
     });
 }

@@ -4,15 +4,16 @@
 use coffer_mgmt_api::{
     CODE_REQUIRED, Endpoint, Hidden, ListSignInProviders, Me, SignIn, SignInByLink, SignInProvider,
 };
-use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use leptos::{ev, html};
 use wasm_bindgen::JsCast;
 
 use super::totp;
 use crate::address::{self, Address};
 use crate::api::{self, Failed};
 use crate::icon::mark;
+use crate::live::Pulse;
 use crate::parts::{self, Field, Input};
 use crate::session::Session;
 use crate::{browser, text, way};
@@ -21,6 +22,8 @@ use crate::{browser, text, way};
 #[derive(Clone, Copy)]
 struct Form {
     session: Session,
+    /// Whether it covers the page of a session that has ended, which stays where it is.
+    is_lock: bool,
     name: Field,
     password: Field,
     code: Field,
@@ -35,17 +38,7 @@ struct Form {
 
 /// The page. Behind the `#` of its address may stand the secret of a link.
 pub(crate) fn page() -> AnyView {
-    let form = Form {
-        session: Session::get(),
-        name: Field::new(),
-        password: Field::new(),
-        code: Field::new(),
-        needs_code: RwSignal::new(false),
-        stay: RwSignal::new(false),
-        works: RwSignal::new(false),
-        failed: RwSignal::new(None),
-        link: RwSignal::new(None),
-    };
+    let form = Form::new(false);
     form.take_link();
     // Somebody may open a link in a tab that shows this page already; then nothing is loaded anew.
     let opened = window_event_listener(ev::hashchange, move |_| form.take_link());
@@ -54,7 +47,48 @@ pub(crate) fn page() -> AnyView {
     parts::anew(view)
 }
 
+/// The form that covers a page whose session has ended. It is a modal dialog, because nothing else
+/// gets input while the page has one open.
+pub(crate) fn lock() -> AnyView {
+    let (element, pulse) = (NodeRef::<html::Dialog>::new(), expect_context::<Pulse>());
+    element.on_load(|element| drop(element.show_modal()));
+    // Opening it again also puts it above a dialog that the hidden page has opened since.
+    let reopen = move |_| drop(element.try_get_untracked().flatten().map(|it| it.show_modal()));
+    Effect::new(move |_| {
+        pulse.track();
+        if let Some(element) = element.get_untracked()
+            && !element.contains(document().active_element().as_deref())
+        {
+            element.close();
+        }
+    });
+    on_cleanup(browser::recover_focus);
+    view! {
+        <dialog class="bare lock" aria-label=text::sign_in() closedby="none" node_ref=element
+            on:close=reopen on:keydown=|event| event.stop_propagation()
+            on:paste=|event| event.stop_propagation()>
+            <div>{Form::new(true).questions()}</div>
+        </dialog>
+    }
+    .into_any()
+}
+
 impl Form {
+    fn new(is_lock: bool) -> Self {
+        Self {
+            session: Session::get(),
+            is_lock,
+            name: Field::new(),
+            password: Field::new(),
+            code: Field::new(),
+            needs_code: RwSignal::new(false),
+            stay: RwSignal::new(false),
+            works: RwSignal::new(false),
+            failed: RwSignal::new(None),
+            link: RwSignal::new(None),
+        }
+    }
+
     /// Asks about the link, if the page was opened by one.
     fn take_link(self) {
         if let Some(secret) = browser::take_secret() {
@@ -95,8 +129,10 @@ impl Form {
             match answer {
                 Ok(me) => {
                     let to = to(&me);
-                    self.session.enter(me);
-                    self.session.next.set(Some(to));
+                    self.session.resume(me).await;
+                    if !self.is_lock {
+                        self.session.next.set(Some(to));
+                    }
                 }
                 Err(failed) if failed.is(CODE_REQUIRED) => self.needs_code.set(true),
                 Err(failed) => {
@@ -148,7 +184,10 @@ impl Form {
         view! {
             {mark()}
             <section class="card">
-                <h1>{text::sign_in()}</h1>
+                <div>
+                    <h1>{text::sign_in()}</h1>
+                    {self.is_lock.then(|| view! { <p class="sub">{text::session_has_ended()}</p> })}
+                </div>
                 {parts::alert(self.failed)}
                 <form class="form" on:submit=submit on:keydown=notice on:keyup=notice>
                     {parts::field(self.name, name)}
@@ -157,7 +196,7 @@ impl Form {
                     {parts::anew(code)}
                     {parts::checkbox(text::stay(), self.stay)}
                     {parts::submit(text::sign_in(), self.works)}
-                    {providers()}
+                    {providers(self.is_lock)}
                 </form>
             </section>
             <p class="foot">
@@ -168,8 +207,9 @@ impl Form {
     }
 }
 
-/// A link to each provider that has its own sign-in page.
-fn providers() -> AnyView {
+/// A link to each provider that has its own sign-in page. With `keeps_page` it opens another tab,
+/// whose session this one then finds.
+fn providers(keeps_page: bool) -> AnyView {
     let all = RwSignal::new(Vec::new());
     spawn_local(async move {
         if let Ok(listed) = api::call(&(), &ListSignInProviders {}).await {
@@ -180,7 +220,8 @@ fn providers() -> AnyView {
     let link = move |provider: SignInProvider| {
         let url = address::to(&provider.url, &[("to", &here.value("to").unwrap_or_default())]);
         let label = text::sign_in_with(provider.label);
-        view! { <a class="btn" rel="external" href=url>{label}</a> }.into_any()
+        let target = keeps_page.then_some("_blank");
+        view! { <a class="btn" rel="external" target=target href=url>{label}</a> }.into_any()
     };
     parts::anew(move || all.get().into_iter().map(link).collect::<Vec<_>>().into_any())
 }

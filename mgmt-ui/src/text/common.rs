@@ -42,6 +42,8 @@ texts! {
     sign_in = "Sign in";
     user_or_key = "Username or access key";
     password_or_secret = "Password or secret key";
+    session_has_ended = "Your session has expired or was revoked. Sign in as the same user to \
+        continue with what you typed. Anything that was rejected meanwhile must be sent again.";
     stay = "Stay signed in for 30 days";
     caps_lock = "Caps Lock is on";
     by_link = "Sign in with this link?";
