@@ -93,7 +93,10 @@ pub struct Me {
     pub account_number: String,
     /// The actions of the table that may succeed on something.
     pub may: Vec<String>,
-    /// Whether nobody in the account has a name and a password yet.
+    /// Whether the caller acts as the account itself: with one of its own keys that has no policy.
+    #[serde(default)]
+    pub is_account: bool,
+    /// Whether the account has yet to create its first user. Never at a standby, which is read-only.
     pub first: bool,
     /// The session, if there is one.
     pub session: Option<SessionId>,

@@ -15,6 +15,7 @@ async function openPair(open, [here, there], fields, respond) {
     this: { url: "https://a.example", role: here },
     other: { url: "https://b.example", role: there },
     lastContact: status.now,
+    copy: "current",
     lagSeconds: 0,
     backlog: 0,
     pendingBuckets: 0,

@@ -39,7 +39,8 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
         account: account.name.clone(),
         account_number: account.number().to_string(),
         may: may.collect(),
-        first: !api.iam.has_users(account.id),
+        is_account: principal.is_account(),
+        first: !api.iam.has_users(account.id) && !api.access.is_standby(),
         session,
         server: api.place.clone(),
     })

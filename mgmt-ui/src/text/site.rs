@@ -4,6 +4,8 @@ texts! {
     site = "Standby site";
     site_why = "A second Coffer that follows this one, and takes over when it is lost.";
     site_none = "This site is not paired. Create a target with the root key of an empty Coffer, and pair with it.";
+    site_needs_root = "This site is not paired. To pair it, sign in with the root key.";
+    site_leave_empty = "Leave this store empty, to use it as a standby site";
     site_help = "Read the guide";
     site_pair = "Pair";
     site_pair_title = "Pair with a standby";
@@ -23,6 +25,11 @@ texts! {
     site_unpair_title = "Unpair this site";
     site_unpair_effect = "This site keeps its data and accepts writes. The other site is not told. A pair can be formed again only with an empty standby.";
     site_lag = "Lag";
+    site_current = "Current";
+    site_behind(lag) = "Behind by {lag}";
+    site_not_updated(lag) = "Not updated for {lag}";
+    site_cut_off(lag) = "Cut off for {lag}";
+    site_unreachable = "Unreachable";
     site_until(time) = "Complete until {time}";
     site_incomplete = "Not complete yet";
     site_backlog = "Changes waiting";

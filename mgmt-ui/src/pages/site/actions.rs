@@ -18,14 +18,17 @@ use crate::{browser, live, manual, text};
 const DIVERGED: &str = "diverged";
 
 /// Those at the top of the page.
-pub(super) fn all(pair: Option<&SitePair>, page: Dialogs) -> AnyView {
+pub(super) fn all(pair: Option<&SitePair>, has_kept: bool, page: Dialogs) -> AnyView {
     let guide = format!("{}/operations/standby", manual::PATH);
     let mut buttons = vec![parts::link_button("link", text::site_help(), guide)];
     match pair {
         _ if !page.session.may::<PromoteSite>() => {}
+        None if !is_root(page) => {}
         None => {
-            let draw = Arc::new(move || pair_form(page));
-            buttons.push(page.opener(text::site_pair(), text::site_pair_title(), draw));
+            buttons.push(opener(page, text::site_pair(), text::site_pair_title(), pair_form));
+            if has_kept {
+                buttons.extend(kept_changes(page));
+            }
         }
         Some(pair) => {
             buttons.extend(role_changes(pair, page));
@@ -36,6 +39,12 @@ pub(super) fn all(pair: Option<&SitePair>, page: Dialogs) -> AnyView {
         }
     }
     parts::within("row", buttons.into_any())
+}
+
+/// Whether the user may pair and put changes back, which affect all accounts.
+pub(super) fn is_root(page: Dialogs) -> bool {
+    page.session.may::<PairSite>()
+        && page.session.me.with(|me| me.as_ref().is_some_and(|me| me.is_account))
 }
 
 /// The way out of a conflict, once the other site has responded.
@@ -63,8 +72,10 @@ fn role_changes(pair: &SitePair, page: Dialogs) -> Vec<AnyView> {
             page.confirm_button(label, title, effect, request)
         }
     };
-    let force =
-        |effect| button(text::site_force(), text::site_force_title(), effect, promote(true));
+    let force = |effect| {
+        let label = parts::flag("--force", text::site_force());
+        button(label, text::site_force_title(), effect, promote(true))
+    };
     let mut buttons = Vec::new();
     if is_standby || end_rehearsal {
         if pair.conflict.is_none() {
@@ -112,24 +123,28 @@ fn discarding_button(
 }
 
 fn upkeep(pair: &SitePair, page: Dialogs) -> Vec<AnyView> {
-    let button = |label: String, title: String, draw: fn(Dialogs) -> AnyView| {
-        page.opener(label, title, Arc::new(move || draw(page)))
-    };
-    let mut buttons = vec![button(text::site_verify(), text::site_verify_title(), tasks::verify)];
-    let is_followed = pair.this.role == SiteMember::PRIMARY
-        && pair.other.role == SiteMember::STANDBY
-        && pair.conflict.is_none();
-    if !is_followed {
-        return buttons;
+    let mut buttons =
+        vec![opener(page, text::site_verify(), text::site_verify_title(), tasks::verify)];
+    let is_primary = pair.this.role == SiteMember::PRIMARY;
+    if is_primary && pair.other.role == SiteMember::STANDBY && pair.conflict.is_none() {
+        buttons.push(opener(page, text::site_repair(), text::site_repair_title(), tasks::repair));
     }
-    buttons.push(button(text::site_repair(), text::site_repair_title(), tasks::repair));
-    let me = page.session.me;
     // The status does not list the standby's kept buckets, so only a preview can find them.
-    if me.with(|me| me.as_ref().is_some_and(|me| me.user.is_none() && me.role.is_none())) {
-        buttons.push(button(text::site_put_back(), text::site_put_back_title(), tasks::put_back));
-        buttons.push(button(text::site_discard(), text::site_discard_title(), tasks::discard));
+    if is_primary && is_root(page) {
+        buttons.extend(kept_changes(page));
     }
     buttons
+}
+
+fn kept_changes(page: Dialogs) -> [AnyView; 2] {
+    [
+        opener(page, text::site_put_back(), text::site_put_back_title(), tasks::put_back),
+        opener(page, text::site_discard(), text::site_discard_title(), tasks::discard),
+    ]
+}
+
+fn opener(page: Dialogs, label: String, title: String, draw: fn(Dialogs) -> AnyView) -> AnyView {
+    page.opener(label, title, Arc::new(move || draw(page)))
 }
 
 fn pair_form(page: Dialogs) -> AnyView {
@@ -138,7 +153,8 @@ fn pair_form(page: Dialogs) -> AnyView {
         prompt.field(Input::new("target", text::site_target()).help(text::site_target_help()), "");
     let url = prompt
         .field(Input::optional("url", text::site_own_url()).help(text::site_own_url_help()), "");
-    prompt.add(parts::checkbox(text::site_plaintext(), plaintext));
+    prompt
+        .add(parts::checkbox(parts::flag("--allow-plaintext", text::site_plaintext()), plaintext));
     let request = move || {
         let pair = PairSite {
             target: target.read(TargetName::parse)?,

@@ -3,7 +3,9 @@
 mod actions;
 mod tasks;
 
-use coffer_mgmt_api::{EndRehearsal, GetSiteStatus, KeptBucket, SiteMember, SitePair, SiteStatus};
+use coffer_mgmt_api::{
+    CopyState, EndRehearsal, GetSiteStatus, KeptBucket, SiteMember, SitePair, SiteStatus,
+};
 use leptos::prelude::*;
 
 use super::bucket::Place;
@@ -17,14 +19,22 @@ pub(crate) const PATH: &str = "/site";
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let page = Dialogs::new();
-    let content = parts::loaded(live::watch::<GetSiteStatus>(), move |status| {
+    let (page, live) = (Dialogs::new(), live::watch::<GetSiteStatus>());
+    let content = parts::loaded(live, move |status| {
         let SiteStatus { pair, kept, not_replicated, .. } = status;
-        let mut all =
-            vec![parts::head(text::site(), text::site_why(), actions::all(pair.as_ref(), page))];
+        let buttons = actions::all(pair.as_ref(), !kept.is_empty(), page);
+        let buttons = vec![untrack(|| parts::age(live)), buttons].into_any();
+        let mut all = vec![parts::head(text::site(), text::site_why(), buttons)];
         all.extend(kept.into_iter().map(kept_note));
         match pair {
-            None => all.push(parts::within("card", parts::nothing(text::site_none()))),
+            None => {
+                let why = if actions::is_root(page) {
+                    text::site_none()
+                } else {
+                    text::site_needs_root()
+                };
+                all.push(parts::within("card", parts::nothing(why)));
+            }
             Some(pair) => {
                 all.extend(notes(&pair, page));
                 all.extend([figures(&pair), sites(&pair), failures(pair)]);
@@ -93,35 +103,44 @@ fn figures(pair: &SitePair) -> AnyView {
         .replicated_until
         .map_or_else(text::site_incomplete, |time| text::site_until(browser::local(time)));
     let pending = text::site_pending(format::count(pair.pending_buckets));
+    let lag = format::lasting(pair.lag_seconds.saturating_mul(1_000));
+    let state = match pair.copy {
+        CopyState::Current => parts::badge(Mood::Good, text::site_current()),
+        CopyState::Behind => parts::badge(Mood::Warning, text::site_behind(lag)),
+        CopyState::NotUpdated => parts::badge(Mood::Warning, text::site_not_updated(lag)),
+        CopyState::CutOff => parts::badge(Mood::Bad, text::site_cut_off(lag)),
+        CopyState::Unknown => lag.into_any(),
+    };
     parts::figures(vec![
-        parts::figure(
-            text::site_lag(),
-            format::lasting(pair.lag_seconds.saturating_mul(1_000)),
-            until,
-        ),
+        parts::figure(text::site_lag(), state, until),
         parts::figure(text::site_backlog(), format::count(pair.backlog), pending),
         parts::figure(text::site_failed(), format::count(pair.failed_keys), String::new()),
     ])
 }
 
 fn sites(pair: &SitePair) -> AnyView {
-    let row = |name: String, site: &SiteMember, contact: Option<String>| {
-        let mood = if site.error.is_some() { Mood::Bad } else { Mood::Plain };
-        let mut state = vec![parts::badge(mood, format::capitalized(site.role_text()))];
-        state.extend(site.error.iter().chain(&contact).map(|line| detail(line)));
+    let row = |name: String, site: &SiteMember, more: Vec<AnyView>| {
+        let mut state = vec![parts::badge(Mood::Plain, format::capitalized(site.role_text()))];
+        state.extend(more);
         parts::row(vec![
             parts::cell("", name.into_any()),
             parts::datum("wrap", site.url.clone()),
             parts::cell("wrap health", state.into_any()),
         ])
     };
-    let contact = pair.last_contact.map(|time| text::site_contact(browser::local(time)));
+    // An error is about reaching or updating the peer, so it belongs in the peer's row.
+    let error =
+        |of: &SiteMember| of.error.as_deref().map(|it| parts::within("sub", parts::words(it)));
+    let is_cut_off = pair.copy == CopyState::CutOff;
+    let here = Vec::from_iter(error(&pair.other).filter(|_| !is_cut_off));
+    let mut there =
+        Vec::from_iter(is_cut_off.then(|| parts::badge(Mood::Bad, text::site_unreachable())));
+    there.extend(error(&pair.this));
+    there.extend(pair.last_contact.map(|time| detail(&text::site_contact(browser::local(time)))));
     let columns =
         vec![("", text::site_column()), ("", text::site_address()), ("health", text::site_role())];
-    let rows = vec![
-        row(text::site_this(), &pair.this, None),
-        row(text::site_other(), &pair.other, contact),
-    ];
+    let rows =
+        vec![row(text::site_this(), &pair.this, here), row(text::site_other(), &pair.other, there)];
     parts::within("card", parts::table(columns, rows))
 }
 
