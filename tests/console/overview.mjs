@@ -33,7 +33,7 @@ walk("each thing that needs somebody has its next step", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
   const needs = page.getByRole("region", { name: "Alerts" });
-  await needs.getByText("No backup on another disk").waitFor();
+  await needs.getByText("One drive and no backup").waitFor();
   assert.equal(await needs.getByRole("link", { name: "Create backup" }).getAttribute("href"), "/backups");
   // Nobody is on the way between two programs of one machine.
   assert.equal(await needs.getByRole("button", { name: "Set up TLS" }).count(), 0);

@@ -115,7 +115,7 @@ pub(crate) fn note(mood: Mood, what: String, why: AnyView, way_out: AnyView) -> 
     view! {
         <div class=class>
             {mood.icon()}
-            <div><b>{what}</b>" "<span class="sub">{why}</span></div>
+            <div><div><b>{what}</b></div>" "<span class="sub">{why}</span></div>
             {way_out}
         </div>
     }

@@ -68,6 +68,7 @@ texts! {
     store_key_overlap = "Copy the new key to a safe place. If your backups include the key, run \
         `coffer backup create` with `--passphrase-file` again. Then retire the previous key.";
     store_key_retire = "Retire previous key";
+    store_key_skip_offline = "Lock out offline nodes until they get the new key";
     store_key_retire_effect = "The server then starts only with the new key. Keep the previous key \
         for older backups.";
     signing_key_title = "Signing key.";

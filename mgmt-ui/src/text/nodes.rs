@@ -49,6 +49,7 @@ texts! {
     remove_node_named(name) = "Remove {name}";
     remove_node_why = "Remove only a node that is lost: its shards are given up, and the \
         other nodes rebuild them. Rotate the cluster key afterwards.";
+    remove_node_with_loss = "Give up the objects that cannot be read without it";
     node = "Node";
     nodes_and_drives = "Nodes and drives";
     nodes_missing = "These nodes do not report, and are left out:";
@@ -67,7 +68,7 @@ texts! {
     redundancy_unknown = "Unknown while the cluster has no leader.";
     at_least_one = "At least 1";
     add_second_drive = "A second drive mirrors the first.";
-    storage_alert = "Storage:";
+    storage_alert = "Storage";
     node_is_offline(name) = "Node {name} is offline.";
     drive_failed(slot, path, state) = "Drive {slot} ({path}): {state}.";
     drive_of_node_failed(slot, node, state) = "Drive {slot} of node {node}: {state}.";
@@ -76,6 +77,10 @@ texts! {
     in_zone(zone) = "Zone {zone}";
     drives_unknown = "It does not report its drives.";
     drive_corrupted = "Corrupted";
+    drive_replace = "Replace";
+    drive_replace_title(slot) = "Replace drive {slot}";
+    drive_replace_help = "First mount an empty disk at the old drive's path. It takes that drive's \
+        place, and is rebuilt at once. A disk at another path becomes an additional drive.";
     preview_drain = "Preview drain";
     background_work = "Background work";
 }

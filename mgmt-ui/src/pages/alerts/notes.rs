@@ -94,7 +94,9 @@ fn cause(alert: &Alert) -> AnyView {
         Some(Kind::StorageFull) => text::drive_full_why(),
         Some(Kind::NotEncrypted) => text::not_encrypted_why(),
         Some(Kind::Policies) => text::policy_alert_why(),
-        Some(Kind::OneCopy) => text::one_copy_why(),
+        Some(Kind::OneCopy) => {
+            return (stated(&alert.message), " ", text::one_copy_why()).into_any();
+        }
         Some(Kind::KeysUnused) => text::keys_unused_why(),
         Some(Kind::WritesSlowed) => text::writes_slowed_why(),
         // These have a button, or say what to do by themselves.

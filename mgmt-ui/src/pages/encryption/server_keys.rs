@@ -54,13 +54,9 @@ pub(super) fn card() -> AnyView {
 
 fn store_key(status: &Value, page: Dialogs) -> AnyView {
     let (mood, about, button) = if !status["previousId"].is_null() {
-        let request = Question::of(&(), &RetireStoreKey::default());
-        let button = page.confirm_button(
-            text::store_key_retire(),
-            text::store_key_retire(),
-            text::store_key_retire_effect(),
-            request,
-        );
+        let has_pending = status["pendingNodes"].as_array().is_some_and(|it| !it.is_empty());
+        let draw = Arc::new(move || retire_store_key(has_pending, page));
+        let button = page.opener(text::store_key_retire(), text::store_key_retire(), draw);
         (Mood::Warning, text::store_key_overlap(), button)
     } else if status["onDrives"] == true {
         let request = Question::of(&(), &RotateStoreKey::default());
@@ -77,6 +73,16 @@ fn store_key(status: &Value, page: Dialogs) -> AnyView {
     let title = text::store_key_named(status["id"].as_str().unwrap_or_default());
     let button = page.session.may::<RotateStoreKey>().then_some(button);
     parts::note(mood, title, parts::words(&about), button.into_any())
+}
+
+fn retire_store_key(has_pending_nodes: bool, page: Dialogs) -> AnyView {
+    let (mut prompt, force) = (page.prompt(text::store_key_retire()), RwSignal::new(false));
+    prompt.add(parts::within("text destructive", text::store_key_retire_effect().into_any()));
+    if has_pending_nodes {
+        prompt.add(parts::checkbox(parts::flag("--force", text::store_key_skip_offline()), force));
+    }
+    let request = move || Question::of(&(), &RetireStoreKey { force: force.get_untracked() });
+    prompt.view(text::store_key_retire(), Box::new(request))
 }
 
 fn rotate_signing_key(page: Dialogs) -> AnyView {

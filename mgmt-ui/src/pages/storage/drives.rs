@@ -83,6 +83,12 @@ pub(super) fn details(
         let start = drive.rebuild_at.map_or_else(text::rebuild_unscheduled_why, browser::local);
         facts.extend((!drive.leaving).then(|| (text::drive_rebuild(), start)));
     }
+    let is_lost = !drive.state.serves() && !drive.leaving;
+    let replacement = (is_lost && page.session.may::<AddDrive>()).then(|| {
+        let (slot, path, node) = (drive.slot, path.clone(), node.clone());
+        let form = Arc::new(move || replace(slot, &path, node.clone(), page));
+        page.action("btn main", text::drive_replace(), form)
+    });
     let action = if drive.leaving {
         let request = Question::of(&(), &CancelDrain { path, node });
         (drive.state.serves() && page.session.may::<CancelDrain>())
@@ -96,7 +102,7 @@ pub(super) fn details(
     let inside = vec![
         parts::alert(page.sending.failed),
         parts::facts(facts),
-        parts::within("row", action.into_any()),
+        parts::within("row", (replacement, action).into_any()),
     ];
     page.info(text::drive(drive.slot), inside.into_any())
 }
@@ -125,6 +131,15 @@ fn add(addresses: Vec<String>, page: Dialogs) -> AnyView {
         Question::of(&(), &AddDrive { path: path.trimmed(), node })
     };
     prompt.view(text::add_drive(), Box::new(request))
+}
+
+/// An empty directory that is added at the path of an offline drive takes its place.
+fn replace(slot: u16, path: &str, node: Option<String>, page: Dialogs) -> AnyView {
+    let mut prompt = page.prompt(text::drive_replace_title(slot));
+    let input = Input::new("path", text::drive_path()).help(text::drive_replace_help());
+    let path = prompt.field(input, path);
+    let request = move || Question::of(&(), &AddDrive { path: path.trimmed(), node: node.clone() });
+    prompt.view(text::drive_replace(), Box::new(request))
 }
 
 /// Asks what a drain would do, and shows that before it starts.

@@ -11,6 +11,7 @@ use leptos::prelude::*;
 use super::Dialogs;
 use super::drives::drain_effect;
 use crate::api::{self, Question};
+use crate::pages::controls::Phrase;
 use crate::parts::{self, Field, Input, Sending, Sheet};
 use crate::{browser, format, manual, text};
 
@@ -139,15 +140,30 @@ pub(super) fn action(node: &NodeInfo, page: Dialogs) -> Option<AnyView> {
         }
         // A node that died while it joined stays in that state.
         NodeState::Away | NodeState::Joining if page.session.may::<RemoveNode>() => {
-            Some(page.confirm_button(
-                text::remove_node(),
-                text::remove_node_named(name),
-                text::remove_node_why(),
-                Question::of(&(), &RemoveNode { node: id, accept_loss: false }),
-            ))
+            let (title, name) = (text::remove_node_named(name), name.clone());
+            let form = Arc::new(move || remove(id.clone(), &name, page));
+            Some(page.opener(text::remove_node(), title, form))
         }
         _ => None,
     }
+}
+
+fn remove(node: String, name: &str, page: Dialogs) -> AnyView {
+    let mut prompt = page.prompt(text::remove_node_named(name));
+    let (accepts_loss, phrase) =
+        (RwSignal::new(false), Phrase::new("confirmation", name.to_owned()));
+    prompt.add(parts::within("text destructive", text::remove_node_why().into_any()));
+    prompt.add(parts::checkbox(
+        parts::flag("--accept-loss", text::remove_node_with_loss()),
+        accepts_loss,
+    ));
+    prompt.add(parts::anew(move || accepts_loss.get().then(|| phrase.view(false))));
+    let request = move || {
+        let accept_loss = accepts_loss.get_untracked();
+        let request = RemoveNode { node: node.clone(), accept_loss };
+        (!accept_loss || phrase.check()).then(|| Question::of(&(), &request))
+    };
+    prompt.validated(text::remove_node(), Box::new(request))
 }
 
 fn preview_drain(node: String, title: String, page: Dialogs) {

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::{Load, accepts_changes, drives};
 use crate::pages::alerts;
 use crate::parts::{self, Mood};
-use crate::{format, text};
+use crate::{browser, format, text};
 
 /// How many failures the alert names.
 const NAMED_MAX: usize = 3;
@@ -114,10 +114,10 @@ pub(crate) fn alert(list: Option<&Nodes>, all: &[Alert], action: AnyView) -> Opt
     let messages =
         own().flat_map(|it| [it.located_message()].into_iter().chain(it.details.clone()));
     let messages = &messages.collect::<Vec<_>>();
-    let since = own().min_by_key(|alert| alert.since).map(alerts::since);
     let mut failures = list.map(failures).unwrap_or_default();
     if failures.is_empty() {
         let (first, rest) = messages.split_first()?;
+        let since = own().next().map(alerts::since);
         let why = (alerts::stated(first), since, parts::folded_messages(rest)).into_any();
         return Some(parts::note(Mood::Warning, text::storage_alert(), why, action));
     }
@@ -131,7 +131,7 @@ pub(crate) fn alert(list: Option<&Nodes>, all: &[Alert], action: AnyView) -> Opt
         let more = failures.split_off(NAMED_MAX).len();
         failures.push(text::more_failures(more));
     }
-    let why = (advice, since, parts::folded_messages(messages)).into_any();
+    let why = (advice, parts::folded_messages(messages)).into_any();
     Some(parts::note(Mood::Bad, failures.join(" "), why, action))
 }
 
@@ -143,9 +143,13 @@ fn failures(list: &Nodes) -> Vec<String> {
         }
         for drive in node.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving) {
             let state = drives::State::of(drive).label.to_lowercase();
-            failures.push(match &node.address {
+            let failure = match &node.address {
                 Some(address) => text::drive_of_node_failed(drive.slot, address, state),
                 None => text::drive_failed(drive.slot, &drive.path, state),
+            };
+            failures.push(match drive.offline_since {
+                Some(time) => format!("{failure} {}", text::alerts_since(browser::local(time))),
+                None => failure,
             });
         }
     }
