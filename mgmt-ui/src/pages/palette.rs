@@ -13,7 +13,7 @@ use super::{
 };
 use crate::icon::{self, icon};
 use crate::session::Session;
-use crate::{address, api, fuzzy, parts, text};
+use crate::{address, api, browser, fuzzy, parts, text};
 
 /// How many places are shown.
 const SHOWN: usize = 9;
@@ -169,14 +169,13 @@ impl Palette {
 
     /// What fits best; of those that fit equally well, the last used first.
     fn found(self) -> Vec<Place> {
-        let (typed, recent) = (self.typed.get(), self.recent.get_untracked());
+        let (typed, recent) = (browser::folded(&self.typed.get()), self.recent.get_untracked());
         let mut best: Vec<((u8, usize), Place)> = Vec::new();
         for place in self.places.get() {
-            let wanted = typed.trim().to_ascii_lowercase();
-            let is_keyword = wanted.len() > 3
-                && KEYWORDS.iter().any(|(to, words)| *to == place.to && words.contains(&wanted));
-            let Some(rank) = is_keyword.then_some(0).or_else(|| fuzzy::rank(&typed, &place.name))
-            else {
+            let name = browser::folded(&place.name);
+            let is_keyword = typed.len() > 3
+                && KEYWORDS.iter().any(|(to, words)| *to == place.to && words.contains(&typed));
+            let Some(rank) = is_keyword.then_some(0).or_else(|| fuzzy::rank(&typed, &name)) else {
                 continue;
             };
             let order = (rank, recent.iter().rev().take_while(|to| **to != place.to).count());

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use crate::address::{self, Address};
 use crate::parts::{self, Group};
-use crate::{live, text};
+use crate::{browser, live, text};
 
 /// The path of this page.
 pub(crate) const PATH: &str = "/settings";
@@ -56,11 +56,9 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn groups(Settings { mut settings }: Settings, find: &str) -> AnyView {
-    let find = find.trim().to_ascii_lowercase();
+    let find = browser::folded(find);
     settings.retain(|it| {
-        [&it.key, &it.about, &it.change]
-            .iter()
-            .any(|text| text.to_ascii_lowercase().contains(&find))
+        [&it.key, &it.about, &it.change].iter().any(|text| browser::folded(text).contains(&find))
     });
     if settings.is_empty() {
         return parts::nothing(text::nothing_found());

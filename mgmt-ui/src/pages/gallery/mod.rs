@@ -10,8 +10,11 @@ use crate::api::Failed;
 use crate::document::schemas::LIFECYCLE;
 use crate::icon::{self, icon};
 use crate::live::{Live, Pulse};
+use crate::location::Expected;
 use crate::pages::{buckets, keys, metrics, overview, people, policies, sessions};
-use crate::parts::{self, Dialog, Document, Draft, Field, Input, Mood, Pairs, Sheet};
+use crate::parts::{
+    self, Dialog, Document, Draft, Field, Input, LocationField, Mood, Pairs, Sheet,
+};
 use crate::session::Session;
 use crate::{policy, text};
 
@@ -97,6 +100,7 @@ fn forms() -> AnyView {
     bad.wrong.set(Some(text::password_rules()));
     let picks = ["administrator", "readonly"].map(|name| (name.to_owned(), None)).into();
     let draft = Draft::new(policy::example(), RwSignal::new(Vec::new()));
+    let location = LocationField::new("/photos/2026", Signal::stored(None), Expected::Folder);
     let tag = Tag { key: "team".to_owned(), value: "web".to_owned() };
     draft.mistake.set(Some(sample::mistake()));
     let inside = view! {
@@ -104,6 +108,7 @@ fn forms() -> AnyView {
             {parts::alert(RwSignal::new(Some(Failed::Problem(sample::problem()))))}
             {parts::field(good, input("good", text::your_name(), "off"))}
             {parts::field(bad, input("bad", text::password(), "new-password"))}
+            {location.view(Input::new("location", text::path()))}
             {parts::text_area(Field::new(), Input::new("prose", text::comment()))}
             {parts::file_field(Input::new("file", text::publish_file()), Box::new(drop))}
             {parts::search(text::find_bucket(), "photos".to_owned(), |_| ())}
