@@ -121,6 +121,14 @@ pub(crate) fn is_remembered(name: &str) -> bool {
     window().local_storage().ok().flatten().and_then(|kept| kept.get_item(name).ok()?).is_some()
 }
 
+/// Keeps a value for this tab, across reloads. Returns the one that it replaces.
+pub(crate) fn replace_in_tab(name: &str, value: &str) -> Option<String> {
+    let kept = window().session_storage().ok()??;
+    let earlier = kept.get_item(name).ok()?;
+    let _ = kept.set_item(name, value);
+    earlier
+}
+
 /// Sets or removes a preference, for the stylesheet and for the next visit.
 fn prefer(root: &Element, name: &str, value: Option<&str>) {
     let (attribute, kept) = (format!("data-{name}"), window().local_storage().ok().flatten());

@@ -4,6 +4,7 @@ mod steps;
 
 use coffer_mgmt_api::{Check, CheckStatus, RunSpeedTest, Speed};
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
 use super::controls::{button_for, disabled_button};
 use crate::parts::{self, Mood, Sending};
@@ -14,9 +15,11 @@ pub(crate) const PATH: &str = "/help";
 
 /// The page.
 pub(crate) fn page() -> AnyView {
+    spawn_local(steps::delete_leftovers());
     let checks = RwSignal::new(Vec::new());
     let speeds = RwSignal::new(Vec::new());
     let check = move |sending: Sending| {
+        checks.set(Vec::new());
         sending.send(steps::check_proxy(), Vec::new(), move |found| checks.set(found));
     };
     let measure = move |sending: Sending| sending.send(steps::measure(speeds), Vec::new(), drop);

@@ -1,7 +1,7 @@
 //! The requests behind the diagnostics.
 
 use coffer_mgmt_api::{
-    Check, CheckConnection, ListNodes, PROBE_SIZES, RunSpeedTest, S3_PATH, Speed,
+    Check, CheckConnection, ListBuckets, ListNodes, PROBE_SIZES, RunSpeedTest, S3_PATH, Speed,
     TEST_BUCKET_PREFIX, bundle_parts, bundle_value,
 };
 use gloo_net::http::Method;
@@ -15,6 +15,11 @@ use crate::{browser, s3, text};
 const OBJECT_SIZE: u32 = 4 << 20;
 const TRANSFERS_MAX: u64 = 16;
 const PHASE_MILLIS: u64 = 2_000;
+/// Tells the console's test buckets from those of the command line. A tab also keeps the name of its
+/// bucket under this key.
+const TEST_MARK: &str = "console-";
+/// An older test bucket is abandoned, whichever tab has created it.
+const ABANDONED_MILLIS: u64 = 5 * 60_000;
 
 pub(super) async fn check_proxy() -> Result<Vec<Check>, Failed> {
     let url = location().origin().unwrap_or_default();
@@ -64,9 +69,10 @@ pub(super) async fn measure(speeds: RwSignal<Vec<Speed>>) -> Result<(), Failed> 
 
 /// Uses a bucket that exists only during the test.
 async fn measure_s3() -> Result<Speed, Failed> {
-    let bucket = format!("{S3_PATH}{TEST_BUCKET_PREFIX}{:08x}", browser::random());
-    let object = format!("{bucket}/test");
-    s3::call(Method::PUT, &bucket, &[], "").await?;
+    let bucket = format!("{TEST_BUCKET_PREFIX}{TEST_MARK}{:08x}", browser::random());
+    let object = object_in(&bucket);
+    browser::replace_in_tab(TEST_MARK, &bucket);
+    s3::call(Method::PUT, &format!("{S3_PATH}{bucket}"), &[], "").await?;
     let body = Uint8Array::new_with_length(OBJECT_SIZE);
     let write = throughput(async || s3::put(&object, &[], &body, drop).await.map(drop)).await;
     let read = throughput(async || {
@@ -76,9 +82,30 @@ async fn measure_s3() -> Result<Speed, Failed> {
         response.binary().await.map(drop).map_err(|_| Failed::Away)
     })
     .await;
-    s3::call(Method::DELETE, &object, &[], "").await?;
-    s3::call(Method::DELETE, &bucket, &[], "").await?;
+    delete_bucket(&bucket).await?;
     Ok(Speed { write: Some(write?), read: Some(read?), ..Speed::default() })
+}
+
+fn object_in(bucket: &str) -> String {
+    format!("{S3_PATH}{bucket}/test")
+}
+
+async fn delete_bucket(bucket: &str) -> Result<(), Failed> {
+    s3::call(Method::DELETE, &object_in(bucket), &[], "").await?;
+    s3::call(Method::DELETE, &format!("{S3_PATH}{bucket}"), &[], "").await.map(drop)
+}
+
+/// Deletes the buckets of interrupted tests. A bucket that fails is tried again on a later visit.
+pub(super) async fn delete_leftovers() {
+    let own = browser::replace_in_tab(TEST_MARK, "");
+    let prefix = format!("{TEST_BUCKET_PREFIX}{TEST_MARK}");
+    let listed = api::call(&(), &ListBuckets { prefix, ..ListBuckets::default() }).await;
+    for bucket in listed.map(|it| it.buckets).unwrap_or_default() {
+        let age = browser::now().as_millis().saturating_sub(bucket.created.as_millis());
+        if own.as_deref() == Some(bucket.name.as_str()) || age > ABANDONED_MILLIS {
+            let _ = delete_bucket(bucket.name.as_str()).await;
+        }
+    }
 }
 
 /// Repeats the transfer of one object, and returns bytes per second.
