@@ -148,7 +148,10 @@ pub(crate) fn handle_link_clicks() {
         // With a modifier key, the browser opens the link in another tab or window.
         let modified = event.ctrl_key() || event.meta_key() || event.shift_key() || event.alt_key();
         let href = link.get_attribute("href").unwrap_or_default();
-        if href.starts_with('/') && !modified && !link.matches("[download], [target]").unwrap_or(false) {
+        if href.starts_with('/')
+            && !modified
+            && !link.matches("[download], [target]").unwrap_or(false)
+        {
             event.prevent_default();
             navigate(&href, false);
         }

@@ -87,7 +87,8 @@ impl Session {
     /// that the previous one had open is discarded first.
     pub(crate) async fn resume(self, me: Me) {
         let is_other = |known: &Me| {
-            (&known.account_number, known.kind, &known.name) != (&me.account_number, me.kind, &me.name)
+            (&known.account_number, known.kind, &known.name)
+                != (&me.account_number, me.kind, &me.name)
         };
         if self.me.with_untracked(|known| known.as_ref().is_some_and(is_other)) {
             self.me.set(None);
