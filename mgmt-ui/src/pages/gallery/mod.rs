@@ -108,7 +108,7 @@ fn forms() -> AnyView {
             {parts::alert(RwSignal::new(Some(Failed::Problem(sample::problem()))))}
             {parts::field(good, input("good", text::your_name(), "off"))}
             {parts::field(bad, input("bad", text::password(), "new-password"))}
-            {location.view(Input::new("location", text::path()))}
+            {location.view(Input::new("location", text::name()))}
             {parts::text_area(Field::new(), Input::new("prose", text::comment()))}
             {parts::file_field(Input::new("file", text::publish_file()), Box::new(drop))}
             {parts::search(text::find_bucket(), "photos".to_owned(), |_| ())}
