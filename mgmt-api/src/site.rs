@@ -93,6 +93,9 @@ pub struct SitePair {
     pub other: SiteMember,
     /// When that was, unless it was before this server started.
     pub last_contact: Option<Timestamp>,
+    /// Whether the standby keeps up.
+    #[serde(default)]
+    pub copy: CopyState,
     /// The standby has every change that the primary acknowledged before this time. Absent until it
     /// has had everything once.
     pub replicated_until: Option<Timestamp>,
@@ -115,6 +118,24 @@ pub struct SitePair {
     pub different_settings: Vec<String>,
     /// What a rehearsal at this site has changed. Only callers with `coffer:ManageSite` get it.
     pub rehearsal: Vec<RehearsedBucket>,
+}
+
+/// The state of the standby's copy.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum CopyState {
+    /// It had everything a few seconds ago.
+    Current,
+    /// It is being updated, and has not caught up.
+    Behind,
+    /// The sites are in contact, but their roles or an error prevent updates.
+    NotUpdated,
+    /// The other site cannot be reached.
+    CutOff,
+    /// The server has only just started, or does not report this.
+    #[default]
+    Unknown,
 }
 
 /// Two histories of which neither extends the other.

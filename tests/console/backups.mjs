@@ -50,7 +50,7 @@ walk("from no backup to a bucket that is back", async (open) => {
   await page.getByRole("link", { name: "Overview" }).click();
   await page.getByRole("region", { name: "Summary" }).waitFor();
   // The target is on the store's own disk.
-  await page.getByText("No backup on another disk").waitFor();
+  await page.getByText("its backups are on the same disk").waitFor();
   assert.notEqual(await page.locator("dt:text('Last backup') + dd").innerText(), "Never");
   await rm(folder, { recursive: true });
   await page.goBack();

@@ -59,14 +59,25 @@ impl Cookie {
     /// The value of our cookie in a `Cookie` header. Of several, the last one counts: browsers send
     /// those with a longer path first, so one that was planted for a path does not win over ours.
     pub(crate) fn find<'a>(&self, cookies: &'a str, tls: bool) -> Option<&'a str> {
-        // Only what browsers put between cookies is ignored. If other spaces were, too, a foreign
-        // cookie could pass for one whose name begins with `__Host-`.
-        let bare = |text: &'a str| text.trim_matches([' ', '\t']);
-        cookies.rsplit(';').find_map(|cookie| {
-            let (name, value) = cookie.split_once('=')?;
-            (bare(name) == self.name(tls)).then(|| bare(value))
+        last_first(cookies).find(|(name, _)| *name == self.name(tls)).map(|(_, value)| value)
+    }
+
+    /// The values of the session cookies of all stores in a `Cookie` header.
+    pub(crate) fn of_any_store(cookies: &str, tls: bool) -> impl Iterator<Item = &str> {
+        let prefix = if tls { "__Host-coffer-" } else { "coffer-" };
+        last_first(cookies).filter_map(move |(name, value)| {
+            (name.strip_prefix(prefix)?.len() == 8).then_some(value)
         })
     }
+}
+
+/// The names and values in a `Cookie` header.
+fn last_first(cookies: &str) -> impl Iterator<Item = (&str, &str)> {
+    // Only what browsers put between cookies is ignored. If other spaces were, too, a foreign
+    // cookie could pass for one whose name begins with `__Host-`.
+    const SPACES: [char; 2] = [' ', '\t'];
+    let pairs = cookies.rsplit(';').filter_map(|cookie| cookie.split_once('='));
+    pairs.map(|(name, value)| (name.trim_matches(SPACES), value.trim_matches(SPACES)))
 }
 
 #[cfg(test)]
@@ -92,6 +103,13 @@ mod tests {
             cookie.remove(false),
             "coffer-1a1a1a1a=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0"
         );
+    }
+
+    #[test]
+    fn the_cookies_of_other_stores_need_the_same_prefix() {
+        let cookies = "coffer-1a1a1a1a=a; coffer-1a1a1a1a-sso=b; __Host-coffer-2b2b2b2b=c; d=e";
+        assert_eq!(Vec::from_iter(Cookie::of_any_store(cookies, false)), ["a"]);
+        assert_eq!(Vec::from_iter(Cookie::of_any_store(cookies, true)), ["c"]);
     }
 
     #[test]

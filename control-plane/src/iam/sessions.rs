@@ -18,6 +18,7 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
 use futures::future::{BoxFuture, join_all};
 
+use super::cookie::Cookie;
 use super::{Iam, IamError, Inner, Missing, SignInError, SignedIn, Visit, token};
 
 /// Sessions that one person may have. Those that were not used for the longest time give way.
@@ -42,12 +43,20 @@ pub struct SessionInfo {
     pub agent: String,
 }
 
+/// The session that a `Cookie` header names. Pairing replaces the standby's root account, and so from
+/// its next start the name of its cookie. A paired site therefore also finds its sessions under other names.
+fn session_in(cookies: &str, own: &Cookie, tls: bool, directory: &Directory) -> Option<SessionId> {
+    let others = Cookie::of_any_store(cookies, tls).filter(|_| directory.site.is_some());
+    let mut ids = own.find(cookies, tls).into_iter().chain(others).filter_map(token::id_of);
+    ids.find(|id| directory.sessions.contains_key(id))
+}
+
 impl Iam {
     /// Who a request with these cookies comes from; `None` if its session is over, or if its user
     /// or key is gone. `acts` says whether a person caused the request.
     pub fn resume(&self, cookies: &str, sent: &Sent, acts: bool) -> Option<(Principal, SessionId)> {
         let (people, directory) = (&self.0, self.0.access.snapshot());
-        let id = token::id_of(people.cookie.find(cookies, sent.client.tls)?)?;
+        let id = session_in(cookies, &people.cookie, sent.client.tls, &directory)?;
         let session = directory.sessions.get(&id)?;
         let now = people.now();
         if session.is_from_the_future(now) {
@@ -151,7 +160,7 @@ impl Inner {
         let id = token::id_of(secret.expose()).expect("it was drawn as one");
         let who = Who::of(&principal).expect("whoever signs in is somebody");
         let session = Session::new(id.clone(), who, self.now(), stay, client.address, &agent);
-        let previous = self.cookie.find(&cookies, client.tls).and_then(token::id_of);
+        let previous = session_in(&cookies, &self.cookie, client.tls, &self.access.snapshot());
         let by = principal.clone();
         self.in_order(move |people| people.store_session(session, previous, by, sent)).await?;
         self.note_use(&principal);

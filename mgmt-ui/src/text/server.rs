@@ -150,7 +150,7 @@ texts! {
         mark it as trusted:";
     tls_proxy = "In coffer.toml, with the proxy's IP address";
     one_copy = "No redundancy.";
-    one_copy_why = "No backup on another disk. If the drive fails, all data is lost.";
+    one_copy_why = "If the drive fails, all data is lost.";
     restore_paused = "This restored store is paused.";
     restore_paused_why = "It sends no notifications or alerts, and its rules delete and move nothing. \
         Unless this is a rehearsal, check the lifecycle and clean-up rules, and resume it.";

@@ -81,6 +81,10 @@ impl Uploads {
                 event.prevent_default();
             }
         });
+        session.on_leave(move || {
+            uploads.batches.get_untracked().iter().for_each(Batch::stop);
+            uploads.clear();
+        });
         uploads
     }
 
@@ -142,6 +146,7 @@ impl Uploads {
         let is_theirs = || {
             let name = |me: &Option<_>| me.as_ref().map(|me: &coffer_mgmt_api::Me| me.name.clone());
             self.session.me.with_untracked(name) == batch.who
+                && !self.session.has_ended.get_untracked()
         };
         // At the maximum, each batch's own concurrency is the only limit.
         let is_full = || {

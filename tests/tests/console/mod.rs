@@ -6,6 +6,7 @@
 mod access;
 mod browser;
 mod bucket;
+mod continuity;
 mod people;
 mod pictures;
 mod proxy;

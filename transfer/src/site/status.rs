@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use coffer_control_plane::sites::{Observed, Relation, Site, SiteError, SiteRole};
 use coffer_mgmt_api::{
-    Alert, AlertKind, KeptBucket, RehearsedBucket, Severity, SiteConflict, SiteFailure, SiteMember,
-    SitePair, SiteStatus,
+    Alert, AlertKind, CopyState, KeptBucket, RehearsedBucket, Severity, SiteConflict, SiteFailure,
+    SiteMember, SitePair, SiteStatus,
 };
 use coffer_types::Timestamp;
 
@@ -15,6 +15,8 @@ use crate::sync::lock;
 const FAILURES_SHOWN: usize = 100;
 /// A restart of the other site raises no alert.
 const CONTACT_TIMEOUT: Duration = Duration::from_secs(30);
+/// Several rounds fit into this, so one slow or failed round does not change the state of the copy.
+const CURRENT_WITHIN: Duration = Duration::from_secs(5);
 const NOT_REPLICATED: [&str; 6] = [
     "the configuration",
     "console sessions",
@@ -177,6 +179,32 @@ impl SiteService {
         both.is_some_and(|(peer, own)| peer.standing.is_ahead_of(&own.standing))
     }
 
+    fn copy_state(&self, site: &Site, observed: &Observed) -> CopyState {
+        let now = self.world.clock.wall();
+        let timeout = if observed.error.is_some() { CURRENT_WITHIN } else { CONTACT_TIMEOUT };
+        if now.since(observed.last_contact.unwrap_or(observed.since)) > timeout {
+            return CopyState::CutOff;
+        }
+        let Some(peer) = &observed.peer else { return CopyState::Unknown };
+        let is_updated = match (site.role, peer.standing.role) {
+            _ if observed.relation == Relation::Conflict => false,
+            (SiteRole::Primary, SiteRole::Standby) => observed.error.is_none(),
+            (SiteRole::Standby, SiteRole::Primary) => peer.error.is_none(),
+            _ => false,
+        };
+        let progress = observed.progress;
+        if !is_updated {
+            CopyState::NotUpdated
+        } else if progress.replicated_until.is_some()
+            && progress.failed_keys == 0
+            && observed.lag_seconds(site, now) <= CURRENT_WITHIN.as_secs()
+        {
+            CopyState::Current
+        } else {
+            CopyState::Behind
+        }
+    }
+
     fn pair_of(&self, site: &Site) -> SitePair {
         let observed = self.sites.observed().clone();
         let (progress, peer) = (observed.progress, observed.peer.as_ref());
@@ -194,6 +222,7 @@ impl SiteService {
                 peer.and_then(|it| it.error.clone()).or(delivery_error),
             ),
             last_contact: observed.last_contact,
+            copy: self.copy_state(site, &observed),
             replicated_until: progress
                 .replicated_until
                 .filter(|it| !site.role.leads() || *it <= self.world.clock.wall()),

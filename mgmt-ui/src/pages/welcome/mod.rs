@@ -95,6 +95,7 @@ impl Form {
                     {buckets::versioning_option(self.versioning, Signal::stored(false))}
                     {parts::submit(text::create(), self.works)}
                 </form>
+                {person.then(|| parts::link_button("link", text::site_leave_empty(), "/".to_owned()))}
             </section>
         }
         .into_any()

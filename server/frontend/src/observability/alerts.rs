@@ -97,14 +97,16 @@ fn of_drives(health: &Health, all: &Drives) -> Option<Alert> {
 }
 
 fn of_backups(backup: &BackupHealth, drives: Option<&Drives>) -> Vec<Alert> {
-    let none = |why: &str| Alert::new(AlertKind::NoBackup, why.to_owned());
+    let none = |why: String| Alert::new(AlertKind::NoBackup, why);
+    // A failed attempt may have left an incomplete backup.
+    let lack = if backup.problem.is_some() { "no complete backup" } else { "no backup" };
     let missing = backup.good.is_none().then(|| match drives {
-        Some(Drives { parity: 1.., .. }) => none(
-            "no backup yet, and parity does not protect against deletion or loss of the server",
-        ),
-        Some(_) => Alert::new(AlertKind::OneCopy, "one drive and no backup".to_owned()),
+        Some(Drives { parity: 1.., .. }) => none(format!(
+            "{lack} yet, and parity does not protect against deletion or loss of the server"
+        )),
+        Some(_) => Alert::new(AlertKind::OneCopy, format!("one drive and {lack}")),
         // The status cannot be read, so the number of drives is unknown.
-        None => none("no backup yet"),
+        None => none(format!("{lack} yet")),
     });
     let missing = missing.or_else(|| {
         let message = "one drive, and its backups are on the same disk";
