@@ -90,6 +90,10 @@ texts! {
     destination_folder_help = "Choose a folder below or type a new one. Leave empty for the root.";
     destination_more_folders = "There may be more folders. Type the start of a name to find one.";
     destination_is_source = "The objects are already in this folder.";
+    destination_is_public = "The destination bucket is public.";
+    destination_may_be_public = "It is not known whether the destination bucket is public.";
+    destination_public_effect = "In a public bucket, anyone may be able to download these objects \
+        without signing in.";
     on_conflict = "If an object already exists";
     conflict_skip = "Skip it";
     conflict_replace = "Replace it";

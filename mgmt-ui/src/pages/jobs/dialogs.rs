@@ -1,15 +1,14 @@
 //! The dialogs that repeat a job and undo a delete.
 
 use coffer_mgmt_api::{
-    CountObjects, CreateJob, Job, JobDestination, JobKind, ListObjects, OnConflict, Versioning,
+    CountObjects, CreateJob, Job, JobDestination, JobKind, OnConflict, Versioning,
 };
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
-use super::{DeleteConfirmation, JobsPage, Tally, delete_consequence, describe};
+use super::{DeleteConfirmation, DestinationBucket, JobsPage, Tally, delete_consequence, describe};
 use crate::pages::controls::blocked_while;
 use crate::parts::{self, Dialog, Sending, Sheet};
-use crate::{api, text};
+use crate::text;
 
 /// Repeating can do as much harm as the original, so it has the same count and warnings.
 pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
@@ -17,6 +16,10 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
     let CreateJob { kind, selection, destination, .. } = job.request.clone();
     let tally = (kind != JobKind::Restore).then(|| {
         Tally::start(job.bucket.clone(), vec![CountObjects { selection, ..Default::default() }])
+    });
+    let to_bucket = destination.as_ref().map(|to| {
+        let name = to.bucket.clone();
+        DestinationBucket::follow(job.bucket.clone(), move || Some(name.clone()))
     });
     let versioning = Memo::new(move |_| tally?.with(|tally| tally.count.versioning));
     let is_counting = move || tally.is_some_and(|tally| tally.with(Tally::is_running));
@@ -34,7 +37,7 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
         <p>{text::job_repeat_about()}</p>
         <p role="status"><b>{move || tally.map(|tally| tally.with(Tally::objects))}</b></p>
         {parts::anew(consequence)}
-        {destination.map(destination_warnings)}
+        {destination.zip(to_bucket).map(|(to, bucket)| destination_warnings(&to, bucket))}
         {confirmation.view(needs_phrase)}
     };
     let removes = is_delete || kind == JobKind::Move;
@@ -51,23 +54,22 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
         let started = page.tracker.start(job.bucket.clone(), request);
         sending.send(started, Vec::new(), move |()| close());
     };
-    let blocked = blocked_while(move || sending.works.get() || (removes && is_counting()));
+    let blocked = blocked_while(move || {
+        sending.works.get()
+            || (removes && is_counting())
+            || to_bucket.is_some_and(DestinationBucket::is_loading)
+    });
     let (title, does) = (text::job_repeat_title(), text::job_repeat());
     parts::sheet(Sheet { title, inside: inside.into_any(), does }, blocked, submit, close)
 }
 
-fn destination_warnings(to: JobDestination) -> AnyView {
+fn destination_warnings(to: &JobDestination, bucket: DestinationBucket) -> AnyView {
     let replaces = (to.on_conflict == OnConflict::Replace).then(|| warning(text::job_replaces()));
-    let is_suspended = RwSignal::new(false);
-    spawn_local(async move {
-        // A user may be allowed to write where they cannot list, so a failure is no error.
-        let request = ListObjects { prefix: to.prefix, ..Default::default() };
-        if let Ok(listing) = api::call(&to.bucket, &request).await {
-            is_suspended.try_set(listing.versioning == Versioning::Suspended);
-        }
-    });
-    let suspended = move || is_suspended.get().then(|| warning(text::job_destination_suspended()));
-    (replaces, parts::anew(suspended)).into_any()
+    let suspended = move || {
+        (bucket.versioning() == Some(Versioning::Suspended))
+            .then(|| warning(text::job_destination_suspended()))
+    };
+    (bucket.exposure(), replaces, parts::anew(suspended)).into_any()
 }
 
 fn suspended_warning() -> AnyView {

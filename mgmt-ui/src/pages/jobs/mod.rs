@@ -2,6 +2,7 @@
 
 mod confirmation;
 mod describe;
+mod destination;
 mod dialogs;
 mod failures;
 mod table;
@@ -14,6 +15,7 @@ use coffer_types::BucketName;
 use leptos::prelude::*;
 
 pub(crate) use self::confirmation::{DeleteConfirmation, delete_consequence};
+pub(crate) use self::destination::DestinationBucket;
 pub(crate) use self::tally::{Tally, objects_and_size};
 pub(crate) use self::tracker::Tracker;
 pub(crate) use self::tray::tray;

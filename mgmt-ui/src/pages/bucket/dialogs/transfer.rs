@@ -10,12 +10,13 @@ use leptos::task::spawn_local;
 
 use super::{Form, requests, summary};
 use crate::icon;
+use crate::location::{Expected, Location};
 use crate::pages::bucket::context::suspended_warning;
 use crate::pages::bucket::controls;
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::target::Target;
-use crate::pages::jobs::Tally;
-use crate::parts::{self, Field, Input, Sheet};
+use crate::pages::jobs::{DestinationBucket, Tally};
+use crate::parts::{self, Field, Input, LocationField, Sheet};
 use crate::{api, format, text};
 
 /// The choice between skipping and replacing objects that exist at the destination.
@@ -40,9 +41,12 @@ impl ConflictChoice {
 pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
     let source = form.page.place.get();
     let tally = target.count(&source, false);
-    let (bucket, folder, conflict) = (Field::new(), Field::new(), ConflictChoice::new());
-    bucket.value.set(source.bucket.to_string());
-    folder.value.set(target.base.clone());
+    let (bucket, conflict) = (Field::with(source.bucket.as_str()), ConflictChoice::new());
+    let within = Signal::derive(move || BucketName::parse(bucket.value.get().trim()).ok());
+    let folder = LocationField::new(&target.base, within, Expected::Folder);
+    let destination = DestinationBucket::follow(source.bucket.clone(), move || {
+        folder.get().ok().map(|it| it.bucket)
+    });
     let bucket_input = Input {
         among: Some(bucket_names()),
         ..Input::new("destination-bucket", text::destination_bucket())
@@ -53,17 +57,17 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         help: text::destination_folder_help(),
         ..Input::new("destination-folder", text::destination_folder())
     };
-    let (page, listing) = (form.page, RwSignal::new(None::<Objects>));
+    let page = form.page;
     let changes_suspended_bucket = move || {
-        let destination = listing.with(|listing| listing.as_ref().map(|it| it.versioning));
-        destination == Some(Versioning::Suspended)
+        destination.versioning() == Some(Versioning::Suspended)
             || (kind == JobKind::Move && page.versioning() == Some(Versioning::Suspended))
     };
     let inside = view! {
         {summary(&target, move || tally.with(Tally::objects))}
         {parts::field(bucket, bucket_input)}
-        {parts::field(folder, folder_input)}
-        {folder_picker(bucket, folder, listing)}
+        {folder.view(folder_input)}
+        {destination.exposure()}
+        {folder_picker(bucket, within, folder.field)}
         {conflict.view()}
         {page.acl_note()}
         {suspended_warning(changes_suspended_bucket)}
@@ -73,26 +77,31 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
     } else {
         (text::copy_objects(), text::copy())
     };
-    form.show(Sheet { title, inside: inside.into_any(), does }, move |form| {
-        let Some(bucket) = bucket.read(BucketName::parse) else { return };
-        let mut prefix = folder.value.get_untracked();
-        if prefix == "/" {
-            prefix.clear();
-        } else if !prefix.is_empty() && !prefix.ends_with('/') {
-            prefix.push('/');
-        }
-        if bucket == source.bucket && prefix == target.base {
-            return folder.wrong.set(Some(text::destination_is_source()));
-        }
-        let destination = Some(JobDestination { bucket, prefix, on_conflict: conflict.get() });
-        let require_versioning = kind == JobKind::Move && form.is_versioned();
-        let jobs = requests(&target, kind).map(|request| CreateJob {
-            destination: destination.clone(),
-            require_versioning,
-            ..request
-        });
-        form.start(&target, jobs.collect());
-    })
+    let sheet = Sheet { title, inside: inside.into_any(), does };
+    form.show_blocked(
+        sheet,
+        move || destination.is_loading(),
+        move |form| {
+            if bucket.read(BucketName::parse).is_none() {
+                return;
+            }
+            let Some(Location { bucket, path: prefix }) = folder.read() else { return };
+            if bucket == source.bucket && prefix == target.base {
+                return folder.field.wrong.set(Some(text::destination_is_source()));
+            }
+            let destination = Some(JobDestination { bucket, prefix, on_conflict: conflict.get() });
+            let require_versioning = kind == JobKind::Move && form.is_versioned();
+            let counted_at =
+                tally.with_untracked(Tally::counted_at).filter(|_| kind == JobKind::Move);
+            let jobs = requests(&target, kind).map(|request| CreateJob {
+                destination: destination.clone(),
+                require_versioning,
+                counted_at: counted_at.clone(),
+                ..request
+            });
+            form.start(&target, jobs.collect());
+        },
+    )
 }
 
 /// The first page of bucket names, as suggestions. Any other name can be typed.
@@ -107,14 +116,16 @@ fn bucket_names() -> RwSignal<Vec<String>> {
 }
 
 /// The folders that start with what is typed, as buttons that fill in the field.
-fn folder_picker(bucket: Field, folder: Field, listing: RwSignal<Option<Objects>>) -> AnyView {
+fn folder_picker(bucket: Field, within: Signal<Option<BucketName>>, folder: Field) -> AnyView {
+    let listing = RwSignal::new(None::<Objects>);
     let location = Memo::new(move |_| {
-        let name = BucketName::parse(bucket.value.get().trim()).ok()?;
-        Some((name, folder.value.get()))
+        Location::parse(&folder.value.get(), within.get().as_ref(), Expected::Key).ok()
     });
     Effect::new(move |_| {
         let requested = location.get();
-        let Some((name, prefix)) = requested.clone() else { return listing.set(None) };
+        let Some(Location { bucket: name, path: prefix }) = requested.clone() else {
+            return listing.set(None);
+        };
         spawn_local(async move {
             // A user may be allowed to write where they cannot list, so a failure is no error.
             let response = api::call(&name, &ListObjects { prefix, ..Default::default() }).await;
@@ -125,12 +136,16 @@ fn folder_picker(bucket: Field, folder: Field, listing: RwSignal<Option<Objects>
     });
     let choice = move |outline, label, prefix: String| {
         controls::button(outline, label, None, move || {
+            // The typed text may have named another bucket.
+            if let Some(location) = location.get_untracked() {
+                bucket.value.set(location.bucket.to_string());
+            }
             folder.value.set(prefix.clone());
             folder.wrong.set(None);
         })
     };
     let up = move || {
-        let prefix = folder.value.get();
+        let prefix = location.get()?.path;
         let above = parent(&prefix).to_owned();
         (!prefix.is_empty()).then(|| choice(icon::SORT_UP, text::parent_folder(), above))
     };
