@@ -189,6 +189,9 @@ pub struct Job {
     /// How many were left alone: the destination exists, the version is already current, or the
     /// object changed after the job started.
     pub skipped: u64,
+    /// The first of their keys, except for `restore`. They are not kept across a restart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped_keys: Vec<String>,
     /// How many failed. `total - done - skipped - failed` have not been touched.
     pub failed: u64,
     /// The size of those that are done, in bytes.

@@ -194,7 +194,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await dialog.getByText("2 objects, 6 B").waitFor();
   await look(page, "move");
   await button(dialog, "Move").click();
-  await completed(page, "1 of 2 done, 1 skipped");
+  await completed(page, /1 of 2 done, 1 skipped.*Skipped: work\/b\.txt/, "Partly done");
   await shows("inbox/", "manuals/", "b.txt");
   assert.equal(await get(page, "logs", "work/inbox/b.txt"), "already here");
 

@@ -74,9 +74,9 @@ export async function confirmDelete(dialog, action = "Delete") {
 }
 
 /** Waits until the jobs tray shows a completed job whose line matches `pattern`. */
-export function completed(page, pattern) {
+export function completed(page, pattern, status = "Succeeded") {
   const lines = page.getByRole("region", { name: "Jobs" }).getByRole("listitem");
-  return lines.filter({ hasText: "Succeeded" }).filter({ hasText: pattern }).waitFor();
+  return lines.filter({ hasText: status }).filter({ hasText: pattern }).waitFor();
 }
 
 /** Closes a tray: "Jobs" or "Uploads". */

@@ -112,6 +112,7 @@ fn shown(job: &job::Job) -> Option<Job> {
         total: progress.total,
         done: progress.done,
         skipped: progress.skipped,
+        skipped_keys: serde_json::from_str(&progress.report).unwrap_or_default(),
         failed: progress.failed,
         bytes: progress.bytes,
         error: progress.error,

@@ -82,6 +82,8 @@ texts! {
     rename_help = "Previous versions stay under the old name.";
     rename_unchanged = "Enter a different name.";
     rename_exists = "An object with this name already exists.";
+    rename_folder_exists = "A folder with this name already exists. To merge the two, open this \
+        folder and move its contents.";
     move_action = "Move";
     move_objects = "Move objects";
     copy_objects = "Copy objects";
@@ -149,6 +151,8 @@ texts! {
     job_delete_versions = "Permanently delete";
     job_running = "Running";
     job_succeeded = "Succeeded";
+    job_partly_done = "Partly done";
+    job_skipped_keys = "Skipped:";
     job_changed_nothing = "Nothing changed";
     job_canceled = "Canceled";
     job_interrupted = "Interrupted";

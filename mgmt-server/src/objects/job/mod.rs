@@ -8,7 +8,7 @@ mod dates;
 mod plan;
 mod step;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use coffer_access::{giving_way, one_by_one};
 use coffer_control_plane::job::{DelegateError, Job, ObjectFailure, Outcome};
@@ -31,10 +31,12 @@ const CONCURRENCY: usize = 64;
 /// Copies of larger objects hold buffers and saturate the drives, so fewer of them run at once.
 const SMALL_COPY_MAX: u64 = 256 << 10;
 const LARGE_COPY_CONCURRENCY: usize = 2;
+/// How many skipped keys a job names.
+const SKIPPED_KEYS_MAX: usize = 10;
 
 /// Runs a job. Returns whether it reached the end of its selection.
 pub(crate) async fn run(plan: Plan, job: Arc<Job>) -> Result<bool, String> {
-    let runner = Runner { plan, job, fatal: OnceLock::new() };
+    let runner = Runner { plan, job, fatal: OnceLock::new(), skipped: Mutex::default() };
     let is_complete = runner.run().await.map_err(|error| error.to_string())?;
     runner.fatal.into_inner().map_or(Ok(is_complete), Err)
 }
@@ -44,6 +46,8 @@ struct Runner {
     job: Arc<Job>,
     /// An error that every further object would run into as well.
     fatal: OnceLock<String>,
+    /// The first keys that were skipped.
+    skipped: Mutex<Vec<String>>,
 }
 
 impl Runner {
@@ -119,6 +123,7 @@ impl Runner {
         let step = Step { plan: &self.plan, job: &self.job, found: &found, dates };
         // Boxed, because a whole batch of these futures exists before any of them runs.
         match Box::pin(step.run()).await {
+            Ok(Outcome::Skipped) => self.record_skipped(&found),
             Ok(outcome) => self.job.record(outcome),
             Err(OperationError::Stopped) => {}
             Err(error) if is_fatal(&error) => {
@@ -130,6 +135,18 @@ impl Runner {
                 error: error.to_string(),
             })),
         }
+    }
+
+    fn record_skipped(&self, found: &Found) {
+        let mut keys = self.skipped.lock().unwrap_or_else(PoisonError::into_inner);
+        // A restore is expected to skip the objects that are already as they were.
+        let is_expected = matches!(self.plan.operation, Operation::Restore { .. });
+        if !is_expected && keys.len() < SKIPPED_KEYS_MAX {
+            keys.push(found.key.as_str().to_owned());
+            self.job
+                .set_report(&serde_json::to_string(&*keys).expect("strings always become JSON"));
+        }
+        self.job.record(Outcome::Skipped);
     }
 
     fn should_stop(&self) -> bool {

@@ -32,11 +32,14 @@ pub(super) fn badge(job: &Job) -> AnyView {
         return parts::badge(Mood::Warning, text::job_changed_nothing());
     }
     // A restore is expected to skip the objects that are already as they were.
-    let is_partial = job.skipped > 0 && job.request.kind != JobKind::Restore;
+    if job.status == JobStatus::Succeeded && job.skipped > 0 && job.request.kind != JobKind::Restore
+    {
+        return parts::badge(Mood::Warning, text::job_partly_done());
+    }
     let mood = match job.status {
         JobStatus::Running | JobStatus::Canceled => Mood::Plain,
-        JobStatus::Succeeded if !is_partial => Mood::Good,
-        JobStatus::Succeeded | JobStatus::Interrupted => Mood::Warning,
+        JobStatus::Succeeded => Mood::Good,
+        JobStatus::Interrupted => Mood::Warning,
         JobStatus::Failed => Mood::Bad,
     };
     parts::badge(mood, status(job.status))
@@ -103,10 +106,19 @@ pub(super) fn progress(job: &Job) -> AnyView {
     let first_failure = job.first_failure.as_ref().map(|failure| {
         let key =
             view! { <bdi title=format::name(&failure.key)>{format::name(&failure.key)}</bdi> };
-        view! { <p class="job-error" data-server="">{key}" "{format::sentence(&failure.error)}</p> }
+        view! { <p class="job-error" data-server="">{key}" "{parts::words(&failure.error)}</p> }
     });
     let error = job.error.as_ref().map(|error| {
-        view! { <p class="job-error" data-server="">{format::sentence(error)}</p> }
+        view! { <p class="job-error" data-server="">{parts::words(error)}</p> }
     });
-    view! { <p class="sub num">{counts(job)}</p>{bar}{first_failure}{error} }.into_any()
+    let skipped = (!job.skipped_keys.is_empty()).then(|| {
+        let keys: Vec<_> = job.skipped_keys.iter().map(|key| format::name(key)).collect();
+        let keys = match job.skipped.saturating_sub(keys.len() as u64) {
+            0 => keys.join(", "),
+            more => text::name_and_more(keys.join(", "), format::count(more)),
+        };
+        let title = keys.clone();
+        view! { <p class="job-error">{text::job_skipped_keys()}" "<bdi title=title data-server="">{keys}</bdi></p> }
+    });
+    view! { <p class="sub num">{counts(job)}</p>{bar}{skipped}{first_failure}{error} }.into_any()
 }

@@ -8,6 +8,7 @@ use leptos::task::spawn_local;
 
 use super::transfer::ConflictChoice;
 use super::{Form, requests};
+use crate::api::Failed;
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::target::{Item, Target};
 use crate::parts::{self, Field, Input, Sheet};
@@ -53,7 +54,7 @@ pub(super) fn rename(form: Form, item: Item) -> AnyView {
         title: if item.is_folder { text::rename_folder() } else { text::rename_object() },
         inside: (
             parts::field(name, input),
-            conflict.view(),
+            (!item.is_folder).then(|| conflict.view()),
             form.page.acl_note(),
             form.page.suspended_warning(),
         )
@@ -76,31 +77,33 @@ pub(super) fn rename(form: Form, item: Item) -> AnyView {
             ..job
         });
         let moves = moves.collect();
-        if item.is_folder || on_conflict == OnConflict::Replace {
+        if on_conflict == OnConflict::Replace {
             return form.start(&target, moves);
         }
-        let (form, target) = (form.clone(), target.clone());
+        let (form, target, is_folder) = (form.clone(), target.clone(), item.is_folder);
         form.sending.works.set(true);
         spawn_local(async move {
-            let is_taken = exists(&to.bucket, &to.prefix).await;
+            let is_taken = exists(&to.bucket, &to.prefix, is_folder).await;
             if form.sending.works.is_disposed() {
                 return;
             }
             form.sending.works.set(false);
-            if is_taken {
-                name.wrong.set(Some(text::rename_exists()));
-            } else {
-                form.start(&target, moves);
+            match is_taken {
+                Ok(true) if is_folder => name.wrong.set(Some(text::rename_folder_exists())),
+                Ok(true) => name.wrong.set(Some(text::rename_exists())),
+                // The job keeps an existing object by itself, but it would merge two folders.
+                Err(failed) if is_folder => form.sending.failed.set(Some(failed)),
+                Ok(false) | Err(_) => form.start(&target, moves),
             }
         });
     })
 }
 
-/// Whether an object is known to have this key. If the listing fails, the job reports a conflict.
-async fn exists(bucket: &BucketName, key: &str) -> bool {
+/// Whether an object has this key, or whether this folder holds anything.
+async fn exists(bucket: &BucketName, key: &str, is_folder: bool) -> Result<bool, Failed> {
     let request = ListObjects { prefix: key.to_owned(), ..Default::default() };
     let has_key = |entry: &Entry| matches!(entry, Entry::Object(it) if it.key.as_str() == key);
-    api::call(bucket, &request).await.is_ok_and(|listing| listing.entries.iter().any(has_key))
+    Ok(api::call(bucket, &request).await?.entries.iter().any(|entry| is_folder || has_key(entry)))
 }
 
 /// The key for the typed name in `folder`. If there is none, the field says why.
