@@ -42,6 +42,12 @@ pub struct Selection {
     /// Specific versions. They can be counted, downloaded, copied and permanently deleted.
     #[serde(default)]
     pub versions: Vec<SelectedVersion>,
+    /// Full keys of objects that are left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub except_keys: Vec<ObjectKey>,
+    /// Full prefixes whose keys are left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub except_prefixes: Vec<String>,
 }
 
 /// One version in a [`Selection`].
@@ -68,6 +74,9 @@ pub struct CountObjects {
     /// Counts the objects that existed at this time.
     #[serde(default)]
     pub as_of: Option<Timestamp>,
+    /// Counts the deleted objects that a `restore` without `asOf` would bring back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_deleted: bool,
     /// `next` of the previous response.
     #[serde(default)]
     pub cursor: Option<String>,

@@ -43,6 +43,11 @@ impl Handled for CountObjects {
         let bucket = api.store.bucket(&asked.at)?;
         let client = bucket_client(api, &asked, &bucket)?;
         let view = match (asked.what.all_versions, asked.what.as_of) {
+            (false, None) if asked.what.only_deleted => View::Deleted,
+            _ if asked.what.only_deleted => {
+                let detail = "onlyDeleted cannot be combined with allVersions or asOf".to_owned();
+                return Err(Failure::bad_request("invalid-request", "Invalid request", detail));
+            }
             (false, None) => View::Current,
             (false, Some(time)) => View::AsOf(time),
             (true, None) => View::AllVersions,

@@ -24,6 +24,8 @@ pub(crate) struct Selected {
     /// Keys outside the prefixes.
     pub(crate) keys: BTreeSet<ObjectKey>,
     pub(crate) versions: BTreeMap<ObjectKey, Vec<VersionId>>,
+    except_keys: BTreeSet<ObjectKey>,
+    except_prefixes: Vec<String>,
 }
 
 /// One item of a selection.
@@ -37,7 +39,15 @@ impl Selected {
     pub(crate) fn new(selection: &Selection, view: View) -> Result<Self, Failure> {
         validate(selection)?;
         let (prefixes, keys, versions) = Default::default();
-        let mut selected = Self { base: selection.base.clone(), view, prefixes, keys, versions };
+        let mut selected = Self {
+            base: selection.base.clone(),
+            view,
+            prefixes,
+            keys,
+            versions,
+            except_keys: selection.except_keys.iter().cloned().collect(),
+            except_prefixes: selection.except_prefixes.clone(),
+        };
         for prefix in selection.prefixes.iter().collect::<BTreeSet<_>>() {
             if !selected.has_prefix_of(prefix) {
                 selected.prefixes.insert(prefix.clone());
@@ -64,7 +74,12 @@ impl Selected {
         up_to.next_back().is_some_and(|prefix| text.starts_with(prefix))
     }
 
-    /// Whether any version of this key is selected.
+    fn leaves_out(&self, key: &ObjectKey) -> bool {
+        self.except_keys.contains(key)
+            || self.except_prefixes.iter().any(|prefix| key.as_str().starts_with(prefix))
+    }
+
+    /// Whether any version of this key is selected, before exceptions.
     pub(crate) fn contains(&self, key: &ObjectKey) -> bool {
         self.has_prefix_of(key.as_str())
             || self.keys.contains(key)
@@ -83,7 +98,11 @@ impl Selected {
     }
 }
 
-fn validate(Selection { base, keys, prefixes, versions }: &Selection) -> Result<(), Failure> {
+fn validate(selection: &Selection) -> Result<(), Failure> {
+    let Selection { base, keys, prefixes, versions, except_keys, except_prefixes } = selection;
+    if except_keys.len() + except_prefixes.len() > SELECTION_ITEMS_MAX {
+        return Err(invalid(format!("leave out at most {SELECTION_ITEMS_MAX} keys or prefixes")));
+    }
     let count = keys.len() + prefixes.len() + versions.len();
     if !(1..=SELECTION_ITEMS_MAX).contains(&count) {
         return Err(invalid(format!(
@@ -179,6 +198,7 @@ impl Walk {
                         || self.selected.view == View::AllVersions)
                         && current.claim(found.version);
                     current.is_empty &= !is_shown;
+                    let is_shown = is_shown && !self.selected.leaves_out(&found.key);
                     return Ok(Some(if is_shown { Row::Object(found) } else { Row::Hidden }));
                 }
                 Some(_) => return Ok(Some(Row::Hidden)),

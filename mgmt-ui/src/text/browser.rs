@@ -56,6 +56,8 @@ texts! {
     select_exactly_one = "Select exactly one object or folder.";
     selected_rows(count) = "{count} selected";
     selected_everything(count) = "All selected: {count}";
+    selected_all_but(rows, count) = "All but {rows} selected: {count}";
+    selection_except(count) = "except {count} that you deselected";
     whole_bucket = "All objects in the bucket";
     counting = "Counting…";
     counted_so_far(count) = "{count} so far…";
@@ -158,6 +160,7 @@ texts! {
     job_interrupted = "Interrupted";
     job_to(source, destination) = "{source} to {destination}";
     job_to_replacing(source, destination) = "{source} to {destination}, replacing existing objects";
+    job_except(source, count) = "{source} (all but {count})";
     job_at_least(count) = "At least {count}";
     job_as_of(source, time) = "{source} as of {time}";
     job_done_count(count) = "{count} done";

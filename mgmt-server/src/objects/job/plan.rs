@@ -117,9 +117,12 @@ impl Plan {
             Operation::Restore { .. } => "restore",
         };
         let destination = request.destination.as_ref();
+        let exceptions =
+            request.selection.except_keys.len() + request.selection.except_prefixes.len();
         let properties = [
             ("kind", Some(kind.to_owned())),
             ("selection", Some(names.join(", "))),
+            ("exceptions", (exceptions > 0).then(|| exceptions.to_string())),
             ("destination", destination.map(|to| format!("{}/{}", to.bucket, to.prefix))),
             ("as of", request.as_of.map(|time| time.as_millis().to_string())),
             ("only deleted", request.only_deleted.then(|| "true".to_owned())),

@@ -35,9 +35,24 @@ pub(super) enum OpenDialog {
 /// The selected rows, on all pages of the folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Selected {
+    /// The rows that are ticked or, with `everything_under`, those that are not.
     pub(super) items: BTreeSet<Item>,
     /// If set, every key with this prefix is selected, whether or not its row has been loaded.
     pub(super) everything_under: Option<String>,
+}
+
+impl Selected {
+    pub(super) fn contains(&self, item: &Item) -> bool {
+        self.items.contains(item) != self.everything_under.is_some()
+    }
+
+    pub(super) fn set(&mut self, item: Item, is_selected: bool) {
+        if is_selected == self.everything_under.is_some() {
+            self.items.remove(&item);
+        } else {
+            self.items.insert(item);
+        }
+    }
 }
 
 /// The state of a bucket's page.
@@ -131,10 +146,12 @@ impl BucketPage {
     /// The selection, as the target of an action.
     pub(super) fn target(self) -> Target {
         let base = self.place.with(|place| place.prefix.clone());
-        self.selected.with(|selected| match &selected.everything_under {
-            Some(prefix) => Target::one(&base, Item::folder(prefix)),
-            None => Target { base, items: selected.items.iter().cloned().collect() },
-        })
+        let Selected { items, everything_under } = self.selected.get();
+        let items = items.into_iter().collect();
+        match everything_under {
+            Some(prefix) => Target { except: items, ..Target::one(&base, Item::folder(&prefix)) },
+            None => Target { base, items, except: Vec::new() },
+        }
     }
 }
 

@@ -36,27 +36,52 @@ pub(super) struct Target {
     /// The folder that names are relative to.
     pub(super) base: String,
     pub(super) items: Vec<Item>,
+    /// What is left out of the selected folders.
+    pub(super) except: Vec<Item>,
 }
 
 impl Target {
     pub(super) fn one(base: &str, item: Item) -> Self {
-        Self { base: base.to_owned(), items: vec![item] }
+        Self { base: base.to_owned(), items: vec![item], except: Vec::new() }
     }
 
-    /// The item, if there is exactly one.
+    /// The item, if there is exactly one and nothing is left out of it.
     pub(super) fn single(&self) -> Option<&Item> {
-        self.items.first().filter(|_| self.items.len() == 1)
+        self.items.first().filter(|_| self.items.len() == 1 && self.except.is_empty())
     }
 
     pub(super) fn contains(&self, key: &str) -> bool {
-        self.items.iter().any(|it| it.key == key || (it.is_folder && key.starts_with(&it.key)))
+        let covers = |it: &Item| it.key == key || (it.is_folder && key.starts_with(&it.key));
+        self.items.iter().any(covers) && !self.except.iter().any(covers)
     }
 
     /// Starts to count the target as it is at `place`.
     pub(super) fn count(&self, place: &Place, all_versions: bool) -> RwSignal<Tally> {
-        let request =
-            |selection| CountObjects { selection, all_versions, as_of: place.as_of, cursor: None };
+        self.count_like(place, &CountObjects { all_versions, ..CountObjects::default() })
+    }
+
+    /// Starts to count what a restore at `place` would apply to.
+    pub(super) fn count_restorable(&self, place: &Place) -> RwSignal<Tally> {
+        let only_deleted = place.as_of.is_none();
+        self.count_like(place, &CountObjects { only_deleted, ..CountObjects::default() })
+    }
+
+    fn count_like(&self, place: &Place, options: &CountObjects) -> RwSignal<Tally> {
+        let request = |selection| CountObjects { selection, as_of: place.as_of, ..options.clone() };
         Tally::start(place.bucket.clone(), self.selections().into_iter().map(request).collect())
+    }
+
+    fn without_items(&self) -> Selection {
+        let (folders, objects): (Vec<_>, Vec<_>) = self.except.iter().partition(|it| it.is_folder);
+        Selection {
+            base: self.base.clone(),
+            except_keys: objects
+                .iter()
+                .filter_map(|it| ObjectKey::parse(it.key.as_str()).ok())
+                .collect(),
+            except_prefixes: folders.iter().map(|it| it.key.clone()).collect(),
+            ..Selection::default()
+        }
     }
 
     /// The target in as many selections as the limits of a request call for.
@@ -66,7 +91,7 @@ impl Target {
         for item in &self.items {
             let length = serde_json::to_string(&item.key).map_or(0, |json| json.len() + 1);
             if count == 0 || count == SELECTION_ITEMS_MAX || bytes + length > KEY_BYTES_MAX {
-                selections.push(Selection { base: self.base.clone(), ..Selection::default() });
+                selections.push(self.without_items());
                 (count, bytes) = (0, 0);
             }
             (count, bytes) = (count + 1, bytes + length);

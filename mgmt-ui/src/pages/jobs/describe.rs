@@ -56,6 +56,10 @@ pub(super) fn subject(job: &Job) -> String {
         0 => first,
         more => text::name_and_more(first, more),
     };
+    let source = match selection.except_keys.len() + selection.except_prefixes.len() {
+        0 => source,
+        count => text::job_except(source, count),
+    };
     match (&job.request.destination, job.request.as_of) {
         (Some(to), _) => {
             let destination = format::name(&format!("{}/{}", to.bucket, to.prefix));

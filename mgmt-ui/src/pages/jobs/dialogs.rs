@@ -22,7 +22,7 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
         DestinationBucket::follow(job.bucket.clone(), move || Some(name.clone()))
     });
     let versioning = Memo::new(move |_| tally?.with(|tally| tally.count.versioning));
-    let is_counting = move || tally.is_some_and(|tally| tally.with(Tally::is_running));
+    let is_counting = move || tally.is_some_and(|tally| tally.with(Tally::is_unfinished));
     let is_versioned = move || versioning.get() == Some(Versioning::Enabled);
     let is_delete = kind == JobKind::Delete;
     let needs_phrase = Memo::new(move |_| is_delete && !is_counting() && !is_versioned());

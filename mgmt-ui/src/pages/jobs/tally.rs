@@ -6,7 +6,10 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use crate::api::{self, Failed};
-use crate::{format, text};
+use crate::{browser, format, text};
+
+/// The pause before a request that got no response is repeated.
+const RETRY_MILLIS: i32 = 1_000;
 
 /// A count in progress.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -24,8 +27,15 @@ impl Tally {
             for mut request in requests {
                 loop {
                     let response = api::call(&bucket, &request).await;
-                    if tally.try_update(|tally| tally.add(&response)) != Some(true) {
-                        return;
+                    let is_transient =
+                        response.as_ref().is_err_and(|it| matches!(it.status(), 0 | 503));
+                    match tally.try_update(|tally| tally.add(&response)) {
+                        Some(true) => {}
+                        Some(false) if is_transient => {
+                            browser::sleep(RETRY_MILLIS).await;
+                            continue;
+                        }
+                        _ => return,
                     }
                     request.cursor = response.ok().and_then(|count| count.next);
                     if request.cursor.is_none() {
@@ -38,10 +48,11 @@ impl Tally {
         tally
     }
 
-    /// Adds a response, and returns whether counting can continue.
+    /// Adds a response, and returns whether it was successful.
     fn add(&mut self, response: &Result<ObjectCount, Failed>) -> bool {
         match response {
             Ok(more) => {
+                self.failed = None;
                 self.count.objects += more.objects;
                 self.count.versions += more.versions;
                 self.count.delete_markers += more.delete_markers;
@@ -56,9 +67,9 @@ impl Tally {
         response.is_ok()
     }
 
-    /// Whether the count has neither finished nor failed.
-    pub(crate) fn is_running(&self) -> bool {
-        !self.is_complete && self.failed.is_none()
+    /// Whether the count is running or has failed, so that there is nothing to confirm.
+    pub(crate) fn is_unfinished(&self) -> bool {
+        !self.is_complete
     }
 
     /// What limits a job to the objects that existed when the count began.

@@ -56,7 +56,7 @@ pub(super) fn view(form: Form, target: Target) -> AnyView {
     let sheet =
         Sheet { title: text::delete_objects(), inside: inside.into_any(), does: text::delete() };
     let is_counting =
-        move || needs_phrase.get() && versions.get().unwrap_or(tally).with(Tally::is_running);
+        move || needs_phrase.get() && versions.get().unwrap_or(tally).with(Tally::is_unfinished);
     form.show_blocked(sheet, is_counting, move |form| {
         if needs_phrase.get_untracked() && !confirmation.check() {
             return;

@@ -173,9 +173,11 @@ fn summary(target: &Target, count: impl Fn() -> String + Send + 'static) -> AnyV
     });
     let more = target.items.len().saturating_sub(NAMES_SHOWN);
     let more = (more > 0).then(|| view! { <li>{text::and_more(more)}</li> });
+    let except = (!target.except.is_empty())
+        .then(|| view! { <li>{text::selection_except(target.except.len())}</li> });
     view! {
         <div class="target">
-            <ul>{names.collect::<Vec<_>>()}{more}</ul>
+            <ul>{names.collect::<Vec<_>>()}{more}{except}</ul>
             <p role="status">{parts::anew(count)}</p>
         </div>
     }

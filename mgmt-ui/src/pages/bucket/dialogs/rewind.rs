@@ -75,17 +75,22 @@ pub(super) fn choose_time(form: Form) -> AnyView {
 pub(super) fn restore(form: Form, target: Target) -> AnyView {
     let place = form.page.place.get();
     let as_of = place.as_of;
-    let tally = as_of.map(|_| target.count(&place, false));
+    let tally = target.count_restorable(&place);
     let about = match as_of {
         Some(time) => text::restore_as_of(browser::local(time)),
         None => text::restore_deleted(),
     };
-    let count = move || tally.map(|tally| tally.with(Tally::objects)).unwrap_or_default();
+    let count = move || tally.with(Tally::objects);
     let inside = view! { {summary(&target, count)}<p>{about}</p> }.into_any();
     form.show(
         Sheet { title: text::restore_objects(), inside, does: text::restore() },
         move |form| {
-            let jobs = requests(&target, JobKind::Restore).map(|job| CreateJob { as_of, ..job });
+            let counted_at = tally.with_untracked(Tally::counted_at);
+            let jobs = requests(&target, JobKind::Restore).map(|job| CreateJob {
+                as_of,
+                counted_at: counted_at.clone(),
+                ..job
+            });
             form.start(&target, jobs.collect());
         },
     )

@@ -18,6 +18,8 @@ enum Extent {
     One,
     Several,
     Everything,
+    /// Everything but this many rows.
+    AllBut(usize),
 }
 
 /// What decides which buttons are offered.
@@ -31,7 +33,8 @@ struct Offer {
 pub(super) fn bar(page: BucketPage, failed: RwSignal<Option<Failed>>) -> AnyView {
     let offer = Memo::new(move |_| {
         let extent = page.selected.with(|selected| match selected.items.len() {
-            _ if selected.everything_under.is_some() => Some(Extent::Everything),
+            0 if selected.everything_under.is_some() => Some(Extent::Everything),
+            rows if selected.everything_under.is_some() => Some(Extent::AllBut(rows)),
             0 => None,
             1 => Some(Extent::One),
             _ => Some(Extent::Several),
@@ -57,15 +60,18 @@ pub(super) fn bar(page: BucketPage, failed: RwSignal<Option<Failed>>) -> AnyView
 }
 
 fn summary(page: BucketPage, offer: Offer) -> AnyView {
-    let is_everything = offer.extent == Extent::Everything;
+    let is_everything = matches!(offer.extent, Extent::Everything | Extent::AllBut(_));
     let tally = is_everything.then(|| page.target().count(&page.place.get(), false));
-    let status = move || match tally {
-        Some(tally) => text::selected_everything(tally.with(Tally::objects)),
-        None => text::selected_rows(page.selected.with(|selected| selected.items.len())),
+    let status = move || match (tally, offer.extent) {
+        (Some(tally), Extent::AllBut(rows)) => {
+            text::selected_all_but(rows, tally.with(Tally::objects))
+        }
+        (Some(tally), _) => text::selected_everything(tally.with(Tally::objects)),
+        (None, _) => text::selected_rows(page.selected.with(|selected| selected.items.len())),
     };
     let select_everything = move || {
         let prefix = page.place.with_untracked(Place::listed);
-        page.selected.update(|selected| selected.everything_under = Some(prefix));
+        page.selected.set(Selected { everything_under: Some(prefix), ..Selected::default() });
     };
     let everything = move || {
         let is_offered = !is_everything && !page.place.with(|it| it.filters.is_selective());

@@ -98,20 +98,11 @@ fn link(place: &Place, item: &Item) -> String {
 }
 
 fn checkbox(page: BucketPage, item: StoredValue<Item>, name: &str) -> AnyView {
-    let is_checked = move || {
-        page.selected.with(|selected| {
-            selected.everything_under.is_some() || item.with_value(|it| selected.items.contains(it))
-        })
-    };
+    let is_checked =
+        move || page.selected.with(|selected| item.with_value(|it| selected.contains(it)));
     let change = move |event| {
-        page.selected.update(|selected| {
-            selected.everything_under = None;
-            if event_target_checked(&event) {
-                selected.items.insert(item.get_value());
-            } else {
-                selected.items.remove(&item.get_value());
-            }
-        });
+        page.selected
+            .update(|selected| selected.set(item.get_value(), event_target_checked(&event)));
     };
     let label = text::select_row(name);
     view! { <input type="checkbox" aria-label=label prop:checked=is_checked on:change=change /> }

@@ -7,7 +7,7 @@ use super::row::{self, Row};
 use super::{Context, Listing};
 use crate::icon::{self, icon};
 use crate::pages::bucket::query::{Column, Layout};
-use crate::pages::bucket::{BucketPage, Place};
+use crate::pages::bucket::{BucketPage, Place, Selected};
 use crate::{parts, text};
 
 pub(super) fn view(context: Context, listing: Memo<Listing>) -> AnyView {
@@ -70,22 +70,18 @@ fn header(
 fn select_page(page: BucketPage, listing: Memo<Listing>) -> AnyView {
     let is_checked = move || {
         page.selected.with(|selected| {
-            selected.everything_under.is_some()
-                || listing.with(|it| it.rows.iter().all(|row| selected.items.contains(&row.item)))
+            listing.with(|it| it.rows.iter().all(|row| selected.contains(&row.item)))
         })
     };
     let change = move |event| {
         let is_checked = event_target_checked(&event);
         page.selected.update(|selected| {
-            if selected.everything_under.take().is_some() {
-                selected.items.clear();
+            // No row would show that the other pages are still selected.
+            if !is_checked && selected.everything_under.is_some() {
+                *selected = Selected::default();
             }
             for row in listing.get_untracked().rows {
-                if is_checked {
-                    selected.items.insert(row.item);
-                } else {
-                    selected.items.remove(&row.item);
-                }
+                selected.set(row.item, is_checked);
             }
         });
     };
