@@ -119,6 +119,9 @@ pub struct SearchObjects {
     /// Text that the key contains after the prefix, in any case.
     #[serde(default)]
     pub contains: Option<String>,
+    /// Text that the name, which follows the key's last `/`, starts with, in any case.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name_prefix: Option<String>,
     /// Text that the key ends with, in any case. Folders never match.
     #[serde(default)]
     pub suffix: Option<String>,

@@ -140,6 +140,7 @@ struct Scan<'a> {
     query: &'a SearchObjects,
     view: View,
     contains: Option<String>,
+    name_prefix: Option<String>,
     suffix: Option<String>,
     lister: Lister,
     probe: Position,
@@ -157,12 +158,13 @@ impl<'a> Scan<'a> {
         };
         let depth = if query.recursive { Depth::Recursive } else { Depth::Folder };
         let pattern =
-            |text: &Option<String>| text.as_deref().filter(|it| !it.is_empty()).map(lower_case);
+            |text: &Option<String>| text.as_deref().filter(|it| !it.is_empty()).map(comparable);
         Self {
             client,
             query,
             view,
             contains: pattern(&query.contains),
+            name_prefix: pattern(&query.name_prefix),
             suffix: pattern(&query.suffix),
             lister: Lister::new(&query.prefix, depth, view, cursor.start.clone()),
             probe: cursor.probe.clone(),
@@ -240,8 +242,14 @@ impl<'a> Scan<'a> {
 
     fn matches_name(&self, key: &str) -> bool {
         let name = key.strip_prefix(&self.query.prefix).unwrap_or(key);
-        self.contains.as_ref().is_none_or(|text| lower_case(name).contains(text))
-            && self.suffix.as_ref().is_none_or(|text| lower_case(key).ends_with(text))
+        let last_segment =
+            || key.strip_suffix('/').unwrap_or(key).rsplit('/').next().unwrap_or_default();
+        self.contains.as_ref().is_none_or(|text| comparable(name).contains(text))
+            && self
+                .name_prefix
+                .as_ref()
+                .is_none_or(|text| comparable(last_segment()).starts_with(text))
+            && self.suffix.as_ref().is_none_or(|text| comparable(key).ends_with(text))
     }
 
     fn entry(&self, found: Found) -> Entry {
@@ -256,10 +264,11 @@ impl<'a> Scan<'a> {
     }
 }
 
-/// Unlike `str::to_lowercase`, this maps a letter the same way wherever it is in a word.
-fn lower_case(text: &str) -> String {
+/// The form in which texts are compared, regardless of case and Unicode composition.
+fn comparable(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
-    text.chars().flat_map(char::to_lowercase).collect()
+    // A sigma has another form at the end of the search text than within a name.
+    coffer_http_common::folded(text).replace('ς', "σ")
 }

@@ -29,7 +29,8 @@ texts! {
     search_clear = "Clear filters";
     match_name = "Name match";
     match_contains = "Contains";
-    match_prefix = "Starts with";
+    match_start = "Starts with";
+    match_prefix = "Exact key prefix";
     match_suffix = "Ends with";
     search_scope = "Search in";
     search_this_folder = "This folder";
@@ -45,6 +46,7 @@ texts! {
     search_stopped(count, key) = "Searched {count} objects, up to {key}. There may be more matches.";
     search_sorted_in_part(count, key) =
         "Only the {count} objects up to {key} are sorted here. The rest follow on later pages.";
+    search_refresh = "Refresh";
     search_continue = "Continue search";
 
     // Selecting and counting.

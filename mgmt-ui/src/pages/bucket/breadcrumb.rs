@@ -4,7 +4,8 @@ use leptos::prelude::*;
 
 use super::Place;
 use crate::icon::{self, icon};
-use crate::parts::{self, Field, Input, Sheet};
+use crate::location::Expected;
+use crate::parts::{self, Input, LocationField, Sheet};
 use crate::{address, format, pages, text};
 
 /// The breadcrumb, for the top bar.
@@ -28,19 +29,18 @@ pub(crate) fn crumbs(place: Place) -> AnyView {
 }
 
 fn go_to_path(place: Place, is_open: RwSignal<bool>) -> AnyView {
-    let path = Field::new();
-    path.value.set(format!("s3://{}/{}", place.bucket, place.prefix));
+    let here = format!("s3://{}/{}", place.bucket, place.prefix);
+    let path = LocationField::new(&here, Signal::stored(Some(place.bucket.clone())), Expected::Key);
     let help = text::go_to_path_help();
     let input = Input { help, first: true, ..Input::new("path", text::object_path()) };
     let go = address::navigator();
-    let submit = move || match place.at_path(&path.value.get_untracked()) {
-        Some(place) => {
+    let submit = move || {
+        if let Some(location) = path.read() {
             is_open.set(false);
-            go(&place.link(), false);
+            go(&place.at_location(location).link(), false);
         }
-        None => path.wrong.set(Some(text::bucket_rules())),
     };
-    let inside = parts::field(path, input);
+    let inside = path.view(input);
     let sheet = Sheet { title: text::go_to_path(), inside, does: text::go_to_path_submit() };
     parts::sheet(sheet, RwSignal::new(false), submit, move || is_open.set(false))
 }

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::query::{Filters, Layout, flag};
 use crate::address::{self, Address};
+use crate::location::Location;
 use crate::pages::buckets::{PATH, path_of};
 
 /// The tabs of a bucket's page.
@@ -131,7 +132,7 @@ impl Place {
 
     /// The prefix of all listed keys.
     pub(super) fn listed(&self) -> String {
-        let text = if self.filters.is_prefix() { self.filters.text.as_str() } else { "" };
+        let text = if self.filters.is_prefix() { self.filters.pattern() } else { "" };
         format!("{}{text}", self.prefix)
     }
 
@@ -163,18 +164,10 @@ impl Place {
         Self { tab, ..self.object(None) }
     }
 
-    /// The place of an S3 URI, or of a path from the root of this bucket.
-    /// `None` if the URI has an invalid bucket name.
-    pub(super) fn at_path(&self, path: &str) -> Option<Self> {
-        let (bucket, path) = match path.trim_start().strip_prefix("s3://") {
-            Some(uri) => {
-                let (bucket, path) = uri.split_once('/').unwrap_or((uri, ""));
-                (BucketName::parse(bucket).ok()?, path)
-            }
-            None => (self.bucket.clone(), path.strip_prefix('/').unwrap_or(path)),
-        };
+    /// The listing at a typed location, which may be in another bucket.
+    pub(super) fn at_location(&self, Location { bucket, path }: Location) -> Self {
         let start = if bucket == self.bucket { self.clone() } else { Self::root(bucket) };
-        Some(start.at_prefix(path))
+        start.at_prefix(&path)
     }
 
     /// The listing of the keys that start with `prefix`, which need not be a folder.

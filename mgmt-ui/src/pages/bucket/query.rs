@@ -12,8 +12,10 @@ use crate::{browser, size_input};
 pub(super) enum Matching {
     #[default]
     Contains,
-    Prefix,
+    Start,
     Suffix,
+    /// The key continues with exactly this text, which needs no scan.
+    Prefix,
 }
 
 /// What is searched for. Sizes and dates are kept as typed, so that the form can show them.
@@ -35,6 +37,7 @@ impl Filters {
             text: value("q"),
             matching: match value("match").as_str() {
                 "prefix" => Matching::Prefix,
+                "start" => Matching::Start,
                 "suffix" => Matching::Suffix,
                 _ => Matching::Contains,
             },
@@ -50,6 +53,7 @@ impl Filters {
         let matching = match self.matching {
             Matching::Contains => "",
             Matching::Prefix => "prefix",
+            Matching::Start => "start",
             Matching::Suffix => "suffix",
         };
         [
@@ -74,6 +78,11 @@ impl Filters {
         self.matching == Matching::Prefix || (!self.recursive && self.text.contains('/'))
     }
 
+    /// The text without the spaces that come with pasting. An exact prefix may end in one.
+    pub(super) fn pattern(&self) -> &str {
+        if self.matching == Matching::Prefix { &self.text } else { self.text.trim() }
+    }
+
     /// Whether a size or a date is set.
     pub(super) fn has_range(&self) -> bool {
         [&self.min_size, &self.max_size, &self.from, &self.to].iter().any(|it| !it.is_empty())
@@ -81,7 +90,7 @@ impl Filters {
 
     /// Whether some keys under the listed prefix may be left out.
     pub(super) fn is_selective(&self) -> bool {
-        self.has_range() || !(self.text.is_empty() || self.is_prefix())
+        self.has_range() || !(self.pattern().is_empty() || self.is_prefix())
     }
 }
 
@@ -180,13 +189,14 @@ pub(super) fn search(place: &Place) -> SearchObjects {
     let filters = &place.filters;
     let text_if = |matching| {
         let applies = filters.matching == matching && !filters.is_prefix();
-        Some(filters.text.clone()).filter(|text| applies && !text.is_empty())
+        Some(filters.pattern().to_owned()).filter(|text| applies && !text.is_empty())
     };
     let end_of_day = local_time(&filters.to, "23:59:59.999");
     SearchObjects {
         prefix: place.listed(),
         recursive: filters.recursive,
         contains: text_if(Matching::Contains),
+        name_prefix: text_if(Matching::Start),
         suffix: text_if(Matching::Suffix),
         min_size: size_input::parse(&filters.min_size),
         max_size: size_input::parse(&filters.max_size),

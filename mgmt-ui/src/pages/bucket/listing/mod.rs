@@ -20,7 +20,33 @@ use self::row::Row;
 use super::{BucketPage, Selected, permissions, query};
 use crate::api::Failed;
 use crate::live::{self, Live};
-use crate::{parts, text};
+use crate::{browser, parts, text};
+
+/// A search is polled like a plain listing if the bucket has no more rows than this to scan.
+const POLLED_ROWS_MAX: u64 = 5_000;
+
+/// Where the rows come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    Listing,
+    /// A search, which waits for the size of the bucket.
+    Undecided,
+    Search {
+        is_polled: bool,
+    },
+}
+
+fn source_of(page: BucketPage) -> Source {
+    if !page.place.with(query::needs_search) {
+        return Source::Listing;
+    }
+    let bucket = page.bucket.value.get();
+    if bucket.is_none() && page.bucket.failed.with(Option::is_none) {
+        return Source::Undecided;
+    }
+    let rows = bucket.and_then(|it| it.content).map(|it| it.versions + it.delete_markers);
+    Source::Search { is_polled: rows.is_some_and(|rows| rows <= POLLED_ROWS_MAX) }
+}
 
 /// One page of rows.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -83,10 +109,14 @@ pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyVi
         menu_row: RwSignal::new(None),
     };
     let failed = RwSignal::new(None);
-    let needs_search = Memo::new(move |_| place.with(query::needs_search));
+    let source = Memo::new(move |_| source_of(page));
     let content = move || {
-        let needs_search = needs_search.get();
-        untrack(|| if needs_search { searched(context) } else { listed(context) })
+        let source = source.get();
+        untrack(|| match source {
+            Source::Listing => listed(context),
+            Source::Undecided => parts::coming(),
+            Source::Search { is_polled } => searched(context, is_polled),
+        })
     };
     view! {
         <section class="card listing" aria-label=text::objects()
@@ -118,11 +148,22 @@ fn listed(context: Context) -> AnyView {
     content(context, live, Listing::of_objects)
 }
 
-fn searched(context: Context) -> AnyView {
-    let live = live::follow_on_demand::<SearchObjects>(move || {
-        context.page.place.with(|place| (place.bucket.clone(), query::search(place)))
-    });
-    content(context, live, Listing::of_search)
+fn searched(context: Context, is_polled: bool) -> AnyView {
+    let request =
+        move || context.page.place.with(|place| (place.bucket.clone(), query::search(place)));
+    if is_polled {
+        return content(context, live::follow::<SearchObjects>(request), Listing::of_search);
+    }
+    let live = live::follow_on_demand::<SearchObjects>(request);
+    let is_loaded = Memo::new(move |_| live.value.with(Option::is_some));
+    let age = move || {
+        is_loaded.get().then(|| {
+            let time = move || text::as_of(browser::local(live.seen.get()));
+            let refresh = parts::button("link", text::search_refresh(), move || live.pulse.now());
+            view! { <p class="scan caution sub">{time}" "{refresh}</p> }
+        })
+    };
+    (parts::anew(age), content(context, live, Listing::of_search)).into_any()
 }
 
 fn content<T: Clone + Send + Sync>(

@@ -5,6 +5,7 @@ use std::time::Duration;
 use leptos::prelude::*;
 
 use crate::icon::{self, icon};
+use crate::location::{Expected, Location};
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::query::{Column, Filters};
 use crate::pages::bucket::target::{Item, Target};
@@ -82,9 +83,11 @@ fn search(place: Memo<Place>) -> AnyView {
         }
         // The panel stays open, because it may hold an unsaved edit.
         let mut next = Place { after: None, ..place.get_untracked() };
-        let is_uri = text.trim_start().strip_prefix("s3://").is_some_and(|it| it.contains('/'));
-        if let Some(there) = next.at_path(&text).filter(|_| is_uri) {
-            return go(&there.link(), false);
+        let is_uri = text
+            .split_once("://")
+            .is_some_and(|(scheme, rest)| !scheme.contains('/') && rest.contains('/'));
+        if is_uri && let Ok(location) = Location::parse(&text, None, Expected::Key) {
+            return go(&next.at_location(location).link(), false);
         }
         submitted.set_value(Some((next.prefix.clone(), text.clone())));
         next.filters.text = text;
@@ -108,8 +111,9 @@ fn filters(place: Memo<Place>) -> AnyView {
     };
     let matching = options(&[
         ("", text::match_contains()),
-        ("prefix", text::match_prefix()),
+        ("start", text::match_start()),
         ("suffix", text::match_suffix()),
+        ("prefix", text::match_prefix()),
     ]);
     let scopes = options(&[("", text::search_this_folder()), ("yes", text::search_all_below())]);
     let invalid = move || {
