@@ -258,6 +258,36 @@ pub struct ObjectDetails {
     pub encryption: Option<Encryption>,
     /// When a lifecycle rule expires it, if one does.
     pub expiration: Option<Expiration>,
+    /// Where its data is, if it is in a tier or was restored from one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tier: Option<ObjectTier>,
+}
+
+/// Where the data of a version of a tier is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum ObjectTier {
+    /// In the tier, from which it is read.
+    InTier,
+    /// On its way back to the drives.
+    Restoring,
+    /// On the drives, until it returns to the tier at this time.
+    RestoredUntil(Timestamp),
+}
+
+/// Keeps a version of a tier on the drives for some days. A version in no tier stays as it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RestoreFromTier {
+    /// The object key.
+    pub key: ObjectKey,
+    /// A version ID; the latest version if absent.
+    #[serde(default)]
+    pub version_id: Option<String>,
+    /// For how many days from now, from 1 to 30,000.
+    pub days: u32,
 }
 
 /// Replaces the content headers and user-defined metadata of an object by copying it onto itself.

@@ -6,9 +6,9 @@ use crate::{
     ArchiveListing, CancelJob, CountObjects, CreateJob, CreateZipDownload, DeleteObjectTags,
     DeleteObjects, Deleted, GetJob, GetObjectDetails, Job, JobFailures, JobId, Jobs, ListArchive,
     ListJobFailures, ListJobs, ListObjects, ListParts, ListUploads, ListVersions, Needs,
-    ObjectCount, ObjectDetails, Objects, Parts, RestoreVersion, SearchObjects, SearchResults,
-    SetLegalHold, SetObjectAcl, SetObjectTags, SetRetention, UpdateMetadata, Uploads, Version,
-    Versions, ZipDownload,
+    ObjectCount, ObjectDetails, Objects, Parts, RestoreFromTier, RestoreVersion, SearchObjects,
+    SearchResults, SetLegalHold, SetObjectAcl, SetObjectTags, SetRetention, UpdateMetadata,
+    Uploads, Version, Versions, ZipDownload,
 };
 
 endpoints! {
@@ -42,6 +42,8 @@ endpoints! {
         Needs::Action("s3:PutObjectRetention"), "Set or remove a version's retention";
     SetLegalHold: Put "/api/v1/buckets/{bucket}/object/legal-hold", BucketName => 204 (),
         Needs::Action("s3:PutObjectLegalHold"), "Place or lift a version's legal hold";
+    RestoreFromTier: Put "/api/v1/buckets/{bucket}/object/restore", BucketName => 204 (),
+        Needs::Action("s3:RestoreObject"), "Keep a version of a tier on the drives for some days";
     ListArchive: Get "/api/v1/buckets/{bucket}/archive", BucketName => 200 ArchiveListing,
         Needs::Action("s3:GetObject"), "List the files in a zip or tar archive";
     CreateZipDownload: Post "/api/v1/buckets/{bucket}/downloads", BucketName => 201 ZipDownload,

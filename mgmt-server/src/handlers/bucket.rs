@@ -49,7 +49,10 @@ pub(super) fn shown<E: Endpoint>(
     let may = |setting| asked.allowed(setting, BucketRef::from(bucket)).is_ok();
     let encryption =
         bucket.encryption.as_ref().filter(|_| may(BucketSetting::GetEncryptionConfiguration));
-    let allowed_actions = allowed_actions(asked, bucket, "");
+    let mut allowed_actions = allowed_actions(asked, bucket, "");
+    if !may_share(api, asked, &bucket.into(), &folders) {
+        allowed_actions.retain(|it| it != action::CreateShare.name());
+    }
     let may_write = allowed_actions.iter().any(|it| it == action::PutObject.name());
     let listable = content.is_none().then_some(folders.as_slice());
     let writable_prefix =
@@ -67,6 +70,26 @@ pub(super) fn shown<E: Endpoint>(
         object_lock: bucket.lock.is_some() && may(BucketSetting::GetBucketObjectLockConfiguration),
         encryption: encryption.map(|it| encryption::shown(&it.default)),
     })
+}
+
+/// Whether sharing is not denied in one of the caller's `folders`, or in a bucket without them.
+fn may_share<E: Endpoint>(
+    api: &Api,
+    asked: &ApiRequest<E>,
+    bucket: &BucketRef,
+    folders: &[String],
+) -> bool {
+    let from = (&asked.visit.sent, asked.headers());
+    let is_shareable = |prefix: &str| {
+        ObjectKey::parse(format!("{prefix}*").as_str()).is_ok_and(|key| {
+            let object = Resource::Object(bucket, &key, None);
+            api.access.check_sharing(&asked.principal, from, object).is_ok()
+        })
+    };
+    match folders {
+        [] => is_shareable(""),
+        _ => folders.len() > TRIED_PREFIXES_MAX || folders.iter().any(|it| is_shareable(it)),
+    }
 }
 
 /// A prefix under which the caller may upload, preferably one that they may list. `listable` is

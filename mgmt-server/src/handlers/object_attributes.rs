@@ -1,13 +1,16 @@
-//! Changes the tags, ACL, retention and legal hold of a version.
+//! Changes the tags, ACL, retention and legal hold of a version, and restores it from a tier.
 
 use coffer_access::action::ObjectSetting;
 use coffer_access::{ObjectAclError, acl as model};
 use coffer_mgmt_api::{
-    DeleteObjectTags, Endpoint, SetLegalHold, SetObjectAcl, SetObjectTags, SetRetention,
+    DeleteObjectTags, Endpoint, RestoreFromTier, SetLegalHold, SetObjectAcl, SetObjectTags,
+    SetRetention,
 };
 use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes, LegalHold, Tags};
 use coffer_storage_engine::object::VersionId;
+use coffer_storage_engine::tier::{RestoreObject, RestoreOutcome};
 use coffer_types::{BucketName, ObjectKey};
+use hyper::StatusCode;
 
 use super::caller::bucket_client;
 use super::versions;
@@ -16,6 +19,9 @@ use crate::failure::Failure;
 use crate::model::{acl, lock, tags};
 use crate::objects::client::BucketClient;
 use crate::route::{ApiRequest, Handled, Reply};
+
+/// As in S3's `RestoreObject`.
+const RESTORE_DAYS_MAX: u32 = 30_000;
 
 /// The version that a request names.
 struct Target {
@@ -106,5 +112,31 @@ impl Handled for SetObjectAcl {
             Err(ObjectAclError::Object(error)) => Err(client.concealed(key, version, error).into()),
             Err(ObjectAclError::Acl(error)) => Err(error.into()),
         }
+    }
+}
+
+impl Handled for RestoreFromTier {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id, days } = &asked.what;
+        let Target { client, version, .. } = Target::new(api, &asked, key, version_id.as_deref())?;
+        let (bucket, days) = (client.bucket.clone(), *days);
+        let input = RestoreObject { bucket, key: key.clone(), version, expected: None, days };
+        let restore = client.caller.authorize(ObjectSetting::RestoreObject, input)?;
+        if !(1..=RESTORE_DAYS_MAX).contains(&days) {
+            let detail = format!("the number of days must be from 1 to {RESTORE_DAYS_MAX}");
+            return Err(
+                Failure::bad_request("invalid-request", "Invalid request", detail).in_field("days")
+            );
+        }
+        let outcome = client.store.restore_object(restore).await;
+        if outcome.map_err(|error| client.concealed(key, version, error))?
+            == RestoreOutcome::Ongoing
+        {
+            let (kind, title) = ("restore-in-progress", "A restore is in progress");
+            let detail =
+                "the object is already being restored: change the days when that has finished";
+            return Err(Failure::new(StatusCode::CONFLICT, kind, title, detail));
+        }
+        Ok(Reply::new(()))
     }
 }

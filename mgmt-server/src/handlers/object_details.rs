@@ -7,7 +7,7 @@ use coffer_access::{ObjectsOf, action};
 use coffer_http_common::metadata::{RAW_BYTES, USER_METADATA_MAX, storage_class};
 use coffer_mgmt_api::{
     ArchiveListing, EDITABLE_HEADERS, Endpoint, Expiration, GetObjectDetails, ListArchive,
-    ObjectDetails, UpdateMetadata,
+    ObjectDetails, ObjectTier, UpdateMetadata,
 };
 use coffer_storage_engine::keys::EncryptionInfo;
 use coffer_storage_engine::object::copy::NewMetadata;
@@ -37,7 +37,8 @@ impl Handled for GetObjectDetails {
         let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
         let details = describe(&asked, &client, &asked.what.key, version).await?.answer;
-        let editable = (&details.version_id, &details.revision, &details.tags, &details.acl);
+        let locks = (&details.retention, &details.legal_hold);
+        let editable = (&details.version_id, &details.revision, &details.tags, &details.acl, locks);
         Ok(Reply::with_revision(crate::revision::digest(&editable), details))
     }
 }
@@ -100,7 +101,8 @@ where
     let mut info = client.head(key, version).await?;
     let attributes = info.attributes.take().unwrap_or_default();
     let allowed = |action| asked.allowed(action, client.read_of(key, version));
-    let mut details = details(info);
+    let tier = tier_of(client, &info, version).await?;
+    let mut details = ObjectDetails { tier, ..details(info) };
     details.lockable = client.store.bucket(client.bucket.name())?.lock.is_some();
     if allowed(ObjectSetting::GetObjectTagging).is_ok() {
         details.tags = Some(tags::shown(&attributes.tags));
@@ -118,6 +120,18 @@ where
         details.acl = Some(acl::shown(&found.acl, asked.access.has_acls(&client.bucket)));
     }
     Ok(Reply::new(details))
+}
+
+async fn tier_of(
+    client: &BucketClient,
+    info: &VersionInfo,
+    version: Option<VersionId>,
+) -> Result<Option<ObjectTier>, OperationError> {
+    Ok(match info.restore {
+        Some(restore) if restore.is_ongoing => Some(ObjectTier::Restoring),
+        Some(restore) => Some(ObjectTier::RestoredUntil(restore.until)),
+        None => client.is_tiered(&info.key, version).await?.then_some(ObjectTier::InTier),
+    })
 }
 
 /// The details that `s3:GetObject` alone reveals.
@@ -152,6 +166,7 @@ fn details(info: VersionInfo) -> ObjectDetails {
         retention: None,
         legal_hold: None,
         acl: None,
+        tier: None,
     }
 }
 

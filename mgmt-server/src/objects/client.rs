@@ -123,6 +123,16 @@ impl BucketClient {
         }
     }
 
+    /// Whether any bytes of a version are in a tier.
+    pub(crate) async fn is_tiered(
+        &self,
+        key: &ObjectKey,
+        version: Option<VersionId>,
+    ) -> Result<bool, OperationError> {
+        let get = self.caller.authorize(action::GetObject, self.read_of(key, version))?;
+        self.store.is_tiered(get).await.map_err(|error| self.concealed(key, version, error))
+    }
+
     /// Opens a version.
     pub(crate) async fn get(&self, get: GetObject) -> Result<ObjectRead, OperationError> {
         let (key, version) = (get.key.clone(), get.version);

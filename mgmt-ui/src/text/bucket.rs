@@ -128,6 +128,18 @@ texts! {
     panel_url = "Object URL";
     panel_copy(what) = "Copy {what}";
 
+    // Tiers.
+    panel_tier = "Tier";
+    panel_in_tier(class) = "In the tier {class}, and read from there.";
+    panel_tier_restoring = "Being restored from its tier.";
+    panel_tier_restored(time) = "Restored to the drives until {time}.";
+    panel_tier_restore = "Restore from tier";
+    panel_tier_extend = "Change days";
+    panel_tier_about = "On the drives, the object is fast to read and survives an outage of the \
+        tier. It returns to the tier when the days have passed.";
+    panel_tier_days = "Days from now";
+    panel_tier_bad_days = "enter a whole number of days";
+
     // Metadata.
     panel_metadata = "Metadata";
     panel_no_metadata = "This object has no metadata.";

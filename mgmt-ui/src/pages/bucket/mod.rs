@@ -84,7 +84,7 @@ fn view(place: Memo<Place>) -> AnyView {
             {parts::age(bucket)}
             {parts::anew(create)}
         </div>
-        {parts::anew(move || exists.get().then(|| untrack(|| tabs(place, tab))))}
+        {parts::anew(move || exists.get().then(|| untrack(|| tabs(page, tab))))}
         {parts::anew(content)}
         {dialogs::view(page)}
     }
@@ -101,7 +101,20 @@ fn create_buttons(page: BucketPage) -> AnyView {
     parts::within("row", (new_folder, upload).into_any())
 }
 
-fn tabs(place: Memo<Place>, tab: Memo<Tab>) -> AnyView {
+/// Whether a tab has anything for this user. Reactive.
+fn is_offered(page: BucketPage, tab: Tab) -> bool {
+    let is_readable = page.bucket.failed.with(|it| it.as_ref().map(Failed::status)) != Some(403);
+    let may = |action: &str| page.denied(&[action]).is_none();
+    match tab {
+        Tab::Objects => true,
+        Tab::Lifecycle => is_readable && may(permissions::READ_LIFECYCLE),
+        Tab::Events => may(permissions::READ_NOTIFICATIONS),
+        Tab::Replication => may(permissions::READ_REPLICATION),
+        Tab::Settings => is_readable,
+    }
+}
+
+fn tabs(page: BucketPage, tab: Memo<Tab>) -> AnyView {
     let tabs = [
         (Tab::Objects, text::objects()),
         (Tab::Lifecycle, text::lifecycle()),
@@ -110,9 +123,13 @@ fn tabs(place: Memo<Place>, tab: Memo<Tab>) -> AnyView {
         (Tab::Settings, text::settings()),
     ];
     let links = tabs.map(|(this, label)| {
-        let link = move || place.with(|place| place.on_tab(this).link());
+        let link = move || page.place.with(|place| place.on_tab(this).link());
         let current = move || (tab.get() == this).then_some("page");
-        view! { <a href=link aria-current=current>{label}</a> }.into_any()
+        let is_shown = Memo::new(move |_| tab.get() == this || is_offered(page, this));
+        parts::anew(move || {
+            let label = label.clone();
+            is_shown.get().then(|| view! { <a href=link aria-current=current>{label}</a> })
+        })
     });
     view! { <nav class="tabs bucket-tabs" aria-label=text::bucket()>{Vec::from(links)}</nav> }
         .into_any()

@@ -25,8 +25,12 @@ pub(super) const SET_ACL: &str = "s3:PutObjectAcl";
 pub(super) const SET_RETENTION: &str = "s3:PutObjectRetention";
 pub(super) const SET_HOLD: &str = "s3:PutObjectLegalHold";
 pub(super) const BYPASS_GOVERNANCE: &str = "s3:BypassGovernanceRetention";
+pub(super) const RESTORE_FROM_TIER: &str = "s3:RestoreObject";
+pub(super) const READ_LIFECYCLE: &str = "s3:GetLifecycleConfiguration";
+pub(super) const READ_NOTIFICATIONS: &str = "s3:GetBucketNotification";
+pub(super) const READ_REPLICATION: &str = "s3:GetReplicationConfiguration";
 
-const ALL: [&str; 16] = [
+const ALL: [&str; 20] = [
     LIST,
     READ,
     WRITE,
@@ -43,6 +47,10 @@ const ALL: [&str; 16] = [
     SET_RETENTION,
     SET_HOLD,
     BYPASS_GOVERNANCE,
+    RESTORE_FROM_TIER,
+    READ_LIFECYCLE,
+    READ_NOTIFICATIONS,
+    READ_REPLICATION,
 ];
 
 /// The actions that the user may not use anywhere in the bucket. Until the server has reported

@@ -7,6 +7,7 @@ use leptos::task::spawn_local;
 
 use super::attributes::TAGS;
 use super::retention::{LEGAL_HOLD, RETENTION};
+use super::tier::TIER;
 use super::{Panel, Target, metadata, note};
 use crate::icon::{self, icon};
 use crate::pages::bucket::permissions::WRITE;
@@ -27,6 +28,7 @@ pub(super) fn view(panel: Panel) -> AnyView {
         <div class="details">
             {parts::anew(properties)}
             {addresses(&panel.target.get_value())}
+            {TIER.view(panel)}
             {RETENTION.view(panel)}
             {LEGAL_HOLD.view(panel)}
             {TAGS.view(panel)}

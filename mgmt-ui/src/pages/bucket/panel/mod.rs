@@ -10,20 +10,24 @@ mod metadata;
 mod preview;
 mod retention;
 mod table;
+mod tier;
 mod versions;
 
-use coffer_mgmt_api::{EncryptionMode, GetObjectDetails, ObjectDetails};
+use coffer_mgmt_api::{
+    EncryptionMode, GetObjectDetails, ListAuditEntries, ListReaders, ObjectDetails,
+};
 use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
 use web_sys::MouseEvent;
 
-use super::permissions::{DELETE, READ, SHARE, WRITE};
+use super::permissions::{DELETE, LIST_VERSIONS, READ, SHARE, WRITE};
 use super::{Action, BucketPage, Place, controls};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
 use crate::pages::controls::disabled_button;
 use crate::pages::shares::{self, ShareTarget};
+use crate::session::Session;
 use crate::{address, format, parts, s3, text};
 
 const DETAILS: &str = "details";
@@ -181,7 +185,7 @@ fn body(page: BucketPage, target: Target, rewound: bool) -> AnyView {
 }
 
 fn tabs(panel: Panel, section: Memo<Option<String>>) -> AnyView {
-    let tab = |name: &'static str, label: String| {
+    let tab = move |name: &'static str, label: String| {
         let link = panel.link(move |place| place.section = Some(name.to_owned()));
         let current =
             move || (section.get().as_deref().unwrap_or(DETAILS) == name).then_some("page");
@@ -196,12 +200,22 @@ fn tabs(panel: Panel, section: Memo<Option<String>>) -> AnyView {
         };
         view! { <a href=link aria-current=current on:click=switch>{label}</a> }.into_any()
     };
+    let offered = |name: &'static str, label: fn() -> String, is_offered: Memo<bool>| {
+        parts::anew(move || is_offered.get().then(|| untrack(|| tab(name, label()))))
+    };
+    let session = Session::get();
+    let has_versions = Memo::new(move |_| panel.page.denied(&[LIST_VERSIONS]).is_none());
+    let has_access = Memo::new(move |_| {
+        session.may::<ListReaders>()
+            || panel.details.with(|details| details.as_ref().is_some_and(|it| it.acl.is_some()))
+    });
+    let has_events = Memo::new(move |_| session.may::<ListAuditEntries>());
     view! {
         <nav class="tabs" aria-label=text::panel_sections()>
             {tab(DETAILS, text::panel_details())}
-            {tab(VERSIONS, text::versions())}
-            {tab(ACCESS, text::access())}
-            {tab(EVENTS, text::panel_events())}
+            {offered(VERSIONS, text::versions, has_versions)}
+            {offered(ACCESS, text::access, has_access)}
+            {offered(EVENTS, text::panel_events, has_events)}
         </nav>
     }
     .into_any()
