@@ -58,6 +58,15 @@ walk("a tier is tested, filled, confirmed, drained and deleted", async (open) =>
 
   await put("after");
   await becomes(versions, "1");
+  await go(page, "/buckets/logs?key=after");
+  await page.getByRole("region", { name: "Tier", exact: true }).getByText("In the tier GLACIER_IR").waitFor();
+  await press("Restore from tier");
+  expect(page, /status of 400 .*\/object\/restore$/);
+  await dialog.getByLabel("Days from now").fill("0");
+  await press("Restore", dialog);
+  await dialog.getByText("must be from 1 to 30000").waitFor();
+  await press("Cancel", dialog);
+  await go(page, "/tiers");
   await page.getByText("GLACIER_IR is not confirmed.").waitFor();
   await look(page, "page");
   await press("Preview");

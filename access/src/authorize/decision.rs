@@ -28,7 +28,7 @@ use crate::policy::{
 const DELETES: [&str; 2] = ["s3:DeleteObject", "s3:DeleteObjectVersion"];
 
 /// Folders that are tried for somebody who may not list a whole bucket.
-const FOLDERS_MAX: usize = 100;
+pub(super) const FOLDERS_MAX: usize = 100;
 
 /// Who asks, and all policies that count.
 pub(super) struct Decision<'a> {

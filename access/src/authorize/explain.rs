@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_types::{AccountId, ObjectKey};
 
-use super::decision::Decision;
+use super::decision::{Decision, FOLDERS_MAX};
 use super::facts::Facts;
 use super::stored::Stored;
 use super::{Authorized, Headers, Principal};
@@ -134,13 +134,25 @@ impl Access {
         let facts = Facts::new(sent, headers, Details::default());
         let mut folders = decision.folders(bucket.name().as_str(), &facts);
         let budget = decision.budget_for_series();
-        folders.retain(|folder| {
+        let is_listable = |folder: &String| {
             let details =
                 Details { prefix: Some(folder), delimiter: Some("/"), ..Details::default() };
             let facts = Facts { budget: Some(&budget), ..Facts::new(sent, headers, details) };
             let verdict = decision.verdict(action::ListBucket.name(), resource, &facts);
             matches!(verdict, Some(Verdict::Allowed(_)))
-        });
+        };
+        folders.retain(is_listable);
+        // A folder may be named only by a condition. Those above another folder merely lead to it.
+        let mut prefixes = decision.prefixes(&facts);
+        prefixes.retain(|prefix| prefix.ends_with('/'));
+        prefixes.truncate(FOLDERS_MAX);
+        prefixes.sort_by_key(|prefix| std::cmp::Reverse(prefix.len()));
+        for prefix in prefixes {
+            let is_related = |it: &String| it.starts_with(&prefix) || prefix.starts_with(it);
+            if !folders.iter().any(is_related) && is_listable(&prefix) {
+                folders.push(prefix);
+            }
+        }
         folders
     }
 

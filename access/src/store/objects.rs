@@ -131,6 +131,14 @@ impl Store {
         self.bound(get, |get| self.engine.head_object(get)).await
     }
 
+    /// Whether any bytes of a version are in a tier.
+    pub async fn is_tiered(
+        &self,
+        get: Authorized<action::GetObject, GetObject>,
+    ) -> Result<bool, ObjectError> {
+        self.bound(get, |get| std::future::ready(self.engine.is_tiered(&get))).await
+    }
+
     /// The metadata of a version, and a page of its parts in order of their numbers: at most
     /// `limit` parts, with numbers greater than `after`.
     pub async fn object_parts(

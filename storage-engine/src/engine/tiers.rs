@@ -10,6 +10,7 @@ use super::Engine;
 use crate::documents::DocumentError;
 use crate::metadata::MetadataError;
 use crate::object::ObjectError;
+use crate::object::get::GetObject;
 use crate::ports::TierStore;
 use crate::tier::{
     BucketPreview, DependentBackups, NewTier, ResidentPrefixes, RestoreObject, RestoreOutcome,
@@ -79,5 +80,10 @@ impl Engine {
         request: RestoreObject,
     ) -> BoxFuture<'_, Result<RestoreOutcome, ObjectError>> {
         Box::pin(restore::restore(&self.store, request))
+    }
+
+    /// Whether any bytes of a version are in a tier. The tier is not contacted.
+    pub fn is_tiered(&self, get: &GetObject) -> Result<bool, ObjectError> {
+        restore::is_in_tier(&self.store, get)
     }
 }

@@ -15,7 +15,7 @@ use crate::metadata::rows::Row;
 use crate::metadata::tables::{LIFECYCLE_DUE, version_key};
 use crate::metadata::tier::{QueueRow, RestoreRow, TierRow, is_tiered, key_suffix, restore_status};
 use crate::model::{ReadOptions, VersionId};
-use crate::object::get::expected_version;
+use crate::object::get::{GetObject, expected_version};
 use crate::object::{ObjectError, find};
 use crate::store::Store;
 
@@ -48,6 +48,13 @@ pub enum RestoreOutcome {
     Ongoing,
     /// It is in no tier, nor on its way to one.
     NotInTier,
+}
+
+/// Whether any bytes of a version are in a tier.
+pub(crate) fn is_in_tier(store: &Store, get: &GetObject) -> Result<bool, ObjectError> {
+    let target = find::target(store, &get.bucket)?;
+    let found = expected_version(&target, &get.key, get.version, &get.options)?;
+    Ok(is_tiered(&target.view, target.bucket, &found.row)?)
 }
 
 pub(crate) async fn restore(

@@ -4,6 +4,7 @@
 //! Without Chromium, the tests are skipped with a message, except in CI.
 
 mod access;
+mod browse;
 mod browser;
 mod bucket;
 mod continuity;

@@ -83,6 +83,7 @@ pub(super) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         "DeleteObjectTags" => (format!("{LOCKED}?key={KEY}"), String::new()),
         "SetObjectAcl" => locked(json!({ "key": KEY, "canned": "private" })),
         "SetRetention" => locked(json!({ "key": KEY, "retention": null })),
+        "RestoreFromTier" => locked(json!({ "key": KEY, "days": 1 })),
         "SetLegalHold" => locked(json!({ "key": KEY, "on": false })),
         _ => return None,
     })
