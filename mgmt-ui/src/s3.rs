@@ -57,6 +57,14 @@ pub(crate) async fn call(
     Err(failure(response.status(), &response.text().await.unwrap_or_default()))
 }
 
+/// Aborts a multipart upload, which deletes its parts. One that has already ended is no error.
+pub(crate) async fn abort_upload(bucket: &BucketName, key: &str, id: &str) -> Result<(), Failed> {
+    match call(Method::DELETE, &url(bucket, key, &[("uploadId", id)]), &[], "").await {
+        Err(failed) if !failed.is("NoSuchUpload") => Err(failed),
+        _ => Ok(()),
+    }
+}
+
 /// Sends bytes, and returns their ETag. `progress` learns how many have gone.
 pub(crate) async fn put(
     url: &str,

@@ -30,7 +30,7 @@ impl Put {
     }
 
     /// Sends bytes, a file or a form, and returns the response body. `progress` receives the
-    /// number of bytes sent so far.
+    /// number of bytes sent so far. Dropping the future aborts the request.
     pub(crate) async fn send(
         &self,
         body: &Object,
@@ -43,6 +43,7 @@ impl Put {
         if let Ok(upload) = request.upload() {
             upload.set_onprogress(Some(on_progress.as_ref().unchecked_ref()));
         }
+        let _abort = AbortOnDrop(self);
         let ended = Promise::new(&mut |resolve, _| request.set_onloadend(Some(&resolve)));
         request.send_with_opt_buffer_source(Some(body)).map_err(|_| Failed::Away)?;
         let _ = JsFuture::from(ended).await;
@@ -62,6 +63,17 @@ impl Put {
     /// Makes a pending [`send`](Self::send) fail with [`Failed::Away`].
     pub(crate) fn abort(&self) {
         let _ = self.0.abort();
+    }
+}
+
+struct AbortOnDrop<'a>(&'a Put);
+
+impl Drop for AbortOnDrop<'_> {
+    fn drop(&mut self) {
+        // Aborting a finished request would discard its response headers.
+        if self.0.0.ready_state() != XmlHttpRequest::DONE {
+            self.0.abort();
+        }
     }
 }
 

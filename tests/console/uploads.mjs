@@ -182,7 +182,7 @@ walk("dropped and pasted files go to the folder that was open", async (open) => 
     await go(page, "/jobs");
     await heading(page, "Jobs");
     await page.evaluate(() => globalThis.release());
-    await done(page);
+    await heading(page, "Uploads ended with errors");
     await page.getByText("slow/album/locked: The browser cannot read").waitFor();
     assert.equal(await get(page, "backups", "slow/album/day/nested.txt"), "nested");
   });

@@ -1,6 +1,9 @@
 //! Files that were chosen together, and how far they are.
 
+use std::pin::pin;
+
 use coffer_types::{BucketName, Timestamp};
+use futures::future::{self, AbortHandle, Abortable, Either, FutureExt, Pending, Shared};
 use leptos::prelude::*;
 
 use crate::browser;
@@ -19,6 +22,15 @@ pub(crate) enum Choice {
     Skip,
 }
 
+/// Whether a batch still sends requests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Phase {
+    Running,
+    /// Its requests are aborted, and it checks which of them took effect.
+    Canceling,
+    Over,
+}
+
 /// One batch, and how far it is.
 #[derive(Clone)]
 pub(crate) struct Batch {
@@ -35,7 +47,10 @@ pub(crate) struct Batch {
     pub(super) sent: ArcRwSignal<u64>,
     /// Those that it had before.
     pub(super) found: ArcRwSignal<u64>,
+    /// Files that are stored.
     pub(super) done: ArcRwSignal<usize>,
+    /// Files that the user left out because their keys are taken.
+    pub(super) skipped: ArcRwSignal<usize>,
     /// The first key that is taken, and how many more are; the person has to choose.
     pub(super) taken: ArcRwSignal<Option<(String, usize)>>,
     pub(super) choice: ArcRwSignal<Option<Choice>>,
@@ -43,7 +58,10 @@ pub(crate) struct Batch {
     pub(super) trouble: ArcRwSignal<Option<String>>,
     /// Keys that were not stored, and why.
     pub(super) failed: ArcRwSignal<Vec<(String, String)>>,
-    over: ArcRwSignal<bool>,
+    pub(super) phase: ArcRwSignal<Phase>,
+    cancel: AbortHandle,
+    /// Resolves when the batch is canceled.
+    cancellation: Shared<Abortable<Pending<()>>>,
 }
 
 impl Batch {
@@ -54,6 +72,7 @@ impl Batch {
         first: String,
         files: usize,
     ) -> Self {
+        let (cancellation, cancel) = future::abortable(future::pending::<()>());
         Self {
             bucket,
             who,
@@ -64,17 +83,20 @@ impl Batch {
             sent: ArcRwSignal::new(0),
             found: ArcRwSignal::new(0),
             done: ArcRwSignal::new(0),
+            skipped: ArcRwSignal::new(0),
             taken: ArcRwSignal::new(None),
             choice: ArcRwSignal::new(None),
             trouble: ArcRwSignal::new(None),
             failed: ArcRwSignal::new(Vec::new()),
-            over: ArcRwSignal::new(false),
+            phase: ArcRwSignal::new(Phase::Running),
+            cancel,
+            cancellation: cancellation.shared(),
         }
     }
 
     /// Whether nothing of it is sent any more.
     pub(super) fn is_over(&self) -> bool {
-        self.over.get_untracked()
+        self.phase.get_untracked() == Phase::Over
     }
 
     /// Whether some of its files are not stored.
@@ -84,11 +106,30 @@ impl Batch {
 
     /// The same as [`Self::is_over`] for views.
     pub(super) fn shows_over(&self) -> bool {
-        self.over.get()
+        self.phase.get() == Phase::Over
     }
 
-    /// Ends it. What the server has of a file stays there, to go on later.
-    pub(super) fn stop(&self) {
-        self.over.set(true);
+    /// The files that were neither stored nor skipped, and did not fail, once it is over. Reactive.
+    pub(super) fn canceled_files(&self) -> usize {
+        if !self.shows_over() {
+            return 0;
+        }
+        self.files.saturating_sub(self.done.get() + self.skipped.get() + self.failed.with(Vec::len))
+    }
+
+    /// Aborts its requests, and starts no more.
+    pub(super) fn cancel(&self) {
+        if !self.is_over() {
+            self.phase.set(Phase::Canceling);
+            self.cancel.abort();
+        }
+    }
+
+    /// Runs `work`, or drops it as soon as the batch is canceled.
+    pub(super) async fn unless_canceled<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        match future::select(self.cancellation.clone(), pin!(work)).await {
+            Either::Left(_) => None,
+            Either::Right((result, _)) => Some(result),
+        }
     }
 }

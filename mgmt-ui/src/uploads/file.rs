@@ -1,6 +1,6 @@
 //! One file on its way: in one piece if it is small, else in parts.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Write as _;
 use std::rc::Rc;
@@ -23,8 +23,11 @@ use crate::{browser, plan, s3, s3_error, text};
 
 /// How many open uploads of the same key are looked at, the newest first.
 const LOOKED_AT: usize = 3;
-/// How often an upload is begun again that somebody else has aborted.
+/// How often a multipart upload is begun, if a proxy rejects its parts.
 const TRIES: usize = 3;
+/// Milliseconds for the server to commit a request that it had received before it was aborted.
+const SETTLE: i32 = 1_000;
+const SUM_HEADER: &str = "x-amz-checksum-crc64nvme";
 /// Bytes that are hashed at once.
 const PIECE: u32 = 256 << 10;
 
@@ -34,11 +37,15 @@ static SUM: LazyLock<Crc<u64, Table<16>>> =
 
 /// Sends one file.
 pub(super) struct Sender<'a> {
-    pub(super) uploads: Uploads,
-    pub(super) batch: &'a Batch,
-    pub(super) job: &'a Job,
+    uploads: Uploads,
+    batch: &'a Batch,
+    job: &'a Job,
     /// Whether an object with this key may be replaced.
-    pub(super) replaces: bool,
+    replaces: bool,
+    /// The ID of its multipart upload, once it has one.
+    upload: RefCell<Option<String>>,
+    /// Whether a request that would store the object has had no definite response.
+    may_be_stored: Cell<bool>,
 }
 
 /// Why a file is not stored.
@@ -47,8 +54,8 @@ pub(super) enum Stop {
     Taken,
     /// A proxy refuses bodies of this size.
     TooLarge,
-    /// Its batch was stopped.
-    Over,
+    /// Its batch was canceled.
+    Canceled,
     /// The server says why, or the file cannot be read any more.
     Failed(String),
 }
@@ -61,9 +68,77 @@ struct Open {
     stored: HashMap<u16, Part>,
 }
 
-impl Sender<'_> {
+impl<'a> Sender<'a> {
+    pub(super) fn new(uploads: Uploads, batch: &'a Batch, job: &'a Job, replaces: bool) -> Self {
+        let (upload, may_be_stored) = Default::default();
+        Self { uploads, batch, job, replaces, upload, may_be_stored }
+    }
+
     /// Sends the file. What fails on the way is tried again.
     pub(super) async fn send(&self) -> Result<(), Stop> {
+        let stop = match self.batch.unless_canceled(Box::pin(self.transfer())).await {
+            // The key may be taken by an earlier attempt, whose response was lost.
+            Some(Err(Stop::Taken)) => Stop::Taken,
+            Some(sent) => return sent,
+            None => {
+                self.discard_parts().await;
+                Stop::Canceled
+            }
+        };
+        if !self.may_be_stored.get() {
+            return Err(stop);
+        }
+        browser::sleep(SETTLE).await;
+        match self.is_stored().await {
+            Some(true) => Ok(()),
+            Some(false) => Err(stop),
+            None => Err(Stop::Failed(text::upload_outcome_unknown())),
+        }
+    }
+
+    /// This also makes a completion fail that is still on its way. If it does not succeed, the
+    /// bucket's settings list the upload.
+    async fn discard_parts(&self) {
+        if let Some(id) = self.upload.take().filter(|_| self.uploads.is_signed_in(self.batch)) {
+            let _ = s3::abort_upload(&self.batch.bucket, &self.job.key, &id).await;
+        }
+    }
+
+    /// Whether the object has this file's content; `None` if that cannot be checked.
+    async fn is_stored(&self) -> Option<bool> {
+        if !self.uploads.is_signed_in(self.batch) {
+            return None;
+        }
+        let mode = [("x-amz-checksum-mode".to_owned(), "ENABLED".to_owned())];
+        let headers = match s3::call(Method::HEAD, &self.url(&[]), &mode, "").await {
+            Ok(response) => response.headers(),
+            Err(failed) => return (failed.status() == 404).then_some(false),
+        };
+        let Some(stored) = headers.get(SUM_HEADER) else { return Some(false) };
+        let (mut digest, mut first) = (SUM.digest(), 0);
+        while first < self.size() {
+            let end = self.size().min(first + plan::PART);
+            let (bytes, _) = read(&slice(&self.job.file, first, end).ok()?).await.ok()?;
+            digest.update(&bytes.to_vec());
+            first = end;
+        }
+        Some(stored == sum_header(digest.finalize()).1)
+    }
+
+    /// Sends a request that stores the object.
+    async fn commit<T>(
+        &self,
+        request: impl Future<Output = Result<T, Failed>>,
+    ) -> Result<(), Failed> {
+        let before = self.may_be_stored.replace(true);
+        request.await.map(drop).inspect_err(|failed| {
+            if (400..500).contains(&failed.status()) {
+                self.may_be_stored.set(before);
+            }
+        })
+    }
+
+    async fn transfer(&self) -> Result<(), Stop> {
         let whole_max = if self.is_small() { plan::SMALL_PART } else { plan::PART };
         if self.size() <= whole_max {
             match self.in_one_piece().await {
@@ -114,7 +189,8 @@ impl Sender<'_> {
         let (bytes, sum) = read(&self.job.file).await?;
         let mut headers = self.described(self.condition());
         headers.push(sum_header(sum));
-        self.bytes(&self.url(&[]), &headers, &bytes).await.map(drop)
+        let url = self.url(&[]);
+        self.insist(async || self.commit(self.bytes(&url, &headers, &bytes)).await).await
     }
 
     async fn in_parts(&self) -> Result<(), Stop> {
@@ -125,6 +201,7 @@ impl Sender<'_> {
             Some(open) => open,
             None => self.begin().await?,
         };
+        *self.upload.borrow_mut() = Some(open.id.clone());
         let parts = plan::parts(self.size(), open.part_size);
         let parts = parts.ok_or_else(|| Stop::Failed(text::too_large_for_proxy()))?;
         let (mut etags, mut missing) = (BTreeMap::new(), Vec::new());
@@ -159,7 +236,7 @@ impl Sender<'_> {
 
     /// The newest open upload of this key that has a part of this file.
     async fn find(&self) -> Result<Option<Open>, Stop> {
-        let list = ListUploads { key: self.key()?, after: None };
+        let list = ListUploads { key: Some(self.key()?), after: None };
         let look = async || match api::call(&self.batch.bucket, &list).await {
             // Whoever may not see open uploads begins anew.
             Err(failed) if failed.status() == 403 => Ok(Vec::new()),
@@ -222,7 +299,8 @@ impl Sender<'_> {
         let (number, first, end) = part;
         let (bytes, sum) = read(&slice(&self.job.file, first, end)?).await?;
         let url = self.url(&[("partNumber", &number.to_string()), ("uploadId", upload)]);
-        Ok((number, self.bytes(&url, &[sum_header(sum)], &bytes).await?))
+        let headers = [sum_header(sum)];
+        Ok((number, self.insist(async || self.bytes(&url, &headers, &bytes).await).await?))
     }
 
     /// The ETags make this fail if another client has replaced a part meanwhile.
@@ -235,8 +313,8 @@ impl Sender<'_> {
         list.push_str("</CompleteMultipartUpload>");
         let url = self.url(&[("uploadId", upload)]);
         let headers = self.condition();
-        let complete = async || s3::call(Method::POST, &url, &headers, &list).await;
-        self.insist(complete).await.map(drop)
+        let complete = async || self.commit(s3::call(Method::POST, &url, &headers, &list)).await;
+        self.insist(complete).await
     }
 
     /// Sends bytes, and counts them while they go. Returns their ETag.
@@ -245,24 +323,21 @@ impl Sender<'_> {
         url: &str,
         headers: &[(String, String)],
         body: &Uint8Array,
-    ) -> Result<String, Stop> {
+    ) -> Result<String, Failed> {
         let length = u64::from(body.length());
-        self.insist(async || {
-            let (gone, sent) = (Rc::new(Cell::new(0)), self.batch.sent.clone());
-            let count = {
-                let (gone, sent) = (Rc::clone(&gone), sent.clone());
-                move |loaded: u64| {
-                    let loaded = loaded.min(length);
-                    sent.update(|sent| *sent = (*sent + loaded).saturating_sub(gone.get()));
-                    gone.set(loaded);
-                }
-            };
-            let answer = s3::put(url, headers, body, count).await;
-            let counted = if answer.is_ok() { length } else { 0 };
-            sent.update(|sent| *sent = (*sent + counted).saturating_sub(gone.get()));
-            answer
-        })
-        .await
+        let (gone, sent) = (Rc::new(Cell::new(0)), self.batch.sent.clone());
+        let count = {
+            let (gone, sent) = (Rc::clone(&gone), sent.clone());
+            move |loaded: u64| {
+                let loaded = loaded.min(length);
+                sent.update(|sent| *sent = (*sent + loaded).saturating_sub(gone.get()));
+                gone.set(loaded);
+            }
+        };
+        let answer = s3::put(url, headers, body, count).await;
+        let counted = if answer.is_ok() { length } else { 0 };
+        sent.update(|sent| *sent = (*sent + counted).saturating_sub(gone.get()));
+        answer
     }
 
     /// Tries until the server has answered, however long it is away.
@@ -270,9 +345,6 @@ impl Sender<'_> {
         let mut wait = 500;
         loop {
             self.uploads.may_send(self.batch).await;
-            if self.batch.is_over() {
-                return Err(Stop::Over);
-            }
             let in_flight = super::InFlight::new(self.uploads);
             let response = attempt().await;
             drop(in_flight);
@@ -335,5 +407,5 @@ fn hex(sum: u64) -> String {
 fn sum_header(sum: u64) -> (String, String) {
     let letters: String = sum.to_be_bytes().map(char::from).iter().collect();
     let sum = window().btoa(&letters).expect("each letter is a byte");
-    ("x-amz-checksum-crc64nvme".to_owned(), sum)
+    (SUM_HEADER.to_owned(), sum)
 }

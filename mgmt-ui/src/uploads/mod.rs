@@ -22,7 +22,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use web_sys::File;
 
-use batch::{AT_ONCE, Batch};
+use batch::{AT_ONCE, Batch, Phase};
 use pick::Item;
 pub(crate) use pick::{Picked, chosen, dropped};
 pub(crate) use tray::tray;
@@ -110,6 +110,11 @@ impl Uploads {
     fn add_batch(self, bucket: BucketName, first_key: String, files: usize) -> Batch {
         let who = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
         let batch = Batch::new(bucket, who, first_key, files);
+        // A pause ends with the batches that it held.
+        let is_running = |one: &Batch| one.phase.get_untracked() == Phase::Running;
+        if !self.batches.with_untracked(|all| all.iter().any(is_running)) {
+            self.paused.set(false);
+        }
         self.batches.update(|all| {
             all.retain(|one| !one.is_over() || one.has_failed());
             all.push(batch.clone());
@@ -141,19 +146,20 @@ impl Uploads {
         self.failures.update_value(Vec::clear);
     }
 
+    /// Whether the user who started the batch is signed in.
+    fn is_signed_in(self, batch: &Batch) -> bool {
+        self.session.me.with_untracked(|me| me.as_ref().map(|me| &me.name) == batch.who.as_ref())
+            && !self.session.has_ended.get_untracked()
+    }
+
     /// Waits while uploads are paused, the batch's user is not signed in, or the limit is reached.
     async fn may_send(self, batch: &Batch) {
-        let is_theirs = || {
-            let name = |me: &Option<_>| me.as_ref().map(|me: &coffer_mgmt_api::Me| me.name.clone());
-            self.session.me.with_untracked(name) == batch.who
-                && !self.session.has_ended.get_untracked()
-        };
         // At the maximum, each batch's own concurrency is the only limit.
         let is_full = || {
             let limit = self.limit.get_untracked();
             limit < AT_ONCE && self.in_flight.get_value() >= limit
         };
-        while !batch.is_over() && (self.paused.get_untracked() || !is_theirs() || is_full()) {
+        while self.paused.get_untracked() || !self.is_signed_in(batch) || is_full() {
             browser::sleep(200).await;
         }
     }

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use futures::stream::{self, StreamExt};
 use leptos::prelude::*;
 
-use super::batch::{AT_ONCE, Batch, Choice};
+use super::batch::{AT_ONCE, Batch, Choice, Phase};
 use super::file::{Sender, Stop};
 use super::{Failure, Item, Job, Uploads};
 use crate::browser::whole;
@@ -35,21 +35,22 @@ impl Batch {
         if let Some(first) = taken.iter().map(|job| &job.key).min() {
             uploads.pulse.now();
             self.taken.set(Some((first.clone(), taken.len() - 1)));
-            let choice = self.chosen().await;
+            let choice = self.unless_canceled(self.chosen()).await;
             self.taken.set(None);
             match choice {
-                Choice::Skip => self.done.update(|done| *done += taken.len()),
-                Choice::Replace => drop(self.round(uploads, taken, true).await),
-                Choice::KeepBoth => self.keep_both(uploads, taken).await,
+                Some(Choice::Skip) => self.skipped.set(taken.len()),
+                Some(Choice::Replace) => drop(self.round(uploads, taken, true).await),
+                Some(Choice::KeepBoth) => self.keep_both(uploads, taken).await,
+                None => {}
             }
         }
-        self.stop();
+        self.phase.set(Phase::Over);
     }
 
     /// Stores files under the first names that are free.
     async fn keep_both(&self, uploads: Uploads, mut taken: Vec<Job>) {
         let mut number = 2;
-        while !taken.is_empty() && !self.is_over() {
+        while !taken.is_empty() {
             let renamed = taken.into_iter().map(|job| {
                 let key = plan::beside(&job.wanted, number);
                 Job { key, ..job }
@@ -64,7 +65,6 @@ impl Batch {
         loop {
             match self.choice.get_untracked() {
                 Some(choice) => return choice,
-                None if self.is_over() => return Choice::Skip,
                 None => browser::sleep(100).await,
             }
         }
@@ -77,8 +77,8 @@ impl Batch {
         let (small, large): (Vec<Job>, Vec<Job>) =
             jobs.into_iter().partition(|job| job.size <= plan::PART);
         let send = async |job: Job| {
-            let sender = Sender { uploads, batch: self, job: &job, replaces };
-            match sender.send().await {
+            let sent = Sender::new(uploads, self, &job, replaces).send().await;
+            match sent {
                 Ok(()) => self.done.update(|done| *done += 1),
                 Err(Stop::Taken) => taken.borrow_mut().push(job),
                 Err(Stop::Failed(why)) => {
@@ -86,7 +86,7 @@ impl Batch {
                     let failure = Failure { bucket: self.bucket.clone(), job };
                     uploads.failures.update_value(|failures| failures.push(failure));
                 }
-                Err(Stop::TooLarge | Stop::Over) => {}
+                Err(Stop::TooLarge | Stop::Canceled) => {}
             }
         };
         stream::iter(small).for_each_concurrent(AT_ONCE, &send).await;

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::batch::{AT_ONCE, Batch, Choice};
+use super::batch::{AT_ONCE, Batch, Choice, Phase};
 use super::{Uploads, browser};
 use crate::icon::{self, icon};
 use crate::parts;
@@ -42,11 +42,18 @@ fn shown(uploads: Uploads, batches: Vec<Batch>) -> AnyView {
         }
     };
     let button = move || if runs.get() { pause().into_any() } else { close().into_any() };
-    let title = move || if runs.get() { text::uploads() } else { text::uploads_finished() };
+    let all = batches.clone();
+    let title = move || match (runs.get(), uploads.paused.get()) {
+        (true, true) => text::uploads_paused(),
+        (true, false) => text::uploads(),
+        _ if all.iter().any(Batch::has_failed) => text::uploads_failed(),
+        _ if all.iter().any(|batch| batch.canceled_files() > 0) => text::uploads_canceled(),
+        _ => text::uploads_finished(),
+    };
     view! {
         <section class="tray" aria-label=text::uploads()>
             <header><h2 aria-live="polite">{title}</h2><span class="spacer"></span>{button}</header>
-            <ul>{batches.into_iter().map(line).collect::<Vec<_>>()}</ul>
+            <ul>{batches.into_iter().map(|it| line(uploads, it)).collect::<Vec<_>>()}</ul>
             {parts::anew(move || if runs.get() { Some(limit(uploads)) } else { retry(uploads) })}
         </section>
     }
@@ -74,16 +81,22 @@ fn retry(uploads: Uploads) -> Option<AnyView> {
     })
 }
 
-fn line(batch: Batch) -> AnyView {
+fn line(uploads: Uploads, batch: Batch) -> AnyView {
     let (total, files) = (batch.bytes.clone(), batch.files);
     let name = match files {
         1 => format::name(&batch.first),
         _ => text::name_and_more(format::name(&batch.first), files - 1),
     };
-    let (sent, done) = (batch.sent.clone(), batch.done.clone());
     let width = {
-        let total = total.clone();
-        move || format::share(sent.get(), total.get(), 100).to_string()
+        let batch = batch.clone();
+        move || {
+            let (part, whole) = if batch.shows_over() {
+                (batch.done.get() as u64, files as u64)
+            } else {
+                (batch.sent.get(), batch.bytes.get())
+            };
+            format::share(part, whole, 100).to_string()
+        }
     };
     let figure = {
         let (sent, batch) = (batch.sent.clone(), batch.clone());
@@ -91,13 +104,13 @@ fn line(batch: Batch) -> AnyView {
             if files == 1 && !batch.shows_over() {
                 text::upload_bytes(format::bytes(sent.get()), format::bytes(total.get()))
             } else {
-                text::done_of_total(format::count(done.get() as u64), format::count(files as u64))
+                tally(&batch)
             }
         }
     };
     let below = {
         let batch = batch.clone();
-        move || below(&batch)
+        move || below(uploads, &batch)
     };
     view! {
         <li>
@@ -113,8 +126,20 @@ fn line(batch: Batch) -> AnyView {
     .into_any()
 }
 
+/// Such as "1 of 3 done, 2 skipped".
+fn tally(batch: &Batch) -> String {
+    let count = |files: usize| format::count(files as u64);
+    let (skipped, failed) = (batch.skipped.get(), batch.failed.with(Vec::len));
+    let canceled = batch.canceled_files();
+    let mut all = vec![text::done_of_total(count(batch.done.get()), count(batch.files))];
+    all.extend((skipped > 0).then(|| text::upload_count_skipped(count(skipped))));
+    all.extend((failed > 0).then(|| text::upload_count_failed(count(failed))));
+    all.extend((canceled > 0).then(|| text::upload_count_canceled(count(canceled))));
+    all.join(", ")
+}
+
 /// What the person should know of a batch, or decide.
-fn below(batch: &Batch) -> AnyView {
+fn below(uploads: Uploads, batch: &Batch) -> AnyView {
     if let Some((first, more)) = batch.taken.get() {
         return question(batch, format::name(&first), more);
     }
@@ -123,7 +148,7 @@ fn below(batch: &Batch) -> AnyView {
         let more = failed.len().saturating_sub(FAILURES_SHOWN);
         let more = (more > 0).then(|| view! { <li>{text::and_more(more)}</li> });
         let lines = failed.into_iter().take(FAILURES_SHOWN).map(|(key, why)| {
-            view! { <li data-server="">{format::name(&key)}": "{format::sentence(&why)}</li> }
+            view! { <li data-server="">{format::name(&key)}": "{parts::words(&why)}</li> }
         });
         view! { <ul class="wrong" role="alert">{lines.collect::<Vec<_>>()}{more}</ul> }
     });
@@ -132,11 +157,13 @@ fn below(batch: &Batch) -> AnyView {
     }
     let stop = {
         let batch = batch.clone();
-        move |_| batch.stop()
+        move |_| batch.cancel()
     };
     // A closure, so that progress does not rebuild the list of failures.
     let batch = batch.clone();
     let said = move || match batch.trouble.get() {
+        _ if batch.phase.get() == Phase::Canceling => text::upload_canceling(),
+        _ if uploads.paused.get() => text::paused(),
         Some(why) => text::upload_retrying(format::sentence(&why)),
         None => speed(&batch),
     };
