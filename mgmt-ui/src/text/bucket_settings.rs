@@ -172,7 +172,8 @@ texts! {
     topic_web = "Web";
     topic_web_has = "CORS, static website";
     topic_management = "Management";
-    topic_management_has = "Tags, compression, quota, audit log";
+    topic_management_has = "Tags, compression, quota, incomplete uploads, audit log";
+    bucket_empty_keeps_newer = "Objects written after this dialog opened are kept.";
     compression = "Compression";
     compression_edit = "Edit compression";
     compression_mode = "Objects to compress";

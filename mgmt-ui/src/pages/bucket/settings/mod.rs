@@ -15,6 +15,7 @@ mod public_access;
 mod reports;
 mod rules;
 mod tags;
+mod uploads;
 mod users;
 mod versioning;
 mod website;
@@ -72,6 +73,7 @@ const TOPICS: [Topic; 6] = [
             |settings| tags::CARD.view(settings),
             compression::card,
             oversight::quota_card,
+            uploads::card,
             oversight::audit_card,
         ],
     },
