@@ -2,17 +2,18 @@
 
 use coffer_mgmt_api::{Content, DeleteBucket, EmptyBucket, ListSweeps, Sweeps};
 use coffer_types::BucketName;
+use futures::FutureExt;
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
 use super::{Settings, section};
-use crate::api::{self, Failed};
 use crate::pages::bucket::controls::guarded;
 use crate::pages::bucket::permissions::{DELETE_BUCKET, EMPTY_BUCKET};
 use crate::pages::buckets::PATH;
 use crate::pages::controls::{self, Confirmation};
 use crate::parts::{self, Dialog};
 use crate::session::Session;
-use crate::{address, format, live, text};
+use crate::{address, api, format, live, text};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Question {
@@ -76,6 +77,7 @@ fn empty_dialog(
     let inside = view! {
         <p><b>{move || content.get().map(controls::content_summary)}</b></p>
         <p>{text::bucket_empty_about()}" "{text::bucket_cannot_undo()}</p>
+        <p>{text::bucket_empty_keeps_newer()}</p>
     };
     let confirmation = Confirmation {
         title: text::bucket_empty_title(&name),
@@ -83,12 +85,19 @@ fn empty_dialog(
         phrase: Some(name.to_string()),
         action: text::bucket_empty(),
     };
-    controls::confirm(confirmation, move || empty(name.clone()), close)
-}
-
-async fn empty(bucket: BucketName) -> Result<(), Failed> {
-    let Sweeps { up_to, .. } = api::call(&bucket, &ListSweeps {}).await?;
-    api::call(&bucket, &EmptyBucket { prefix: String::new(), up_to: Some(up_to) }).await.map(drop)
+    // The position is read now, so that the deletion covers only what the user could see.
+    let bucket = name.clone();
+    let position = async move { api::call(&bucket, &ListSweeps {}).await.map(|it| it.up_to) };
+    let position = position.boxed_local().shared();
+    spawn_local(position.clone().map(drop));
+    let empty = move || {
+        let (bucket, position) = (name.clone(), position.clone());
+        async move {
+            let request = EmptyBucket { prefix: String::new(), up_to: Some(position.await?) };
+            api::call(&bucket, &request).await.map(drop)
+        }
+    };
+    controls::confirm(confirmation, empty, close)
 }
 
 /// Tracks `content`, so that it offers the deletion as soon as an emptied bucket is swept.
