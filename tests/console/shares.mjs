@@ -97,8 +97,8 @@ walk("a link works in another browser until it is revoked", async (open) => {
   await recipient.keyboard.press("Enter");
   await heading(recipient, "harbour.jpg");
   assert.equal(await download(recipient, "Download"), "harbour.jpg");
-  assert.equal((await recipient.reload()).status(), 200);
   await recipient.getByText("1 download left").waitFor();
+  assert.equal((await recipient.reload()).status(), 200);
   await useFolderLinks(owner, recipient);
 
   await go(owner, "/shares");

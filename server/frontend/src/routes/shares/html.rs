@@ -12,18 +12,22 @@ use crate::http::body::ResponseBody;
 use crate::http::response;
 
 const STYLE: &str = include_str!("page.css");
-/// The only script, which the upload form uses.
+/// The script of pages that show what is left of a limit.
+pub(super) const TERMS_SCRIPT: &str = include_str!("terms.js");
+/// The script of the upload form.
 pub(super) const UPLOAD_SCRIPT: &str = include_str!("upload.js");
 
-/// Allows the inline style and script by their hashes, and nothing else to load.
+/// Allows the inline style and scripts by their hashes, and nothing else to load.
 static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
     let hash = |text: &str| {
         base64_simd::STANDARD.encode_to_string(digest(&SHA256, text.as_bytes()).as_ref())
     };
     let policy = format!(
-        "default-src 'none'; style-src 'sha256-{}'; script-src 'sha256-{}'; connect-src 'self'; \
-         img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+        "default-src 'none'; style-src 'sha256-{}'; script-src 'sha256-{}' 'sha256-{}'; \
+         connect-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; \
+         frame-ancestors 'none'",
         hash(STYLE),
+        hash(TERMS_SCRIPT),
         hash(UPLOAD_SCRIPT),
     );
     policy.try_into().expect("it is ASCII")

@@ -10,7 +10,7 @@ use hyper::{Response, StatusCode};
 use maud::{Html, html};
 
 use super::Outcome;
-use super::html::{Escaped, UPLOAD_SCRIPT, page};
+use super::html::{Escaped, TERMS_SCRIPT, UPLOAD_SCRIPT, page};
 use super::link::{LinkRequest, last_segment};
 use crate::http::body::ResponseBody;
 use crate::http::response;
@@ -162,6 +162,9 @@ fn terms(visit: &Visit) -> Html {
                 }
                 @if let Some(bytes) = remaining.bytes { " · " (units::bytes(bytes)) " left" }
             }
+        }
+        @if remaining.count.is_some() || remaining.bytes.is_some() {
+            script type="module" { (Html::from_already_escaped_const(TERMS_SCRIPT)) }
         }
     }
 }

@@ -22,7 +22,12 @@ function send(file, progress) {
   });
 }
 
-function enqueue(file) {
+function obstacle(file, isFolder) {
+  if (isFolder) return "A folder cannot be uploaded. Drop the files in it, or a zip of it.";
+  return file.size > Number(input.dataset.maxBytes) ? "This file is larger than the link accepts." : null;
+}
+
+function enqueue(file, isFolder = false) {
   const [item, name, progress, status] = ["li", "span", "progress", "span"].map((tag) =>
     document.createElement(tag),
   );
@@ -36,13 +41,11 @@ function enqueue(file) {
   pending += 1;
   queue = queue.then(async () => {
     status.textContent = "Uploading";
-    const isTooLarge = file.size > Number(input.dataset.maxBytes);
-    const error = isTooLarge ? "This file is larger than the link accepts." : await send(file, progress);
+    const error = obstacle(file, isFolder) ?? (await send(file, progress));
     progress.remove();
     status.textContent = error ?? "Uploaded";
     status.className = error ? "failed" : "done";
-    // The figures are those from when the page was loaded.
-    if (!error) document.getElementById("remaining").hidden = true;
+    if (!error) dispatchEvent(new Event("uploaded"));
     pending -= 1;
   });
 }
@@ -59,7 +62,9 @@ addEventListener("dragleave", () => drop.classList.remove("over"));
 addEventListener("drop", (event) => {
   event.preventDefault();
   drop.classList.remove("over");
-  for (const file of event.dataTransfer.files) enqueue(file);
+  for (const item of event.dataTransfer.items) {
+    if (item.kind === "file") enqueue(item.getAsFile(), item.webkitGetAsEntry()?.isDirectory);
+  }
 });
 addEventListener("beforeunload", (event) => {
   if (pending > 0) event.preventDefault();
