@@ -118,11 +118,17 @@ pub struct NewShare {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ShareStatus {
-    /// It works, as far as its creator's permissions allow.
+    /// It works.
     Active,
     /// Its download or upload limit is reached.
     LimitReached,
-    /// Its creator is disabled or deleted, or its bucket was deleted.
+    /// Its file was deleted or replaced, which ends the link for good.
+    FileDeleted,
+    /// Its creator may no longer share what it covers. Conditions see the caller as the visitor.
+    Denied,
+    /// This site is a standby. Links open only at the primary.
+    Standby,
+    /// Its creator is disabled or deleted, its bucket was deleted, or its file cannot be looked up.
     Unavailable,
 }
 

@@ -52,7 +52,9 @@ impl Visit {
             let get = self.get_request(path)?;
             let found =
                 self.shares.store.head_object(self.authorize(action::GetObject, get.clone())?);
-            found.await.map_err(|error| self.visible_error(&get, error))
+            let found = found.await;
+            self.check_file().await?;
+            found.map_err(|error| self.visible_error(&get, error))
         })
     }
 
@@ -200,7 +202,9 @@ impl Visit {
 
     async fn read(&self, get: GetObject) -> Result<ObjectRead, VisitError> {
         let read = self.shares.store.get_object(self.authorize(action::GetObject, get.clone())?);
-        read.await.map_err(|error| self.visible_error(&get, error))
+        let read = read.await;
+        self.check_file().await?;
+        read.map_err(|error| self.visible_error(&get, error))
     }
 
     /// Says that an object is missing only if the creator could find that out.

@@ -67,6 +67,9 @@ pub enum VisitError {
     /// The creator or the bucket is gone.
     #[error("This link is no longer available.")]
     Unavailable,
+    /// The shared file was deleted or replaced.
+    #[error("This link has ended, because its file was deleted or replaced.")]
+    FileGone,
     /// The creator may not do this.
     #[error("The owner of this link is not allowed to share this, or not with your network.")]
     Denied,

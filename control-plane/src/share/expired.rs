@@ -76,7 +76,7 @@ mod tests {
     use super::*;
     use crate::iam::ensure::tests::Memory;
     use coffer_access::model::identity::Who;
-    use coffer_access::model::share_state::{Creator, Limits, Scope, Share, Usage};
+    use coffer_access::model::share_state::{Creator, Limits, Scope, Share, SharedFile, Usage};
 
     fn expiring_at(millis: u8) -> Share {
         let account = AccountId::from_bytes([1; 32]);
@@ -94,6 +94,7 @@ mod tests {
             bucket_id: BucketId::from_bytes([0; 12]),
             bucket_owner: account,
             scope: Scope::Folder { prefix: String::new() },
+            file: SharedFile::Unrecorded,
             created_at: Timestamp::default(),
             expires_at: Timestamp::from_millis(millis.into()),
             password_hash: None,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use coffer_access::action::{self, Action};
 use coffer_access::documents;
 use coffer_access::model::credentials::draw_secret;
+use coffer_access::model::share_state::SharedFile;
 use coffer_access::record::share::{SHARE, SHARE_GUARD};
 use coffer_access::{
     ActionDenied, ApiHeaders, Denied, DocumentStore, Entry, IamOf, Principal, Resource, Secret,
@@ -13,13 +14,14 @@ use coffer_access::{
 };
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
-use coffer_storage_engine::object::VersionId;
+use coffer_storage_engine::object::{VersionId, VersionInfo};
 use coffer_types::{AccountId, AuditTopic, BucketName, ObjectKey, Timestamp};
 use futures::future::BoxFuture;
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use super::download::{get_request, list_request};
+use super::file::fingerprint;
 use super::headers::as_presigned;
 use super::upload::put_request;
 use super::{Creator, Inner, Limits, Scope, Share, ShareError, ShareId, Shares, Usage, stored};
@@ -68,24 +70,11 @@ pub struct CreatedShare {
     pub secret: Secret,
 }
 
-/// Whether a share works.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
-    /// It works, as far as its creator's permissions allow.
-    Active,
-    /// A limit is reached.
-    UsedUp,
-    /// Its creator or its bucket is gone.
-    Unavailable,
-}
-
 /// A share in a list.
 #[derive(Debug)]
 pub struct ListedShare {
     /// The share.
     pub share: Share,
-    /// Whether it works.
-    pub status: Status,
     /// When it stops working, which is earlier than planned if its access key was rotated.
     pub expires_at: Timestamp,
     /// Whether the requester may revoke it.
@@ -105,7 +94,7 @@ impl Shares {
                 Creator::of(by.principal, &inner.access.glance()).ok_or(Denied::Anonymous)?;
             inner.check_primary()?;
             let bucket = inner.store.bucket(&new.bucket)?;
-            inner.authorize_scope(by, &BucketRef::from(&bucket), &new.scope).await?;
+            let file = inner.authorize_scope(by, &BucketRef::from(&bucket), &new.scope).await?;
             let password_hash = match new.password {
                 None => None,
                 Some(password) if (1..=PASSWORD_BYTES_MAX).contains(&password.expose().len()) => {
@@ -124,6 +113,7 @@ impl Shares {
                 bucket_id: bucket.id,
                 bucket_owner: bucket.owner,
                 scope: new.scope,
+                file,
                 created_at: by.sent.time,
                 expires_at: key_end.map_or(wanted_end, |key_end| key_end.min(wanted_end)),
                 password_hash,
@@ -153,14 +143,9 @@ impl Shares {
         });
         shares.sort_unstable_by_key(|share| Reverse((share.created_at, share.id())));
         let listed = |share: Share| {
-            let status = match inner.resolve(&share, by.sent.time) {
-                Err(_) => Status::Unavailable,
-                Ok(_) if share.is_used_up() => Status::UsedUp,
-                Ok(_) => Status::Active,
-            };
             let expires_at = inner.effective_expiry(&share);
             let can_revoke = revokes_all || is_own(&share, by.principal, &caller);
-            ListedShare { share, status, expires_at, can_revoke }
+            ListedShare { share, expires_at, can_revoke }
         };
         Ok(shares.into_iter().map(listed).collect())
     }
@@ -207,15 +192,16 @@ fn concerns(share: &Share, account: AccountId) -> bool {
 
 impl Inner {
     /// Rejects a share that could not work. This is a courtesy: access is enforced on each visit.
+    /// Returns what identifies the shared file.
     async fn authorize_scope(
         &self,
         by: Requester<'_>,
         bucket: &BucketRef,
         scope: &Scope,
-    ) -> Result<(), ShareError> {
+    ) -> Result<SharedFile, ShareError> {
         let prefix = match scope {
             Scope::File { key, version } => {
-                return self.authorize_file(by, bucket, key, *version).await;
+                return Ok(fingerprint(&self.authorize_file(by, bucket, key, *version).await?));
             }
             Scope::Folder { prefix } | Scope::Upload { prefix } => prefix,
         };
@@ -234,7 +220,8 @@ impl Inner {
             let get = get_request(bucket, any_key.clone(), None);
             access.require(by.principal, from, action::GetObject, get)?;
         }
-        self.authorize_sharing(by, Resource::Object(bucket, &any_key, None))
+        self.authorize_sharing(by, Resource::Object(bucket, &any_key, None))?;
+        Ok(SharedFile::Unrecorded)
     }
 
     /// Fails unless the object exists, and the requester may read it through a link and share it.
@@ -244,19 +231,19 @@ impl Inner {
         bucket: &BucketRef,
         key: &ObjectKey,
         version: Option<VersionId>,
-    ) -> Result<(), ShareError> {
+    ) -> Result<VersionInfo, ShareError> {
         let headers = as_presigned(by.headers, by.sent.time);
         let (from, object) = ((by.sent, &headers as _), Resource::Object(bucket, key, version));
         let get = get_request(bucket, key.clone(), version);
         let get = self.access.require(by.principal, from, action::GetObject, get)?;
         self.authorize_sharing(by, object)?;
-        if let Err(error) = self.store.head_object(get).await {
+        let found = self.store.head_object(get).await;
+        if let Err(error) = &found {
             self.access
-                .may_reveal(by.principal, from, object, &error)
+                .may_reveal(by.principal, from, object, error)
                 .map_err(ActionDenied::of_listing)?;
-            return Err(error.into());
         }
-        Ok(())
+        Ok(found?)
     }
 
     fn authorize_sharing(&self, by: Requester<'_>, object: Resource<'_>) -> Result<(), ShareError> {

@@ -19,11 +19,13 @@
 mod download;
 mod error;
 mod expired;
+mod file;
 mod headers;
 mod manage;
 mod password;
 mod presign;
 mod resume;
+mod status;
 mod stored;
 mod upload;
 mod visit;
@@ -39,11 +41,12 @@ use tokio::sync::Mutex;
 
 pub use self::download::{Archive, FolderEntry, FolderPage};
 pub use self::error::{ShareError, VisitError};
-pub use self::manage::{CreatedShare, ListedShare, NewShare, Requester, SECRET_LEN, Status};
+pub use self::manage::{CreatedShare, ListedShare, NewShare, Requester, SECRET_LEN};
 use self::password::PasswordThrottle;
 pub use self::password::{Credential, TOKEN_LIFETIME};
 pub use self::presign::{Presign, SigningKey};
 use self::resume::Transfers;
+pub use self::status::Status;
 pub use self::visit::Visit;
 use crate::Iam;
 pub(crate) use coffer_access::model::share_state::Creator;

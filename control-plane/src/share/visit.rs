@@ -52,10 +52,9 @@ impl Shares {
             let share = stored.ok_or(VisitError::Unknown)?.share;
             // A standby can neither count a use nor revoke the link.
             self.0.engine.check_fence().map_err(ObjectError::Metadata)?;
-            let Resolved { creator, bucket } = self.0.resolve(&share, sent.time)?;
-            self.0.check_credential(&share, credential, &sent).await?;
-            let headers = as_presigned(headers, share.created_at);
-            Ok(Visit { shares: Arc::clone(&self.0), share, creator, bucket, sent, headers })
+            let visit = Visit::new(Arc::clone(&self.0), share, sent, headers)?;
+            self.0.check_credential(&visit.share, credential, &visit.sent).await?;
+            Ok(visit)
         })
     }
 }
@@ -87,6 +86,18 @@ impl Inner {
 }
 
 impl Visit {
+    /// Does not check the password.
+    pub(super) fn new(
+        shares: Arc<Inner>,
+        share: Share,
+        sent: Sent,
+        headers: &ApiHeaders,
+    ) -> Result<Self, VisitError> {
+        let Resolved { creator, bucket } = shares.resolve(&share, sent.time)?;
+        let headers = as_presigned(headers, share.created_at);
+        Ok(Self { shares, share, creator, bucket, sent, headers })
+    }
+
     /// The share, as it was when it was opened.
     pub fn share(&self) -> &Share {
         &self.share

@@ -34,10 +34,10 @@ impl Handled for CreateShare {
             limits: limits(request)?,
         };
         let created = api.shares.create(requester(&asked), new).await?;
-        let (expires_at, status) = (created.share.expires_at, Status::Active);
-        let listed = ListedShare { share: created.share, status, expires_at, can_revoke: true };
+        let expires_at = created.share.expires_at;
+        let listed = ListedShare { share: created.share, expires_at, can_revoke: true };
         Ok(Reply::new(NewShare {
-            share: to_api(&listed),
+            share: to_api(&listed, Status::Active),
             url: Hidden::new(format!("{}/s/{}", api.place.s3, created.secret.expose())),
             private_host: has_private_host(&api.place.s3),
         }))
@@ -50,7 +50,12 @@ impl Handled for ListShares {
         let mut listed = api.shares.list(requester(&asked))?;
         listed.retain(|listed| after.is_none_or(|after| Cursor::of(&listed.share) < after));
         let next = (listed.len() > PAGE).then(|| Cursor::of(&listed[PAGE - 1].share).text());
-        Ok(Reply::new(Shares { shares: listed.iter().take(PAGE).map(to_api).collect(), next }))
+        listed.truncate(PAGE);
+        let mut shares = Vec::new();
+        for listed in &listed {
+            shares.push(to_api(listed, api.shares.status(requester(&asked), &listed.share).await));
+        }
+        Ok(Reply::new(Shares { shares, next }))
     }
 }
 
@@ -145,7 +150,7 @@ fn limits(request: &CreateShare) -> Result<Limits, Failure> {
     Ok(Limits { count: request.max_downloads.or(request.max_files), bytes: request.max_bytes })
 }
 
-fn to_api(ListedShare { share, status, expires_at, can_revoke }: &ListedShare) -> Share {
+fn to_api(ListedShare { share, expires_at, can_revoke }: &ListedShare, status: Status) -> Share {
     let (kind, version) = match share.scope {
         Scope::File { version, .. } => (ShareKind::File, version),
         Scope::Folder { .. } => (ShareKind::Folder, None),
@@ -166,6 +171,9 @@ fn to_api(ListedShare { share, status, expires_at, can_revoke }: &ListedShare) -
         status: match status {
             Status::Active => ShareStatus::Active,
             Status::UsedUp => ShareStatus::LimitReached,
+            Status::FileGone => ShareStatus::FileDeleted,
+            Status::Denied => ShareStatus::Denied,
+            Status::Standby => ShareStatus::Standby,
             Status::Unavailable => ShareStatus::Unavailable,
         },
         downloads: if is_upload { 0 } else { share.usage.count },

@@ -12,6 +12,7 @@ texts! {
     share_access_download = "View and download files";
     share_access_upload = "Upload files only";
     share_upload_about = "Recipients can add files. They cannot see or replace existing ones.";
+    share_file_about = "The link ends when the file is deleted, or overwritten without versioning.";
     share_version_about = "The link always serves this version.";
     share_expires_after = "Expires after";
     share_one_hour = "1 hour";
@@ -56,6 +57,9 @@ texts! {
     share_expires_on(time) = "Expires {time}";
     share_active = "Active";
     share_limit_reached = "Limit reached";
+    share_file_deleted = "File deleted or replaced";
+    share_creator_denied = "Creator has no access";
+    share_only_at_primary = "Only at the primary";
     share_unavailable = "Unavailable";
     share_revoke = "Revoke";
     share_revoke_named(name) = "Revoke the link to {name}";

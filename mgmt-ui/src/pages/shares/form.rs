@@ -77,11 +77,12 @@ impl Form {
         let mut inside = vec![parts::alert(self.sending.failed)];
         let path = match target {
             ShareTarget::File { key, version } => {
-                if version.is_some() {
-                    inside.push(
-                        view! { <p class="sub">{text::share_version_about()}</p> }.into_any(),
-                    );
-                }
+                let about = if version.is_some() {
+                    text::share_version_about()
+                } else {
+                    text::share_file_about()
+                };
+                inside.push(view! { <p class="sub">{about}</p> }.into_any());
                 key.as_str()
             }
             ShareTarget::Folder { prefix } => {

@@ -45,6 +45,9 @@ fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
     let (mood, status) = match share.status {
         ShareStatus::Active => (Mood::Good, text::share_active()),
         ShareStatus::LimitReached => (Mood::Plain, text::share_limit_reached()),
+        ShareStatus::FileDeleted => (Mood::Plain, text::share_file_deleted()),
+        ShareStatus::Denied => (Mood::Warning, text::share_creator_denied()),
+        ShareStatus::Standby => (Mood::Plain, text::share_only_at_primary()),
         ShareStatus::Unavailable => (Mood::Warning, text::share_unavailable()),
     };
     let expiry = text::share_expires_on(&expires);

@@ -163,6 +163,7 @@ fn classify_visit(error: &VisitError) -> (StatusCode, &'static str) {
     match error {
         VisitError::Unknown => (StatusCode::FORBIDDEN, "ShareNotFound"),
         VisitError::Expired => (StatusCode::GONE, "ShareExpired"),
+        VisitError::FileGone => (StatusCode::GONE, "ShareFileDeleted"),
         VisitError::Unavailable => (StatusCode::FORBIDDEN, "ShareUnavailable"),
         VisitError::Denied | VisitError::OutOfScope => (StatusCode::FORBIDDEN, "AccessDenied"),
         VisitError::DownloadLimit | VisitError::UploadLimit => {
