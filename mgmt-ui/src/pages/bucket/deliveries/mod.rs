@@ -11,8 +11,9 @@ use coffer_types::{BucketName, TargetName};
 use leptos::prelude::*;
 
 use super::BucketPage;
+use super::prefix_field::PrefixField;
 use crate::api::Question;
-use crate::pages::dialogs::Dialogs;
+use crate::pages::dialogs::{Dialogs, Prompt};
 use crate::pages::targets;
 use crate::{parts, text};
 
@@ -31,6 +32,13 @@ impl Context {
 
     fn request(self, request: &impl Endpoint<At = BucketName>) -> Question {
         Question::of(&self.bucket.get_value(), request)
+    }
+
+    /// Adds the field for a rule's prefix to its form.
+    fn add_prefix(self, prompt: &mut Prompt, stored: &str) -> PrefixField {
+        let prefix = PrefixField::new(stored, Signal::stored(Some(self.bucket.get_value())));
+        prompt.add(prefix.location.view(parts::Input::optional("prefix", text::rule_prefix())));
+        prefix
     }
 
     fn layout(self, cards: AnyView) -> AnyView {

@@ -91,8 +91,7 @@ fn form(context: Context, stored: &SetNotifications, index: Option<usize>) -> An
     let events = RwSignal::new(picked);
     prompt.add(parts::picks(text::panel_events(), names, events));
 
-    let prefix = prompt
-        .field(Input::optional("prefix", text::rule_prefix()), old.map_or("", |it| &it.prefix));
+    let prefix = context.add_prefix(&mut prompt, old.map_or("", |it| &it.prefix));
     let suffix = prompt.field(
         Input::optional("suffix", text::notification_suffix()),
         old.map_or("", |it| &it.suffix),
@@ -108,7 +107,7 @@ fn form(context: Context, stored: &SetNotifications, index: Option<usize>) -> An
             id: id.trimmed(),
             target: target.read(TargetName::parse)?,
             events: events.get_untracked().into_iter().collect(),
-            prefix: prefix.value.get_untracked(),
+            prefix: prefix.read()?,
             suffix: suffix.value.get_untracked(),
             minio_names: minio_names.get_untracked(),
         };

@@ -90,8 +90,7 @@ fn form(context: Context, stored: &SetBucketReplication, index: Option<usize>) -
     let input =
         Input::new("to-bucket", text::replicate_bucket()).help(text::replicate_bucket_help());
     let to_bucket = prompt.field(input, old.map_or("", |it| it.to_bucket.as_str()));
-    let prefix = prompt
-        .field(Input::optional("prefix", text::rule_prefix()), old.map_or("", |it| &it.prefix));
+    let prefix = context.add_prefix(&mut prompt, old.map_or("", |it| &it.prefix));
     let tags = Pairs::new(old.map(|it| it.tags.clone()).unwrap_or_default());
     prompt.add(tags.view(text::tags(), text::tags_add()));
     let [markers, deletions, acls, replicas] = [
@@ -129,7 +128,7 @@ fn form(context: Context, stored: &SetBucketReplication, index: Option<usize>) -
             disabled,
             priority: priority
                 .read(|it| it.parse::<i32>().map_err(|_| text::replicate_priority_invalid()))?,
-            prefix: prefix.value.get_untracked(),
+            prefix: prefix.read()?,
             tags: tags.filled(),
             skip_delete_markers: !markers.get_untracked(),
             permanent_deletes: deletions.get_untracked(),

@@ -11,6 +11,7 @@ use leptos::prelude::*;
 
 use super::card::{Card, Edit, no_obstacle};
 use super::{Settings, statement};
+use crate::pages::bucket::prefix_field::PrefixField;
 use crate::parts::{self, Field, Input};
 use crate::{browser, text};
 
@@ -56,11 +57,17 @@ fn facts_and_error(facts: Vec<(String, String)>, error: Option<&String>) -> AnyV
     (parts::facts(facts), warning).into_any()
 }
 
-fn destination_fields(card: &str, bucket: Field, prefix: Field) -> AnyView {
+/// The prefix in the bucket that another field names.
+fn destination_prefix(stored: &str, bucket: Field) -> PrefixField {
+    let bucket = Signal::derive(move || bucket.value.with(|it| BucketName::parse(it.trim()).ok()));
+    PrefixField::new(stored, bucket)
+}
+
+fn destination_fields(card: &str, bucket: Field, prefix: PrefixField) -> AnyView {
     let bucket_input = Input::new(&format!("{card}-to-bucket"), text::report_to_bucket());
     let prefix_input = Input::optional(&format!("{card}-to-prefix"), text::report_to_prefix());
     let bucket = parts::field(bucket, bucket_input.help(text::report_to_bucket_help()));
-    (bucket, parts::field(prefix, prefix_input)).into_any()
+    (bucket, prefix.location.view(prefix_input)).into_any()
 }
 
 fn logging_summary(_: Settings, stored: &BucketSettings) -> AnyView {
@@ -77,7 +84,7 @@ fn logging_form(edit: Edit, stored: BucketSettings) -> AnyView {
     let stored = stored.logging.and_then(|state| state.configuration);
     let old = stored.as_ref();
     let bucket = Field::with(old.map_or("", |it| it.to_bucket.as_str()));
-    let prefix = Field::with(old.map_or("", |it| &it.to_prefix));
+    let prefix = destination_prefix(old.map_or("", |it| &it.to_prefix), bucket);
     let format = old.and_then(|old| KEY_FORMATS.iter().position(|it| *it == old.key_format));
     let format = RwSignal::new(format.unwrap_or_default());
     let remove = move || edit.save(edit.request(&DeleteLogging {}), Vec::new());
@@ -89,9 +96,13 @@ fn logging_form(edit: Edit, stored: BucketSettings) -> AnyView {
     );
     edit.simple_form(fields.into_any(), move || {
         let Some(to_bucket) = bucket.read(BucketName::parse) else { return };
+        let Some(to_prefix) = prefix.read() else { return };
         let key_format = KEY_FORMATS[format.get_untracked()];
-        let request = SetLogging { to_bucket, to_prefix: prefix.value.get_untracked(), key_format };
-        edit.save(edit.request(&request), vec![("toBucket", bucket), ("toPrefix", prefix)]);
+        let request = SetLogging { to_bucket, to_prefix, key_format };
+        edit.save(
+            edit.request(&request),
+            vec![("toBucket", bucket), ("toPrefix", prefix.location.field)],
+        );
     })
 }
 
@@ -141,8 +152,10 @@ fn inventories_form(edit: Edit, stored: BucketSettings) -> AnyView {
 
 fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>) -> AnyView {
     let field = |value: fn(&SetInventory) -> &str| Field::with(old.map_or("", value));
-    let (id, prefix) = (field(|it| &it.id), field(|it| &it.prefix));
-    let (bucket, to_prefix) = (field(|it| it.to_bucket.as_str()), field(|it| &it.to_prefix));
+    let (id, bucket) = (field(|it| &it.id), field(|it| it.to_bucket.as_str()));
+    let source = Signal::stored(Some(edit.settings.name.get_value()));
+    let prefix = PrefixField::new(old.map_or("", |it| &it.prefix), source);
+    let to_prefix = destination_prefix(old.map_or("", |it| &it.to_prefix), bucket);
     let schedule = RwSignal::new(usize::from(old.is_some_and(|it| it.weekly)));
     let all_versions = RwSignal::new(old.is_some_and(|it| it.all_versions));
     let disabled = RwSignal::new(old.is_some_and(|it| it.disabled));
@@ -154,7 +167,7 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
     let fields = (
         old.is_none().then(|| parts::field(id, Input::new("inventory-id", text::inventory_id()))),
         destination_fields("inventory", bucket, to_prefix),
-        parts::field(prefix, Input::optional("inventory-prefix", text::inventory_prefix())),
+        prefix.location.view(Input::optional("inventory-prefix", text::inventory_prefix())),
         parts::choose("inventory-schedule", text::inventory_schedule(), schedules, schedule),
         parts::checkbox(text::inventory_all_versions(), all_versions),
         parts::checkbox(text::inventory_disabled(), disabled),
@@ -168,19 +181,24 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
             id.wrong.set(Some(text::inventory_id_taken()));
             return;
         }
+        let (Some(to_path), Some(path)) = (to_prefix.read(), prefix.read()) else { return };
         let same_destination = old.as_ref().filter(|it| it.to_bucket == to_bucket);
         let request = SetInventory {
             id: id.trimmed(),
             to_bucket,
-            to_prefix: to_prefix.value.get_untracked(),
+            to_prefix: to_path,
             to_account: same_destination.and_then(|it| it.to_account.clone()),
-            prefix: prefix.value.get_untracked(),
+            prefix: path,
             weekly: schedule.get_untracked() == 1,
             all_versions: all_versions.get_untracked(),
             disabled: disabled.get_untracked(),
             fields: columns.get_untracked().into_iter().collect(),
         };
-        let fields = vec![("toBucket", bucket), ("toPrefix", to_prefix), ("prefix", prefix)];
+        let fields = vec![
+            ("toBucket", bucket),
+            ("toPrefix", to_prefix.location.field),
+            ("prefix", prefix.location.field),
+        ];
         edit.save(edit.request(&request), fields);
     })
 }
