@@ -169,13 +169,14 @@ pub struct NotDeleted {
     pub bypassable: bool,
 }
 
-/// Lists the incomplete multipart uploads of one key, oldest first.
+/// Lists incomplete multipart uploads by key, and those of one key oldest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListUploads {
-    /// The key.
-    pub key: ObjectKey,
+    /// Only the uploads of this key.
+    #[serde(default)]
+    pub key: Option<ObjectKey>,
     /// `next` of the previous page.
     #[serde(default)]
     pub after: Option<String>,
@@ -199,8 +200,14 @@ pub struct Uploads {
 pub struct Upload {
     /// The upload ID.
     pub id: String,
+    /// The key.
+    pub key: ObjectKey,
     /// When it was initiated.
     pub begun: Timestamp,
+    /// The total size of its parts; null if the caller cannot list them.
+    pub bytes: Option<u64>,
+    /// Whether the caller may abort it.
+    pub can_abort: bool,
 }
 
 /// Lists the parts of an incomplete multipart upload, by part number.

@@ -4,6 +4,7 @@ use std::fmt;
 
 use coffer_storage_engine::object::VersionId;
 use coffer_types::{AccountId, BucketId, BucketName, ObjectKey, Timestamp, UserId};
+use serde::{Deserialize, Serialize};
 
 use crate::model::entry::{Properties, properties};
 use crate::model::identity::Who;
@@ -57,6 +58,17 @@ impl Scope {
     }
 }
 
+/// Tells the object that a link was created for from a later one with the same key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SharedFile {
+    /// The link is for a folder, or an earlier release created it.
+    Unrecorded,
+    /// A hash of the version's ID, time and size.
+    Fingerprint([u8; 32]),
+    /// The object was found to be deleted or replaced.
+    Gone,
+}
+
 /// How much a share may be used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
@@ -103,6 +115,8 @@ pub struct Share {
     pub bucket_owner: AccountId,
     /// What it allows.
     pub scope: Scope,
+    /// The object that it was created for.
+    pub file: SharedFile,
     /// When it was created.
     pub created_at: Timestamp,
     /// When it expires.

@@ -1,10 +1,13 @@
-//! `share`, version 1. Its name is the share's ID.
+//! `share`, versions 1 and 2. Its name is the share's ID.
 //!
 //! link hash: 32 bytes · creator: enum (0 user id, 1 access key id) · creator name: text · account:
 //! 32 bytes · user: optional id · key fingerprint: optional 32 bytes · bucket: text · bucket id:
 //! epoch, counter · bucket owner: 32 bytes · scope: enum (0 file: key, optional version id as text;
 //! 1 folder: prefix; 2 upload: prefix) · created, expires: milliseconds since 1970 · password hash:
 //! optional text · limits: optional count, optional bytes · usage: count, bytes.
+//!
+//! Version 2 appends file: enum (1 fingerprint: 32 bytes; 2 gone). Links without one stay at version
+//! 1, so that they work on every node of a cluster during an upgrade.
 //!
 //! `share_guard`, named by an account, is empty. Every new share of the account rewrites it, so
 //! that the limits on their number hold under concurrent requests.
@@ -16,7 +19,7 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::model::identity::Who;
 use crate::model::secret::Secret;
-use crate::model::share_state::{Creator, Limits, Scope, Share, Usage};
+use crate::model::share_state::{Creator, Limits, Scope, Share, SharedFile, Usage};
 
 pub use coffer_storage_engine::documents::kinds::{SHARE, SHARE_GUARD};
 
@@ -74,12 +77,18 @@ pub fn encode(share: &Share) -> Zeroizing<Vec<u8>> {
         count: share.usage.count,
         bytes: share.usage.bytes,
     };
-    super::encode(1, &record)
+    match share.file {
+        SharedFile::Unrecorded => super::encode(1, &record),
+        file => super::encode(2, &(record, file)),
+    }
 }
 
 /// Decodes a share.
 pub fn decode(bytes: &[u8]) -> Result<Share, RecordError> {
-    let record: ShareV1 = super::decode(bytes)?;
+    let (record, file): (ShareV1, SharedFile) = match super::versioned(bytes, 2)? {
+        (1, record) => (super::parse(record)?, SharedFile::Unrecorded),
+        (_, record) => super::parse(record)?,
+    };
     let scope = match record.scope {
         ScopeV1::File(key, version) => {
             let version = version.map(|text| text.parse()).transpose();
@@ -102,6 +111,7 @@ pub fn decode(bytes: &[u8]) -> Result<Share, RecordError> {
         bucket_id: record.bucket_id,
         bucket_owner: AccountId::from_bytes(record.bucket_owner),
         scope,
+        file,
         created_at: record.created,
         expires_at: record.expires,
         password_hash: record.password_hash.map(Secret::new),
@@ -146,6 +156,13 @@ mod tests {
             assert_eq!(share.limits, Limits { count: Some(7), bytes: Some(8) });
             assert_eq!(share.usage, Usage { count: 2, bytes: 3 });
             assert_eq!(*encode(&share), golden);
+            let fingerprint = (&[1; 33][..], SharedFile::Fingerprint([1; 32]));
+            for (file_bytes, file) in [fingerprint, (&[2][..], SharedFile::Gone)] {
+                let golden = [&[2][..], &golden[1..], file_bytes].concat();
+                let share = decode(&golden).expect("decodes");
+                assert_eq!(share.file, file);
+                assert_eq!(*encode(&share), golden);
+            }
         }
     }
 }

@@ -159,6 +159,9 @@ fn row(share: &Share) -> [String; 8] {
     let status = match share.status {
         ShareStatus::Active => "Active",
         ShareStatus::LimitReached => "Limit reached",
+        ShareStatus::FileDeleted => "File deleted or replaced",
+        ShareStatus::Denied => "Creator has no access",
+        ShareStatus::Standby => "Only at the primary",
         ShareStatus::Unavailable => "Unavailable",
     };
     [

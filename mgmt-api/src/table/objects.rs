@@ -21,7 +21,7 @@ endpoints! {
     DeleteObjects: Post "/api/v1/buckets/{bucket}/delete", BucketName => 200 Deleted,
         Needs::Action("s3:DeleteObject"), "Delete objects or specific versions";
     ListUploads: Get "/api/v1/buckets/{bucket}/uploads", BucketName => 200 Uploads,
-        Needs::Action("s3:ListBucketMultipartUploads"), "List an object's incomplete uploads";
+        Needs::Action("s3:ListBucketMultipartUploads"), "List incomplete multipart uploads";
     ListParts: Get "/api/v1/buckets/{bucket}/parts", BucketName => 200 Parts,
         Needs::Action("s3:ListMultipartUploadParts"), "List the parts of a multipart upload";
     SearchObjects: Get "/api/v1/buckets/{bucket}/search", BucketName => 200 SearchResults,

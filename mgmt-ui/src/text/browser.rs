@@ -188,27 +188,6 @@ texts! {
     job_destination_suspended = "Versioning is suspended at the destination. Each object that is \
         written there permanently replaces its version with the ID null.";
 
-    // Uploads.
-    upload_folder = "Upload folder";
-    drop_here = "Drop files and folders here";
-    uploads = "Uploads";
-    uploads_finished = "Uploads finished";
-    upload_pause = "Pause";
-    upload_resume = "Resume";
-    upload_parallel(count) = "Parallel requests: {count}";
-    upload_bytes(sent, total) = "{sent} of {total}";
-    upload_speed(rate, left) = "{rate}/s, {left} left";
-    upload_retrying(why) = "{why} Retrying.";
-    upload_retry_failed = "Retry failed uploads";
-    upload_conflict(names) = "Already in the bucket: {names}. Replaced objects can be restored only \
-        if versioning is enabled.";
-    upload_keep_both = "Keep both";
-    upload_replace = "Replace";
-    upload_skip = "Skip";
-    too_large_for_proxy = "a proxy rejects requests of this size: raise its limit, such as \
-        client_max_body_size in nginx";
-    upload_unreadable_entry = "the browser cannot read this file or folder";
-    unreadable_file = "cannot read the file: it was changed or removed after you selected it";
     row_menu = "More actions";
     row_menu_empty = "You may only list this.";
 }

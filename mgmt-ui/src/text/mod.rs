@@ -35,6 +35,7 @@ mod shares;
 mod site;
 mod tiers;
 mod transfer;
+mod uploads;
 
 pub(crate) use self::access::*;
 pub(crate) use self::alerts::*;
@@ -57,6 +58,7 @@ pub(crate) use self::shares::*;
 pub(crate) use self::site::*;
 pub(crate) use self::tiers::*;
 pub(crate) use self::transfer::*;
+pub(crate) use self::uploads::*;
 
 /// A text as it is shown: itself, or longer and in brackets.
 #[inline(never)] // all texts share the code that makes a string

@@ -6,6 +6,7 @@
 mod access;
 mod browse;
 mod browser;
+mod interrupted_uploads;
 mod bucket;
 mod continuity;
 mod people;

@@ -60,8 +60,37 @@ fn a_link_follows_the_current_version_unless_it_names_one() {
     fixture.put("docs/report.txt", b"second");
     assert_eq!(fixture.get(&current.path, &[]).text(), "second");
     assert_eq!(fixture.s3("DELETE", "/files/docs/report.txt", b"").status, 204);
-    assert_rejected(&fixture.get(&current.path, &[]), 404, "not found");
+    assert_rejected(&fixture.get(&current.path, &[]), 410, "deleted or replaced");
     assert_eq!(fixture.get(&pinned.path, &[]).text(), "first");
+}
+
+#[test]
+fn a_link_never_serves_a_later_file_with_the_same_name() {
+    const PATH: &str = "/files/docs/report.txt";
+    let fixture = Fixture::start();
+    for versioning in [None, Some("Enabled"), Some("Suspended")] {
+        if let Some(status) = versioning {
+            let body = format!(
+                "<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>"
+            );
+            assert_eq!(fixture.s3("PUT", "/files?versioning=", body.as_bytes()).status, 200);
+        }
+        let link = fixture.share(&report(&json!({})));
+        assert_eq!(fixture.status(&link.path), 200);
+        let deleted = fixture.s3("DELETE", PATH, b"");
+        fixture.put("docs/report.txt", b"another file");
+        assert_rejected(&fixture.get(&link.path, &[]), 410, "deleted or replaced");
+        if versioning == Some("Enabled") {
+            let marker = deleted.header("x-amz-version-id").expect("a delete marker");
+            assert_eq!(
+                fixture.s3("DELETE", &format!("{PATH}?versionId={marker}"), b"").status,
+                204
+            );
+        }
+        assert_eq!(fixture.get(&link.path, &[BROWSER]).status, 410, "{versioning:?}");
+    }
+    let listed = fixture.listed(&fixture.server.keys);
+    assert_eq!(listed.iter().filter(|share| share["status"] == "fileDeleted").count(), 3);
 }
 
 #[test]
@@ -169,6 +198,7 @@ fn a_compressed_object_is_sent_with_its_content_encoding() {
     assert_eq!(fixture.get(&link.path, &[]).header("content-encoding"), None);
     let put = Request::new("PUT", "/files/docs/report.txt").header("content-encoding", "gzip");
     assert_eq!(fixture.server.call(&put.length(6), b"stored").status, 200);
+    let link = fixture.share(&report(&json!({})));
     let file = fixture.get(&link.path, &[]);
     assert_eq!((file.header("content-encoding"), &file.body[..]), (Some("gzip"), &b"stored"[..]));
 }

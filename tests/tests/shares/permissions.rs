@@ -49,6 +49,7 @@ fn policy_changes_apply_to_existing_links() {
 
     fixture.set_member_policy(&statement("Allow", "s3:GetObject", "files/other/*"));
     assert_rejected(&fixture.get(&link.path, &[]), 403, "not allowed to share");
+    assert_eq!(fixture.listed(&fixture.server.keys)[0]["status"], "denied");
     for resource in ["files/docs/*", "files", "*"] {
         fixture
             .set_member_policy(&json!([read, statement("Deny", "coffer:CreateShare", resource)]));

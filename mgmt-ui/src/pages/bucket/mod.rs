@@ -11,6 +11,7 @@ mod lock;
 mod panel;
 mod permissions;
 mod place;
+mod prefix_field;
 mod query;
 mod settings;
 mod split;
