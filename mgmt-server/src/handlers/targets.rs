@@ -17,6 +17,7 @@ use super::caller::delegate;
 use super::imports;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListTargets {
@@ -34,8 +35,9 @@ impl Handled for GetTarget {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<TargetInfo>, Failure> {
         let found = api.targets.get(&asked.may(action::ListTargets, asked.at.clone())?)?;
         let mut shown = targets::shown(asked.account()?, &asked.at, &found.target);
+        let digest = revision::digest(&shown);
         add_status(api, &asked, slice::from_mut(&mut shown))?;
-        Ok(Reply::new(shown))
+        Ok(Reply::with_revision(digest, shown))
     }
 }
 
@@ -116,7 +118,15 @@ fn add_status(
     let recipient = api.alerts.settings()?.target;
     let tiers = api.tiers.statuses()?;
     for target in targets {
-        let own = known.remove(&target.name).unwrap_or_default();
+        let mut own = known.remove(&target.name).unwrap_or_default();
+        let its_tiers =
+            || tiers.iter().filter(|it| it.tier.location.target == target.name.as_str());
+        let has_tier = its_tiers().next().is_some();
+        // A tier raises its own alert, so its outages are not in the log of targets.
+        if let Some(outage) = its_tiers().find_map(|it| it.unavailable.clone()) {
+            own.state = HealthOfTarget::FAILING.to_owned();
+            own.error = Some(outage);
+        }
         // The error can quote the target's response.
         let may_use = asked.allowed(action::UseTarget, target.name.clone()).is_ok();
         target.health = HealthOfTarget { error: own.error.filter(|_| may_use), ..own };
@@ -130,10 +140,7 @@ fn add_status(
         target.used_by.extend(jobs.into_iter().filter(|(_, uses)| *uses).map(|(kind, _)| {
             TargetUser { kind: kind.to_owned(), bucket: None, prevents_deletion: false }
         }));
-        let lasting = [
-            ("alerts", recipient.as_ref() == Some(&target.name)),
-            ("tier", tiers.iter().any(|it| it.tier.location.target == target.name.as_str())),
-        ];
+        let lasting = [("alerts", recipient.as_ref() == Some(&target.name)), ("tier", has_tier)];
         target.used_by.extend(lasting.into_iter().filter(|(_, uses)| *uses).map(|(kind, _)| {
             TargetUser { kind: kind.to_owned(), bucket: None, prevents_deletion: true }
         }));

@@ -2,31 +2,47 @@
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{CreateTarget, Hidden, TargetInfo, TargetKind, UpdateTarget};
+use coffer_mgmt_api::{CreateTarget, GetTarget, Hidden, TargetInfo, TargetKind, UpdateTarget};
 use coffer_types::TargetName;
 use leptos::prelude::*;
 
 use super::dialogs::Dialogs;
 use super::limits::exact_size;
-use super::targets::{outcome, works};
-use crate::api::{self, Question};
-use crate::parts::{self, Field, Input};
+use super::targets::{outcome, place_field, read_place, works};
+use crate::api::{self, Failed, Question};
+use crate::parts::{self, Field, Input, LocationField};
 use crate::{size_input, text};
 
 const MECHANISMS: [&str; 3] = ["plain", "scram-sha-256", "scram-sha-512"];
 
-/// Creates a target, or edits the `old` one.
+/// Creates a target, or edits the `old` one, and shows the result of its test.
 pub(super) fn form(page: Dialogs, old: Option<&TargetInfo>) -> AnyView {
+    form_then(page, old, None, show_test)
+}
+
+/// The same as a step of another task, which may need a certain `kind`. `saved` gets the response.
+pub(super) fn form_then(
+    page: Dialogs,
+    old: Option<&TargetInfo>,
+    kind: Option<TargetKind>,
+    saved: fn(Dialogs, &str),
+) -> AnyView {
     let mut prompt =
         page.prompt(old.map_or_else(text::targets_new, |it| text::targets_edit(&it.name)));
-    let (fields, chosen, old_kind) = (Fields::new(old), RwSignal::new(0), old.map(|it| it.kind));
+    let (fields, chosen, is_new) = (Fields::new(old), RwSignal::new(0), old.is_none());
+    let fixed_kind = old.map(|it| it.kind).or(kind);
     let name = Field::with(old.map_or("", |it| it.name.as_str()));
-    if old.is_none() {
-        let kinds = TargetKind::ALL.map(|kind| kind.as_str().to_owned()).into();
+    if let Some(old) = old.cloned() {
+        prompt.add(old.test.clone().map(|test| outcome(test, &works)).into_any());
+        prompt.revision = Some(Box::new(move || Box::pin(revision(old.clone()))));
+    } else {
         prompt.add(parts::field(name, Input::new("name", text::name())));
+    }
+    if fixed_kind.is_none() {
+        let kinds = TargetKind::ALL.map(|kind| kind.as_str().to_owned()).into();
         prompt.add(parts::data("", parts::choose("kind", text::targets_kind(), kinds, chosen)));
     }
-    let kind = move || old_kind.unwrap_or(TargetKind::ALL[chosen.get()]);
+    let kind = move || fixed_kind.unwrap_or(TargetKind::ALL[chosen.get()]);
     let old_proxy = fields.proxy.trimmed();
     // Each kind has its own slot, so that no input element is reused for another setting.
     for it in TargetKind::ALL {
@@ -39,13 +55,24 @@ pub(super) fn form(page: Dialogs, old: Option<&TargetInfo>) -> AnyView {
         let mut settings = fields.settings(kind, !tests.get_untracked())?;
         // The stored URL may have a password, which the field does not show.
         settings.proxy = settings.proxy.filter(|it| it.expose() != old_proxy);
-        Some(match old_kind {
-            Some(_) => Question::of(&name, &settings),
-            None => Question::of(&(), &CreateTarget { name, kind, settings }),
+        Some(if is_new {
+            Question::of(&(), &CreateTarget { name, kind, settings })
+        } else {
+            Question::of(&name, &settings)
         })
     };
-    prompt.result = Some(show_test);
+    prompt.result = Some(saved);
     prompt.validated(text::save(), Box::new(request))
+}
+
+/// The form replaces all settings, so they must still be those that it has shown.
+async fn revision(shown: TargetInfo) -> Result<Option<String>, Failed> {
+    let name = shown.name.clone();
+    let is_unchanged = move |now: TargetInfo| {
+        let TargetInfo { health, used_by, test, .. } = shown.clone();
+        TargetInfo { health, used_by, test, ..now } == shown
+    };
+    api::revision_if(name, GetTarget {}, is_unchanged).await
 }
 
 /// Creating and editing have the same response. It has no test if none was asked for or allowed.
@@ -84,7 +111,7 @@ struct Fields {
     url: Field,
     access_key: Field,
     region: Field,
-    bucket: Field,
+    bucket: LocationField,
     proxy: Field,
     topic: Field,
     exchange: Field,
@@ -119,7 +146,7 @@ impl Fields {
             url: field(old.map(|it| &it.url)),
             access_key: field(old.map(|it| &it.access_key)),
             region: field(old.map(|it| &it.region)),
-            bucket: field(old.and_then(|it| it.bucket.as_ref())),
+            bucket: place_field(old.and_then(|it| it.bucket.as_deref()).unwrap_or_default()),
             proxy: field(old.and_then(|it| it.proxy.as_ref())),
             topic: field(events.topic.as_ref()),
             exchange: field(events.exchange.as_ref()),
@@ -146,7 +173,7 @@ impl Fields {
         if kind == TargetKind::S3 {
             let bucket = Input::optional("bucket", text::targets_bucket());
             more.push(parts::field(self.region, Input::optional("region", text::region())));
-            more.push(parts::field(self.bucket, bucket.help(text::targets_bucket_help())));
+            more.push(self.bucket.view(bucket.help(text::targets_bucket_help())));
             more.push(parts::checkbox(text::targets_virtual_host(), self.virtual_host));
         }
         if matches!(kind, TargetKind::S3 | TargetKind::Webhook | TargetKind::Registry) {
@@ -233,6 +260,8 @@ impl Fields {
             "" => Ok(0),
             _ => typed.parse().map_err(|_| text::replicate_priority_invalid()),
         };
+        let has_bucket = kind == S3 && !self.bucket.field.trimmed().is_empty();
+        let bucket = if has_bucket { read_place(self.bucket)? } else { String::new() };
         Some(UpdateTarget {
             concurrency: Some(self.concurrency.read(number)?),
             timeout_seconds: Some(self.timeout.read(number)?),
@@ -246,7 +275,7 @@ impl Fields {
             region: (kind == S3).then(|| self.region.trimmed()),
             access_key: (kind == S3).then(|| self.access_key.trimmed()),
             virtual_host: (kind == S3).then(|| self.virtual_host.get_untracked()),
-            bucket: (kind == S3).then(|| self.bucket.trimmed()),
+            bucket: (kind == S3).then_some(bucket),
             proxy: (!is_broker).then(|| Hidden::new(self.proxy.trimmed())),
             token: self
                 .token

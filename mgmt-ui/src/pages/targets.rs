@@ -13,7 +13,8 @@ use super::deliveries::detail;
 use super::dialogs::Dialogs;
 use super::target_form::form;
 use crate::api::Question;
-use crate::parts::{self, Field, Input, Mood};
+use crate::location::{Expected, Location};
+use crate::parts::{self, Field, Input, LocationField, Mood};
 use crate::session::Session;
 use crate::{browser, live, text};
 
@@ -76,6 +77,17 @@ pub(super) fn field(field: Field, fits: fn(TargetKind) -> bool) -> AnyView {
         None if listed.failed.with(Option::is_some) => typed(text::delivery_target_help()),
         None => parts::coming(),
     })
+}
+
+/// The state of a field for a bucket at another store, with or without a prefix.
+pub(super) fn place_field(place: &str) -> LocationField {
+    LocationField::new(place, Signal::derive(|| None), Expected::Folder)
+}
+
+/// Its value as `BUCKET` or `BUCKET/PREFIX`.
+pub(super) fn read_place(field: LocationField) -> Option<String> {
+    let Location { bucket, path } = field.read()?;
+    Some(format!("{bucket}/{path}").trim_end_matches('/').to_owned())
 }
 
 fn row(target: TargetInfo, page: Dialogs) -> AnyView {
