@@ -52,6 +52,14 @@ impl StartImport {
     pub fn deletes(&self) -> bool {
         self.delete || self.options.removes_local_changes()
     }
+
+    /// A dry run of this import.
+    #[must_use]
+    pub fn to_dry_run(&self) -> Self {
+        let mut request = Self { dry_run: true, ..self.clone() };
+        request.options.preview = None;
+        request
+    }
 }
 
 /// The options of an import for a rehearsal, a cut-over, or a whole MinIO server.
@@ -186,6 +194,22 @@ impl ImportJob {
         let mut request = StartImport { dry_run: false, ..self.request.clone() };
         request.options.preview = request.deletes().then(|| self.id.clone());
         request
+    }
+
+    /// Whether it has gone through the whole source. Otherwise its counts are lower bounds.
+    pub fn is_complete(&self) -> bool {
+        self.report.reached_end || self.status == JobStatus::Succeeded
+    }
+
+    /// Whether the data of this dry run fits. `None` if it may have left some uncounted.
+    pub fn fits(&self) -> Option<bool> {
+        let ImportReport { totals, usable_bytes, missing, warnings, .. } = self.report;
+        if totals.copied.bytes > usable_bytes {
+            return Some(false);
+        }
+        // What is missing beyond single versions can be a whole bucket.
+        let is_counted = missing.saturating_sub(warnings) <= totals.failed.versions;
+        (self.is_complete() && is_counted).then_some(true)
     }
 
     /// Whether that is its outcome.

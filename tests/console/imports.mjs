@@ -47,11 +47,7 @@ walk("a target is created, imported from, changed and deleted", async (open) => 
     await dialog.getByRole("textbox", { name, exact: true }).fill(value);
   }
   await secretField(page, "Secret key").fill("secret");
-  await save("The connection works.");
-
-  await press("Import buckets");
-  await dialog.getByRole("combobox").waitFor();
-  await press("Next");
+  await press("Save", dialog);
   await dialog.getByRole("checkbox", { name: "moved" }).check();
   await submit("Start dry run");
   await page.getByText("The data fits").waitFor();

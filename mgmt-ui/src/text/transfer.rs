@@ -61,7 +61,6 @@ texts! {
     imports_repositories = "Repositories of Nexus or Artifactory";
     imports_repositories_help = "Their names, separated by spaces. Empty is all of them.";
     imports_skip = "Repositories to leave out";
-    imports_rename_repositories = "New names of repositories";
     imports_one_index = "Another server: one index";
     imports_format_help = "One of npm, pypi, oci, helm, debian and rpm.";
     imports_into = "Repository that gets its packages";
@@ -80,14 +79,14 @@ texts! {
     imports_bandwidth = "Bandwidth per second";
     imports_bandwidth_help = "Such as 50 MiB. Empty is unlimited.";
     imports_verify = "Compare the content of every version";
-    imports_delete = "Permanently delete imported versions that the source no longer has";
+    imports_delete = "Follow deletions: permanently delete imported versions that the source no longer has";
     imports_lifecycle = "Enable lifecycle rules even if they remove versions at once";
     imports_ignore_etags = "Do not check content against ETags and checksums";
     imports_minio = "The source is MinIO: also import users, keys and notifications";
     imports_source_wins = "The source wins: permanently remove what was written or changed here";
-    imports_finish = "Finish the move from MinIO: writes have stopped, and this is the last run";
+    imports_finish = "Finish the move: writes to MinIO have stopped, and this is the last run";
     imports_accept = "Finish although something does not carry over";
-    imports_rename = "New names of buckets";
+    imports_rename = "New names";
     imports_rename_help = "Such as old=new, separated by spaces.";
     imports_keep = "What was created here, and stays";
     imports_keep_help = "As the report names it, such as user/anna, separated by spaces.";
@@ -101,6 +100,16 @@ texts! {
     imports_dry_run = "Dry run";
     imports_start_dry_run = "Start dry run";
     imports_start = "Start import";
+    imports_edit = "Edit options";
+    imports_preview_finish = "Finish the move…";
+    imports_finish_now = "Finish the move";
+    imports_delete_effect(count) = "Versions to delete permanently: {count}. The import also removes \
+        or resets the buckets, settings and users that this report names, and nothing else.";
+    imports_finish_effect = "Writes to MinIO must have stopped. If both sides then agree, further \
+        imports from it are rejected.";
+    imports_unknown = "Unknown";
+    imports_ended_early(count) = "Ended early. Found until then: {count}";
+    imports_fit_unknown = "Unknown whether all data will fit";
     imports_again = "Run again";
     imports_from(target) = "Import from {target}";
     imports_report = "Report";

@@ -92,7 +92,7 @@ fn list(session: &Session) -> Result<(), Failure> {
             ),
             outcome(job).to_owned(),
             bytes(job.report.totals.copied.bytes),
-            job.report.missing.to_string(),
+            format!("{}{}", job.report.missing, if job.is_complete() { "" } else { " or more" }),
             date_time(job.created_at),
         ]
     };
@@ -200,7 +200,11 @@ pub(super) fn described(job: &ImportJob) -> String {
         let _ = writeln!(text, "\n{}", progress(report));
     } else if request.dry_run && has_run {
         let (needed, free) = (report.totals.copied.bytes, report.usable_bytes);
-        let verdict = if needed <= free { "It fits" } else { "It does not fit" };
+        let verdict = match job.fits() {
+            Some(true) => "It fits",
+            Some(false) => "It does not fit",
+            None => "It is unknown whether it fits",
+        };
         let _ = writeln!(text, "\n{verdict}: {} to copy, {} free.", bytes(needed), bytes(free));
     }
     if has_run && (request.verify || (request.options.finish && !request.dry_run)) {

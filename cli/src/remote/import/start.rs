@@ -1,5 +1,7 @@
 //! `coffer import s3` and `coffer import minio`: their arguments, and the preview before a removal.
 
+use std::io::{self, IsTerminal};
+
 use clap::Args;
 use coffer_cli_common::failure::Failure;
 use coffer_mgmt_api::{ImportOptions, JobId, JobStatus, RenamedBucket, StartImport};
@@ -139,10 +141,10 @@ impl CommonArgs {
                 ..options
             },
         };
-        if request.options.removes_local_changes()
-            && !request.dry_run
-            && self.confirmation.is_needed()
-        {
+        // Scripts use `--delete` without `--yes`.
+        let asks = request.options.removes_local_changes()
+            || (request.delete && io::stdin().is_terminal());
+        if asks && !request.dry_run && self.confirmation.is_needed() {
             request.options.preview = Some(confirm(session, &request, self.confirmation)?);
         }
         start(session, &request, self.no_wait)
@@ -169,7 +171,7 @@ fn confirm(
     request: &StartImport,
     confirmation: Confirmation,
 ) -> Result<JobId, Failure> {
-    let preview = StartImport { dry_run: true, verify: false, ..request.clone() };
+    let preview = StartImport { verify: false, ..request.to_dry_run() };
     let job = follow(session, session.call(&(), &preview)?)?;
     if job.status == JobStatus::Canceled || !job.report.reached_end {
         return Err(Failure::failed(job.error.unwrap_or("the dry run was canceled".to_owned())));

@@ -1,5 +1,6 @@
 //! Imports of buckets and packages: the report of the newest or a chosen one, and the recent ones.
 
+mod flags;
 mod packages;
 mod report;
 mod wizard;
@@ -23,6 +24,14 @@ pub(crate) fn page() -> AnyView {
         Memo::new(move |_| live.value.with(|all| Some(all.as_ref()?.imports.first()?.id.clone())));
     let chosen = RwSignal::new(None);
     Effect::new(move || chosen.set(newest.get()));
+    // An error such as "another import is running" is about the state in which it occurred.
+    let status =
+        Memo::new(move |_| live.value.with(|all| Some(all.as_ref()?.imports.first()?.status)));
+    Effect::new(move || {
+        newest.track();
+        status.track();
+        page.sending.failed.set(None);
+    });
     let table = parts::loaded(live, move |Imports { imports }| {
         if imports.is_empty() {
             return parts::nothing(text::imports_none());
@@ -36,8 +45,8 @@ pub(crate) fn page() -> AnyView {
         ];
         parts::table(columns, imports.into_iter().map(|job| row(job, chosen)).collect())
     });
-    let buckets = move || wizard::source(page, TargetKind::S3, wizard::buckets);
-    let packages = move || wizard::source(page, TargetKind::Registry, packages::repositories);
+    let buckets = move || wizard::source(page, TargetKind::S3);
+    let packages = move || wizard::source(page, TargetKind::Registry);
     let buttons = vec![
         targets::create_button(page, "btn"),
         page.action("btn", text::imports_new_packages(), Arc::new(packages)),

@@ -1,28 +1,32 @@
 //! The second step of an import of packages. It ends in a dry run, whose report is the third.
 
-use coffer_mgmt_api::{ImportOptions, StartImport};
+use coffer_mgmt_api::StartImport;
 use coffer_package_types::PackageImport;
-use coffer_types::{RepositoryName, TargetName};
+use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
-use super::wizard::{checkbox, read_rate, words};
+use super::wizard::{checkbox, joined, rate_field, read_rate, words};
 use crate::api::Question;
 use crate::pages::dialogs::Dialogs;
 use crate::parts::{self, Field, Input};
 use crate::text;
 
-pub(super) fn repositories(page: Dialogs, target: TargetName) -> AnyView {
+pub(super) fn repositories(page: Dialogs, request: StartImport, old: &PackageImport) -> AnyView {
     let mut prompt = page.prompt(text::imports_step_repositories());
-    let [chosen, skip, rename, rate] = [
-        Input::optional("repositories", text::imports_repositories())
-            .help(text::imports_repositories_help()),
-        Input::optional("skip", text::imports_skip()),
-        Input::optional("rename", text::imports_rename_repositories())
-            .help(text::imports_rename_help()),
-        Input::optional("rate", text::imports_bandwidth()).help(text::imports_bandwidth_help()),
+    let renamed = joined(old.rename.iter().map(|(from, to)| format!("{from}={to}")));
+    let repositories = Input::optional("repositories", text::imports_repositories());
+    let [chosen, skip, rename] = [
+        (repositories.help(text::imports_repositories_help()), joined(&old.repositories)),
+        (Input::optional("skip", text::imports_skip()), joined(&old.skip)),
+        (
+            Input::optional("rename", text::imports_rename()).help(text::imports_rename_help()),
+            renamed,
+        ),
     ]
-    .map(|input| prompt.field(input, ""));
-    let [format, into, suites] = ["", "", ""].map(Field::with);
+    .map(|(input, value)| prompt.field(input, &value));
+    let rate = rate_field(&mut prompt, &request);
+    let [format, into, suites] =
+        [joined(old.format), joined(&old.into), joined(&old.suites)].map(|it| Field::with(&it));
     let one_index = vec![
         parts::field(
             format,
@@ -32,14 +36,15 @@ pub(super) fn repositories(page: Dialogs, target: TargetName) -> AnyView {
         parts::field(suites, Input::optional("suites", text::imports_suites())),
     ];
     prompt.add(parts::folded(text::imports_one_index(), one_index.into_any()));
-    let labels = [
-        text::imports_verify(),
-        text::imports_public(),
-        text::imports_private_upstream(),
-        text::imports_no_old_paths(),
-    ];
-    let switches = labels.map(|label| checkbox(&mut prompt, label));
-    let request = move || {
+    let switches = [
+        (text::imports_verify(), request.verify),
+        (text::imports_public(), old.public),
+        (text::imports_private_upstream(), old.allow_private_upstream),
+        (text::imports_no_old_paths(), old.no_old_paths),
+    ]
+    .map(|(label, is_on)| checkbox(&mut prompt, label, is_on));
+    let bucket = old.bucket.clone();
+    let read = move || {
         let [verify, public, allow_private_upstream, no_old_paths] =
             switches.map(|it| it.get_untracked());
         let list = |field: Field| words(&field.trimmed()).map(str::to_owned).collect();
@@ -53,27 +58,20 @@ pub(super) fn repositories(page: Dialogs, target: TargetName) -> AnyView {
                 .read(|typed| given(typed).map(PackageImport::parse_format).transpose())?,
             into: into.read(|typed| given(typed).map(RepositoryName::parse).transpose())?,
             suites: list(suites),
-            bucket: None,
+            bucket: bucket.clone(),
             public,
             allow_private_upstream,
             no_old_paths,
         };
         let start = StartImport {
-            target: target.clone(),
-            buckets: Vec::new(),
-            dry_run: true,
-            delete: false,
             verify,
-            apply_lifecycle: false,
-            ignore_etags: false,
             bytes_per_second: read_rate(rate).ok()?,
-            fetch: None,
-            options: ImportOptions::default(),
             packages: Some(packages),
+            ..request.clone()
         };
         Some(Question::of(&(), &start))
     };
-    prompt.validated(text::imports_start_dry_run(), Box::new(request))
+    prompt.validated(text::imports_start_dry_run(), Box::new(read))
 }
 
 fn given(typed: &str) -> Option<&str> {

@@ -1,10 +1,11 @@
 //! The progress and report of one import.
 
 use coffer_mgmt_api::{
-    CancelImport, GetImport, ImportCounts, ImportFinding, ImportJob, JobId, JobStatus, StartImport,
+    CancelImport, GetImport, ImportCounts, ImportFinding, ImportJob, JobId, JobStatus,
 };
 use leptos::prelude::*;
 
+use super::{flags, wizard};
 use crate::api::Question;
 use crate::pages::dialogs::Dialogs;
 use crate::parts::{self, Mood};
@@ -13,6 +14,7 @@ use crate::{format, live, text};
 pub(super) fn view(id: JobId, page: Dialogs) -> AnyView {
     parts::loaded(live::follow(move || (id.clone(), GetImport {})), move |job| {
         let ImportJob { request, report, .. } = &job;
+        flags::register(request);
         let title = if request.dry_run {
             text::imports_step_review()
         } else {
@@ -38,13 +40,18 @@ pub(super) fn view(id: JobId, page: Dialogs) -> AnyView {
                 .into_any(),
             counts(&job),
         ];
-        vec![figures(&job), parts::card("", title, action(&job, page), inside.into_any())]
+        vec![figures(&job), parts::card("", title, actions(&job, page), inside.into_any())]
             .into_any()
     })
 }
 
 fn remark(mood: Mood, title: String, lines: &[String]) -> Option<AnyView> {
-    let all: Vec<_> = lines.iter().map(|it| parts::data("", it.clone().into_any())).collect();
+    // The name of a setting or a repository at the start of a line must not be capitalized.
+    let line = |text: &str| match text.split_once(": ").filter(|(name, _)| !name.contains('`')) {
+        Some((name, rest)) => (format!("{name}: "), parts::words(rest)).into_any(),
+        None => parts::words(text),
+    };
+    let all: Vec<_> = lines.iter().map(|it| parts::data("", line(it))).collect();
     (!all.is_empty()).then(|| parts::note(mood, title, all.into_any(), ().into_any()))
 }
 
@@ -62,27 +69,51 @@ pub(super) fn status(job: &ImportJob) -> AnyView {
     }
 }
 
-fn action(job: &ImportJob, page: Dialogs) -> AnyView {
+fn actions(job: &ImportJob, page: Dialogs) -> AnyView {
     if job.status == JobStatus::Running {
         return page.send_action(text::stop(), Question::of(&job.id, &CancelImport {}));
     }
     if job.report.finished {
         return ().into_any();
     }
-    // Every run that removes something needs a preview of its own.
-    if job.request.deletes() && !job.request.dry_run {
-        let preview = StartImport { dry_run: true, ..job.request.clone() };
-        return page.send_action(text::imports_start_dry_run(), Question::of(&(), &preview));
+    let (dry_run, mut buttons) = (job.request.to_dry_run(), Vec::new());
+    if dry_run.fetch.is_none() {
+        let edited = dry_run.clone();
+        let edit = move || wizard::open_options(page, edited.clone());
+        buttons.push(parts::button("btn", text::imports_edit(), edit));
     }
-    let label = if job.request.dry_run { text::imports_start() } else { text::imports_again() };
+    buttons.push(start_button(job, page));
+    if dry_run.options.minio && !dry_run.options.finish && !job.request.dry_run {
+        let mut finish = dry_run;
+        finish.options.finish = true;
+        buttons.push(page.send_action(text::imports_preview_finish(), Question::of(&(), &finish)));
+    }
+    parts::within("row", buttons.into_any())
+}
+
+fn start_button(job: &ImportJob, page: Dialogs) -> AnyView {
+    let request = &job.request;
+    // Every run that removes something needs a complete preview of its own.
+    let needs_dry_run = if request.dry_run { !job.is_complete() } else { request.deletes() };
+    if needs_dry_run {
+        let dry_run = Question::of(&(), &request.to_dry_run());
+        return page.send_action(text::imports_start_dry_run(), dry_run);
+    }
     let start = Question::of(&(), &job.confirmed());
-    if job.request.options.removes_local_changes() {
-        return page.confirm_button(label.clone(), label, text::imports_source_wins(), start);
+    let mut effect = text::imports_delete_effect(format::count(job.report.totals.deleted));
+    let label = if request.options.finish {
+        effect = format!("{effect} {}", text::imports_finish_effect());
+        text::imports_finish_now()
+    } else if request.dry_run {
+        text::imports_start()
+    } else {
+        text::imports_again()
+    };
+    if request.deletes() {
+        page.confirm_button(label.clone(), label, effect, start)
+    } else {
+        page.send_action(label, start)
     }
-    if job.request.delete {
-        return page.confirm_button(label.clone(), label, text::imports_delete(), start);
-    }
-    page.send_action(label, start)
 }
 
 fn copied_label(job: &ImportJob) -> String {
@@ -100,13 +131,18 @@ fn figures(job: &ImportJob) -> AnyView {
             format::count(totals.copied.versions),
             format::bytes(totals.copied.bytes),
         ),
-        count(text::imports_missing(), report.missing),
+        if job.is_complete() || job.status == JobStatus::Running {
+            count(text::imports_missing(), report.missing)
+        } else {
+            let found = text::imports_ended_early(format::count(report.missing));
+            parts::figure(text::imports_missing(), text::imports_unknown(), found)
+        },
     ];
     if request.dry_run && job.status != JobStatus::Running {
-        let verdict = if totals.copied.bytes <= report.usable_bytes {
-            text::imports_fits()
-        } else {
-            text::imports_does_not_fit()
+        let verdict = match job.fits() {
+            Some(true) => text::imports_fits(),
+            Some(false) => text::imports_does_not_fit(),
+            None => text::imports_fit_unknown(),
         };
         all.push(parts::figure(text::imports_free(), format::bytes(report.usable_bytes), verdict));
     }
@@ -136,10 +172,7 @@ fn findings(mut all: Vec<ImportFinding>, subject: String) -> Option<AnyView> {
         } else {
             parts::badge(Mood::Plain, text::imports_note())
         };
-        let keys: Vec<_> =
-            examples.iter().map(|key| parts::data("path", format::name(key).into_any())).collect();
-        let keys = (!keys.is_empty())
-            .then(|| parts::folded(text::imports_affected(count), keys.into_any()));
+        let keys = (!examples.is_empty()).then(|| affected(&examples, count, bucket.is_empty()));
         parts::row(vec![
             parts::cell("", kind),
             parts::datum("wrap", bucket),
@@ -148,6 +181,19 @@ fn findings(mut all: Vec<ImportFinding>, subject: String) -> Option<AnyView> {
     };
     let columns = vec![("", text::state()), ("", subject), ("", text::imports_finding())];
     (!all.is_empty()).then(|| parts::table(columns, all.into_iter().map(row).collect()))
+}
+
+/// The keys of objects are folded away. Users and the like are shown, since their names, such as
+/// `user/anna`, say what the finding is about.
+fn affected(examples: &[String], count: u64, is_of_server: bool) -> AnyView {
+    let mut names: Vec<_> = examples.iter().map(|it| format::name(it)).collect();
+    let unnamed = count.saturating_sub(names.len() as u64);
+    names.extend((unnamed > 0).then(|| text::imports_omitted(format::count(unnamed))));
+    if is_of_server {
+        return parts::data("sub", names.join(", ").into_any());
+    }
+    let lines: Vec<_> = names.into_iter().map(|it| parts::data("path", it.into_any())).collect();
+    parts::folded(text::imports_affected(count), lines.into_any())
 }
 
 fn counts(job: &ImportJob) -> AnyView {
