@@ -27,6 +27,12 @@ pub struct BackupState {
     pub next: Option<Timestamp>,
     /// The endpoint of `s3://` targets.
     pub remote: Option<String>,
+    /// The other settings of that endpoint, without its secrets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote_settings: Option<BackupRemoteSettings>,
+    /// The other targets that this store has backed up to, the most recent first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_targets: Vec<String>,
     /// Recent jobs since startup, newest first.
     pub jobs: Vec<BackupJob>,
     /// A sentence with advice, if the last backup does not include the current store key.
@@ -41,6 +47,19 @@ pub struct BackupState {
     /// Whether the store was restored, and waits to be resumed. Absent if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
+}
+
+/// How the endpoint of `s3://` targets is used.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BackupRemoteSettings {
+    /// The region to sign for.
+    pub region: String,
+    /// The ID of the access key.
+    pub access_key: String,
+    /// Whether the bucket goes into the host name instead of the path.
+    pub virtual_host: bool,
 }
 
 /// A backup, a verification or a restore.
@@ -151,6 +170,9 @@ pub struct CreateBackup {
     pub target: Option<String>,
     /// Set it to include the store key, encrypted. At least 12 characters.
     pub passphrase: Option<Hidden>,
+    /// Accept a passphrase that differs from the last one in the target. Older backups keep theirs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub change_passphrase: bool,
     /// Use the target although it was emptied, or another copy of this store has used it last.
     pub take_over: bool,
     /// Also copy the data that is in tiers, whatever `backup.include_tiers` says.
@@ -217,8 +239,8 @@ pub struct CancelBackupJob {}
 #[serde(deny_unknown_fields)]
 pub struct ResumeRestoredStore {}
 
-/// Sets the endpoint and key of `s3://` targets. They are stored encrypted, and only the URL is
-/// returned.
+/// Sets the endpoint and key of `s3://` targets. They are stored encrypted, and the secrets are
+/// never returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -237,6 +259,7 @@ pub struct SetBackupRemote {
     /// Whether the bucket goes into the host name instead of the path.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub virtual_host: bool,
-    /// A target to test with. If listing it fails, nothing is changed.
+    /// An `s3://` target to test with; by default the usual one. If listing it fails, nothing is
+    /// changed.
     pub target: Option<String>,
 }

@@ -25,7 +25,8 @@ walk("from no backup to a bucket that is back", async (open) => {
   await send({ Target: "somewhere" }, "Create backup");
   await dialog.getByText("neither an absolute path").waitFor();
   await look(page, "form");
-  await send({ Target: folder, Passphrase: "twelve letters or more" }, "Create backup");
+  const phrase = "twelve letters or more";
+  await send({ Target: folder, Passphrase: phrase, "Repeat the passphrase": phrase }, "Create backup");
   const result = async (text) => {
     await page.locator("details").filter({ hasText: text }).click();
     await page.getByText(text).waitFor();
@@ -42,9 +43,6 @@ walk("from no backup to a bucket that is back", async (open) => {
   const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
   assert.deepEqual(await listed("again"), await listed("photos"));
 
-  await page.getByRole("button", { name: "S3 endpoint" }).click();
-  await send({ Endpoint: "https://far.test", "Access key": "KEY", "Secret key": "secret" }, "Save");
-  await page.getByText("https://far.test").waitFor();
   await look(page, "page");
 
   await page.getByRole("link", { name: "Overview" }).click();

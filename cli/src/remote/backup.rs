@@ -26,6 +26,9 @@ pub(crate) struct CreateArgs {
     /// On a terminal, the first backup to a target asks for one
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
+    /// Accept a passphrase that differs from the last one in the target; older backups keep theirs
+    #[arg(long, requires = "passphrase_file")]
+    change_passphrase: bool,
     /// Use the target even if it was emptied, or was last written by another copy of this store
     #[arg(long)]
     take_over: bool,
@@ -98,8 +101,15 @@ pub(crate) fn backup(command: BackupCommand) -> Result<(), Failure> {
 }
 
 fn create(args: CreateArgs) -> Result<(), Failure> {
-    let CreateArgs { passphrase_file, take_over, include_tiers, key_kept_at, tiers_kept_at, on } =
-        args;
+    let CreateArgs {
+        passphrase_file,
+        change_passphrase,
+        take_over,
+        include_tiers,
+        key_kept_at,
+        tiers_kept_at,
+        on,
+    } = args;
     let mut passphrase = passphrase_file.as_deref().map(passphrase::read).transpose()?;
     on.job.set_remote(true, on.named())?;
     let can_ask = io::stdin().is_terminal() && io::stderr().is_terminal() && !on.job.json;
@@ -109,6 +119,7 @@ fn create(args: CreateArgs) -> Result<(), Failure> {
     on.job.follow(on.job.call(&CreateBackup {
         target: on.named(),
         passphrase: passphrase.map(|text| Hidden::new(text.as_str())),
+        change_passphrase,
         take_over,
         include_tiers,
         key_kept_at,

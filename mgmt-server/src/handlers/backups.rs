@@ -9,12 +9,14 @@ use coffer_mgmt_api::{
 
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for GetBackupState {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<BackupState>, Failure> {
         let allowed = asked.may(action::ListBackups, Server)?;
-        Ok(Reply::new(api.backups.state(&allowed)))
+        let state = api.backups.state(&allowed);
+        Ok(Reply::with_revision(revision::digest(&(&state.remote, &state.remote_settings)), state))
     }
 }
 

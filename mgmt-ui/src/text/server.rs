@@ -328,6 +328,15 @@ texts! {
     passphrase = "Passphrase";
     passphrase_why = "Set a passphrase to include the encrypted store key. Otherwise, keep a copy \
         of store.key.";
+    backup_passphrase_again = "Repeat the passphrase";
+    backup_passphrases_differ = "The passphrases do not match.";
+    backup_change_passphrase = "Replace the last passphrase";
+    backup_take_over = "Take over the target";
+    backup_take_over_why = "For a target that was emptied, or that another copy of this store has \
+        used. The backups of that copy are then pruned.";
+    backups_in(target) = "Backups in {target}";
+    backups_verify_in(target) = "Verify the backups in {target}";
+    backups_show = "Show backups";
     key_kept_at = "Copy of the store key";
     key_kept_at_why = "Without a passphrase, say once where you keep a copy. That ends the alert.";
     tiers_kept_at = "Copy of the data in tiers";
@@ -335,6 +344,8 @@ texts! {
     restore_passphrase_why = "Needed only for encrypted objects from another store.";
     remote = "S3 endpoint";
     remote_why = "The endpoint for s3:// targets, for example https://s3.example.com.";
+    remote_bucket_why = "The endpoint is saved only if the key can list this bucket or prefix.";
+    remote_test_and_save = "Test and save";
     its_secret = "Secret key";
     restore_from(number) = "Restore from backup {number}";
     restore_why = "Empty for the same name. Existing objects are not overwritten.";

@@ -1,72 +1,87 @@
-//! The three forms of the page. Each is a few texts that become one request.
+//! The dialogs that create a backup, restore a bucket, and set the S3 endpoint.
 
-use coffer_mgmt_api::{CreateBackup, Hidden, ListBackupBuckets, RestoreBucket, SetBackupRemote};
+use coffer_mgmt_api::{
+    BackupState, CreateBackup, GetBackupState, Hidden, ListBackupBuckets, RestoreBucket,
+    SetBackupRemote,
+};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
-use super::Page;
 use crate::api::{self, Question};
+use crate::location::Expected;
 use crate::pages::controls::load_once;
-use crate::parts::{self, Field, Input, Sending, Sheet};
+use crate::pages::dialogs::Dialogs;
+use crate::pages::targets::{place_field, read_place};
+use crate::parts::{self, Field, Input, LocationField};
 use crate::text;
 
-#[derive(Clone)]
-pub(super) enum Form {
-    /// With the usual target.
-    Create(String),
-    /// From the backup with this number in this target, which may not stay the usual one.
-    Restore(Option<String>, u64),
-    Remote,
+pub(super) fn create(page: Dialogs, target: &str) -> AnyView {
+    let mut prompt = page.prompt(text::back_up());
+    let input = Input { first: true, ..Input::new("target", text::target()) };
+    let target = prompt.field(input.help(text::target_why()), target);
+    let [passphrase, repeated, key_kept_at, tiers_kept_at] = [
+        masked(Input::optional("passphrase", text::passphrase()).help(text::passphrase_why())),
+        masked(Input::optional("repeated", text::backup_passphrase_again())),
+        Input::optional("key-kept-at", text::key_kept_at()).help(text::key_kept_at_why()),
+        Input::optional("tiers-kept-at", text::tiers_kept_at()).help(text::tiers_kept_at_why()),
+    ]
+    .map(|input| prompt.field(input, ""));
+    let [include_tiers, change_passphrase, take_over] = [false; 3].map(RwSignal::new);
+    prompt.add(parts::checkbox(text::tiers_include(), include_tiers));
+    let more = vec![
+        parts::checkbox(text::backup_change_passphrase(), change_passphrase),
+        parts::checkbox(text::backup_take_over(), take_over),
+        parts::within("sub", text::backup_take_over_why().into_any()),
+    ];
+    prompt.add(parts::folded(text::targets_more(), more.into_any()));
+    let request = move || {
+        let differs = passphrase.value.get_untracked() != repeated.value.get_untracked();
+        repeated.wrong.set(differs.then(text::backup_passphrases_differ));
+        let entered = |field: Field| Some(field.trimmed()).filter(|it| !it.is_empty());
+        let create = CreateBackup {
+            target: Some(target.trimmed()),
+            passphrase: secret(passphrase),
+            change_passphrase: change_passphrase.get_untracked(),
+            take_over: take_over.get_untracked(),
+            include_tiers: include_tiers.get_untracked(),
+            key_kept_at: entered(key_kept_at),
+            tiers_kept_at: entered(tiers_kept_at),
+        };
+        (!differs).then(|| Question::of(&(), &create))
+    };
+    prompt.validated(text::back_up(), Box::new(request))
 }
 
-pub(super) fn sheet(form: Form, page: Page) -> AnyView {
-    let (page, fields) = (Page { sending: Sending::new(), ..page }, [(); 4].map(|()| Field::new()));
-    let first = |id, label, help| Input { help, first: true, ..Input::new(id, label) };
-    let optional = |id, label, help| Input { help, optional: true, ..Input::new(id, label) };
-    let hidden = |input| Input { fill: "new-password", ..input };
-    let (title, does, inputs) = match &form {
-        Form::Create(target) => {
-            fields[0].value.set(target.clone());
-            let target = first("target", text::target(), text::target_why());
-            let passphrase = optional("passphrase", text::passphrase(), text::passphrase_why());
-            let key = optional("key-kept-at", text::key_kept_at(), text::key_kept_at_why());
-            let tiers = optional("tiers-kept-at", text::tiers_kept_at(), text::tiers_kept_at_why());
-            (text::back_up(), text::back_up(), vec![target, hidden(passphrase), key, tiers])
-        }
-        Form::Restore(_, number) => {
-            let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
-            let name = optional("into", text::other_name(), text::restore_why());
-            let passphrase =
-                optional("passphrase", text::passphrase(), text::restore_passphrase_why());
-            (text::restore_from(number), text::restore(), vec![prefix, name, hidden(passphrase)])
-        }
-        Form::Remote => {
-            fields[1].value.set("us-east-1".to_owned());
-            let url = first("url", text::address(), text::remote_why());
-            let (region, key) =
-                (Input::new("region", text::region()), Input::new("key", text::access_key()));
-            let secret = hidden(Input::new("secret", text::its_secret()));
-            (text::remote(), text::save(), vec![url, region, key, secret])
-        }
+/// The target is named because another one may become the default meanwhile.
+pub(super) fn restore(page: Dialogs, target: Option<String>, number: u64) -> AnyView {
+    let (mut prompt, bucket) = (page.prompt(text::restore_from(number)), Field::new());
+    let number = Some(number);
+    prompt.add(bucket_choice(ListBackupBuckets { target: target.clone(), number }, bucket));
+    let within = Signal::derive(move || BucketName::parse(&bucket.value.get()).ok());
+    let prefix = LocationField::new("", within, Expected::Key);
+    prompt.add(prefix.view(Input::optional("prefix", text::key_prefix()).help(text::prefix_why())));
+    let [into, passphrase] = [
+        Input::optional("into", text::other_name()).help(text::restore_why()),
+        masked(
+            Input::optional("passphrase", text::passphrase()).help(text::restore_passphrase_why()),
+        ),
+    ]
+    .map(|input| prompt.field(input, ""));
+    let request = move || {
+        let restore = RestoreBucket {
+            target: target.clone(),
+            number,
+            at: None,
+            bucket: bucket.read(BucketName::parse)?,
+            prefix: prefix.read_path()?,
+            into: into
+                .read(|typed| (!typed.is_empty()).then(|| BucketName::parse(typed)).transpose())?,
+            replace_unreadable: false,
+            passphrase: secret(passphrase),
+        };
+        Some(Question::of(&(), &restore))
     };
-    let mut inside = vec![parts::alert(page.sending.failed)];
-    let mut fields_left = fields.into_iter();
-    if let Form::Restore(target, number) = &form {
-        let request = ListBackupBuckets { target: target.clone(), number: Some(*number) };
-        inside.extend(fields_left.next().map(|field| bucket_choice(request, field)));
-    }
-    inside.extend(fields_left.zip(inputs).map(|(field, input)| parts::field(field, input)));
-    let include_tiers = RwSignal::new(false);
-    if let Form::Create(_) = form {
-        inside.push(parts::checkbox(text::tiers_include(), include_tiers));
-    }
-    let submit = move || {
-        if let Some(question) = question(&form, &fields, include_tiers.get_untracked()) {
-            page.send(question);
-        }
-    };
-    let sheet = Sheet { title, inside: inside.into_any(), does };
-    parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+    prompt.validated(text::restore(), Box::new(request))
 }
 
 /// Lets the user choose among the buckets of a backup, and writes the name into `field`.
@@ -83,67 +98,46 @@ fn bucket_choice(request: ListBackupBuckets, field: Field) -> AnyView {
     })
 }
 
-/// `None` if a field says what is wrong with it.
-fn question(
-    form: &Form,
-    [one, two, three, four]: &[Field; 4],
-    include_tiers: bool,
-) -> Option<Question> {
-    Some(match form {
-        Form::Create(_) => {
-            let (target, passphrase) = (Some(one.trimmed()), passphrase(*two));
-            let [key_kept_at, tiers_kept_at] =
-                [three, four].map(|field| Some(field.trimmed()).filter(|it| !it.is_empty()));
-            let create = CreateBackup {
-                target,
-                passphrase,
-                take_over: false,
-                include_tiers,
-                key_kept_at,
-                tiers_kept_at,
-            };
-            Question::of(&(), &create)
-        }
-        Form::Restore(target, number) => {
-            let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());
-            let into = if three.trimmed().is_empty() {
-                None
-            } else {
-                Some(three.read(BucketName::parse)?)
-            };
-            let (target, number, at) = (target.clone(), Some(*number), None);
-            let passphrase = passphrase(*four);
-            Question::of(
-                &(),
-                &RestoreBucket {
-                    target,
-                    number,
-                    at,
-                    bucket,
-                    prefix,
-                    into,
-                    replace_unreadable: false,
-                    passphrase,
-                },
-            )
-        }
-        Form::Remote => {
-            let (url, region, access_key) = (one.trimmed(), two.trimmed(), three.trimmed());
-            let secret = Hidden::new(four.trimmed());
-            let remote = SetBackupRemote {
-                url,
-                region,
-                access_key,
-                secret,
-                session_token: None,
-                virtual_host: false,
-                target: None,
-            };
-            Question::of(&(), &remote)
-        }
-    })
+pub(super) fn remote(page: Dialogs, state: &BackupState) -> AnyView {
+    let (mut prompt, old) = (page.prompt(text::remote()), state.remote_settings.as_ref());
+    let url = Input { first: true, ..Input::new("url", text::address()) }.help(text::remote_why());
+    let [url, region, access_key, secret] = [
+        (url, state.remote.as_deref().unwrap_or_default()),
+        (Input::new("region", text::region()), old.map_or("us-east-1", |it| it.region.as_str())),
+        (Input::new("key", text::access_key()), old.map_or("", |it| it.access_key.as_str())),
+        (masked(Input::new("secret", text::its_secret())), ""),
+    ]
+    .map(|(input, value)| prompt.field(input, value));
+    let mut targets = state.target.iter().chain(&state.other_targets);
+    let place = place_field(targets.find_map(|it| it.strip_prefix("s3://")).unwrap_or_default());
+    prompt.add(place.view(Input::new("bucket", text::bucket()).help(text::remote_bucket_why())));
+    let virtual_host = RwSignal::new(old.is_some_and(|it| it.virtual_host));
+    prompt.add(parts::checkbox(text::targets_virtual_host(), virtual_host));
+    let shown = (state.remote.clone(), state.remote_settings.clone());
+    prompt.revision = Some(Box::new(move || {
+        let shown = shown.clone();
+        let is_unchanged = move |now: BackupState| (now.remote, now.remote_settings) == shown;
+        Box::pin(api::revision_if((), GetBackupState {}, is_unchanged))
+    }));
+    let request = move || {
+        let remote = SetBackupRemote {
+            url: url.trimmed(),
+            region: region.trimmed(),
+            access_key: access_key.trimmed(),
+            secret: Hidden::new(secret.trimmed()),
+            session_token: None,
+            virtual_host: virtual_host.get_untracked(),
+            target: Some(format!("s3://{}", read_place(place)?)),
+        };
+        Some(Question::of(&(), &remote))
+    };
+    prompt.validated(text::remote_test_and_save(), Box::new(request))
 }
 
-fn passphrase(field: Field) -> Option<Hidden> {
+fn masked(input: Input) -> Input {
+    Input { fill: "new-password", ..input }
+}
+
+fn secret(field: Field) -> Option<Hidden> {
     Some(field.value.get_untracked()).filter(|it| !it.is_empty()).map(Hidden::new)
 }

@@ -2,6 +2,8 @@
 
 mod forms;
 
+use std::sync::Arc;
+
 use coffer_mgmt_api::{
     Backup, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
     JobState, ListBackups, RestoreBucket, ResumeRestoredStore, SetBackupRemote, VerifyBackups,
@@ -9,7 +11,8 @@ use coffer_mgmt_api::{
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use self::forms::Form;
+use super::controls::{load_once, missing_permission};
+use super::dialogs::Dialogs;
 use crate::api::{self, Question};
 use crate::live::{self, Live};
 use crate::parts::{self, Mood};
@@ -18,73 +21,112 @@ use crate::{browser, format, text};
 /// Its address.
 pub(crate) const PATH: &str = "/backups";
 
-type Page = parts::Page<Form>;
+/// The other targets whose backups are listed at once. The server reads only a few at a time.
+const OTHERS_OPEN: usize = 2;
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let page @ Page { form, sending, .. } = Page::new();
+    let page = Dialogs::new();
+    parts::flag("--passphrase-file", text::passphrase());
+    parts::flag("--change-passphrase", text::backup_change_passphrase());
+    parts::flag("--take-over", text::backup_take_over());
+    parts::flag("--as", text::other_name());
     let (state, listed) = (live::watch::<GetBackupState>(), Live::fixed(None, None));
     // A target may be far away, and charge for each request: it is read again only after a job.
-    Effect::new(move |before: Option<Option<_>>| {
-        let ended = state.value.with(|state| {
-            let mut jobs = state.as_ref()?.jobs.iter();
-            Some(jobs.find(|job| job.state != JobState::Running).map(|job| job.began))
-        });
-        if ended.is_some() && before != Some(ended) {
-            listed.value.set(None);
-            spawn_local(async move {
-                let answer = api::call(&(), &ListBackups::default()).await;
+    let sources = Memo::new(move |_| {
+        state.value.with(|state| {
+            let BackupState { jobs, target, other_targets, remote, .. } = state.as_ref()?;
+            let ended = jobs.iter().find(|job| job.state != JobState::Running).map(|job| job.began);
+            Some((other_targets.clone(), (ended, target.clone(), remote.clone())))
+        })
+    });
+    Effect::new(move || {
+        let Some(asked) = sources.get() else { return };
+        listed.value.set(None);
+        page.sending.failed.set(None);
+        spawn_local(async move {
+            let answer = api::call(&(), &ListBackups::default()).await;
+            // A late response may be about another target.
+            if sources.try_get_untracked().flatten() == Some(asked) {
                 listed.failed.set(answer.as_ref().err().cloned());
                 listed.value.set(answer.ok());
-            });
-        }
-        ended
+            }
+        });
     });
     let list = parts::loaded(listed, move |listed| {
         let target = state.value.with_untracked(|state| state.as_ref()?.target.clone());
         table(listed, target.as_ref(), page)
     });
+    let others = move || {
+        let targets = sources.get()?.0.into_iter().enumerate();
+        let card = |(index, target)| other_target(target, index < OTHERS_OPEN, page);
+        Some(untrack(|| targets.map(card).collect::<Vec<_>>()))
+    };
     vec![
         parts::head(
             text::backups(),
             text::backups_why(),
             vec![
                 parts::age(state),
-                parts::anew(move || state.value.get().map(|it| actions(it.target, page))),
+                parts::anew(move || state.value.get().map(|it| actions(it, page))),
             ]
             .into_any(),
         ),
-        parts::alert(sending.failed),
+        parts::alert(page.sending.failed),
         parts::loaded(state, move |state| {
             listed.value.with(|it| summary(state, it.as_ref(), page))
         }),
         parts::within("card", list),
+        parts::anew(others),
         parts::anew(move || activity(state.value.get()?.jobs)),
-        parts::anew(move || form.get().map(|form| untrack(|| forms::sheet(form, page)))),
+        page.outlet(),
     ]
     .into_any()
 }
 
-fn actions(target: Option<String>, page: Page) -> Vec<AnyView> {
-    let mut actions = Vec::new();
+fn actions(state: BackupState, page: Dialogs) -> Vec<AnyView> {
+    let (target, mut actions) = (state.target.clone(), Vec::new());
     if page.session.may::<SetBackupRemote>() {
-        actions.push(page.action("btn", text::remote(), Form::Remote));
+        actions.push(page.action(
+            "btn",
+            text::remote(),
+            Arc::new(move || forms::remote(page, &state)),
+        ));
     }
     if page.session.may::<VerifyBackups>() && target.is_some() {
-        actions
-            .push(page.send_action(text::verify(), Question::of(&(), &VerifyBackups::default())));
+        let verify = VerifyBackups { target: target.clone() };
+        actions.push(page.send_action(text::verify(), Question::of(&(), &verify)));
     }
     if page.session.may::<CreateBackup>() {
-        actions.push(page.action(
-            "btn main",
-            text::back_up(),
-            Form::Create(target.unwrap_or_default()),
-        ));
+        let draw = move || forms::create(page, target.as_deref().unwrap_or_default());
+        actions.push(page.action("btn main", text::back_up(), Arc::new(draw)));
     }
     actions
 }
 
-fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView {
+/// The backups in a target that is not the default one.
+fn other_target(target: String, is_open: bool, page: Dialogs) -> AnyView {
+    let (title, is_open) = (text::backups_in(&target), RwSignal::new(is_open));
+    let verify = page.session.may::<VerifyBackups>().then(|| {
+        let request = Question::of(&(), &VerifyBackups { target: Some(target.clone()) });
+        page.sender(text::verify(), text::backups_verify_in(&target), request)
+    });
+    let list = move || {
+        if !is_open.get() {
+            let show = parts::button("btn", text::backups_show(), move || is_open.set(true));
+            return parts::within("empty", show);
+        }
+        let (request, target) = (ListBackups { target: Some(target.clone()) }, target.clone());
+        let listed = async move { api::call(&(), &request).await };
+        load_once(listed, move |listed| table(listed, Some(&target), page))
+    };
+    // Listing a target by name requires the permission to create backups.
+    let inside =
+        missing_permission::<CreateBackup>().map_or_else(|| parts::anew(list), parts::nothing);
+    parts::card("", title, verify.into_any(), inside)
+}
+
+fn summary(state: BackupState, listed: Option<&Backups>, page: Dialogs) -> AnyView {
     let BackupState { target, last: written, next, remote, jobs, paused, .. } = state;
     let now = browser::now();
     let last = listed.and_then(|listed| listed.backups.iter().find_map(|backup| backup.time));
@@ -132,7 +174,7 @@ fn summary(state: BackupState, listed: Option<&Backups>, page: Page) -> AnyView 
         .into_any()
 }
 
-fn pause_note(page: Page) -> AnyView {
+fn pause_note(page: Dialogs) -> AnyView {
     let resume = page.session.may::<ResumeRestoredStore>().then(|| {
         page.send_action(text::restore_resume(), Question::of(&(), &ResumeRestoredStore {}))
     });
@@ -140,7 +182,7 @@ fn pause_note(page: Page) -> AnyView {
     parts::note(Mood::Plain, text::restore_paused(), why, resume.into_any())
 }
 
-fn running_or_failed(job: BackupJob, page: Page) -> AnyView {
+fn running_or_failed(job: BackupJob, page: Dialogs) -> AnyView {
     let (title, message) = (job.title + ".", parts::words(&job.message));
     if job.state != JobState::Running {
         let mood = if job.canceled { Mood::Plain } else { Mood::Bad };
@@ -196,7 +238,7 @@ fn tiered_line(backup: &Backup) -> Option<AnyView> {
     Some(parts::within("sub", line.into_any()))
 }
 
-fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
+fn table(listed: Backups, target: Option<&String>, page: Dialogs) -> AnyView {
     if listed.backups.is_empty() {
         return parts::nothing(text::no_backups());
     }
@@ -207,8 +249,9 @@ fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
         let problem = problem.map(|problem| parts::within("job-error", parts::words(&problem)));
         let figure = |class, text| parts::datum(class, time.map(|_| text).unwrap_or_default());
         let restore = (time.is_some() && page.session.may::<RestoreBucket>()).then(|| {
-            let form = Form::Restore(target.cloned(), number);
-            page.opener(text::restore(), text::restore_from(number), form)
+            let target = target.cloned();
+            let draw = Arc::new(move || forms::restore(page, target.clone(), number));
+            page.opener(text::restore(), text::restore_from(number), draw)
         });
         parts::row(vec![
             parts::datum("wide", number.to_string()),

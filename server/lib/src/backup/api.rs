@@ -8,8 +8,8 @@ use coffer_access::{Authorized, Credentials, Remote, Secret, Server};
 use coffer_control_plane::KeptAt;
 use coffer_environment::config::{self, Location};
 use coffer_mgmt_api::{
-    self as api, BackupBuckets, BackupJob, BackupState, CreateBackup, ListBackupBuckets,
-    ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
+    self as api, BackupBuckets, BackupJob, BackupRemoteSettings, BackupState, CreateBackup,
+    ListBackupBuckets, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
 };
 use coffer_mgmt_server::{BackupRequestError, BackupService};
 use coffer_storage_engine::backup::{
@@ -118,6 +118,18 @@ async fn probe(
     }
 }
 
+/// A mistyped passphrase would replace the known one in this backup and all later ones.
+async fn compare_passphrase(backups: &Repository, passphrase: &str) -> Result<(), BackupError> {
+    let mut listed = backups.list().await?.into_iter();
+    match listed.find_map(|(number, description)| Some((number, description.ok()?.sealed_key?))) {
+        Some((number, key)) if key.open(passphrase).is_none() => Err(BackupError::Store(format!(
+            "the passphrase differs from that of backup {number}, so no backup was made: correct \
+             it, or use --change-passphrase"
+        ))),
+        _ => Ok(()),
+    }
+}
+
 /// Checks the description of where something is kept.
 fn place(field: &'static str, text: Option<String>) -> Result<Option<String>, BackupRequestError> {
     let Some(text) = text else { return Ok(None) };
@@ -136,11 +148,18 @@ fn place(field: &'static str, text: Option<String>) -> Result<Option<String>, Ba
 impl BackupService for Backups {
     fn state(&self, _: &Authorized<action::ListBackups, Server>) -> BackupState {
         let (target, kept) = (self.0.default_target(), self.0.book.kept_at());
+        let remote = self.0.book.remote().ok().flatten();
         BackupState {
             last: target.as_ref().and_then(|target| self.0.last(target)).map(|last| last.made),
             target: target.map(|target| target.to_string()),
             next: self.0.next(),
-            remote: self.0.book.remote().ok().flatten().map(|remote| remote.url),
+            remote: remote.as_ref().map(|remote| remote.url.clone()),
+            remote_settings: remote.map(|remote| BackupRemoteSettings {
+                region: remote.region,
+                access_key: remote.key.access_key,
+                virtual_host: remote.virtual_host,
+            }),
+            other_targets: self.0.other_targets(),
             jobs: self.0.jobs.shown(),
             key_warning: self.missing_key().map(|missing| missing.to_string()),
             key_kept_at: kept.key,
@@ -197,6 +216,7 @@ impl BackupService for Backups {
             key: place("keyKeptAt", create.key_kept_at)?,
             tiers: place("tiersKeptAt", create.tiers_kept_at)?,
         };
+        let is_compared = !create.change_passphrase;
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
         let options = BackupOptions {
             passphrase,
@@ -208,6 +228,9 @@ impl BackupService for Backups {
             allowed,
             format!("Backup to {target}{with}"),
             async move |service, allowed, progress| {
+                if let Some(passphrase) = options.passphrase.as_ref().filter(|_| is_compared) {
+                    compare_passphrase(&service.repository(&target)?, passphrase).await?;
+                }
                 service.book.set_kept_at(&allowed, kept).await?;
                 service.back_up(&target, options, progress).await
             },
@@ -275,6 +298,10 @@ impl BackupService for Backups {
             }
             let backup = &backup;
             let from = &backup.bucket(&bucket).await?;
+            // An empty bucket is restored for its settings.
+            if !prefix.is_empty() && !backup.has_objects(from, &prefix).await? {
+                return Ok(messages::no_match(backup.number));
+            }
             let (into, policy) =
                 &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
@@ -286,8 +313,7 @@ impl BackupService for Backups {
                     service.engine.replace_unreadable(backup, into, &prefix, progress).await?;
             }
             let settings = messages::restored_settings(&from.info, into, *policy);
-            let summary = backup.summary();
-            Ok(messages::restored(backup.number, summary, &prefix, &done, repairs, settings))
+            Ok(messages::restored(backup.number, backup.summary(), &done, repairs, settings))
         })
     }
 
@@ -360,8 +386,9 @@ impl BackupService for Backups {
             }
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
             let remote = Remote { url, region, key, session_token, virtual_host };
-            if target.is_some() {
-                probe(&self.0, &self.target(&allowed, target.as_deref())?, &remote).await?;
+            let named = target.map(|named| self.target(&allowed, Some(&named))).transpose()?;
+            if let Some(target) = named.or_else(|| self.0.default_target()) {
+                probe(&self.0, &target, &remote).await?;
             }
             let stored = self.0.book.set_remote(&allowed, &remote).await;
             stored.map_err(|error| BackupRequestError::Unavailable(error.to_string()))

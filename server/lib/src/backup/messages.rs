@@ -132,7 +132,7 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
     if let Some(last) = last_with_key {
         text.push(format!(
             "The store key has changed, so the passphrase restores nothing newer than backup \
-             {last}: run `coffer backup create` once with --passphrase-file."
+             {last}: create one backup with --passphrase-file."
         ));
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
@@ -146,7 +146,7 @@ pub(super) fn made(made: &Made, target: &Location) -> JobOutcome {
     if *protected > 0 {
         text.push(format!(
             "Backups kept from before the store moved to this volume: {protected}. If no other \
-             copy of it is in use, `coffer backup create --take-over` prunes them."
+             copy of it is in use, a backup with --take-over prunes them."
         ));
     }
     if *is_versioned {
@@ -224,7 +224,6 @@ pub(super) fn restored_settings(
 pub(super) fn restored(
     number: u64,
     summary: &Summary,
-    prefix: &str,
     done: &RestoredObjects,
     repairs: Replaced,
     settings: Vec<String>,
@@ -250,10 +249,7 @@ pub(super) fn restored(
     text.extend((repairs != Replaced::default()).then_some(message));
     text.extend(settings);
     if restored + same + newer + damaged == 0 {
-        text.push("No objects match: check the prefix, or choose an older backup.".to_owned());
-        if !prefix.is_empty() {
-            return JobOutcome::new(JobState::Failed, text.join(" "));
-        }
+        text.push("It has no objects to restore: an older backup may have some.".to_owned());
     }
     if *damaged == 0 {
         return JobOutcome::new(state, text.join(" "));
@@ -264,6 +260,14 @@ pub(super) fn restored(
         "Corrupt in the backup: {damaged}, including {keys:?}; try an older backup."
     ));
     JobOutcome::new(JobState::Damaged, text.join(" "))
+}
+
+pub(super) fn no_match(number: u64) -> JobOutcome {
+    let text = format!(
+        "No objects match in backup {number}, so nothing was changed: check the prefix, or choose \
+         an older backup."
+    );
+    JobOutcome::new(JobState::Failed, text)
 }
 
 pub(super) fn replaced(number: u64, summary: &Summary, done: Replaced) -> JobOutcome {

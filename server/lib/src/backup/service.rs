@@ -2,6 +2,7 @@
 
 mod missing_key;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -366,6 +367,15 @@ impl Service {
         if let Err(error) = store_last_backup(&self.engine, &target.to_string(), last).await {
             tracing::info!(%error, "after a restart the store will not remember this backup");
         }
+    }
+
+    /// All targets but the default one, the most recently used first.
+    pub(super) fn other_targets(&self) -> Vec<String> {
+        let default = self.default_target().map(|target| target.to_string());
+        let mut all: Vec<_> = self.history().last.clone().into_iter().collect();
+        all.retain(|(target, _)| Some(target) != default.as_ref());
+        all.sort_by_key(|(_, last)| Reverse(last.made));
+        all.into_iter().map(|(target, _)| target).collect()
     }
 
     pub(super) fn last(&self, target: &Location) -> Option<LastBackup> {
