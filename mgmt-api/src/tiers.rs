@@ -123,7 +123,8 @@ pub struct TierInfo {
     pub queued: u64,
     /// Versions that wait to be restored from it.
     pub restoring: u64,
-    /// Files of deleted versions that are still in it.
+    /// Files that wait for their removal: those of deleted versions, and one for each failed upload,
+    /// which may have left none.
     pub deleted_files: u64,
     /// Their bytes.
     pub deleted_bytes: u64,

@@ -56,6 +56,14 @@ walk("a tier is tested, filled, confirmed, drained and deleted", async (open) =>
   await page.getByRole("dialog", { name: "Tier created" }).getByText(/version/).first().waitFor();
   await submit("Close");
 
+  await page.getByText(/^cold\/backups\/coffer-[0-9a-f]+\/$/).waitFor();
+  await press("Edit tier GLACIER_IR");
+  await call(page, "PUT", "/api/v1/tiers/GLACIER_IR", { minioTier: "WARM" });
+  await dialog.getByRole("textbox", { name: "Days to keep deleted data" }).fill("2");
+  await submit("Save");
+  const [{ keepDeletedDays, minioTier }] = (await call(page, "GET", "/api/v1/tiers")).tiers;
+  assert.deepEqual([keepDeletedDays, minioTier], [2, "WARM"]);
+
   await put("after");
   await becomes(versions, "1");
   await go(page, "/buckets/logs?key=after");

@@ -15,7 +15,8 @@ texts! {
     tiers_stored = "Moved";
     tiers_versions(count) = "Versions: {count}";
     tiers_queued = "Waiting";
-    tiers_deleted = "Deleted files";
+    tiers_deleted = "Files to remove";
+    tiers_at_most(count) = "At most {count}";
     tiers_checked(time) = "Last check: {time}";
     tiers_unchecked = "Not checked yet";
     tiers_unavailable = "Unavailable";
@@ -37,6 +38,7 @@ texts! {
     tiers_cost_why = "Each file is downloaded once after its upload, to verify it. Providers may \
         charge for retrieval and traffic, and for a minimum size and storage time.";
     tiers_save = "Test and create";
+    tiers_edit_one(class) = "Edit tier {class}";
     tiers_created = "Tier created";
 
     // Confirming.
@@ -63,6 +65,7 @@ texts! {
     tiers_claim_effect(count) = "Other copies of this store that use the tier: {count}. Claim it \
         only if they are gone for good. This store then deletes files from the tier again, and a \
         copy that is only stopped can permanently lose objects.";
+    tiers_claim_force = "Accept that all its files are lost";
     tiers_delete_one(class) = "Delete tier {class}";
     tiers_delete_effect = "A tier can be deleted once it is drained and the files of deleted \
         versions have been removed.";

@@ -1,10 +1,10 @@
-//! The dialogs that create, confirm and delete a tier.
+//! The dialogs that create, edit, confirm, claim and delete a tier.
 
 use std::sync::Arc;
 
 use coffer_mgmt_api::{
-    CreateTier, DeleteTier, PreviewTier, TIER_CLASSES, TargetKind, TierClass, TierPreview,
-    TierPreviewBucket, UpdateTier,
+    CreateTier, DeleteTier, PreviewTier, TIER_CLASSES, TargetKind, TierClass, TierInfo,
+    TierPreview, TierPreviewBucket, UpdateTier,
 };
 use coffer_types::TargetName;
 use leptos::prelude::*;
@@ -23,8 +23,8 @@ pub(super) fn create(page: Dialogs) -> AnyView {
     let classes = parts::choose("class", text::panel_storage_class(), classes, class);
     prompt.add(parts::data("", classes));
     prompt.add(targets::field(target, |kind| kind == TargetKind::S3));
-    let bucket =
-        prompt.field(Input::new("bucket", text::bucket()).help(text::tiers_bucket_help()), "");
+    let bucket = targets::place_field("");
+    prompt.add(bucket.view(Input::new("bucket", text::bucket()).help(text::tiers_bucket_help())));
     let [remote_class, keep_days, minio_tier] = [(); 3].map(|()| Field::new());
     let optional =
         |field, id, label, help| parts::field(field, Input::optional(id, label).help(help));
@@ -41,7 +41,7 @@ pub(super) fn create(page: Dialogs) -> AnyView {
         let tier = CreateTier {
             class: TIER_CLASSES[class.get_untracked()].parse().ok()?,
             target: target.read(TargetName::parse)?,
-            bucket: bucket.trimmed(),
+            bucket: targets::read_place(bucket)?,
             remote_class: entered(remote_class),
             minio_tier: entered(minio_tier),
             keep_deleted_days: keep_days.read(optional_days)?,
@@ -50,6 +50,26 @@ pub(super) fn create(page: Dialogs) -> AnyView {
     };
     prompt.result = Some(show_warnings);
     prompt.validated(text::tiers_save(), Box::new(request))
+}
+
+/// Sends only what the user has changed, so it cannot undo the changes of others.
+pub(super) fn edit(page: Dialogs, tier: &TierInfo) -> AnyView {
+    let mut prompt = page.prompt(text::tiers_edit_one(&tier.class));
+    let (old_days, old_minio) =
+        (tier.keep_deleted_days, tier.minio_tier.clone().unwrap_or_default());
+    let days = Input::new("keep", text::tiers_keep_days()).help(text::tiers_keep_days_help());
+    let days = prompt.field(days, &old_days.to_string());
+    let minio = Input::optional("minio", text::tiers_minio()).help(text::tiers_minio_help());
+    let (minio, class) = (prompt.field(minio, &old_minio), tier.class.clone());
+    let request = move || {
+        let update = UpdateTier {
+            keep_deleted_days: days.read(optional_days)?.filter(|days| *days != old_days),
+            minio_tier: Some(minio.trimmed()).filter(|name| *name != old_minio),
+            ..UpdateTier::default()
+        };
+        Some(Question::of(&class, &update))
+    };
+    prompt.validated(text::save(), Box::new(request))
 }
 
 fn optional_days(typed: &str) -> Result<Option<u32>, String> {
@@ -98,10 +118,24 @@ fn preview(TierPreview { buckets }: TierPreview) -> AnyView {
     parts::table(columns, buckets.into_iter().map(row).collect())
 }
 
+pub(super) fn claim(page: Dialogs, tier: &TierInfo) -> AnyView {
+    let (class, force) = (tier.class.clone(), RwSignal::new(false));
+    let mut prompt = page.prompt(text::tiers_claim_one(&class));
+    let effect = text::tiers_claim_effect(format::count(tier.other_copies));
+    prompt.add(parts::within("text", effect.into_any()));
+    prompt.add(parts::checkbox(parts::flag("--force", text::tiers_claim_force()), force));
+    let request = move || {
+        let claim =
+            UpdateTier { claim: true, force: force.get_untracked(), ..UpdateTier::default() };
+        Question::of(&class, &claim)
+    };
+    prompt.view(text::tiers_claim(), Box::new(request))
+}
+
 pub(super) fn delete(page: Dialogs, class: &TierClass) -> AnyView {
     let (mut prompt, force) = (page.prompt(text::tiers_delete_one(class)), RwSignal::new(false));
     prompt.add(parts::within("text", text::tiers_delete_effect().into_any()));
-    prompt.add(parts::checkbox(text::tiers_force(), force));
+    prompt.add(parts::checkbox(parts::flag("--force", text::tiers_force()), force));
     let class = class.clone();
     let request = move || Question::of(&class, &DeleteTier { force: force.get_untracked() });
     prompt.view(text::delete(), Box::new(request))

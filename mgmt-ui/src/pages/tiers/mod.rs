@@ -90,7 +90,8 @@ fn row(tier: &TierInfo, page: Dialogs) -> AnyView {
     let two_lines = |first: String, second: String| {
         vec![parts::within("whole", first.into_any()), detail(&second)]
     };
-    let name = two_lines(tier.class.to_string(), format!("{}/{}", tier.target, tier.bucket));
+    let location = format!("{}/{}/{}", tier.target, tier.bucket, tier.directory);
+    let name = two_lines(tier.class.to_string(), location);
     let mut state = vec![badge(&tier.state)];
     state.extend(tier.problems.iter().map(|it| parts::within("sub", parts::words(it))));
     let checked = tier.checked.map(browser::local);
@@ -99,7 +100,11 @@ fn row(tier: &TierInfo, page: Dialogs) -> AnyView {
         two_lines(format::bytes(tier.bytes), text::tiers_versions(format::count(tier.versions)));
     let waiting =
         two_lines(format::count(tier.queued), text::tiers_restoring(format::count(tier.restoring)));
-    let deleted = two_lines(format::count(tier.deleted_files), format::bytes(tier.deleted_bytes));
+    // A failed upload counts until the tier has confirmed that it left no file.
+    let is_inexact = tier.deleted_files > 0 && !tier.problems.is_empty();
+    let files = format::count(tier.deleted_files);
+    let files = if is_inexact { text::tiers_at_most(files) } else { files };
+    let deleted = two_lines(files, format::bytes(tier.deleted_bytes));
     parts::row(vec![
         parts::cell("wrap", parts::data("", name.into_any())),
         parts::rounded("", Some(tier.bytes), stored.into_any()),
@@ -131,10 +136,13 @@ fn buttons(tier: &TierInfo, page: Dialogs) -> Vec<AnyView> {
         let update = |label, title, effect, request: UpdateTier| {
             page.confirm_button(label, title, effect, Question::of(class, &request))
         };
+        let edited = tier.clone();
+        let draw = Arc::new(move || forms::edit(page, &edited));
+        buttons.push(page.opener(text::change(), text::tiers_edit_one(class), draw));
         if tier.other_copies > 0 {
-            let effect = text::tiers_claim_effect(format::count(tier.other_copies));
-            let claim = UpdateTier { claim: true, ..UpdateTier::default() };
-            buttons.push(update(text::tiers_claim(), text::tiers_claim_one(class), effect, claim));
+            let claimed = tier.clone();
+            let draw = Arc::new(move || forms::claim(page, &claimed));
+            buttons.push(page.opener(text::tiers_claim(), text::tiers_claim_one(class), draw));
         }
         let toggle = UpdateTier { draining: Some(!tier.draining), ..UpdateTier::default() };
         if tier.draining {
