@@ -24,7 +24,8 @@ use crate::metadata::rows::{
     VersionRow,
 };
 use crate::metadata::tables::{
-    EXTENTS, document_key, parse_part_key, parse_version_key, part_key, version_key,
+    EXTENTS, VERSIONS, document_key, parse_part_key, parse_version_key, part_key, version_key,
+    version_key_stem,
 };
 use crate::model::Attributes;
 use crate::model::FrameIndex;
@@ -72,6 +73,25 @@ impl Backup {
                 names.extend(table.rows().map(|(name, _)| String::from_utf8_lossy(name).into()));
             }
             Ok(names)
+        })
+    }
+
+    /// Whether a key with this prefix has a version that is not a delete marker.
+    pub fn has_objects<'a>(
+        &'a self,
+        bucket: &'a SavedBucket,
+        prefix: &'a str,
+    ) -> BoxFuture<'a, Result<bool, BackupError>> {
+        Box::pin(async move {
+            let stem = version_key_stem(bucket.info.id, prefix.as_bytes());
+            for chunk in self.chunks(bucket.info.group, VERSIONS, &stem) {
+                let mut keys = Vec::new();
+                self.histories(bucket, (chunk, &stem), &mut keys).await?;
+                if keys.iter().flat_map(|(_, versions)| versions).any(|it| !it.row.delete_marker) {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
         })
     }
 

@@ -111,13 +111,15 @@ fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
     site.ok("DELETE", "/photos", b"");
     site.server.create_bucket("photos");
     site.server.announce("No objects match");
-    site.run("restore b --bucket photos --prefix a/*", 1, "policy of the backup is not in effect");
+    site.run("restore b --bucket photos --prefix a/", 0, "policy of the backup is not in effect");
     assert_eq!(site.ask("GET", "/photos?policy=", b"").status, 404);
     site.server.create_bucket("plain");
     site.ok("PUT", "/plain/its-own", b"");
     site.server.announce("may admit more");
     site.run("restore b --bucket photos --as plain", 1, "may admit more");
     site.run("restore b --bucket photos --as copy --prefix none", 1, "No objects match");
+    assert_eq!(site.ask("HEAD", "/copy", b"").status, 404);
+    site.run("restore b --bucket photos --as copy --prefix a/", 0, "");
     let closed = site.ok("GET", "/copy?policy=", b"").text().replace(":::copy", ":::plain");
     site.ok("PUT", "/plain?policy=", closed.as_bytes());
     site.run("restore b --bucket photos --as plain", 0, "Versions not restored: 2");

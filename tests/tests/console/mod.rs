@@ -14,6 +14,7 @@ mod pictures;
 mod proxy;
 mod shares;
 mod stage;
+mod transfers;
 
 use std::path::Path;
 use std::time::Duration;
