@@ -1,6 +1,6 @@
 //! The state of caches and groups, reserved names, and clean-up.
 
-use coffer_package_types::CleanupRules;
+use coffer_package_types::{CleanedVersion, CleanupRules};
 use serde::{Deserialize, Serialize};
 
 /// Gets the state of a repository's upstream, its reserved names and its last clean-up.
@@ -32,7 +32,7 @@ pub struct ReleasePackageName {
 }
 
 /// Previews or runs a clean-up. The rules are not stored.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct CleanUpRepository {
@@ -40,4 +40,7 @@ pub struct CleanUpRepository {
     pub rules: Option<CleanupRules>,
     /// Whether to really delete.
     pub delete: bool,
+    /// The `listed` versions of a preview. No others are deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub only: Option<Vec<CleanedVersion>>,
 }

@@ -371,7 +371,7 @@ walk("a group reserves a deleted name, and its cache blocks and cleans up", asyn
   await page.getByRole("status").getByText("Saved").waitFor();
   await call(page, "PUT", "/api/v1/repositories/mirror", { cleanup: { unreadDays: 90 } });
   await press(page, "Save rules");
-  await page.getByText("changed elsewhere").waitFor();
+  await region(page, "Current version").getByText("90", { exact: true }).waitFor();
   const { repositories } = await call(page, "GET", "/api/v1/repositories");
   assert.equal(repositories.find((it) => it.name === "mirror").cleanup.unreadDays, 90);
   await press(page, "Delete now");

@@ -14,6 +14,7 @@ use coffer_package_registries::{
 
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListRepositories {
@@ -25,7 +26,12 @@ impl Handled for ListRepositories {
                 .push(Repository { status: Some(status), ..describe(api, &caller, repository) });
             coffer_http_common::yield_now().await;
         }
-        Ok(Reply::new(Repositories { repositories }))
+        let editable = repositories.iter().map(|it| {
+            let terms = (it.public, it.replace, it.largest_file, &it.hosts, it.cleanup);
+            (&it.name, it.created, terms, &it.settings, &it.sources)
+        });
+        let digest = revision::digest(&editable.collect::<Vec<_>>());
+        Ok(Reply::with_revision(digest, Repositories { repositories }))
     }
 }
 
@@ -131,8 +137,9 @@ impl Handled for ReleasePackageName {
 
 impl Handled for CleanUpRepository {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
-        let Self { rules, delete } = asked.what;
-        Ok(Reply::new(api.registries.clean_up(&asked.caller(), &asked.at, rules, delete).await?))
+        let (caller, Self { rules, delete, only }) = (asked.caller(), &asked.what);
+        let report = api.registries.clean_up(&caller, &asked.at, *rules, *delete, only.as_deref());
+        Ok(Reply::new(report.await?))
     }
 }
 

@@ -153,7 +153,7 @@ texts! {
     cleanup_max_size = "Maximum size";
     cleanup_combined = "This rule spares the releases to keep.";
     cleanup_save = "Save rules";
-    cleanup_outdated = "Not saved: the rules were changed elsewhere. Reload the page.";
+    cleanup_only_listed = "Delete now deletes only the listed versions. Saved rules delete all.";
     cleanup_run = "Delete now";
     cleanup_hosted_effect = "Saved rules run once a day. Deleted versions can be restored for a \
         limited time.";

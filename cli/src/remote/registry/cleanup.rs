@@ -60,7 +60,8 @@ impl RegistryArgs {
         let name = &args.repository.name;
         let rules = args.rules(self.find(name)?.cleanup);
         let clean = |delete: bool| -> Result<CleanupReport, Failure> {
-            let report = self.call_slow(name, &CleanUpRepository { rules: Some(rules), delete })?;
+            let report = self
+                .call_slow(name, &CleanUpRepository { rules: Some(rules), delete, only: None })?;
             for problem in &report.problems {
                 output::warn(problem);
             }

@@ -179,7 +179,7 @@ fn rules(form: &mut Form, repository: &Repository) -> AnyView {
     let chosen = RwSignal::new(stored);
     let options = [text::advisory_no_severity()].into_iter().chain(thresholds()).collect();
     let control = parts::choose("block-severity", text::advisory_block_severity(), options, chosen);
-    form.custom(control, move |change| {
+    form.custom(text::advisory_block_severity(), control, move |change| {
         let name =
             |at: usize| at.checked_sub(1).map_or("off", |it| AdvisorySeverity::ALL[it].as_str());
         let chosen = Some(chosen.get_untracked()).filter(|it| *it != stored);

@@ -1,8 +1,6 @@
 //! The Clean-up tab. Rules can be saved or run only from their preview.
 
-use coffer_mgmt_api::{
-    ChangeRepository, CleanUpRepository, GetRepositorySources, ListRepositories, Repository,
-};
+use coffer_mgmt_api::{ChangeRepository, CleanUpRepository, GetRepositorySources, Repository};
 use coffer_package_types::{
     Capabilities, CleanedVersion, CleanupReport, CleanupRules, RepositoryKind,
 };
@@ -12,7 +10,7 @@ use leptos::prelude::*;
 
 use super::repositories;
 use super::scope::Scope;
-use super::settings::{self, Form};
+use super::settings::{self, Baseline, Form, Setting};
 use crate::parts::{self, Input, Mood, Sending};
 use crate::{api, browser, format, live, text};
 
@@ -96,7 +94,8 @@ fn editor(scope: Scope, repository: &Repository) -> AnyView {
     let submit = move |event: ev::SubmitEvent| {
         event.prevent_default();
         let Some(edits) = form.validated() else { return };
-        let request = CleanUpRepository { rules: Some(edits.apply(saved)), delete: false };
+        let request =
+            CleanUpRepository { rules: Some(edits.apply(saved)), delete: false, only: None };
         preview.set(None);
         previewed.set(request.rules);
         let at = scope.repository();
@@ -104,10 +103,11 @@ fn editor(scope: Scope, repository: &Repository) -> AnyView {
             preview.try_set(Some(report));
         });
     };
-    let known = RwSignal::new(saved);
+    let baseline = Baseline::new(repository);
     let result = parts::anew(move || {
         let (rules, preview) = (previewed.get()?, preview.get()?);
-        Some(report(text::preview_title(), preview, actions(scope, kind, rules, previewed, known)))
+        let actions = actions(scope, kind, (rules, &preview), previewed, baseline);
+        Some(report(text::preview_title(), preview, actions))
     });
     view! {
         <form class="form repository-settings" on:submit=submit on:input=move |_| previewed.set(None)>
@@ -120,53 +120,39 @@ fn editor(scope: Scope, repository: &Repository) -> AnyView {
     .into_any()
 }
 
-/// The buttons of a preview. Running the rules closes it, because it is then out of date. `known` has the
-/// stored rules as this page last saw them.
+/// The buttons of a preview. Running the rules closes it, because it is then out of date.
 fn actions(
     scope: Scope,
     kind: RepositoryKind,
-    rules: CleanupRules,
+    (rules, preview): (CleanupRules, &CleanupReport),
     previewed: RwSignal<Option<CleanupRules>>,
-    known: RwSignal<CleanupRules>,
+    baseline: Baseline,
 ) -> Vec<AnyView> {
-    let (sending, is_saved) = (Sending::new(), RwSignal::new(None));
+    let (sending, is_saved) = (Sending::new(), RwSignal::new(false));
     let save = move || {
-        let request =
-            scope.request(&ChangeRepository { cleanup: Some(rules), ..Default::default() });
-        let (name, expected) = (scope.repository(), known.get_untracked());
-        // Saving replaces all rules, so an old page could bring back one that was turned off.
-        let save_if_current = async move {
-            let all = api::call(&(), &ListRepositories {}).await?.repositories;
-            if all.iter().any(|it| it.name == name && it.cleanup != expected) {
-                return Ok(false);
-            }
-            api::text_of(request).await.map(|_| true)
-        };
-        sending.send(save_if_current, Vec::new(), move |was_current| {
-            if was_current {
-                known.try_set(rules);
-            }
-            is_saved.try_set(Some(was_current));
-        });
+        let change = ChangeRepository { cleanup: Some(rules), ..Default::default() };
+        is_saved.set(false);
+        sending.send(
+            baseline.save(scope.repository(), change, all_rules()),
+            Vec::new(),
+            move |_| {
+                is_saved.try_set(true);
+            },
+        );
     };
+    let only = Some(preview.listed.clone());
+    let deletion = scope.request(&CleanUpRepository { rules: Some(rules), delete: true, only });
     let run = move || {
         if sending.works.get_untracked() {
             return;
         }
-        let request = scope.request(&CleanUpRepository { rules: Some(rules), delete: true });
-        sending.send(api::text_of(request), Vec::new(), move |_| {
+        sending.send(api::text_of(deletion.clone()), Vec::new(), move |_| {
             previewed.try_set(None);
             browser::focus_soon(".repository-settings [type=submit]".to_owned());
             scope.page.pulse.now();
         });
     };
-    let saved = move || {
-        Some(if is_saved.get()? {
-            parts::badge(Mood::Good, text::settings_saved())
-        } else {
-            parts::warnings(&[text::cleanup_outdated()])
-        })
-    };
+    let saved = move || is_saved.get().then(|| parts::badge(Mood::Good, text::settings_saved()));
     let buttons = vec![
         parts::button("btn", text::cleanup_save(), save),
         parts::button("btn bad", text::cleanup_run(), run),
@@ -177,10 +163,26 @@ fn actions(
         if is_cache { text::cleanup_cache_effect() } else { text::cleanup_hosted_effect() };
     vec![
         parts::within("sub", effect.into_any()),
+        (preview.versions > preview.listed.len() as u64)
+            .then(|| parts::within("sub", text::cleanup_only_listed().into_any()))
+            .into_any(),
         parts::within("row", buttons.into_any()),
         parts::anew(move || sending.works.get().then(parts::coming)),
         parts::alert(sending.failed),
+        baseline.view(),
     ]
+}
+
+/// Saving replaces all rules, so an old page could bring back one that was turned off.
+fn all_rules() -> Vec<Setting> {
+    let rules = [
+        (text::cleanup_keep_last(), "keepLast"),
+        (text::cleanup_unread(), "unreadDays"),
+        (text::cleanup_prereleases(), "prereleaseDays"),
+        (text::cleanup_untagged(), "untaggedDays"),
+        (text::cleanup_max_size(), "maxBytes"),
+    ];
+    rules.map(|(label, name)| Setting { label, pointer: format!("/cleanup/{name}") }).into()
 }
 
 fn report(title: String, report: CleanupReport, actions: Vec<AnyView>) -> AnyView {

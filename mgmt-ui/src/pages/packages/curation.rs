@@ -91,12 +91,15 @@ fn form(scope: Scope, category: Category) -> AnyView {
     let packages =
         Input::optional("packages", text::category_packages()).help(text::category_packages_help());
     let packages = prompt.field(packages, &category.assigned.join(", "));
+    let edited = move |field: parts::Field, saved: &str| {
+        Some(field.trimmed()).filter(|typed| typed != saved)
+    };
     let request = move || {
         let wanted = format::list_items(&packages.trimmed());
         scope.request(&PutCategory {
             slug: slug.map_or_else(|| category.slug.clone(), parts::Field::trimmed),
-            title: Some(title.trimmed()),
-            description: Some(description.trimmed()),
+            title: edited(title, &category.title),
+            description: edited(description, &category.description),
             add: without(&wanted, &category.assigned),
             remove: without(&category.assigned, &wanted),
         })

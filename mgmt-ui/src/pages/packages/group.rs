@@ -41,13 +41,16 @@ fn lookup(scope: Scope) -> AnyView {
         let (at, request) =
             (scope.repository(), GetRepositorySources { name: Some(name.trimmed()) });
         let response = async move { api::call(&at, &request).await };
+        let typed = name.trimmed();
         sending.send(response, vec![("name", name)], move |status| {
-            resolution.try_set(status.resolution);
+            if name.value.try_get_untracked().is_some_and(|now| now.trim() == typed) {
+                resolution.try_set(status.resolution);
+            }
         });
     };
     let result = parts::anew(move || resolution.get().map(|it| format::without_bidi(&it)));
     let form = view! {
-        <form class="in form" on:submit=submit>
+        <form class="in form" on:submit=submit on:input=move |_| resolution.set(None)>
             {parts::field(name, Input::new("package", text::package()))}
             {parts::alert(sending.failed)}
             <div class="row">

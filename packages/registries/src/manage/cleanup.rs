@@ -1,7 +1,7 @@
 //! Previews, runs and schedules the clean-up of hosted repositories and caches.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -69,13 +69,15 @@ pub(super) async fn last_report(reader: &Reader) -> Result<Option<CleanupReport>
 }
 
 impl Registries {
-    /// Deletes what these rules select, by default the stored ones, or only reports it.
+    /// Deletes what these rules select, by default the stored ones, or only reports it. With `only`,
+    /// all other versions are kept.
     pub fn clean_up<'a>(
         &'a self,
         caller: &'a Caller,
         name: &'a RepositoryName,
         rules: Option<CleanupRules>,
         deletes: bool,
+        only: Option<&'a [CleanedVersion]>,
     ) -> BoxFuture<'a, Result<CleanupReport, Failure>> {
         Box::pin(async move {
             let caller = self.asker(caller, name)?;
@@ -85,7 +87,7 @@ impl Registries {
             if deletes {
                 caller.require_on_all(DeletePackage)?;
             }
-            run(&writer, rules, !deletes).await
+            run(&writer, rules, !deletes, only).await
         })
     }
 
@@ -139,7 +141,7 @@ impl Registries {
             }
         }
         let CleanupReport { versions, bytes, problems, .. } =
-            run(&writer, repository.terms.cleanup, false).await?;
+            run(&writer, repository.terms.cleanup, false, None).await?;
         if versions > 0 || !problems.is_empty() {
             tracing::info!(
                 repository = repository.name.as_str(),
@@ -157,6 +159,7 @@ async fn run(
     writer: &Writer,
     rules: CleanupRules,
     dry_run: bool,
+    only: Option<&[CleanedVersion]>,
 ) -> Result<CleanupReport, Failure> {
     if !dry_run {
         writer.objects.require_primary()?;
@@ -170,6 +173,7 @@ async fn run(
     let mut run = Run {
         writer,
         rules,
+        only: only.map(|all| all.iter().map(|it| (&*it.package, &*it.version)).collect()),
         report: CleanupReport { time: writer.shared.now(), dry_run, ..CleanupReport::default() },
     };
     if writer.repository().kind() == RepositoryKind::Cache {
@@ -192,6 +196,8 @@ async fn run(
 struct Run<'a> {
     writer: &'a Writer,
     rules: CleanupRules,
+    /// The packages and versions that were previewed.
+    only: Option<BTreeSet<(&'a str, &'a str)>>,
     report: CleanupReport,
 }
 
@@ -209,6 +215,11 @@ impl Run<'_> {
         } else {
             Err(Failure::new(Kind::Conflict, "the rules have changed during the clean-up"))
         }
+    }
+
+    /// A preview does not name the lists of a cache.
+    fn is_previewed(&self, package: &str, version: &str) -> bool {
+        version == LISTS || self.only.as_ref().is_none_or(|it| it.contains(&(package, version)))
     }
 
     fn note_problem(&mut self, package: &str, failure: Option<Failure>) {
@@ -267,7 +278,9 @@ impl Run<'_> {
         for mut verdict in
             self.judge(package, format.cleanup_candidates(self.writer, package).await?).await?
         {
-            if self.is_protected(&verdict) {
+            if self.is_protected(&verdict)
+                || !self.is_previewed(package, &verdict.candidate.version)
+            {
                 verdict.reason = None;
             }
             if verdict.reason.is_some() && !self.report.dry_run {
@@ -328,7 +341,12 @@ impl Run<'_> {
                 total += verdict.candidate.bytes;
             }
         }
-        for (package, all) in verdicts {
+        for (package, mut all) in verdicts {
+            for verdict in &mut all {
+                if !self.is_previewed(&package, &verdict.candidate.version) {
+                    verdict.reason = None;
+                }
+            }
             let doomed: Vec<_> = all
                 .iter()
                 .filter(|it| it.reason.is_some())

@@ -6,6 +6,7 @@ use coffer_package_types::WriteOnly;
 use coffer_types::quantity::parse_duration;
 use leptos::prelude::*;
 
+use super::Setting;
 use crate::parts::{self, Field, Input};
 use crate::{browser, format, size_input, text};
 
@@ -23,7 +24,8 @@ struct Invalid {
 
 #[derive(Default)]
 pub(crate) struct Form<C = ChangeRepository> {
-    readers: Vec<Reader<C>>,
+    /// Each with the label of its control.
+    readers: Vec<(String, Reader<C>)>,
     /// The controls since the last card.
     controls: Vec<AnyView>,
 }
@@ -31,17 +33,23 @@ pub(crate) struct Form<C = ChangeRepository> {
 impl<C: Default + PartialEq + 'static> Form<C> {
     pub(crate) fn switch(&mut self, label: String, saved: bool, slot: Slot<bool, C>) {
         let value = RwSignal::new(saved);
-        self.custom(parts::checkbox(label, value), move |change| {
+        self.custom(label.clone(), parts::checkbox(label, value), move |change| {
             *slot(change) = Some(value.get_untracked()).filter(|value| *value != saved);
         });
     }
 
-    pub(crate) fn custom(&mut self, control: AnyView, read: impl Fn(&mut C) + 'static) {
+    pub(crate) fn custom(
+        &mut self,
+        label: String,
+        control: AnyView,
+        read: impl Fn(&mut C) + 'static,
+    ) {
         self.controls.push(control);
-        self.readers.push(Box::new(move |change| {
+        let reader: Reader<C> = Box::new(move |change| {
             read(change);
             Ok(())
-        }));
+        });
+        self.readers.push((label, reader));
     }
 
     pub(crate) fn text(&mut self, input: Input, saved: &str, slot: Slot<String, C>) {
@@ -83,7 +91,7 @@ impl<C: Default + PartialEq + 'static> Form<C> {
 
     pub(crate) fn lines(&mut self, input: Input, saved: &str, slot: Slot<String, C>) {
         let (field, saved) = (Field::with(saved), saved.trim().to_owned());
-        self.custom(parts::text_area(field, input), move |change| {
+        self.custom(input.label.clone(), parts::text_area(field, input), move |change| {
             *slot(change) = Some(field.trimmed()).filter(|typed| *typed != saved);
         });
     }
@@ -95,16 +103,17 @@ impl<C: Default + PartialEq + 'static> Form<C> {
         slot: Slot<T, C>,
         parse: fn(&str) -> Result<T, String>,
     ) {
-        let (field, id) = (Field::with(&saved), input.id.clone());
+        let (field, id, label) = (Field::with(&saved), input.id.clone(), input.label.clone());
         self.controls.push(parts::field(field, input));
-        self.readers.push(Box::new(move |change| {
+        let reader: Reader<C> = Box::new(move |change| {
             let typed = field.trimmed();
             if typed != saved.trim() {
                 let invalid = |message| Invalid { field, id: id.clone(), message };
                 *slot(change) = Some(parse(&typed).map_err(invalid)?);
             }
             Ok(())
-        }));
+        });
+        self.readers.push((label, reader));
     }
 
     /// A card with the controls that were added since the last one.
@@ -124,11 +133,23 @@ impl<C: Default + PartialEq + 'static> Form<C> {
 
     fn change(&self) -> Result<C, Invalid> {
         let mut change = C::default();
-        self.readers.iter().try_for_each(|read| read(&mut change))?;
+        self.readers.iter().try_for_each(|(_, read)| read(&mut change))?;
         Ok(change)
     }
 
     pub(crate) fn is_edited(&self) -> bool {
         self.change().ok() != Some(C::default())
+    }
+}
+
+impl Form {
+    /// The settings that the edits replace.
+    pub(super) fn replaced(&self) -> Vec<Setting> {
+        let settings = self.readers.iter().filter_map(|(label, read)| {
+            let mut change = ChangeRepository::default();
+            read(&mut change).ok()?;
+            Setting::of(label, &change)
+        });
+        settings.collect()
     }
 }

@@ -1,5 +1,6 @@
 //! The settings of a repository. Only those that its format and kind obey are offered.
 
+mod baseline;
 mod form;
 
 use std::rc::Rc;
@@ -12,6 +13,7 @@ use coffer_types::RepositoryName;
 use leptos::ev;
 use leptos::prelude::*;
 
+pub(super) use self::baseline::{Baseline, Setting};
 pub(super) use self::form::Form;
 use self::form::Slot;
 use super::scope::Scope;
@@ -19,7 +21,7 @@ use super::upstream_test::Test;
 use super::{group, repositories};
 use crate::live::{self, Pulse};
 use crate::parts::{self, Input, Mood, Sending};
-use crate::{api, browser, text, unsaved};
+use crate::{browser, text, unsaved};
 
 /// Adds controls to a form, and returns the card that holds them.
 type Card = fn(&mut Form, &Repository) -> AnyView;
@@ -131,12 +133,12 @@ fn editor(
     let form = Rc::new(form);
     let guarded = Rc::clone(&form);
     unsaved::guard(move || guarded.is_edited());
-    let warnings = parts::warnings(&repository.warnings);
+    let (warnings, baseline) = (parts::warnings(&repository.warnings), Baseline::new(&repository));
     let submit = move |event: ev::SubmitEvent| {
         event.prevent_default();
         let Some(change) = form.validated() else { return };
         let (name, is_test_due) = (repository.name.clone(), change.changes_connection());
-        sending.send(async move { api::call(&name, &change).await }, Vec::new(), move |changed| {
+        sending.send(baseline.save(name, change, form.replaced()), Vec::new(), move |changed| {
             if is_test_due {
                 test.run(changed.name.clone());
             }
@@ -153,6 +155,7 @@ fn editor(
         <form class="form repository-settings" on:submit=submit on:input=move |_| is_saved.set(false)>
             {cards}
             {parts::alert(sending.failed)}
+            {baseline.view()}
             <div aria-live="polite">{warnings}</div>
             {test.view()}
             <div class="row">{parts::submit(text::save(), sending.works)}<div role="status">{saved}</div></div>
@@ -225,6 +228,7 @@ fn signatures(form: &mut Form, saved: SignaturePolicy) {
     let index = SignaturePolicy::ALL.iter().position(|policy| *policy == saved);
     let index = RwSignal::new(index.unwrap_or(0));
     form.custom(
+        text::signatures(),
         parts::choose("signatures", text::signatures(), labels.into(), index),
         move |change| {
             let chosen = SignaturePolicy::ALL[index.get_untracked()];
