@@ -403,7 +403,7 @@ walk("advisories are loaded from a file, previewed, and then block a cached rele
   const row = region(page, "Affected releases").getByRole("row", { name: "pad 1.0.0" });
   await row.getByText("GHSA-aaaa <b>Pads</b> too much").waitFor();
   await page.getByRole("combobox", { name: "Preview what would be blocked" }).selectOption("From high on");
-  await row.getByText("Blocked").waitFor();
+  await row.getByText("Would be blocked").waitFor();
   await look(page, "advisories");
   assert.equal(await download(), 200);
   await press(page, "Acknowledge new advisories");

@@ -49,6 +49,9 @@ texts! {
     advisory_from(severity) = "From {severity} on";
     advisory_new = "New";
     advisory_blocked = "Blocked";
+    advisory_would_block = "Would be blocked";
+    advisory_excepted(time) = "Under an exception until {time}";
+    nothing_installable = "There is no release to install.";
     advisory_last_download = "Last download";
     advisory_no_releases = "No advisory affects a release in this cache.";
     advisory_unchecked = "Nothing was checked, because no advisories are loaded.";

@@ -18,8 +18,6 @@ pub(crate) struct Profile {
     pub(crate) largest_file: u64,
     /// Whether a new repository allows replacing a version.
     pub(crate) may_replace: bool,
-    /// Stands for the version in the install command of a package that has none.
-    pub(crate) version_placeholder: &'static str,
     /// How many of a package's newest versions, besides the latest, count as dependents.
     pub(crate) pinning_versions: usize,
     /// Whether versions can be hidden. If not, lists are spared parsing the details of each.
@@ -66,7 +64,6 @@ impl Profile {
         language: None,
         largest_file: 5 << 30,
         may_replace: false,
-        version_placeholder: "VERSION",
         pinning_versions: 0,
         has_drafts: false,
         has_dependencies: true,

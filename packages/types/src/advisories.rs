@@ -177,6 +177,9 @@ pub struct AffectedRelease {
     pub last_download: String,
     /// Whether one of its advisories blocks it.
     pub blocked: bool,
+    /// Until when exceptions keep its advisories from blocking it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub excepted_until: Option<Timestamp>,
     /// Its advisories, the most severe first.
     pub advisories: Vec<Advisory>,
 }

@@ -37,7 +37,8 @@ pub use image::{ImageManifest, ImagePart, is_attachment_tag};
 pub use import::PackageImport;
 pub use lists::{ListEdit, RepositoryList};
 pub use package::{
-    ArtifactTag, Checked, Package, PackageDetail, PackageFile, PackageLine, PackageVersion, Setup,
+    ArtifactTag, Checked, Package, PackageDetail, PackageFile, PackageLine, PackageRights,
+    PackageVersion, Setup,
 };
 pub use search::{
     Category, DependencyGraph, DependencyNode, Discovery, PackageRelations, SearchHit,

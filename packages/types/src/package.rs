@@ -3,6 +3,8 @@
 use coffer_types::{RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::Advisory;
+
 /// What to paste into a shell so that a client uses a repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -35,7 +37,7 @@ pub struct Package {
     pub name: String,
     /// What it says about itself.
     pub description: String,
-    /// The command that installs it.
+    /// The command that installs it; empty if every version is yanked, blocked, deleted or a draft.
     pub install: String,
     /// Its README as HTML in which nothing runs or is loaded.
     pub readme: String,
@@ -53,6 +55,21 @@ pub struct Package {
     pub details: Vec<PackageDetail>,
     /// What to paste into a manifest to depend on it. The label is the manifest's file name.
     pub snippet: Option<PackageDetail>,
+    /// What the caller may do with it here.
+    #[serde(default)]
+    pub rights: PackageRights,
+}
+
+/// What policies and roles let a caller do with a package. A read-only repository allows nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct PackageRights {
+    /// Publish and yank versions.
+    pub publish: bool,
+    /// Restore versions, and assign roles.
+    pub manage: bool,
+    /// Delete versions.
+    pub delete: bool,
 }
 
 /// A value with a label.
@@ -66,7 +83,7 @@ pub struct PackageDetail {
 }
 
 /// A version of a package, or a tag of an image.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PackageVersion {
@@ -87,6 +104,15 @@ pub struct PackageVersion {
     pub notes: String,
     /// Whether it is a draft, which only the package's publishers see.
     pub draft: bool,
+    /// Why a cache does not serve it, if a rule blocks it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blocked: Option<String>,
+    /// Until when exceptions keep its advisories from blocking it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub excepted_until: Option<Timestamp>,
+    /// The advisories of a cache that affect it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advisories: Vec<Advisory>,
 }
 
 /// A file of a version, or a manifest that a tag has named.

@@ -44,13 +44,13 @@ class ReleaseDisplay(Case):
         self.store.registry("set", self.zig.name, "--public", "true")
         self.assertNotIn("expires", self.on_site())
 
-    def test_an_install_line_without_a_version_has_a_placeholder(self):
+    def test_a_package_without_a_usable_version_has_no_install_line(self):
         self.zig.release(NAME, "1.0.0", draft=True)
-        self.assertIn("/url/VERSION", self.in_console(self.zig)["install"])
+        self.assertEqual(self.in_console(self.zig)["install"], "")
         pypi = Pypi(self.store)
         pypi.published("tool", "1.0.0")
         self.store.registry("unpublish", pypi.name, "tool", "1.0.0")
-        self.assertEqual(self.in_console(pypi, "tool")["install"], "pip install tool==VERSION")
+        self.assertEqual(self.in_console(pypi, "tool")["install"], "")
 
     def test_the_title_and_the_prerelease_flag_are_shown(self):
         self.zig.release(NAME, "1.0.0", title="First light", prerelease=True)

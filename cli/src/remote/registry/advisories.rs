@@ -139,14 +139,22 @@ fn report_text(name: &str, report: &AdvisoryReport) -> String {
         return details(facts);
     }
     let rows = report.affected.iter().flat_map(|release| {
-        let AffectedRelease { package, version, last_download, blocked, advisories } = release;
+        let AffectedRelease {
+            package,
+            version,
+            last_download,
+            blocked,
+            excepted_until,
+            advisories,
+        } = release;
         advisories.iter().map(move |it| {
             let new = if report.unacknowledged.contains(&it.id) { " (new)" } else { "" };
             [
                 package.clone(),
                 version.clone(),
                 last_download.clone(),
-                yes_or_no(*blocked),
+                excepted_until
+                    .map_or_else(|| yes_or_no(*blocked), |it| format!("from {}", date_time(it))),
                 format!("{}{new}", it.id),
                 it.rating().to_owned(),
                 it.summary.clone(),

@@ -139,7 +139,11 @@ fn shown(package: &Package) -> String {
             (Some(until), _) => format!("  deleted, kept until {}", date_time(until)),
             (None, Some(reason)) => format!("  yanked {reason}"),
             (None, None) if version.draft => "  draft".to_owned(),
-            (None, None) => String::new(),
+            (None, None) => match (&version.blocked, version.excepted_until) {
+                (Some(reason), _) => format!("  blocked: {reason}"),
+                (None, Some(until)) => format!("  under an exception until {}", date_time(until)),
+                (None, None) => String::new(),
+            },
         };
         let (published, by) = (date_time(version.published), &version.by);
         lines.extend([String::new(), format!("{}  {published}  by {by}{state}", version.version)]);

@@ -1,7 +1,7 @@
 //! The Advisories tab of a cache: their state, the affected releases with a preview of blocking, and the settings.
 
 use coffer_mgmt_api::{ChangeAdvisories, GetAdvisories, LOAD_ADVISORIES, Repository};
-use coffer_package_types::{AdvisoryReport, AdvisorySeverity, AffectedRelease};
+use coffer_package_types::{Advisory, AdvisoryReport, AdvisorySeverity, AffectedRelease};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
@@ -28,7 +28,8 @@ pub(super) fn view(name: RepositoryName) -> AnyView {
         .chain(thresholds());
     let choice =
         parts::choose("advisory-preview", text::advisory_preview(), options.collect(), preview);
-    let table = parts::anew(move || report.value.get().map(|it| releases(scope, &it)));
+    let table =
+        parts::anew(move || report.value.get().map(|it| releases(scope, &it, preview.get() > 0)));
     let inside = vec![parts::within("in form", choice), table].into_any();
     let affected = parts::card("long-table", text::advisory_affected(), ().into_any(), inside);
     scope.view(vec![state, file, affected, settings::form(name, &[rules])])
@@ -116,27 +117,33 @@ fn file_card(scope: Scope) -> AnyView {
     parts::card("form-width", text::advisory_from_file(), ().into_any(), form.into_any())
 }
 
-fn releases(scope: Scope, report: &AdvisoryReport) -> AnyView {
+/// The rating, the ID and the summary of an advisory.
+pub(super) fn line(advisory: &Advisory, is_new: bool) -> AnyView {
+    let is_severe = advisory.severity >= Some(AdvisorySeverity::High);
+    let line = vec![
+        parts::badge(if is_severe { Mood::Bad } else { Mood::Plain }, advisory.rating().to_owned()),
+        is_new.then(|| parts::badge(Mood::Warning, text::advisory_new())).into_any(),
+        format::without_bidi(&format!("{} {}", advisory.id, advisory.summary)).into_any(),
+    ];
+    parts::data("row", line.into_any())
+}
+
+fn releases(scope: Scope, report: &AdvisoryReport, is_preview: bool) -> AnyView {
     let row = |release: &AffectedRelease| {
-        let advisories = release.advisories.iter().map(|it| {
-            let mood =
-                if it.severity >= Some(AdvisorySeverity::High) { Mood::Bad } else { Mood::Plain };
-            let is_new = report.unacknowledged.contains(&it.id);
-            let line = vec![
-                parts::badge(mood, it.rating().to_owned()),
-                is_new.then(|| parts::badge(Mood::Warning, text::advisory_new())).into_any(),
-                format::without_bidi(&format!("{} {}", it.id, it.summary)).into_any(),
-            ];
-            parts::data("row", line.into_any())
-        });
-        let blocked =
-            release.blocked.then(|| parts::badge(Mood::Warning, text::advisory_blocked()));
+        let advisories =
+            release.advisories.iter().map(|it| line(it, report.unacknowledged.contains(&it.id)));
+        let state = match (release.blocked, release.excepted_until) {
+            (true, _) if is_preview => Some(text::advisory_would_block()),
+            (true, _) => Some(text::advisory_blocked()),
+            (false, end) => end.map(|it| text::advisory_excepted(browser::local(it))),
+        };
+        let state = state.map(|it| parts::badge(Mood::Warning, it));
         let to = paths::of_package(&scope.repository(), &release.package);
         let name = view! { <a href=to>{format!("{} {}", release.package, release.version)}</a> };
         parts::row(vec![
             parts::cell(
                 "wrap",
-                parts::data("row", vec![name.into_any(), blocked.into_any()].into_any()),
+                parts::data("row", vec![name.into_any(), state.into_any()].into_any()),
             ),
             parts::cell("wrap", advisories.collect::<Vec<_>>().into_any()),
             parts::datum("dim wide", release.last_download.clone()),

@@ -1,7 +1,9 @@
 //! One package: how it is installed, its versions, README, owners and comments.
 
-use coffer_mgmt_api::{CreateAccessKey, GetPackage, PUBLISH_RELEASE};
-use coffer_package_types::{Capabilities, Package, RepositoryKind, is_attachment_tag};
+use coffer_mgmt_api::{CreateAccessKey, GetPackage};
+use coffer_package_types::{
+    Capabilities, Package, PackageRights, RepositoryKind, is_attachment_tag,
+};
 use coffer_types::PackageFormat;
 use leptos::prelude::*;
 
@@ -30,7 +32,10 @@ pub(crate) fn page() -> AnyView {
             let is_image =
                 !is_cached && format.is_some_and(|format| Capabilities::of(format).has_images);
             let is_zig = format == Some(PackageFormat::Zig);
-            follow(Subject { repository: at, name, format, is_image, is_zig, is_cached }, website)
+            let rights = PackageRights::default();
+            let subject =
+                Subject { repository: at, name, format, is_image, is_zig, is_cached, rights };
+            follow(subject, website)
         })
     })
 }
@@ -119,7 +124,7 @@ impl Context {
                 paths::on_website(website, &package.name),
             )
         }));
-        if is_zig && self.page.session.meets(PUBLISH_RELEASE.needs) {
+        if is_zig && package.rights.publish {
             beside.push(parts::link_button(
                 "btn main",
                 text::publish(),
@@ -194,7 +199,11 @@ impl Context {
             parts::link_button("", repository.to_string(), paths::of_repository(&repository, ""));
         let is_image = self.subject.with_value(|subject| subject.is_image);
         let pull = image::pull_command(&package.install).filter(|_| is_image);
-        let mut inside = vec![parts::lines(text::install(), pull.unwrap_or(package.install))];
+        let mut inside = vec![if package.install.is_empty() {
+            parts::within("sub", text::nothing_installable().into_any())
+        } else {
+            parts::lines(text::install(), pull.unwrap_or(package.install))
+        }];
         inside.extend(
             package
                 .snippet
@@ -214,8 +223,8 @@ impl Context {
     }
 
     fn versions_and_readme(self, package: Package) -> AnyView {
-        let Package { name, readme, versions, more, .. } = package;
-        let subject = Subject { name, ..self.subject.get_value() };
+        let Package { name, readme, versions, more, rights, .. } = package;
+        let subject = Subject { name, rights, ..self.subject.get_value() };
         let mut cards = vec![versions::card(&subject, versions, more, self.page, self.scope)];
         if !readme.is_empty() {
             cards.push(parts::card(

@@ -12,11 +12,13 @@ use crate::text;
 const ROLES: [PackageRole; 2] = [PackageRole::Collaborator, PackageRole::Owner];
 
 pub(super) fn card(scope: Scope, package: &Package) -> AnyView {
-    let (name, may_change) = (package.name.clone(), scope.may::<SetPackageRole>());
+    let (name, may_change) = (package.name.clone(), package.rights.manage);
+    let me = scope.page.session.me.with_untracked(|me| me.as_ref()?.user.clone());
     let row = |user: &String, role: String| {
         let request =
             scope.request(&SetPackageRole { name: name.clone(), user: user.clone(), role: None });
-        let remove = may_change.then(|| {
+        let may_leave = package.rights.publish && me.as_ref() == Some(user);
+        let remove = (may_change || may_leave).then(|| {
             scope.confirm_button(text::remove(), user, text::role_remove_effect(), request)
         });
         parts::row(vec![cells::two_lines(user, &role), parts::cell("r", remove.into_any())])

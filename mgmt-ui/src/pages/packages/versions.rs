@@ -4,12 +4,12 @@
 use std::rc::Rc;
 
 use coffer_mgmt_api::{DeletePackage, RestorePackage, YankPackage};
-use coffer_package_types::{PackageFile, PackageVersion};
+use coffer_package_types::{PackageFile, PackageRights, PackageVersion};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
 use super::scope::Scope;
-use super::{image, promotion, release};
+use super::{advisories, image, promotion, release};
 use crate::api::Question;
 use crate::pages::keys;
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
@@ -30,6 +30,7 @@ pub(super) struct Subject {
     pub(super) is_zig: bool,
     /// A cache only lists and deletes versions. Its images are shown like other packages.
     pub(super) is_cached: bool,
+    pub(super) rights: PackageRights,
 }
 
 /// What is open above the page.
@@ -94,10 +95,15 @@ pub(super) fn card(
 fn row(of: &Subject, it: PackageVersion, page: Page, scope: Scope) -> AnyView {
     let acts = buttons(of, &it, page, scope);
     let (mood, state, why) = match (it.kept_until, it.yanked) {
+        _ if let Some(reason) = &it.blocked => {
+            (Mood::Bad, text::advisory_blocked(), format::sentence(&format::without_bidi(reason)))
+        }
+        _ if let Some(end) = it.excepted_until => {
+            (Mood::Warning, text::advisory_excepted(browser::local(end)), String::new())
+        }
         (Some(end), _) => (Mood::Bad, text::deleted(), text::kept_until(browser::local(end))),
         (None, Some(reason)) if of.is_zig => (Mood::Warning, text::deprecated(), reason),
         (None, Some(reason)) => (Mood::Warning, text::yanked(), reason),
-        // A rule may block it all the same.
         (None, None) if of.is_cached => (Mood::Plain, text::cached_version_stored(), String::new()),
         (None, None) if it.draft => (Mood::Plain, text::release_draft(), String::new()),
         (None, None) => {
@@ -109,6 +115,8 @@ fn row(of: &Subject, it: PackageVersion, page: Page, scope: Scope) -> AnyView {
             )
         }
     };
+    let others = it.advisories.iter().filter(|advisory| !why.contains(&advisory.id));
+    let others: Vec<_> = others.map(|advisory| advisories::line(advisory, false)).collect();
     let state = vec![parts::badge(mood, state), parts::data("sub", why.into_any())];
     let published = vec![
         parts::data("sub", browser::local(it.published).into_any()),
@@ -120,14 +128,14 @@ fn row(of: &Subject, it: PackageVersion, page: Page, scope: Scope) -> AnyView {
         } else {
             parts::datum("wrap", it.version)
         },
-        parts::cell("wrap", parts::within("row", state.into_any())),
+        parts::cell("wrap", (parts::within("row", state.into_any()), others).into_any()),
         parts::cell("wide", published.into_any()),
         parts::cell("acts", acts),
     ])
 }
 
 fn buttons(of: &Subject, it: &PackageVersion, page: Page, scope: Scope) -> AnyView {
-    let (version, session) = (&it.version, page.session);
+    let version = &it.version;
     let spoken = |label: &String| text::does_to(label, version);
     let opener = |label, form| page.opener(String::clone(&label), spoken(&label), form);
     let sender = |label, question| page.sender(String::clone(&label), spoken(&label), question);
@@ -136,20 +144,22 @@ fn buttons(of: &Subject, it: &PackageVersion, page: Page, scope: Scope) -> AnyVi
         acts.insert(0, opener(text::release_notes(), Form::Notes(it.clone())));
     }
     if it.kept_until.is_some() {
-        if session.may::<RestorePackage>() {
-            acts.push(sender(text::bring_back(), of.restore(version, None)));
+        if of.rights.manage {
+            // A version can have been deleted several times, with different contents.
+            let digest = it.files.first().filter(|_| !of.is_image).map(|file| file.digest.clone());
+            acts.push(sender(text::bring_back(), of.restore(version, digest)));
         }
         return acts.into_any();
     }
     acts.extend(promotion::button(scope, of, version));
-    if !of.is_image && !of.is_cached && session.may::<YankPackage>() {
+    if !of.is_image && !of.is_cached && of.rights.publish {
         acts.push(match it.yanked {
             None => opener(of.yank_label(), Form::Yank(of.clone(), version.clone())),
             Some(_) if of.is_zig => sender(text::undo_deprecation(), of.yank(version, None)),
             Some(_) => sender(text::undo_yank(), of.yank(version, None)),
         });
     }
-    if session.may::<DeletePackage>() {
+    if of.rights.delete {
         acts.push(opener(text::delete(), Form::Delete(of.clone(), version.clone())));
     }
     acts.into_any()
@@ -210,7 +220,7 @@ pub(super) fn open(form: Form, page: Page, scope: Scope, secret: keys::Secret) -
 }
 
 fn files(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
-    let restores = of.is_image && page.session.may::<RestorePackage>();
+    let restores = of.is_image && of.rights.manage;
     let now = it.files.first().filter(|_| it.kept_until.is_none()).map(|file| &file.digest);
     let (begins, ends) = if of.is_image { ("wrap", "r") } else { ("was", "r wide") };
     let row = |file: &PackageFile| {

@@ -52,6 +52,12 @@ pub(crate) fn is_like(pattern: &str, text: &str) -> bool {
         .is_some()
 }
 
+/// Whether these settings block what an advisory affects, apart from exceptions.
+fn is_severe(sources: &Sources, advisory: &Advisory) -> bool {
+    sources.block_severity.is_some_and(|it| advisory.severity >= Some(it))
+        || (sources.block_malware && advisory.malware)
+}
+
 impl Rules {
     fn matches(&self, pattern: &str, package: &str, version: &str) -> bool {
         let (name, wanted) = split_pattern(pattern);
@@ -90,18 +96,42 @@ impl Rules {
         package: &str,
         version: &str,
     ) -> bool {
-        let is_severe = sources.block_severity.is_some_and(|it| advisory.severity >= Some(it));
-        if !(is_severe || (sources.block_malware && advisory.malware)) {
+        if !is_severe(sources, advisory) {
             return false;
         }
+        let Some(until) = self.exception_end(sources, advisory, package, version) else {
+            return true;
+        };
+        self.expire_at(until);
+        false
+    }
+
+    fn exception_end(
+        &self,
+        sources: &Sources,
+        advisory: &Advisory,
+        package: &str,
+        version: &str,
+    ) -> Option<Timestamp> {
         let all = sources.advisory_exceptions.iter().filter_map(|it| Exception::parse(it));
         let applying = all.filter(|it| {
             it.until > self.now
                 && (it.names(advisory) || self.excepts(it.subject, package, version))
         });
-        let Some(until) = applying.map(|it| it.until).max() else { return true };
-        self.expire_at(until);
-        false
+        applying.map(|it| it.until).max()
+    }
+
+    /// When these advisories begin to block a release, if only exceptions keep them from it.
+    pub(crate) fn excepted_until(
+        &self,
+        sources: &Sources,
+        advisories: &[Advisory],
+        package: &str,
+        version: &str,
+    ) -> Option<Timestamp> {
+        let severe = advisories.iter().filter(|it| is_severe(sources, it));
+        // `None` is the least, so one advisory without an exception decides.
+        severe.map(|it| self.exception_end(sources, it, package, version)).min().flatten()
     }
 
     /// The most severe advisory that blocks a release.
@@ -145,7 +175,8 @@ impl Rules {
         allow.is_empty() || self.is_listed(allow, package, version)
     }
 
-    fn objection(
+    /// Why a rule rejects a release. Unlike [`Self::check`], this records nothing.
+    pub(crate) fn objection(
         &mut self,
         package: &str,
         version: &str,

@@ -6,7 +6,8 @@ use coffer_package_types::{Package, PackageDetail, PackageVersion};
 
 use super::description::{Description, PackageQuery};
 use super::page::{self, Release, ReleaseFile};
-use crate::cache::{LISTS, contents, is_release};
+use crate::advisories::Table;
+use crate::cache::{Cache, INDEX, LISTS, contents, is_release};
 use crate::facts::Detail;
 use crate::failure::Failure;
 use crate::record::no_package;
@@ -27,14 +28,37 @@ async fn versions(reader: &Reader, package: &str) -> Result<(Vec<PackageVersion>
             version: version.version.clone(),
             published: first.file.published,
             by: first.origin.clone(),
-            yanked: None,
-            kept_until: None,
             files: files.into_iter().map(|it| it.file).collect(),
-            notes: String::new(),
-            draft: false,
+            ..PackageVersion::default()
         });
     }
     Ok((shown, all.len().saturating_sub(SHOWN_MAX)))
+}
+
+/// Adds what the rules and the advisories of the cache say about each version.
+async fn judge(
+    caller: &RepositoryCaller,
+    Description { reader, package, .. }: &Description<'_>,
+    versions: &mut [PackageVersion],
+) -> Result<(), Failure> {
+    if package == INDEX {
+        return Ok(());
+    }
+    let table = Table::of(&caller.shared, reader).await?.unwrap_or_default();
+    let known = table.advisories(package);
+    let cache = Cache::without_client(&caller.shared, &caller.repository)?;
+    let cache = cache.with_advisories("").await?;
+    let mut rules = cache.rules();
+    for shown in versions {
+        let version = &shown.version;
+        let published = is_release(version).then_some(shown.published);
+        shown.blocked = rules.objection(package, version, published);
+        shown.advisories =
+            known.iter().filter(|it| rules.is_in(&it.range, version)).cloned().collect();
+        shown.excepted_until =
+            rules.excepted_until(cache.sources(), &shown.advisories, package, version);
+    }
+    Ok(())
 }
 
 pub(crate) async fn describe(
@@ -42,7 +66,8 @@ pub(crate) async fn describe(
     query: PackageQuery<'_>,
 ) -> Result<Package, Failure> {
     let description = Description::load(caller, query).await?;
-    let (versions, omitted) = versions(&description.reader, &description.package).await?;
+    let (mut versions, omitted) = versions(&description.reader, &description.package).await?;
+    judge(caller, &description, &mut versions).await?;
     let origin =
         versions.first().map(|it| PackageDetail { label: ORIGIN.to_owned(), value: it.by.clone() });
     Ok(Package { details: Vec::from_iter(origin), ..description.finish(versions, omitted).await? })

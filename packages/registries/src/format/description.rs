@@ -1,12 +1,14 @@
 //! Describes a package for the management API.
 
-use coffer_package_types::{Package, PackageFile, PackageOwners, PackageVersion};
+use coffer_package_types::{Package, PackageDetail, PackageFile, PackageOwners, PackageVersion};
 use coffer_types::{RepositoryName, Timestamp};
 
 use super::release_details;
-use crate::conventions::Place;
+use crate::cache::is_release;
+use crate::conventions::{Conventions, Place};
 use crate::failure::Failure;
-use crate::package::{may_publish, policy};
+use crate::order::rank;
+use crate::package::{may_publish, policy, rights};
 use crate::readme::{self, Readme, Readmes};
 use crate::record::{Record, Summary, Version, no_package};
 use crate::store::{Reader, RepositoryCaller};
@@ -64,23 +66,25 @@ impl<'a> Description<'a> {
             // It may have drafts, which this caller must not learn about.
             record = Record::default();
         }
+        let format = caller.format();
+        let installable = installable(format, &summary.latest, &versions);
         let more = omitted + keep_newest(&mut versions);
         let PackageOwners { owners, collaborators } = record.roles();
         let name = if record.name.is_empty() { package.clone() } else { record.name.clone() };
         let repository = crate::group::advertised(&caller.shared, &caller.repository);
         let place = Place { repository: &repository, origin: query.origin };
-        let format = caller.format();
-        let placeholder = format.profile().version_placeholder;
-        let latest = if summary.latest.is_empty() { placeholder } else { &summary.latest };
-        let (install, readme) = match record.version(latest) {
-            Some(version) => (
-                format.install_version(&place, &name, version),
-                Readmes::open(caller, &package, &record)?.of(version).await?,
-            ),
-            None => (format.install(&place, &name, latest), Readme::default()),
+        let recorded = installable.as_deref().and_then(|it| record.version(it));
+        let install = match recorded {
+            Some(version) => Some(format.install_version(&place, &name, version)),
+            None => installable.map(|it| format.install(&place, &name, &it)),
+        };
+        let snippet = recorded.and_then(|it| format.snippet(&place, &record, it));
+        let readme = match record.version(&summary.latest) {
+            Some(version) => Readmes::open(caller, &package, &record)?.of(version).await?,
+            None => Readme::default(),
         };
         let mut shown = Package {
-            install,
+            install: install.unwrap_or_default(),
             name,
             description: summary.description,
             readme: readme::html(&readme.text),
@@ -90,11 +94,31 @@ impl<'a> Description<'a> {
             more,
             policy: policy::publish(query.repository, &package),
             details: Vec::new(),
-            snippet: None,
+            snippet: snippet
+                .map(|it| PackageDetail { label: it.label.to_owned(), value: it.value }),
+            rights: rights(caller, &package, &record),
         };
-        release_details::add(&mut shown, &record, format, &place, &reader).await?;
+        release_details::add(&mut shown, &record, format, &reader).await?;
         Ok(shown)
     }
+}
+
+/// The latest version, or the highest other one if that is yanked or blocked.
+fn installable(
+    format: &dyn Conventions,
+    latest: &str,
+    versions: &[PackageVersion],
+) -> Option<String> {
+    if latest.is_empty() {
+        return None;
+    }
+    let live = || versions.iter().filter(|it| it.kept_until.is_none() && is_release(&it.version));
+    let is_usable = |it: &PackageVersion| it.yanked.is_none() && it.blocked.is_none() && !it.draft;
+    if live().any(|it| it.version == latest && is_usable(it)) {
+        return Some(latest.to_owned());
+    }
+    let usable = live().filter(|it| is_usable(it)).map(|it| &it.version);
+    usable.max_by_key(|it| (!format.is_prerelease(it), rank(it))).cloned()
 }
 
 /// The live and the deleted versions. Only the package's publishers see drafts.
@@ -126,9 +150,9 @@ fn shown(version: &Version, kept_until: Option<Timestamp>, draft: bool) -> Packa
         by: version.by.clone(),
         yanked: version.yanked.clone(),
         kept_until,
-        notes: String::new(),
         draft,
         files: files.collect(),
+        ..PackageVersion::default()
     }
 }
 

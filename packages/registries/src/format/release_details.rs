@@ -3,7 +3,7 @@
 use coffer_package_types::{Package, PackageDetail};
 
 use crate::community::Keyring;
-use crate::conventions::{Conventions, Place};
+use crate::conventions::Conventions;
 use crate::facts::Detail;
 use crate::failure::{Failure, if_readable};
 use crate::readme;
@@ -13,12 +13,11 @@ use crate::store::Reader;
 /// Notes can be long, so only this many versions get them.
 const NOTES_MAX: usize = 20;
 
-/// Fills in the notes of the newest versions, and the details and snippet of the latest.
+/// Fills in the notes of the newest versions, and the details of the latest.
 pub(super) async fn add(
     package: &mut Package,
     record: &Record,
     format: &dyn Conventions,
-    place: &Place<'_>,
     reader: &Reader,
 ) -> Result<(), Failure> {
     for shown in package.versions.iter_mut().filter(|it| it.kept_until.is_none()).take(NOTES_MAX) {
@@ -39,6 +38,5 @@ pub(super) async fn add(
     }
     let view = |Detail { label, value }| PackageDetail { label: label.to_owned(), value };
     package.details = details.into_iter().map(view).collect();
-    package.snippet = format.snippet(place, record, latest).map(view);
     Ok(())
 }

@@ -118,7 +118,6 @@ impl Conventions for Huggingface {
         &Profile {
             contents: "Models and data sets",
             largest_file: 50 << 30,
-            version_placeholder: MAIN,
             has_dependencies: false,
             has_encoded_slashes: true,
             has_shared_files: true,

@@ -106,7 +106,6 @@ impl Conventions for Oci {
             contents: "Container images",
             largest_file: 100 << 30,
             may_replace: true,
-            version_placeholder: TAG_PLACEHOLDER,
             has_dependencies: false,
             ..Profile::DEFAULT
         }

@@ -235,14 +235,12 @@ impl Image<'_> {
             published: it.time,
         });
         Ok(Some(PackageVersion {
-            notes: String::new(),
-            draft: false,
             version: tag.to_owned(),
             published: last.time,
             by: last.by.clone(),
-            yanked: None,
             kept_until,
             files: files.collect(),
+            ..PackageVersion::default()
         }))
     }
 }

@@ -24,5 +24,7 @@ pub(crate) use self::document::{COMMENTS, Document, STARS, name_unreadable};
 pub(crate) use self::edit::{Edit, is_current};
 pub(crate) use self::private_versions::{PrivateVersions, keep_private};
 pub(crate) use self::publish::{NewFile, Publication, Published, exists};
-pub(crate) use self::roles::{is_administrator, is_among, may_publish, member_id, set_role};
+pub(crate) use self::roles::{
+    is_administrator, is_among, may_publish, member_id, rights, set_role,
+};
 pub(crate) use self::texts::DESCRIPTION_MAX;

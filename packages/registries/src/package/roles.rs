@@ -1,7 +1,7 @@
 //! Owners and collaborators. A role never grants what the caller's policies do not allow.
 
 use coffer_access::action;
-use coffer_package_types::{PackageOwners, PackageRole};
+use coffer_package_types::{PackageOwners, PackageRights, PackageRole};
 use coffer_types::UserId;
 
 use super::Edit;
@@ -44,6 +44,17 @@ pub(super) fn role_of(caller: &RepositoryCaller, record: &Record) -> Option<Pack
 /// Whether both policies and roles let the caller publish to a package.
 pub(crate) fn may_publish(caller: &RepositoryCaller, package: &str, record: &Record) -> bool {
     caller.may(action::PublishPackage, Some(package)) && role_of(caller, record).is_some()
+}
+
+/// What is worth offering to the caller.
+pub(crate) fn rights(caller: &RepositoryCaller, package: &str, record: &Record) -> PackageRights {
+    if caller.shared.access.is_standby() || caller.shared.is_replica(&caller.repository) {
+        return PackageRights::default();
+    }
+    let publish = may_publish(caller, package, record);
+    let is_owner = role_of(caller, record) == Some(PackageRole::Owner);
+    let delete = is_owner && caller.may(action::DeletePackage, Some(package));
+    PackageRights { publish, manage: publish && is_owner, delete }
 }
 
 /// The error for a caller without the role to do `action`, a verb.

@@ -96,11 +96,14 @@ impl Edit<'_> {
         let at = at.ok_or_else(|| self.not_deleted(version))?;
         for file in &self.record.deleted[at].version.files {
             if self.writer().has(&file.path).await? {
+                let which = match digest {
+                    Some(_) => "this one".to_owned(),
+                    None => format!("with --digest {}", file.digest()),
+                };
                 let message = format!(
-                    "{} was published again since: delete and forget that first, then restore with \
-                     --digest {}",
-                    file.name(),
-                    file.digest()
+                    "{} was published again since: delete and forget that first, then restore \
+                     {which}",
+                    file.name()
                 );
                 return Err(Failure::new(Kind::Conflict, message));
             }

@@ -1,6 +1,6 @@
 //! A declarative package in the shapes that the management API and the site have for every format.
 
-use coffer_package_types::{Package, PackageFile, PackageVersion};
+use coffer_package_types::{Package, PackageFile, PackageRights, PackageVersion};
 use coffer_types::Timestamp;
 
 use super::{ArtifactInfo, DeclarativeRepository, PackageContents};
@@ -8,8 +8,8 @@ use crate::conventions::{KEY, Place, SECRET};
 use crate::failure::Failure;
 use crate::format::PackageQuery;
 use crate::format::page::{self, Release, ReleaseFile};
-use crate::package::policy;
-use crate::record::no_package;
+use crate::package::{policy, rights};
+use crate::record::{Record, no_package};
 use crate::store::RepositoryCaller;
 
 pub(super) async fn describe(
@@ -20,14 +20,17 @@ pub(super) async fn describe(
     if contents.artifacts.is_empty() && !query.may_be_new {
         return Err(no_package(query.name));
     }
-    Ok(declarative_package(
-        &Place { repository: &caller.repository, origin: query.origin },
-        contents,
-    ))
+    let place = Place { repository: &caller.repository, origin: query.origin };
+    let rights = rights(caller, &contents.name, &Record::default());
+    Ok(declarative_package(&place, contents, rights))
 }
 
 /// Shows each variant as a file of its version. The highest version comes first.
-fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package {
+fn declarative_package(
+    place: &Place<'_>,
+    contents: PackageContents,
+    rights: PackageRights,
+) -> Package {
     let PackageContents { name, description, latest, artifacts, more, .. } = contents;
     let latest = artifacts.iter().find(|artifact| artifact.version == latest);
     let install = latest
@@ -50,11 +53,8 @@ fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package 
             version: variants[0].version.clone(),
             published: files[0].published,
             by: variants[0].by.clone(),
-            yanked: None,
-            kept_until: None,
-            notes: String::new(),
-            draft: false,
             files,
+            ..PackageVersion::default()
         }
     });
     Package {
@@ -70,6 +70,7 @@ fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package 
         more: usize::from(more),
         details: Vec::new(),
         snippet: None,
+        rights,
     }
 }
 

@@ -43,6 +43,7 @@ pub(super) async fn releases(
                 blocked: advisories
                     .iter()
                     .any(|it| rules.is_blocked_by(sources, it, package, version)),
+                excepted_until: rules.excepted_until(sources, &advisories, package, version),
                 advisories,
             });
         }
