@@ -18,6 +18,7 @@ use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
+use super::advisories::exception_warnings;
 use super::list_edits::resolve_edits;
 use super::source_settings::{self, check_private, require_upstreams};
 use super::{Caller, old_paths, pattern_warnings};
@@ -280,10 +281,12 @@ impl Registries {
                 put_marker(&asker.write_urgently(AdministerRepository, None)?, None).await?;
             }
             let warning = self.upstream_warning(&asker.repository, &terms).await?;
+            let unmatched = exception_warnings(&self.shared, &asker.repository, &terms.sources);
+            let unmatched = unmatched.await?;
             let repository =
                 self.shared.repositories.change_repository(change, terms, secrets).await?;
             let mut saved = self.saved(repository, &typed);
-            saved.warnings.extend(warning);
+            saved.warnings.extend(warning.into_iter().chain(unmatched));
             // Closing a repository must not fail, even if its bucket stays open.
             saved.warnings.extend(asker.exposure(&saved.repository.terms));
             Ok(saved)

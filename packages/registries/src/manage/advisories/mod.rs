@@ -1,6 +1,7 @@
 //! Reports and changes the advisories of a cache, and keeps them current.
 
 mod affected;
+mod exceptions;
 mod loading;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use futures::StreamExt;
 use futures::future::{BoxFuture, Either, select};
 use futures::stream::FuturesUnordered;
 
+pub(super) use self::exceptions::exception_warnings;
 use super::Caller;
 use crate::advisories::{STATE, State, TABLE, Table};
 use crate::failure::{Failure, Kind};
