@@ -201,6 +201,13 @@ pub struct ListPackages {
     pub repository: Option<RepositoryName>,
 }
 
+/// Lists the packages that have only deleted versions, which can still be restored. The latest
+/// deletion comes first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ListDeletedPackages {}
+
 /// The first packages that were found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

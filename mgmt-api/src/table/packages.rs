@@ -11,10 +11,10 @@ use crate::{
     ChangeRepository, CleanUpRepository, CopiedPackage, CopyPackage, CreateRepository,
     DeleteCategory, DeletePackage, DeleteRepository, FeaturePackage, ForgetPackage, GetDiscovery,
     GetImage, GetPackage, GetPackageDownloads, GetPackageRelations, GetRepositoryContents,
-    GetRepositorySources, GetRepositoryUsage, ListPackages, ListRepositories, Needs, Packages,
-    PurgeRepository, PutCategory, ReindexRepository, ReleasePackageName, Repositories, Repository,
-    RepositoryContents, ReserveRepositoryName, RestorePackage, SearchPackages,
-    SetRepositoryReplica, TestUpstreams, VerifyRepository, YankPackage,
+    GetRepositorySources, GetRepositoryUsage, ListDeletedPackages, ListPackages, ListRepositories,
+    Needs, Packages, PurgeRepository, PutCategory, ReindexRepository, ReleasePackageName,
+    Repositories, Repository, RepositoryContents, ReserveRepositoryName, RestorePackage,
+    SearchPackages, SetRepositoryReplica, TestUpstreams, VerifyRepository, YankPackage,
 };
 
 endpoints! {
@@ -52,6 +52,8 @@ endpoints! {
         Needs::Action("coffer:AdministerRepository"), "Refresh, acknowledge or delete the advisories of a cache";
     ListPackages: Get "/api/v1/packages", () => 200 Packages,
         Needs::Sender, "Find packages by a substring of their name";
+    ListDeletedPackages: Get "/api/v1/repositories/{repository}/deleted", RepositoryName => 200 Packages,
+        Needs::Action("coffer:ReadPackage"), "List the deleted packages that can be restored";
     SearchPackages: Get "/api/v1/packages/search", () => 200 SearchResults,
         Needs::Sender, "Search the packages that the caller can read";
     GetDiscovery: Get "/api/v1/repositories/{repository}/discovery", RepositoryName => 200 Discovery,

@@ -2,8 +2,8 @@
 //! its name, so the registries authorize each call themselves.
 
 use coffer_mgmt_api::{
-    CopiedPackage, CopyPackage, DeletePackage, ForgetPackage, GetImage, GetPackage, ListPackages,
-    Packages, RestorePackage, YankPackage,
+    CopiedPackage, CopyPackage, DeletePackage, ForgetPackage, GetImage, GetPackage,
+    ListDeletedPackages, ListPackages, Packages, RestorePackage, YankPackage,
 };
 use coffer_package_registries::{PackageQuery, Suites, VersionRef, end_of_dry_run};
 
@@ -16,6 +16,13 @@ impl Handled for ListPackages {
         let Self { text, repository } = &asked.what;
         let (packages, more) =
             api.registries.search(&asked.caller(), text, repository.as_ref()).await?;
+        Ok(Reply::new(Packages { packages, more }))
+    }
+}
+
+impl Handled for ListDeletedPackages {
+    async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let (packages, more) = api.registries.deleted_packages(&asked.caller(), &asked.at).await?;
         Ok(Reply::new(Packages { packages, more }))
     }
 }

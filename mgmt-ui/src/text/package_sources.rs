@@ -51,6 +51,8 @@ texts! {
     advisory_blocked = "Blocked";
     advisory_would_block = "Would be blocked";
     advisory_excepted(time) = "Under an exception until {time}";
+    recently_deleted = "Recently deleted";
+    recently_deleted_more = "Earlier deletions are not shown.";
     nothing_installable = "There is no release to install.";
     advisory_last_download = "Last download";
     advisory_no_releases = "No advisory affects a release in this cache.";

@@ -7,6 +7,7 @@ mod cleanup;
 mod comments;
 mod curation;
 mod declarative;
+mod deleted;
 mod download_chart;
 mod group;
 mod image;

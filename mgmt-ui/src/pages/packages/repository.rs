@@ -8,8 +8,8 @@ use leptos::prelude::*;
 use super::repositories::{self, Form};
 use super::section::{Link, Section};
 use super::{
-    advisories, cache, cleanup, curation, declarative, group, paths, search, settings, statistics,
-    zig,
+    advisories, cache, cleanup, curation, declarative, deleted, group, paths, search, settings,
+    statistics, zig,
 };
 use crate::address::Address;
 use crate::pages::{keys, not_found};
@@ -18,7 +18,8 @@ use crate::session::Session;
 use crate::text;
 
 const PACKAGES: Section = Section::new("", Link::Readers(text::packages), |name| {
-    search::card(Some(name), Box::new(|| parts::nothing(text::no_packages())))
+    let found = search::card(Some(name.clone()), Box::new(|| parts::nothing(text::no_packages())));
+    vec![found, deleted::card(name)].into_any()
 });
 
 const CLEANUP: Section =

@@ -1,5 +1,6 @@
 //! Finding and showing packages, and changing their versions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_access::action::{AdministerRepository, DeletePackage, PublishPackage};
@@ -10,15 +11,17 @@ use futures::future::BoxFuture;
 use super::Caller;
 use crate::cache::{Item, contents};
 use crate::conventions::add_session_token;
-use crate::failure::{Failure, quoted};
+use crate::failure::{Failure, Kind, quoted};
 use crate::format::{PackageQuery, cached_package};
 use crate::package::reservation::Forget;
 use crate::record::{Summary, no_version};
 use crate::registries::{Registries, format_of};
-use crate::store::{RepositoryCaller, Writer};
+use crate::store::{Due, RepositoryCaller, Writer};
 
 /// The most packages of a search.
 const FOUND_MAX: usize = 200;
+/// The most notes of expiry that are read to find deleted packages.
+const NOTES_MAX: usize = 10_000;
 
 /// One version of a package.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +64,39 @@ impl Registries {
                 ));
                 if total > room {
                     return Ok((found, true));
+                }
+                coffer_http_common::yield_now().await;
+            }
+            Ok((found, false))
+        })
+    }
+
+    /// The packages that have only restorable versions, and whether there may be more.
+    pub fn deleted_packages<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+    ) -> BoxFuture<'a, Result<(Vec<PackageLine>, bool), Failure>> {
+        Box::pin(async move {
+            let caller = self.asker(caller, repository)?;
+            let reader = caller.read(None)?;
+            let mut notes = reader.first(Due::PREFIX, usize::MAX).await?;
+            notes.reverse();
+            let (mut seen, mut found) = (BTreeSet::new(), Vec::new());
+            for (number, note) in notes.into_iter().enumerate() {
+                if number == NOTES_MAX || found.len() == FOUND_MAX {
+                    return Ok((found, true));
+                }
+                let due = reader.json::<Due>(&[Due::PREFIX, &note].concat()).await?;
+                let Some((Due::Version { package, .. } | Due::Tag { image: package, .. }, _)) = due
+                else {
+                    continue;
+                };
+                if seen.insert(package.clone())
+                    && caller.can_read(&package)
+                    && reader.summary(&package).await?.is_none_or(|it| it.latest.is_empty())
+                {
+                    found.extend(if_deleted(&caller, &package).await?);
                 }
                 coffer_http_common::yield_now().await;
             }
@@ -187,6 +223,26 @@ impl Registries {
         let package = asker.format().package(name)?;
         Ok((asker.write(PublishPackage, Some(&package))?, package))
     }
+}
+
+/// The line for a package, if the caller sees only deleted versions of it.
+async fn if_deleted(caller: &RepositoryCaller, name: &str) -> Result<Option<PackageLine>, Failure> {
+    let repository = &caller.repository.name;
+    // Only the install command needs an origin, and a deleted package has none.
+    let query = PackageQuery { repository, name, origin: "", may_be_new: false };
+    let Package { name, description, versions, .. } =
+        match format_of(caller.repository.format).describe(caller, query).await {
+            Err(failure) if failure.kind == Kind::NotFound => return Ok(None),
+            described => described?,
+        };
+    let is_deleted = versions.iter().all(|it| it.kept_until.is_some());
+    let latest = versions.into_iter().next().filter(|_| is_deleted).map(|it| it.version);
+    Ok(latest.map(|latest| PackageLine {
+        repository: repository.clone(),
+        name,
+        latest,
+        description,
+    }))
 }
 
 /// Deletes a version from a cache.
