@@ -86,6 +86,18 @@ pub struct AuditEntry {
     pub properties: Vec<Property>,
 }
 
+impl AuditEntry {
+    /// What happened to a package, as in `yanked 1.2.0`. One action covers several operations.
+    pub fn package_change(&self) -> Option<String> {
+        if !["coffer:PublishPackage", "coffer:DeletePackage"].contains(&self.action.as_str()) {
+            return None;
+        }
+        let Property { name, after, .. } =
+            self.properties.iter().find(|it| it.name != "package")?;
+        Some(format!("{name} {}", after.as_ref()?))
+    }
+}
+
 /// One property of the target of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -126,11 +126,12 @@ fn row(entry: AuditEntry, opened: Opened) -> AnyView {
         (Some(_), 1) => parts::badge(Mood::Warning, text::refused()),
         (Some(_), count) => parts::badge(Mood::Warning, text::refused_times(format::count(count))),
     };
+    let change = entry.package_change().map(|it| parts::data("sub", format::name(&it).into_any()));
     let spoken = text::details_of(&entry.action, &target);
     let open =
         parts::act(entry.action.clone(), spoken, false, move || opened.set(Some(entry.clone())));
     let below = parts::narrow(format!("{target} · {who}"));
-    let action = view! { <span data-server="">{open}</span>" "{outcome}{below} };
+    let action = view! { <span data-server="">{open}</span>" "{outcome}{change}{below} };
     parts::row(vec![
         parts::datum("dim fold", time),
         parts::datum("wrap wide", who),
