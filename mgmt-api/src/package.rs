@@ -25,6 +25,7 @@ pub struct Repositories {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools)] // independent properties
 pub struct Repository {
     /// Its name.
     pub name: RepositoryName,
@@ -56,6 +57,9 @@ pub struct Repository {
     pub website_url: Option<String>,
     /// Whether bucket replication writes it, so that it is read-only here.
     pub replica: bool,
+    /// Whether the caller may change its settings.
+    #[serde(default)]
+    pub may_administer: bool,
     /// Whether it is hosted, a cache or a group.
     pub kind: RepositoryKind,
     /// Its upstream or its members. Only administrators see more than the members and the upstream's host.

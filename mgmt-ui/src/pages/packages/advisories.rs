@@ -1,13 +1,15 @@
 //! The Advisories tab of a cache: their state, the affected releases with a preview of blocking, and the settings.
 
-use coffer_mgmt_api::{ChangeAdvisories, GetAdvisories, LOAD_ADVISORIES, Repository};
+use coffer_mgmt_api::{
+    ChangeAdvisories, GetAdvisories, GetRepositorySources, LOAD_ADVISORIES, Repository,
+};
 use coffer_package_types::{Advisory, AdvisoryReport, AdvisorySeverity, AffectedRelease};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
 use super::scope::Scope;
 use super::settings::{self, Form};
-use super::{cells, paths, repositories};
+use super::{cache, cells, paths, repositories};
 use crate::parts::{self, Input, Mood, Sending};
 use crate::xhr::Put;
 use crate::{browser, format, live, text};
@@ -32,7 +34,13 @@ pub(super) fn view(name: RepositoryName) -> AnyView {
         parts::anew(move || report.value.get().map(|it| releases(scope, &it, preview.get() > 0)));
     let inside = vec![parts::within("in form", choice), table].into_any();
     let affected = parts::card("long-table", text::advisory_affected(), ().into_any(), inside);
-    scope.view(vec![state, file, affected, settings::form(name, &[rules])])
+    let status =
+        live::follow_on_demand(move || (scope.repository(), GetRepositorySources::default()));
+    let private = parts::anew(move || {
+        let is_allowed = status.value.get()?.allow_private_upstream;
+        (!is_allowed).then(|| parts::within("row", cache::private_button(scope, false)))
+    });
+    scope.view(vec![state, file, affected, settings::form(name, &[rules]), private])
 }
 
 fn thresholds() -> [String; 4] {
@@ -76,7 +84,7 @@ fn state(scope: Scope, report: &AdvisoryReport, has_feed: bool) -> AnyView {
     } else if report.loaded.is_some() {
         let request = scope.request(&ChangeAdvisories { clear: true, ..none() });
         buttons.push(scope.confirm_button(
-            text::advisory_clear(),
+            parts::flag("--clear", text::advisory_clear()),
             "",
             text::advisory_clear_effect(),
             request,
@@ -172,7 +180,8 @@ fn releases(scope: Scope, report: &AdvisoryReport, is_preview: bool) -> AnyView 
 fn rules(form: &mut Form, repository: &Repository) -> AnyView {
     let saved = &repository.sources;
     let input =
-        Input::optional("advisory-feed", text::advisory_feed()).help(text::advisory_feed_help());
+        Input::optional("advisory-feed", parts::flag("--advisory-feed", text::advisory_feed()))
+            .help(text::advisory_feed_help());
     form.text(input, &saved.advisory_feed, |it| &mut it.sources.advisory_feed);
     let input = Input::new("advisory-interval", text::advisory_interval())
         .help(text::advisory_interval_help());

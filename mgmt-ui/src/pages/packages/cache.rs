@@ -49,25 +49,9 @@ fn health(scope: Scope, status: &SourcesStatus, is_offline: bool, test: Test) ->
         (None, Some(_)) => parts::badge(Mood::Good, text::serving()),
         (None, None) => parts::badge(Mood::Plain, text::upstream_unchecked()),
     };
-    let facts = [
-        status.last_response.map(|time| (text::upstream_last_response(), browser::local(time))),
-        status.problem.clone().map(|problem| (text::upstream_problem(), problem)),
-    ];
-    let toggle = scope.request(&ChangeRepository {
-        allow_private_upstream: Some(!status.allow_private_upstream),
-        ..Default::default()
-    });
-    let mut buttons = vec![if status.allow_private_upstream {
-        scope.confirm_button(
-            text::upstream_block_private(),
-            "",
-            text::upstream_block_effect(),
-            toggle,
-        )
-    } else {
-        let effect = text::upstream_private_effect();
-        scope.confirm_button(text::upstream_allow_private(), "", effect, toggle)
-    }];
+    let success =
+        status.last_response.map(|time| (text::upstream_last_response(), browser::local(time)));
+    let mut buttons = vec![private_button(scope, status.allow_private_upstream)];
     buttons.extend((!is_offline).then(|| test.button(scope.repository())));
     if status.has_secret {
         let mut change = ChangeRepository::default();
@@ -75,14 +59,35 @@ fn health(scope: Scope, status: &SourcesStatus, is_offline: bool, test: Test) ->
         let (label, effect) = (text::upstream_remove_secret(), text::secret_delete_why());
         buttons.push(scope.confirm_button(label, "", effect, scope.request(&change)));
     }
-    let facts = parts::facts(facts.into_iter().flatten().collect());
+    // After the buttons, whose labels replace the flags in it.
+    let problem = status
+        .problem
+        .as_deref()
+        .map(|it| parts::within("", (text::upstream_problem(), ": ", parts::words(it)).into_any()));
     let inside = vec![
-        facts,
+        parts::facts(Vec::from_iter(success)),
+        problem.into_any(),
         parts::warnings(&status.warnings),
         parts::within("row", buttons.into_any()),
         test.view(),
     ];
     parts::card("", text::upstream(), badge, parts::within("in form", inside.into_any()))
+}
+
+/// Allows or blocks private addresses, for the upstream and for the advisory feed.
+pub(super) fn private_button(scope: Scope, is_allowed: bool) -> AnyView {
+    let (label, effect) = if is_allowed {
+        (text::upstream_block_private(), text::upstream_block_effect())
+    } else {
+        (allow_private_label(), text::upstream_private_effect())
+    };
+    let change =
+        ChangeRepository { allow_private_upstream: Some(!is_allowed), ..Default::default() };
+    scope.confirm_button(label, "", effect, scope.request(&change))
+}
+
+pub(super) fn allow_private_label() -> String {
+    parts::flag("--allow-private-upstream", text::upstream_allow_private())
 }
 
 fn events(title: String, all: Vec<CacheEvent>) -> AnyView {
@@ -121,14 +126,14 @@ fn connection(form: &mut Form, repository: &Repository) -> AnyView {
     let input = Input::optional("ca", text::upstream_ca());
     form.lines(input, &saved.upstream_ca, |it| &mut it.sources.upstream_ca);
     if capabilities.has_signed_indexes {
-        let input = Input::optional("keys", text::upstream_keys());
+        let input = Input::optional("keys", parts::flag("--upstream-keys", text::upstream_keys()));
         form.lines(input, &saved.upstream_keys, |it| &mut it.sources.upstream_keys);
-        form.switch(text::upstream_trust_unsigned(), saved.trust_unsigned, |it| {
-            &mut it.sources.trust_unsigned
-        });
+        let label = parts::flag("--trust-unsigned", text::upstream_trust_unsigned());
+        form.switch(label, saved.trust_unsigned, |it| &mut it.sources.trust_unsigned);
     }
     if capabilities.has_http_caching {
-        form.switch(text::cache_http(), saved.http_caching, |it| &mut it.sources.http_caching);
+        let label = parts::flag("--http-caching", text::cache_http());
+        form.switch(label, saved.http_caching, |it| &mut it.sources.http_caching);
         let input = Input::optional("immutable", text::cache_immutable())
             .help(text::cache_immutable_help());
         form.list(input, &saved.immutable, |it| &mut it.sources.immutable);
@@ -147,7 +152,8 @@ fn rules(form: &mut Form, repository: &Repository) -> AnyView {
     form.seconds(input, saved.min_age_seconds, |it| &mut it.sources.min_age_seconds);
     let input = patterns("exempt", text::release_exempt());
     form.list(input, &saved.min_age_exempt, |it| &mut it.sources.min_age_exempt);
-    form.list(patterns("allow", text::release_allow()), &saved.allow, |it| &mut it.sources.allow);
+    let input = patterns("allow", parts::flag("--allow", text::release_allow()));
+    form.list(input, &saved.allow, |it| &mut it.sources.allow);
     form.list(patterns("block", text::release_block()), &saved.block, |it| &mut it.sources.block);
     form.card(text::release_rules(), String::new())
 }

@@ -15,11 +15,13 @@ use crate::{api, format, text};
 pub(super) fn view(name: RepositoryName) -> AnyView {
     let (scope, group) = (Scope::new(name.clone()), repositories::current(name.clone()));
     let mut cards = vec![parts::anew(move || group.get().map(|it| members(&it.sources.members)))];
-    if scope.may::<GetRepositorySources>() {
+    let may_administer = Memo::new(move |_| group.get().is_some_and(|it| it.may_administer));
+    let administration = move || {
         // Other members or claims outdate its result.
         let lookup = parts::anew(move || group.get().map(|_| untrack(|| lookup(scope))));
-        cards.extend([lookup, settings::form(name, &[membership])]);
-    }
+        vec![lookup, settings::form(name.clone(), &[membership])]
+    };
+    cards.push(parts::anew(move || may_administer.get().then(|| untrack(&administration))));
     cards.into_any()
 }
 
@@ -65,10 +67,11 @@ fn lookup(scope: Scope) -> AnyView {
 fn membership(form: &mut Form, group: &Repository) -> AnyView {
     let names: Vec<_> = group.sources.members.iter().map(RepositoryName::as_str).collect();
     form.field(members_input(), names.join(", "), |it| &mut it.sources.members, parse_members);
-    let input = Input::optional("claims", text::group_claims()).help(text::group_claims_help());
+    let input = Input::optional("claims", parts::flag("--add-claims", text::group_claims()))
+        .help(text::group_claims_help());
     form.list(input, &group.sources.claims, |it| &mut it.sources.claims);
     let saved = &group.sources;
-    let input = Input::optional("assignments", text::group_assignments())
+    let input = Input::optional("assignments", parts::flag("--assign", text::group_assignments()))
         .help(text::group_assignments_help());
     form.list(input, &saved.assignments, |it| &mut it.sources.assignments);
     form.switch(text::group_merge_hosted(), saved.merge_hosted, |it| &mut it.sources.merge_hosted);

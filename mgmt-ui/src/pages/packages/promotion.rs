@@ -41,7 +41,8 @@ fn dialog(scope: Scope, format: PackageFormat, name: String, version: String) ->
     }));
     let suites = Capabilities::of(format).has_suites.then(|| {
         let to = Input::optional("suite", text::promote_suite()).help(text::promote_suite_help());
-        let from = Input::optional("from-suite", text::promote_from_suite());
+        let from =
+            Input::optional("from-suite", parts::flag("--from-suite", text::promote_from_suite()));
         [prompt.field(to, ""), prompt.field(from.help(text::promote_from_suite_help()), "")]
     });
     let request = move || {

@@ -11,7 +11,7 @@ use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
 use super::upstream_test::Test;
-use super::{group, paths};
+use super::{cache, group, paths};
 use crate::api::{self, Failed};
 use crate::pages::{buckets, keys};
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
@@ -216,7 +216,7 @@ impl SourceFields {
             RepositoryKind::Cache => {
                 let input = Input::new("upstream", text::upstream_url());
                 let url = parts::field(self.upstream, input.help(text::upstream_url_help()));
-                let private = parts::checkbox(text::upstream_allow_private(), self.allow_private);
+                let private = parts::checkbox(cache::allow_private_label(), self.allow_private);
                 vec![url, private].into_any()
             }
             RepositoryKind::Group => parts::field(self.members, group::members_input()),
@@ -258,7 +258,10 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
     let schema_field = move || {
         schema.set_value(None);
         is_declarative().then(|| {
-            let input = Input::new("repository-schema", text::schema_file_optional());
+            let input = Input::new(
+                "repository-schema",
+                parts::flag("--schema", text::schema_file_optional()),
+            );
             let input = Input { help: text::schema_file_help(), optional: true, ..input };
             parts::file_field(input, Box::new(move |file| schema.set_value(file)))
         })
@@ -270,7 +273,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         parts::choose("repository-format", text::format(), format_labels().into(), format),
         source.view(),
         parts::anew(schema_field),
-        parts::checkbox(text::everybody_reads(), public),
+        parts::checkbox(parts::flag("--public true", text::everybody_reads()), public),
     ];
     let send = move || {
         let (Some(named), Some(terms)) = (name.read(RepositoryName::parse), source.terms()) else {

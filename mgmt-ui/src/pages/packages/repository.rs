@@ -1,6 +1,6 @@
 //! One repository: its packages, and the tabs of its kind and format.
 
-use coffer_mgmt_api::{ChangeRepository, PublishArtifact, Repository};
+use coffer_mgmt_api::{PublishArtifact, Repository};
 use coffer_package_types::{AdvisoryProfile, Capabilities, RepositoryKind};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
@@ -14,7 +14,6 @@ use super::{
 use crate::address::Address;
 use crate::pages::{keys, not_found};
 use crate::parts::{self, Tab};
-use crate::session::Session;
 use crate::text;
 
 const PACKAGES: Section = Section::new("", Link::Readers(text::packages), |name| {
@@ -53,7 +52,7 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn view(repository: Repository) -> AnyView {
-    let Repository { name, format, kind, url, .. } = repository.clone();
+    let Repository { name, format, kind, url, replica, may_administer, .. } = repository.clone();
     let (page, secret) = (parts::Page::new(), keys::Secret::new());
     let mut buttons = vec![client_buttons(repository, page)];
     let sections = match kind {
@@ -62,7 +61,7 @@ fn view(repository: Repository) -> AnyView {
         RepositoryKind::Group => GROUP.to_vec(),
     };
     let has_form = sections.iter().any(|section| section.key == paths::PUBLISH_TAB);
-    if has_form && page.session.meets(PublishArtifact::LINE.needs) {
+    if has_form && !replica && page.session.meets(PublishArtifact::LINE.needs) {
         buttons.push(parts::link_button(
             "btn main",
             text::publish(),
@@ -74,7 +73,7 @@ fn view(repository: Repository) -> AnyView {
             "",
             parts::head(name.to_string(), url, parts::within("row", buttons.into_any())),
         ),
-        tabs(name, sections),
+        tabs(name, sections, may_administer),
         parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]
     .into_any()
@@ -117,8 +116,8 @@ fn client_buttons(initial: Repository, page: parts::Page<Form>) -> AnyView {
 }
 
 /// The row of tabs, and the content of the one that the URL names.
-fn tabs(name: RepositoryName, sections: Vec<Section>) -> AnyView {
-    let (address, session) = (Address::get(), Session::get());
+fn tabs(name: RepositoryName, sections: Vec<Section>, may_administer: bool) -> AnyView {
+    let address = Address::get();
     let key = Memo::new(move |_| address.value("tab").unwrap_or_default());
     let current = move |sections: &[Section]| {
         let key = key.get();
@@ -133,7 +132,7 @@ fn tabs(name: RepositoryName, sections: Vec<Section>) -> AnyView {
         let tab = |section: &Section| {
             let label = match section.link {
                 Link::Readers(label) => label(),
-                Link::Administrators(label) if session.may::<ChangeRepository>() => label(),
+                Link::Administrators(label) if may_administer => label(),
                 _ => return None,
             };
             let to = paths::of_repository(&repository, section.key);

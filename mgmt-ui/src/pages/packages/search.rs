@@ -52,7 +52,10 @@ pub(super) fn card(
 
 fn request(address: Address) -> SearchPackages {
     SearchPackages {
-        query: address.value("find").unwrap_or_default(),
+        // A combining accent would split a word.
+        query: js_sys::JsString::from(address.value("find").unwrap_or_default())
+            .normalize("NFC")
+            .into(),
         repository: None,
         mine: address.value("show").as_deref() == Some("mine"),
         sort: address.value("sort").and_then(|name| SearchSort::parse(&name)),

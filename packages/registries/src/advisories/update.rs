@@ -58,7 +58,7 @@ impl Update {
         } else if is_supplement && others.len() > DROPS_ALLOWED {
             return Err(format!(
                 "it lacks {} of the loaded advisories, and does not withdraw them; to use it \
-                 anyway, first run `coffer registry advisories` with --clear",
+                 anyway, first remove the loaded ones with --clear",
                 others.len()
             ));
         }

@@ -439,12 +439,12 @@ pub(super) fn check_private(
     if !given.unwrap_or(was_allowed) {
         feed.iter().try_for_each(|it| it.check_literal(Reach::Public)).map_err(|blocked| {
             Failure::invalid(format!(
-                "the advisory feed is not allowed: {blocked}; allow private addresses (--allow-private-upstream)"
+                "the advisory feed is not allowed: {blocked}; to allow it, use --allow-private-upstream"
             ))
         })?;
         return upstream.check_literal(Reach::Public).map_err(|blocked| {
             Failure::invalid(format!(
-                "the upstream is not allowed: {blocked}; allow private addresses (--allow-private-upstream)"
+                "the upstream is not allowed: {blocked}; to allow it, use --allow-private-upstream"
             ))
         });
     }

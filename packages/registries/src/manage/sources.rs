@@ -22,13 +22,17 @@ use crate::store::{FORMER, RepositoryCaller, SUMMARIES};
 const NAMES_MAX: usize = 1_000;
 
 impl Registries {
+    /// Whether the caller may change the settings of this repository.
+    pub fn may_administer(&self, caller: &Caller, repository: &Arc<Repository>) -> bool {
+        RepositoryCaller::new(&self.shared, Arc::clone(repository), caller.sender())
+            .may(AdministerRepository, None)
+    }
+
     /// The sources of a repository. The path of an upstream can contain a token, so only
     /// administrators see it.
     pub fn sources(&self, caller: &Caller, repository: &Arc<Repository>) -> Sources {
         let sources = &repository.terms.sources;
-        if RepositoryCaller::new(&self.shared, Arc::clone(repository), caller.sender())
-            .may(AdministerRepository, None)
-        {
+        if self.may_administer(caller, repository) {
             return sources.clone();
         }
         let upstream = Target::base(&sources.upstream).map(|it| it.origin()).unwrap_or_default();

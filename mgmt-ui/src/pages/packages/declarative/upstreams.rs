@@ -128,7 +128,8 @@ fn private_addresses(at: &RepositoryName, is_allowed: bool, page: Page) -> AnyVi
             page.sender(text::private_block(), text::private_block(), allow_private(at, false));
         (text::private_allowed(), block)
     } else {
-        let allow = page.opener(text::private_allow(), text::private_allow(), Form::AllowPrivate);
+        let label = parts::flag("--allow-private-upstream", text::private_allow());
+        let allow = page.opener(label, text::private_allow(), Form::AllowPrivate);
         (text::private_blocked(), allow)
     };
     parts::card("", text::private_addresses(), button, parts::nothing(state))

@@ -170,7 +170,11 @@ fn general(form: &mut Form, repository: &Repository) -> AnyView {
     form.text(input, &settings.title, |change| &mut change.settings.title);
     let input = Input::optional("description", text::description());
     form.text(input, &settings.description, |change| &mut change.settings.description);
-    form.switch(text::everybody_reads(), repository.public, |change| &mut change.public);
+    form.switch(
+        parts::flag("--public true", text::everybody_reads()),
+        repository.public,
+        |change| &mut change.public,
+    );
     if repository.kind != RepositoryKind::Group {
         form.switch(text::serve_website(), settings.website, |change| &mut change.settings.website);
         form.switch(text::count_usage(), settings.statistics, |change| {

@@ -114,7 +114,7 @@ pub(super) async fn load_file(writer: &Writer, body: &mut Inbound) -> Result<(),
     writer.objects.require_primary()?;
     if !writer.repository().terms.sources.advisory_feed.is_empty() {
         let message =
-            "the feed would replace these advisories: remove it first with --advisory-feed \"\"";
+            "the feed would replace these advisories: first set --advisory-feed to an empty value";
         return Err(Failure::new(Kind::Conflict, message));
     }
     let length = body.length();
@@ -201,7 +201,7 @@ fn reject_older(new: &LoadedAdvisories, old: &LoadedAdvisories) -> Result<(), Fa
     let Some(known) = old.newest.filter(|_| new.newest < old.newest) else { return Ok(()) };
     let message = format!(
         "these advisories are older than the loaded ones: their newest is from {}, not {}; to use \
-         them anyway, first run `coffer registry advisories` with --clear",
+         them anyway, first remove the loaded ones with --clear",
         new.newest.map_or_else(|| "an unknown date".to_owned(), |it| iso(it, false)),
         iso(known, false)
     );
