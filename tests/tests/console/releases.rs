@@ -1,0 +1,6 @@
+//! The state of releases in the console, and its package forms under concurrent changes.
+
+#[test]
+fn releases_and_conflicts() {
+    super::plays("releases", 3);
+}
