@@ -12,6 +12,7 @@ mod continuity;
 mod people;
 mod pictures;
 mod proxy;
+mod releases;
 mod shares;
 mod stage;
 mod transfers;

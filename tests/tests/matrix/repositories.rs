@@ -42,6 +42,7 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
         }
         "GetRepositoryUsage"
         | "GetDiscovery"
+        | "ListDeletedPackages"
         | "GetRepositoryContents"
         | "TestUpstreams"
         | "GetRepositorySources" => {

@@ -6,12 +6,13 @@ use serde_json::json;
 use super::callers::Caller;
 use super::{POLICY, Results, make, table, valid_request};
 
-const EXEMPT: [&str; 12] = [
+const EXEMPT: [&str; 13] = [
     // These decide for each item, and leave out or report those that are denied.
     "CountObjects",
     "DeleteObjects",
     "GetAliasHistory",
     "GetDiscovery",
+    "ListDeletedPackages",
     "ListAliasProposals",
     "ListAliases",
     // Another permission in the repository is enough.
