@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use crate::api::Failed;
 use crate::{browser, text, way};
 
-const SIGNED_IN: &str = "signed-in";
+pub(crate) const SIGNED_IN: &str = "signed-in";
 /// What a tab tells the others when its user signs out.
 pub(crate) const SIGNED_OUT: &str = "signed-out";
 

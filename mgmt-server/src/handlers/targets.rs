@@ -124,7 +124,7 @@ fn add_status(
         let has_tier = its_tiers().next().is_some();
         // A tier raises its own alert, so its outages are not in the log of targets.
         if let Some(outage) = its_tiers().find_map(|it| it.unavailable.clone()) {
-            own.state = HealthOfTarget::FAILING.to_owned();
+            HealthOfTarget::FAILING.clone_into(&mut own.state);
             own.error = Some(outage);
         }
         // The error can quote the target's response.

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::shares::qr_code;
 use crate::api::{self, Question};
 use crate::parts::{self, Field, Input, Sending, Sheet};
-use crate::session::Session;
+use crate::session::{SIGNED_IN, Session};
 use crate::{browser, text};
 
 /// The field for a one-time code.
@@ -84,7 +84,7 @@ impl Form {
     fn switch(self, request: Question, has_totp: bool) {
         self.sending.send(api::text_of(request), self.fields(), move |_| {
             self.is_open.set(false);
-            browser::tell_other_tabs();
+            browser::tell_other_tabs(SIGNED_IN);
             if let Some(me) = self.session.me.get_untracked() {
                 self.session.enter(Me { has_totp, ..me });
             }

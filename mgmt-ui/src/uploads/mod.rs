@@ -82,7 +82,7 @@ impl Uploads {
             }
         });
         session.on_leave(move || {
-            uploads.batches.get_untracked().iter().for_each(Batch::stop);
+            uploads.batches.get_untracked().iter().for_each(Batch::cancel);
             uploads.clear();
         });
         uploads
