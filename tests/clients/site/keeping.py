@@ -11,7 +11,7 @@ CUSTOMER = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
 KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
 HELD = {"ObjectLockLegalHoldStatus": "ON"}
 TAGS = [{"Key": "state", "Value": "paid"}]
-TEAM = Key("team", "the-secret-of-the-team")
+TEAM = Key("team-key", "the-secret-of-the-team")
 CHANGES = "versions", "deletions", "attributes", "settings"
 
 

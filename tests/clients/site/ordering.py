@@ -37,7 +37,7 @@ class Ordering(Pair):
         a.coffer("key", "enable", self.keys["enabled"].access)
         a.coffer("policy", "detach", "guard", "--user", "guarded")
         self.keys["created"] = a.node.user("created", "readonly")
-        shared = a.coffer("share", "create", f"{BUCKET}/secret.txt", "--json", warnings=True)
+        shared = a.coffer("share", "create", f"{BUCKET}/docs/file", "--json", warnings=True)
         self.link = json.JSONDecoder().raw_decode(shared)[0]["share"]["id"]
         a.coffer("key", "delete", self.leaked.access, "--yes")
         wait("the revocation arrives", lambda: is_revoked(self.b, self.leaked))

@@ -63,7 +63,7 @@ class Splits(Pair):
         self.b.coffer("site", "status", "--wait", "--timeout", "1s", code=1)
         printed = self.b.coffer("site", "verify", "--json", code=1)
         different = json.JSONDecoder().raw_decode(printed)[0]["settings"]
-        self.assertIn("plain", [it["name"] for it in different])
+        self.assertIn("plain", [it["name"] for it in different], printed)
         migration.set_versioning(self.new, "plain")
         self.new.put_object_lock_configuration(
             Bucket="plain", ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"}

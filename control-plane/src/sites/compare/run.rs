@@ -136,11 +136,13 @@ impl Sites {
 
 impl<'a> Run<'a> {
     async fn all(self) -> Result<Findings> {
-        let (mut settings, mut buckets) = self.both.compare_settings(self.primary).await?;
+        let (mut settings, mut buckets) =
+            self.both.compare_settings(self.primary, self.extras.is_some()).await?;
         let found = settings.len();
         if self.extras.is_some() && found > 0 {
             self.both.ask::<bool>(Side::There, Step::ApplyAgain).await?;
-            (settings, buckets) = self.both.compare_settings(self.primary).await?;
+            (settings, buckets) =
+                self.both.compare_settings(self.primary, self.extras.is_some()).await?;
             // A bucket that arrives later would never be compared.
             let error = self.both.sites.observed().error.clone();
             if let Some(error) = error.filter(|_| !settings.is_empty()) {

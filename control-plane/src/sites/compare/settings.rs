@@ -112,10 +112,12 @@ impl Sides {
 }
 
 impl Both<'_> {
-    /// The settings that differ, and the buckets whose versions are to be compared.
+    /// The settings that differ, and the buckets whose versions are to be compared. If this comparison
+    /// `repairs`, the settings that wait for its end do not count.
     pub(super) async fn compare_settings(
         self,
         primary: Option<Side>,
+        repairs: bool,
     ) -> Result<(Vec<SettingDifference>, Vec<Bucket>)> {
         let world = &self.sites.changes.world;
         let began = world.clock.monotonic();
@@ -131,7 +133,7 @@ impl Both<'_> {
             world.runtime.sleep(pause).await;
             pause = POLL_MAX.min(pause * 2);
             sides = self.read_sides(primary).await?;
-            let held = self.sites.waiting_for_comparison()?;
+            let held = if repairs { self.sites.waiting_for_comparison() } else { BTreeSet::new() };
             open.retain(|name, _| sides.differs(name) && !name.is_in(&held));
         }
         // What has changed at the standby does arrive there, and only changes again too soon.
@@ -162,11 +164,10 @@ impl Both<'_> {
 
 impl Sites {
     /// The sections that the standby may apply in full only after the pending comparison.
-    fn waiting_for_comparison(&self) -> Result<BTreeSet<String>> {
-        if self.history()?.comparison.is_none() {
-            return Ok(BTreeSet::new());
-        }
-        Ok(self.observed().awaited.sections.clone())
+    fn waiting_for_comparison(&self) -> BTreeSet<String> {
+        let observed = self.observed();
+        // A section that the standby rejects would not arrive afterwards either.
+        if observed.error.is_some() { BTreeSet::new() } else { observed.awaited.sections.clone() }
     }
 
     pub(super) fn settings_after(
