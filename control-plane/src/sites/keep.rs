@@ -85,7 +85,8 @@ fn name_beside(site: &Site, other_store: &str, epoch: u64) -> BucketName {
 
 /// The name of an account's key bucket. It does not reveal that of the kept bucket.
 pub(super) fn key_bucket_name(kept: &BucketName, owner: AccountId) -> BucketName {
-    let name = key_bucket_text(kept, &owner.to_string()[..16]);
+    // The configured IDs of accounts may differ only at their ends.
+    let name = key_bucket_text(kept, &format!("{:.16}", digest_of(owner.to_string().as_bytes())));
     BucketName::parse(&name).expect("letters, digits and hyphens, and short")
 }
 
