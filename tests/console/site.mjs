@@ -177,6 +177,7 @@ walk("the tabs list notes newest first, dependencies, dependents and comments", 
   await look(page, "versions");
   await page.getByRole("link", { name: "1.0.0" }).click();
   await page.getByText("This version is deprecated. It leaks sockets.").waitFor();
+  assert.equal(await page.getByRole("region", { name: "Install" }).count(), 0);
   await openTab(page, "Dependencies");
   await items(page, "Dependencies").getByRole("link", { name: "acme/zquic" }).waitFor();
   await look(page, "dependencies");

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use coffer_package_types::{Package, PackageDetail, PackageVersion};
 
-use super::description::{Description, PackageQuery};
+use super::description::{Description, PackageQuery, installable};
 use super::page::{self, Release, ReleaseFile};
 use crate::advisories::Table;
 use crate::cache::{Cache, INDEX, LISTS, contents, is_release};
@@ -38,7 +38,8 @@ async fn versions(reader: &Reader, package: &str) -> Result<(Vec<PackageVersion>
 /// Adds what the rules and the advisories of the cache say about each version.
 async fn judge(
     caller: &RepositoryCaller,
-    Description { reader, package, .. }: &Description<'_>,
+    reader: &Reader,
+    package: &str,
     versions: &mut [PackageVersion],
 ) -> Result<(), Failure> {
     if package == INDEX {
@@ -67,7 +68,7 @@ pub(crate) async fn describe(
 ) -> Result<Package, Failure> {
     let description = Description::load(caller, query).await?;
     let (mut versions, omitted) = versions(&description.reader, &description.package).await?;
-    judge(caller, &description, &mut versions).await?;
+    judge(caller, &description.reader, &description.package, &mut versions).await?;
     let origin =
         versions.first().map(|it| PackageDetail { label: ORIGIN.to_owned(), value: it.by.clone() });
     Ok(Package { details: Vec::from_iter(origin), ..description.finish(versions, omitted).await? })
@@ -79,7 +80,9 @@ pub(crate) async fn load_page(
 ) -> Result<page::Package, Failure> {
     let reader = caller.read(Some(&key))?;
     let summary = reader.summary(&key).await?.ok_or_else(|| no_package(&key))?;
-    let (versions, omitted) = versions(&reader, &key).await?;
+    let (mut versions, omitted) = versions(&reader, &key).await?;
+    judge(caller, &reader, &key, &mut versions).await?;
+    let latest = installable(caller.format(), &summary.latest, &versions).unwrap_or(summary.latest);
     let release = |version: PackageVersion| {
         let files = version.files.into_iter().map(|it| ReleaseFile {
             name: it.path.rsplit('/').next().unwrap_or_default().to_owned(),
@@ -90,6 +93,7 @@ pub(crate) async fn load_page(
         Release {
             version: version.version,
             published: Some(version.published),
+            blocked: version.blocked,
             details: vec![Detail { label: ORIGIN, value: version.by }],
             files: files.collect(),
             ..Release::default()
@@ -99,7 +103,7 @@ pub(crate) async fn load_page(
     Ok(page::Package {
         key,
         name: summary.name,
-        latest: summary.latest,
+        latest,
         releases,
         is_truncated: omitted > 0,
         ..page::Package::default()

@@ -104,7 +104,7 @@ impl<'a> Description<'a> {
 }
 
 /// The latest version, or the highest other one if that is yanked or blocked.
-fn installable(
+pub(super) fn installable(
     format: &dyn Conventions,
     latest: &str,
     versions: &[PackageVersion],

@@ -38,6 +38,8 @@ pub(crate) struct Release {
     pub(crate) publisher: String,
     /// Why it is deprecated or yanked. The reason may be empty.
     pub(crate) deprecation: Option<String>,
+    /// Why a cache does not serve it.
+    pub(crate) blocked: Option<String>,
     pub(crate) notes: String,
     pub(crate) dependencies: Vec<Dependency>,
     pub(crate) details: Vec<Detail>,
@@ -109,6 +111,7 @@ fn visible(caller: &RepositoryCaller, version: &Version) -> Option<Release> {
         published: Some(version.published),
         publisher: version.by.clone(),
         deprecation: version.yanked.clone(),
+        blocked: None,
         notes: facts.notes,
         dependencies: facts.dependencies,
         details: facts.details,

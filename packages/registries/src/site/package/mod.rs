@@ -77,7 +77,7 @@ pub(super) async fn page(
     });
     let content = html! {
         (heading)
-        .wrap.content.package { .stack { (deprecation_notice(&view)) (selected) } (sidebar) }
+        .wrap.content.package { .stack { (status_notice(&view)) (selected) } (sidebar) }
     };
     let title = match tab {
         Tab::Overview => format!("{} {}", package.name, release.version),
@@ -129,10 +129,12 @@ fn heading(view: &View<'_>, count_of: impl Fn(Tab) -> usize) -> Html {
     }
 }
 
-fn deprecation_notice(view: &View<'_>) -> Html {
+fn status_notice(view: &View<'_>) -> Html {
     let label = hits::deprecation_label(view.format()).to_lowercase();
     html! {
-        @if let Some(reason) = &view.release.deprecation {
+        @if let Some(reason) = &view.release.blocked {
+            p.notice role="note" { b { "This version is blocked:" } " " (reason) }
+        } @else if let Some(reason) = &view.release.deprecation {
             p.notice role="note" { b { "This version is " (label) "." } " " (reason) }
         }
     }

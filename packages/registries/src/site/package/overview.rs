@@ -12,7 +12,7 @@ pub(super) async fn render(view: &View<'_>) -> Result<Html, Failure> {
     let release = view.release;
     let readme = readme(view).await?;
     Ok(html! {
-        (installation(view))
+        @if release.deprecation.is_none() && release.blocked.is_none() { (installation(view)) }
         (readme)
         @if !release.notes.is_empty() {
             section.card.padded.tight {

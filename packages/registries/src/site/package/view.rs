@@ -87,7 +87,9 @@ impl View<'_> {
 
     pub(super) fn status_badge(&self, release: &Release) -> Html {
         html! {
-            @if release.deprecation.is_some() {
+            @if release.blocked.is_some() {
+                span.badge.warn { "Blocked" }
+            } @else if release.deprecation.is_some() {
                 span.badge.warn { (deprecation_label(self.format())) }
             } @else if release.version == self.package.latest && !release.version.is_empty() {
                 span.badge.ok { "Latest" }
