@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use icu_normalizer::ComposingNormalizerBorrowed;
+
 /// Words that say nothing about a package.
 const STOP_WORDS: [&str; 24] = [
     "a", "an", "and", "are", "as", "at", "be", "by", "can", "for", "from", "in", "is", "it", "of",
@@ -11,20 +13,29 @@ const STOP_WORDS: [&str; 24] = [
 /// The lower-case words of a text. Chinese and Japanese have no spaces, so each of their
 /// characters counts as a word.
 pub(crate) fn words(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
-    let mut rest = text;
+    let (text, mut position) = (composed(text), 0);
     std::iter::from_fn(move || {
-        rest = rest.trim_start_matches(|c: char| !c.is_alphanumeric());
+        let start = position + text[position..].find(char::is_alphanumeric)?;
+        let rest = &text[start..];
         let first = rest.chars().next()?;
-        let end = if is_unspaced(first) {
+        let length = if is_unspaced(first) {
             first.len_utf8()
         } else {
             rest.find(|c: char| !c.is_alphanumeric() || is_unspaced(c)).unwrap_or(rest.len())
         };
-        let (word, tail) = rest.split_at(end);
-        rest = tail;
+        position = start + length;
+        let word = &rest[..length];
         let is_lower = word.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
-        Some(if is_lower { word.into() } else { word.to_lowercase().into() })
+        Some(match text {
+            Cow::Borrowed(original) if is_lower => Cow::Borrowed(&original[start..position]),
+            _ => Cow::Owned(word.to_lowercase()),
+        })
     })
+}
+
+/// NFC rather than NFD, in which an accent is no letter and would split its word.
+fn composed(text: &str) -> Cow<'_, str> {
+    ComposingNormalizerBorrowed::new_nfc().normalize(text)
 }
 
 fn is_unspaced(c: char) -> bool {
@@ -48,11 +59,12 @@ pub(crate) fn stem(word: &str) -> &str {
 
 /// A package name in the form in which names are compared and sorted.
 pub fn fold_name(name: &str) -> String {
-    name.trim_start_matches('@').to_lowercase().replace(['_', '.', ' ', '\n'], "-")
+    composed(name.trim_start_matches('@')).to_lowercase().replace(['_', '.', ' ', '\n'], "-")
 }
 
 /// The form in which filter values are compared: lower case, with `-` for spaces.
 pub fn slug(label: &str) -> String {
+    let label = composed(label);
     let parts = label.split(|c: char| c.is_whitespace() || c.is_control());
     parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("-").to_lowercase()
 }
@@ -65,6 +77,13 @@ mod tests {
     fn splits_at_punctuation_and_ideographs() {
         let found: Vec<_> = words("\u{feff}HTTP/2 Über_x\r\njson解析").collect();
         assert_eq!(found, ["http", "2", "über", "x", "json", "解", "析"]);
+    }
+
+    #[test]
+    fn composition_makes_no_difference() {
+        let text = "U\u{308}ber cafe\u{301}s now";
+        assert_eq!(words(text).collect::<Vec<_>>(), ["über", "cafés", "now"]);
+        assert_eq!([fold_name(text), slug(text)], ["über-cafés-now"; 2]);
     }
 
     #[test]

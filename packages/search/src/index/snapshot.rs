@@ -8,7 +8,7 @@ use crate::dictionary::{Dictionary, hash};
 /// Raise the number with any change to the stored types, or to the terms that a document gets. It is
 /// hashed because terms are, and another compiler version may have another hash function.
 fn layout() -> u64 {
-    hash(b"search index 2")
+    hash(b"search index 3")
 }
 
 impl Index {
