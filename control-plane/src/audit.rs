@@ -10,6 +10,7 @@ use coffer_access::record::{self, SETTINGS};
 use coffer_access::{
     Access, Actor, Authorized, DocumentStore, Entry, IamOf, Properties, action, documents, give_way,
 };
+use coffer_http_common::folded;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::audit::{AuditCursor, Retention};
 use coffer_storage_engine::documents::DocumentError;
@@ -26,14 +27,14 @@ const SEARCHED_BYTES: usize = 16 << 20;
 /// The name of the document that has the settings of the last start.
 const LAST_START: &str = "last-start";
 
-/// Which entries to list. Texts match any part of their field, without case.
+/// Which entries to list. Texts match any part of their field, ignoring case and Unicode composition.
 #[derive(Clone, Debug, Default)]
 pub struct AuditFilter {
     /// Only this topic.
     pub topic: Option<AuditTopic>,
     /// A user, an access key or a session.
     pub who: String,
-    /// The action.
+    /// The action, or what it did to a package, as in `yanked 1.2.0`.
     pub action: String,
     /// The target.
     pub target: String,
@@ -190,7 +191,8 @@ impl AuditFilter {
         self.has(entry.topic)
             && self.since.is_none_or(|since| since <= time)
             && self.until.is_none_or(|until| time < until)
-            && is_in(&self.action, Some(&entry.action))
+            && (is_in(&self.action, Some(&entry.action))
+                || is_in(&self.action, package_change(entry).as_ref()))
             && (is_in(&self.target, Some(&entry.target)) || is_in(&self.target, replaced))
             && is_in(&self.address, address.as_ref())
             && (is_in(who, user.as_ref())
@@ -199,8 +201,20 @@ impl AuditFilter {
     }
 }
 
+/// One action covers several operations on a package. The first property names the operation.
+fn package_change(entry: &Entry) -> Option<String> {
+    let first = entry.after.iter().find(|(name, _)| name != "package");
+    let (operation, version) = first.filter(|_| entry.topic == AuditTopic::Packages)?;
+    Some(format!("{operation} {version}"))
+}
+
 fn is_in(part: &str, field: Option<&impl ToString>) -> bool {
+    let part = part.trim();
     let has_it = |field: String| {
+        // A page can search 100,000 entries, and nearly all are ASCII.
+        if !(part.is_ascii() && field.is_ascii()) {
+            return folded(&field).contains(&folded(part));
+        }
         let mut pieces = field.as_bytes().windows(part.len());
         pieces.any(|piece| piece.eq_ignore_ascii_case(part.as_bytes()))
     };

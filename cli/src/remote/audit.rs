@@ -95,6 +95,9 @@ fn as_text(entry: &AuditEntry) -> String {
     // Anonymous clients choose object keys, and must not control the terminal with them.
     let resource = entry.target.escape_debug().to_string();
     let mut line = columns([&time, who, address, &entry.action, &resource]);
+    if let Some(change) = entry.package_change() {
+        write!(line, "  {}", change.escape_debug()).expect("a string takes every text");
+    }
     if entry.count > 1 {
         write!(line, "  {} times", entry.count).expect("a string takes every text");
     }
