@@ -60,6 +60,9 @@ pub struct Repository {
     /// Whether the caller may change its settings.
     #[serde(default)]
     pub may_administer: bool,
+    /// Whether the caller may publish at least one package here.
+    #[serde(default)]
+    pub may_publish: bool,
     /// Whether it is hosted, a cache or a group.
     pub kind: RepositoryKind,
     /// Its upstream or its members. Only administrators see more than the members and the upstream's host.

@@ -173,7 +173,7 @@ walk("a tag that was moved names the earlier image again", async (open) => {
   await go(page, "/packages/images/team/app");
   const row = page.getByRole("region", { name: "Tags" }).getByRole("row", { name: /^stable/ });
   await row.getByText(bad.slice(0, 19)).waitFor();
-  assert.deepEqual(await row.getByRole("button").allInnerTexts(), ["History", "Copy", "Delete"]);
+  assert.deepEqual(await row.getByRole("button").allInnerTexts(), ["History", "Delete"]);
   await press(row, "History: stable");
   const history = page.getByRole("dialog", { name: "History: stable" });
   await history.getByText(good).waitFor();

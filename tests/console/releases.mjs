@@ -81,6 +81,10 @@ walk("a package shows what is blocked and what is under an exception", async (op
   await row.getByText("Blocked", { exact: true }).waitFor();
   await row.getByText(/MAL-2027-1.*Steals tokens/).waitFor();
   await region(page, "Install").getByText("pad@1.0.0").waitFor();
+  await call(page, "PUT", `${API}/public`, { public: true });
+  const site = await (await fetch(`${process.env.ENDPOINT}/r/public/-/web/packages/pad?version=2.0.0`)).text();
+  assert.match(site, /This version is blocked/);
+  assert.doesNotMatch(site, /install command/);
 
   await go(page, "/packages/public?tab=advisories");
   await fill(page, "Exceptions", "MAL-2027-1=30d, MAL-2027-2=30d");
@@ -112,7 +116,7 @@ walk("a clean-up deletes what it has shown, and a deleted package is restored", 
   await page.getByText("There is no release to install.").waitFor();
   await press(page, "Restore: 2.0");
   await region(page, "Install").waitFor();
-  await go(page, "/audit?topic=packages");
+  await go(page, "/audit?action=Restored");
   await page.getByRole("row", { name: "restored 2.0" }).waitFor();
 
   // This user may publish, but only to another package.
@@ -126,5 +130,12 @@ walk("a clean-up deletes what it has shown, and a deleted package is restored", 
   await call(page, "POST", "/api/v1/users", { ...user, policies: ["builds"] });
   const builder = await openAs(open, user, "/packages/tools/old");
   const row = region(builder, "Versions").getByRole("row", { name: /^2\.0/ });
-  await becomes(() => row.getByRole("button").allInnerTexts(), ["Files", "Copy"]);
+  await becomes(() => row.getByRole("button").allInnerTexts(), ["Files"]);
+
+  // The right to publish in one repository offers nothing in another.
+  await call(page, "POST", API, { name: "firmware", format: "declarative" });
+  await call(page, "POST", `${API}/firmware/samples`, {});
+  await go(builder, "/packages/firmware/devices/thermostat");
+  const artifact = region(builder, "Versions").getByRole("row", { name: /^1\.0\.0/ });
+  await becomes(() => artifact.getByRole("button").allInnerTexts(), ["Details"]);
 });

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 pub use coffer_package_types::ArtifactTag;
+use coffer_package_types::PackageRights;
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +38,9 @@ pub struct Artifacts {
     pub more_tags: bool,
     /// The policy that narrows an access key to reading and publishing this package.
     pub policy: String,
+    /// What the caller may do with it here.
+    #[serde(default)]
+    pub rights: PackageRights,
 }
 
 /// One variant of one version.

@@ -10,6 +10,7 @@ use coffer_package_registries::end_of_dry_run;
 
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for SetPackageRole {
@@ -40,7 +41,8 @@ impl Handled for ListAliases {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let Self { package, after } = &asked.what;
         let community = api.registries.community(&asked.caller(), &asked.at)?;
-        Ok(Reply::new(community.aliases(package.as_deref(), after.as_deref()).await?))
+        let page = community.aliases(package.as_deref(), after.as_deref()).await?;
+        Ok(Reply::with_revision(revision::digest(&page), page))
     }
 }
 

@@ -168,6 +168,7 @@ fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Reposito
         website_url: Registries::website_url(repository, &api.place.s3),
         replica: api.registries.is_replica(repository),
         may_administer: api.registries.may_administer(caller, repository),
+        may_publish: api.registries.may_publish(caller, repository),
         kind: repository.kind(),
         sources: api.registries.sources(caller, repository),
         cleanup: terms.cleanup,

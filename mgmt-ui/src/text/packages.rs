@@ -216,7 +216,6 @@ texts! {
     promote_why = "The copy has the same files, signatures and publish date. The version also stays \
         here.";
     promote_target = "Target repository";
-    promote_no_target = "There is no other hosted repository of this format.";
     promote_suite = "Target suite";
     promote_suite_help = "By default, each file keeps its suite.";
     promote_from_suite = "Source suite";

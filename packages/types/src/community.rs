@@ -46,6 +46,9 @@ pub struct Alias {
     pub created: Timestamp,
     /// By whom.
     pub by: String,
+    /// Whether the caller may move or delete it. Only lists say so.
+    #[serde(default, rename = "mayChange", skip_serializing_if = "std::ops::Not::not")]
+    pub may_change: bool,
 }
 
 /// A page of aliases.

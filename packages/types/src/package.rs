@@ -58,6 +58,9 @@ pub struct Package {
     /// What the caller may do with it here.
     #[serde(default)]
     pub rights: PackageRights,
+    /// The hosted repositories to which policies let the caller copy its versions.
+    #[serde(default, rename = "copyTargets", skip_serializing_if = "Vec::is_empty")]
+    pub copy_targets: Vec<RepositoryName>,
 }
 
 /// What policies and roles let a caller do with a package. A read-only repository allows nothing.

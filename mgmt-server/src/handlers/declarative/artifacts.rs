@@ -16,7 +16,7 @@ use crate::route::{ApiRequest, Handled, Reply};
 impl Handled for GetArtifacts {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let repository = asked.declarative(api)?;
-        let PackageContents { name, description, latest, artifacts, more, tags, more_tags } =
+        let PackageContents { name, description, latest, artifacts, more, tags, more_tags, rights } =
             repository.contents(&asked.what.name).await?;
         if artifacts.is_empty() && tags.is_empty() {
             let detail = format!("there is no package {name} in this repository");
@@ -32,6 +32,7 @@ impl Handled for GetArtifacts {
             more,
             tags,
             more_tags,
+            rights,
         }))
     }
 }

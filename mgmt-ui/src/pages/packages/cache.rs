@@ -1,6 +1,6 @@
 //! The Upstream tab of a cache: its health, its latest events, and its settings.
 
-use coffer_mgmt_api::{ChangeRepository, GetRepositorySources, Repository};
+use coffer_mgmt_api::{ChangeRepository, GetRepositorySources, Needs, Repository};
 use coffer_package_types::{CacheEvent, Capabilities, SourcesStatus, WriteOnly};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
@@ -11,6 +11,9 @@ use super::upstream_test::Test;
 use super::{cells, repositories};
 use crate::parts::{self, Input, Mood};
 use crate::{browser, format, text};
+
+/// What allowing private addresses needs, besides the right to change the repository.
+pub(super) const APPROVAL: Needs = Needs::Action("coffer:ApproveUpstream");
 
 pub(super) fn view(name: RepositoryName) -> AnyView {
     let scope = Scope::new(name.clone());
@@ -78,8 +81,10 @@ fn health(scope: Scope, status: &SourcesStatus, is_offline: bool, test: Test) ->
 pub(super) fn private_button(scope: Scope, is_allowed: bool) -> AnyView {
     let (label, effect) = if is_allowed {
         (text::upstream_block_private(), text::upstream_block_effect())
-    } else {
+    } else if scope.page.session.meets(APPROVAL) {
         (allow_private_label(), text::upstream_private_effect())
+    } else {
+        return ().into_any();
     };
     let change =
         ChangeRepository { allow_private_upstream: Some(!is_allowed), ..Default::default() };

@@ -34,7 +34,12 @@ pub(super) fn pull_command(of_newest: &str) -> Option<String> {
     is_plain.then(|| format!("{image}{separator}{reference}"))
 }
 
-pub(super) fn view(scope: Scope, name: String, reference: String) -> AnyView {
+pub(super) fn view(
+    scope: Scope,
+    name: String,
+    reference: String,
+    may_delete: Memo<bool>,
+) -> AnyView {
     let (repository, request) = (scope.repository(), GetImage { name: name.clone(), reference });
     let image = live::follow_on_demand(move || (repository.clone(), request.clone()));
     parts::loaded(image, move |image: ImageManifest| {
@@ -50,7 +55,7 @@ pub(super) fn view(scope: Scope, name: String, reference: String) -> AnyView {
             Some(index) => {
                 Some(parts::within("spacer", link(text::image_part_of(short(index)), index)))
             }
-            None => scope.may::<DeletePackage>().then(|| delete_button(scope, name.clone(), image)),
+            None => may_delete.get().then(|| delete_button(scope, name.clone(), image)),
         };
         let beside = (parts::data("row tags", tags.into_any()), action).into_any();
         (

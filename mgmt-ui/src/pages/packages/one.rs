@@ -33,8 +33,16 @@ pub(crate) fn page() -> AnyView {
                 !is_cached && format.is_some_and(|format| Capabilities::of(format).has_images);
             let is_zig = format == Some(PackageFormat::Zig);
             let rights = PackageRights::default();
-            let subject =
-                Subject { repository: at, name, format, is_image, is_zig, is_cached, rights };
+            let subject = Subject {
+                repository: at,
+                name,
+                format,
+                is_image,
+                is_zig,
+                is_cached,
+                rights,
+                copy_targets: Vec::new(),
+            };
             follow(subject, website)
         })
     })
@@ -155,8 +163,13 @@ impl Context {
             };
             tag.and_then(|tag| tag.files.first()).map(|file| file.digest.clone()).or(wanted)
         });
+        let may_delete = Memo::new(move |_| {
+            self.package.value.with(|it| it.as_ref().is_some_and(|it| it.rights.delete))
+        });
         parts::anew(move || {
-            reference.get().map(|it| untrack(|| image::view(self.scope, name.clone(), it)))
+            reference
+                .get()
+                .map(|it| untrack(|| image::view(self.scope, name.clone(), it, may_delete)))
         })
     }
 
@@ -223,8 +236,8 @@ impl Context {
     }
 
     fn versions_and_readme(self, package: Package) -> AnyView {
-        let Package { name, readme, versions, more, rights, .. } = package;
-        let subject = Subject { name, rights, ..self.subject.get_value() };
+        let Package { name, readme, versions, more, rights, copy_targets, .. } = package;
+        let subject = Subject { name, rights, copy_targets, ..self.subject.get_value() };
         let mut cards = vec![versions::card(&subject, versions, more, self.page, self.scope)];
         if !readme.is_empty() {
             cards.push(parts::card(

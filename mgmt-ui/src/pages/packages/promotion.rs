@@ -2,51 +2,38 @@
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{CopyPackage, ListRepositories, Repository};
-use coffer_package_types::{Capabilities, RepositoryKind};
-use coffer_types::{PackageFormat, RepositoryName};
+use coffer_mgmt_api::CopyPackage;
+use coffer_package_types::Capabilities;
 use leptos::prelude::*;
 
 use super::scope::Scope;
 use super::versions::Subject;
 use crate::pages::dialogs::Dialogs;
 use crate::parts::{self, Field, Input};
-use crate::{api, format, live, text};
+use crate::{api, format, text};
 
 /// `None` if the version cannot be copied, or not by this user.
 pub(super) fn button(scope: Scope, of: &Subject, version: &str) -> Option<AnyView> {
-    let format = of.format.filter(|it| Capabilities::of(*it).has_promotion)?;
-    let (name, own) = (of.name.clone(), version.to_owned());
-    let draw = move || dialog(scope, format, name.clone(), own.clone());
-    (!of.is_cached && scope.may::<CopyPackage>())
-        .then(|| scope.dialog_button(text::copy(), version, draw))
+    let (subject, own) = (of.clone(), version.to_owned());
+    let draw = move || dialog(scope, subject.clone(), own.clone());
+    (!of.copy_targets.is_empty()).then(|| scope.dialog_button(text::copy(), version, draw))
 }
 
-fn dialog(scope: Scope, format: PackageFormat, name: String, version: String) -> AnyView {
+fn dialog(scope: Scope, of: Subject, version: String) -> AnyView {
+    let Subject { name, format, copy_targets, .. } = of;
     let mut prompt = scope.prompt(text::does_to(text::copy(), format::name(&version)));
-    let (all, chosen) = (live::follow_on_demand(|| ((), ListRepositories {})), RwSignal::new(0));
-    let source = scope.repository();
-    let targets =
-        Memo::new(move |_| Some(targets(&all.value.get()?.repositories, &source, format)));
+    let (names, chosen) =
+        (copy_targets.iter().map(ToString::to_string).collect(), RwSignal::new(0));
     prompt.add(parts::within("sub", text::promote_why().into_any()));
-    prompt.add(parts::kept(all, move || {
-        parts::anew(move || {
-            let names: Vec<_> = targets.get()?.iter().map(ToString::to_string).collect();
-            Some(if names.is_empty() {
-                parts::nothing(text::promote_no_target())
-            } else {
-                parts::data("", parts::choose("target", text::promote_target(), names, chosen))
-            })
-        })
-    }));
-    let suites = Capabilities::of(format).has_suites.then(|| {
+    prompt.add(parts::data("", parts::choose("target", text::promote_target(), names, chosen)));
+    let suites = format.is_some_and(|it| Capabilities::of(it).has_suites).then(|| {
         let to = Input::optional("suite", text::promote_suite()).help(text::promote_suite_help());
         let from =
             Input::optional("from-suite", parts::flag("--from-suite", text::promote_from_suite()));
         [prompt.field(to, ""), prompt.field(from.help(text::promote_from_suite_help()), "")]
     });
     let request = move || {
-        let target = targets.get_untracked()?.get(chosen.get_untracked())?.clone();
+        let target = copy_targets.get(chosen.get_untracked())?.clone();
         let entered = |field: Field| Some(field.trimmed()).filter(|it| !it.is_empty());
         let [suite, from_suite] = suites.map_or_default(|it| it.map(entered));
         let (name, version) = (name.clone(), version.clone());
@@ -54,19 +41,6 @@ fn dialog(scope: Scope, format: PackageFormat, name: String, version: String) ->
     };
     prompt.result = Some(show_result);
     prompt.validated(text::copy(), Box::new(request))
-}
-
-/// The hosted repositories that can get a version. With suites, its own is one of them.
-fn targets(
-    all: &[Repository],
-    source: &RepositoryName,
-    format: PackageFormat,
-) -> Vec<RepositoryName> {
-    let is_target = |it: &&Repository| {
-        (it.format, it.kind, it.replica) == (format, RepositoryKind::Hosted, false)
-            && (it.name != *source || Capabilities::of(format).has_suites)
-    };
-    all.iter().filter(is_target).map(|it| it.name.clone()).collect()
 }
 
 fn show_result(page: Dialogs, response: &str) {

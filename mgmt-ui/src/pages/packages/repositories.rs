@@ -64,6 +64,12 @@ pub(super) fn current(name: RepositoryName) -> Memo<Option<Repository>> {
     })
 }
 
+/// Whether the user has a right in this repository. The session only knows those of the account.
+pub(super) fn allows(name: RepositoryName, right: fn(&Repository) -> bool) -> Memo<bool> {
+    let repository = current(name);
+    Memo::new(move |_| repository.with(|it| it.as_ref().is_some_and(right)))
+}
+
 pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
     match form {
         Form::SetUp(lines) => set_up(lines, ().into_any(), page),
@@ -204,7 +210,7 @@ impl SourceFields {
         if self.has_caches.get() { kinds[self.choice.get()] } else { RepositoryKind::Hosted }
     }
 
-    fn view(self) -> AnyView {
+    fn view(self, may_approve: bool) -> AnyView {
         let choice = move || {
             let labels = vec![text::kind_hosted(), text::kind_cache(), text::kind_group()];
             self.has_caches
@@ -216,8 +222,9 @@ impl SourceFields {
             RepositoryKind::Cache => {
                 let input = Input::new("upstream", text::upstream_url());
                 let url = parts::field(self.upstream, input.help(text::upstream_url_help()));
-                let private = parts::checkbox(cache::allow_private_label(), self.allow_private);
-                vec![url, private].into_any()
+                let private = may_approve
+                    .then(|| parts::checkbox(cache::allow_private_label(), self.allow_private));
+                vec![url, private.into_any()].into_any()
             }
             RepositoryKind::Group => parts::field(self.members, group::members_input()),
         };
@@ -271,7 +278,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         parts::alert(sending.failed),
         parts::field(name, input),
         parts::choose("repository-format", text::format(), format_labels().into(), format),
-        source.view(),
+        source.view(untrack(|| page.session.meets(cache::APPROVAL))),
         parts::anew(schema_field),
         parts::checkbox(parts::flag("--public true", text::everybody_reads()), public),
     ];

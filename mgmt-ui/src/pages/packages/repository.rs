@@ -1,6 +1,6 @@
 //! One repository: its packages, and the tabs of its kind and format.
 
-use coffer_mgmt_api::{PublishArtifact, Repository};
+use coffer_mgmt_api::Repository;
 use coffer_package_types::{AdvisoryProfile, Capabilities, RepositoryKind};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
@@ -52,7 +52,8 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn view(repository: Repository) -> AnyView {
-    let Repository { name, format, kind, url, replica, may_administer, .. } = repository.clone();
+    let Repository { name, format, kind, url, may_publish, may_administer, .. } =
+        repository.clone();
     let (page, secret) = (parts::Page::new(), keys::Secret::new());
     let mut buttons = vec![client_buttons(repository, page)];
     let sections = match kind {
@@ -61,7 +62,7 @@ fn view(repository: Repository) -> AnyView {
         RepositoryKind::Group => GROUP.to_vec(),
     };
     let has_form = sections.iter().any(|section| section.key == paths::PUBLISH_TAB);
-    if has_form && !replica && page.session.meets(PublishArtifact::LINE.needs) {
+    if has_form && may_publish {
         buttons.push(parts::link_button(
             "btn main",
             text::publish(),

@@ -31,6 +31,7 @@ pub(super) struct Subject {
     /// A cache only lists and deletes versions. Its images are shown like other packages.
     pub(super) is_cached: bool,
     pub(super) rights: PackageRights,
+    pub(super) copy_targets: Vec<RepositoryName>,
 }
 
 /// What is open above the page.

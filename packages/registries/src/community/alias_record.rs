@@ -87,7 +87,7 @@ impl AliasRecord {
     pub(super) fn current(&self) -> Option<Alias> {
         let History { name, changes, .. } = &self.history.data;
         let Change { package, time, by, .. } = changes.last().filter(|it| !it.deleted)?.clone();
-        Some(Alias { name: name.clone(), package, created: time, by })
+        Some(Alias { name: name.clone(), package, created: time, by, may_change: false })
     }
 
     /// The package that it points to, or did before it was deleted.

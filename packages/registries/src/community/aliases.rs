@@ -8,7 +8,7 @@ use coffer_package_types::{Alias, AliasHistory, Aliases};
 
 use super::alias_record::{self, ALIASES, AliasRecord};
 use super::checks::{Feature, Visible};
-use crate::failure::{Failure, Kind, quoted};
+use crate::failure::{Failure, Kind, if_readable, quoted};
 use crate::package::{is_administrator, is_among};
 use crate::record::RECORDS;
 use crate::store::{Commit, Expect, Reader, RepositoryCaller, Writer};
@@ -172,6 +172,22 @@ async fn controls(
     let Some((record, etag)) = commit.writer.record(package).await? else { return Ok(false) };
     commit.require(&[RECORDS, package].concat(), Expect::Tag(etag))?;
     Ok(is_among(caller, &record.owners) && caller.may(action::PublishPackage, Some(package)))
+}
+
+/// Like [`controls`], to decide what is worth offering.
+pub(crate) async fn may_change(caller: &RepositoryCaller, package: &str) -> Result<bool, Failure> {
+    if caller.is_read_only() {
+        return Ok(false);
+    }
+    if is_administrator(caller) {
+        return Ok(!caller.is_denied(action::PublishPackage, package));
+    }
+    if !caller.may(action::PublishPackage, Some(package)) {
+        return Ok(false);
+    }
+    let reader = caller.read(Some(package))?;
+    let found = if_readable(reader.record(package).await)?.flatten();
+    Ok(found.is_some_and(|(record, _)| is_among(caller, &record.owners)))
 }
 
 async fn require_control(

@@ -1,6 +1,9 @@
 //! Describes a package for the management API.
 
-use coffer_package_types::{Package, PackageDetail, PackageFile, PackageOwners, PackageVersion};
+use coffer_access::action::PublishPackage;
+use coffer_package_types::{
+    Package, PackageDetail, PackageFile, PackageOwners, PackageVersion, RepositoryKind,
+};
 use coffer_types::{RepositoryName, Timestamp};
 
 use super::release_details;
@@ -97,10 +100,32 @@ impl<'a> Description<'a> {
             snippet: snippet
                 .map(|it| PackageDetail { label: it.label.to_owned(), value: it.value }),
             rights: rights(caller, &package, &record),
+            copy_targets: copy_targets(caller, &package).await,
         };
         release_details::add(&mut shown, &record, format, &reader).await?;
         Ok(shown)
     }
+}
+
+/// With suites, the package's own repository is one of them.
+async fn copy_targets(caller: &RepositoryCaller, package: &str) -> Vec<RepositoryName> {
+    let (source, mut targets) = (&caller.repository, Vec::new());
+    if !caller.capabilities().has_promotion || source.kind() != RepositoryKind::Hosted {
+        return targets;
+    }
+    let mut all = caller.shared.access.repositories();
+    all.retain(|it| {
+        (it.owner, it.format, it.kind()) == (source.owner, source.format, RepositoryKind::Hosted)
+            && (it.name != source.name || caller.capabilities().has_suites)
+    });
+    for repository in all {
+        let target = caller.at(repository);
+        if !target.is_read_only() && target.may(PublishPackage, Some(package)) {
+            targets.push(target.repository.name.clone());
+        }
+        coffer_http_common::yield_now().await;
+    }
+    targets
 }
 
 /// The latest version, or the highest other one if that is yanked or blocked.

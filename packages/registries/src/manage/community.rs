@@ -69,7 +69,14 @@ impl Community {
         package: Option<&'a str>,
         after: Option<&'a str>,
     ) -> BoxFuture<'a, Result<Aliases, Failure>> {
-        Box::pin(aliases::list(&self.caller, package, after))
+        Box::pin(async move {
+            let mut page = aliases::list(&self.caller, package, after).await?;
+            for alias in &mut page.aliases {
+                alias.may_change = aliases::may_change(&self.caller, &alias.package).await?;
+                coffer_http_common::yield_now().await;
+            }
+            Ok(page)
+        })
     }
 
     /// Points an alias to a package. Only with `replace` is it moved from another one.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_access::Repository;
-use coffer_access::action::AdministerRepository;
+use coffer_access::action::{AdministerRepository, PublishPackage};
 use coffer_connectors::guarded::Target;
 use coffer_package_types::{RepositoryKind, Sources, SourcesStatus, UpstreamTest, UpstreamTests};
 use coffer_types::RepositoryName;
@@ -26,6 +26,12 @@ impl Registries {
     pub fn may_administer(&self, caller: &Caller, repository: &Arc<Repository>) -> bool {
         RepositoryCaller::new(&self.shared, Arc::clone(repository), caller.sender())
             .may(AdministerRepository, None)
+    }
+
+    /// Whether the caller may publish at least one package here.
+    pub fn may_publish(&self, caller: &Caller, repository: &Arc<Repository>) -> bool {
+        let caller = RepositoryCaller::new(&self.shared, Arc::clone(repository), caller.sender());
+        !caller.is_read_only() && caller.may_on_any(PublishPackage)
     }
 
     /// The sources of a repository. The path of an upstream can contain a token, so only

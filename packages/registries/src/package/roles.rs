@@ -48,7 +48,7 @@ pub(crate) fn may_publish(caller: &RepositoryCaller, package: &str, record: &Rec
 
 /// What is worth offering to the caller.
 pub(crate) fn rights(caller: &RepositoryCaller, package: &str, record: &Record) -> PackageRights {
-    if caller.shared.access.is_standby() || caller.shared.is_replica(&caller.repository) {
+    if caller.is_read_only() {
         return PackageRights::default();
     }
     let publish = may_publish(caller, package, record);

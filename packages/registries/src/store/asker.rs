@@ -102,6 +102,17 @@ impl RepositoryCaller {
         self.shared.access.if_allowed(&self.principal, from, action, self.of(package)).is_ok()
     }
 
+    /// Whether this is a standby or a replica, where no package can be changed.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.shared.access.is_standby() || self.shared.is_replica(&self.repository)
+    }
+
+    /// Whether there can be a package to which the sender may do this.
+    pub(crate) fn may_on_any(&self, action: impl Action<Of = action::Package>) -> bool {
+        let from = (&self.sent, &self.headers as &dyn Headers);
+        self.shared.access.may_on_any_package(&self.principal, from, action, &self.repository)
+    }
+
     /// Whether the sender may do this to every package, whatever its name.
     pub(crate) fn may_on_all(&self, action: impl Action<Of = action::Package>) -> bool {
         let (access, from) = (&self.shared.access, (&self.sent, &self.headers as &dyn Headers));

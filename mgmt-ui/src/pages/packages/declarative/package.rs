@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use coffer_mgmt_api::{
     Artifact, ArtifactTag, Artifacts, CreateAccessKey, DeleteArtifact, DeleteArtifactTag,
-    GetArtifacts, GetPublishForm, PublishArtifact, PublishForm, SetArtifactTag,
+    GetArtifacts, GetPublishForm, PublishForm, SetArtifactTag,
 };
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
@@ -86,11 +86,9 @@ impl Package {
     }
 
     fn head(&self) -> Option<AnyView> {
-        let Artifacts { name, description, .. } = self.artifacts.value.get()?;
+        let Artifacts { name, description, rights, .. } = self.artifacts.value.get()?;
         let mut beside = vec![parts::age(self.artifacts)];
-        if self.has_route(|it| it.can_publish)
-            && self.page.session.meets(PublishArtifact::LINE.needs)
-        {
+        if self.has_route(|it| it.can_publish) && rights.publish {
             let to = paths::of_publishing(&self.at, &name);
             beside.push(parts::link_button("btn main", text::publish(), to));
         }
@@ -124,26 +122,27 @@ impl Package {
             ("wider", text::published()),
             ("unseen", text::change()),
         ];
-        let rows = all.artifacts.iter().map(|it| self.version(it, it.version == all.latest));
+        let rows = all.artifacts.iter().map(|it| self.version(it, all));
         let mut inside = vec![parts::table(columns, rows.collect())];
         inside.extend(all.more.then(|| parts::nothing(text::more_versions())));
         parts::card("", text::versions(), ().into_any(), inside.into_any())
     }
 
-    fn version(&self, it: &Artifact, is_latest: bool) -> AnyView {
+    fn version(&self, it: &Artifact, all: &Artifacts) -> AnyView {
         let opener = |label: String, form: fn(Artifact) -> Form| {
             let spoken = text::does_to(&label, title(&it.version, &it.variant));
             self.page.opener(label, spoken, form(it.clone()))
         };
         let mut buttons = vec![opener(text::this_package(), Form::Details)];
-        if self.has_route(|it| it.can_tag) && self.page.session.may::<SetArtifactTag>() {
+        if self.has_route(|it| it.can_tag) && all.rights.publish {
             buttons.push(opener(text::tag_set(), Form::Tag));
         }
-        if self.page.session.may::<DeleteArtifact>() {
+        if all.rights.delete {
             buttons.push(opener(text::delete(), Form::Delete));
         }
         let mut version = vec![parts::data("", format::name(&it.version).into_any())];
-        version.extend(is_latest.then(|| parts::badge(Mood::Good, text::latest())));
+        version
+            .extend((it.version == all.latest).then(|| parts::badge(Mood::Good, text::latest())));
         parts::row(vec![
             parts::cell("wrap", parts::within("row", version.into_any())),
             parts::datum("wrap", it.variant.clone()),
@@ -154,9 +153,9 @@ impl Package {
         ])
     }
 
-    fn tags(&self, Artifacts { tags, more_tags, .. }: &Artifacts) -> AnyView {
+    fn tags(&self, Artifacts { tags, more_tags, rights, .. }: &Artifacts) -> AnyView {
         let row = |ArtifactTag { tag, version, variant }| {
-            let delete = self.page.session.may::<DeleteArtifactTag>().then(|| {
+            let delete = rights.delete.then(|| {
                 let spoken = text::does_to(text::delete(), &tag);
                 self.page.opener(text::delete(), spoken, Form::DeleteTag(tag.clone()))
             });

@@ -1,13 +1,12 @@
 //! The schema as it is stored, to read, copy and download.
 
-use coffer_mgmt_api::{GetRepositoryOpenApi, GetSchema, LoadSchema};
+use coffer_mgmt_api::{GetRepositoryOpenApi, GetSchema};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
 use crate::api::{self, Failed};
-use crate::pages::packages::paths;
+use crate::pages::packages::{paths, repositories};
 use crate::parts::{self, Sending};
-use crate::session::Session;
 use crate::{browser, live, text};
 
 /// The value of the parameter `tab` for this view.
@@ -16,7 +15,8 @@ pub(super) const TAB: &str = "schema";
 pub(super) const EDIT_TAB: &str = "edit";
 
 pub(super) fn view(at: RepositoryName) -> AnyView {
-    let (sending, session) = (Sending::new(), Session::get());
+    let (sending, may_edit) =
+        (Sending::new(), repositories::allows(at.clone(), |it| it.may_administer));
     let repository = at.clone();
     let live = live::follow(move || (repository.clone(), GetSchema {}));
     let card = parts::loaded(live, move |stored| {
@@ -26,7 +26,7 @@ pub(super) fn view(at: RepositoryName) -> AnyView {
             parts::button("btn", text::download(), export),
             openapi_button(at.clone(), sending),
         ];
-        if session.may::<LoadSchema>() {
+        if may_edit.get() {
             let to = paths::of_repository(&at, EDIT_TAB);
             buttons.push(parts::link_button("btn", text::schema_edit(), to));
         }

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::{describe, editor, maintenance, publish, schema, upstreams};
 use crate::api::Question;
 use crate::pages::packages::section::{Link, Section};
-use crate::pages::packages::{paths, search};
+use crate::pages::packages::{paths, repositories, search};
 use crate::{parts, text};
 
 pub(in crate::pages::packages) const SECTIONS: [Section; 12] = [
@@ -28,6 +28,7 @@ pub(in crate::pages::packages) const SECTIONS: [Section; 12] = [
 fn packages(at: RepositoryName) -> AnyView {
     let page = parts::Page::<()>::new();
     let request = Question::of(&at, &LoadSamples {});
+    let may_publish = repositories::allows(at.clone(), |it| it.may_publish);
     let empty = move || {
         let request = request.clone();
         let load = move || {
@@ -36,7 +37,7 @@ fn packages(at: RepositoryName) -> AnyView {
             }
         };
         let mut inside = vec![text::no_declarative_packages().into_any()];
-        if page.session.may::<LoadSamples>() {
+        if may_publish.get() {
             inside.push(parts::button("btn", text::load_samples(), load));
         }
         parts::within("empty", inside.into_any())

@@ -10,6 +10,7 @@ use leptos::prelude::*;
 use super::describe;
 use crate::api::{self, Question};
 use crate::pages::controls;
+use crate::pages::packages::cache;
 use crate::pages::packages::upstream_test::Test;
 use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
 use crate::{browser, format, live, text};
@@ -127,10 +128,12 @@ fn private_addresses(at: &RepositoryName, is_allowed: bool, page: Page) -> AnyVi
         let block =
             page.sender(text::private_block(), text::private_block(), allow_private(at, false));
         (text::private_allowed(), block)
-    } else {
+    } else if page.session.meets(cache::APPROVAL) {
         let label = parts::flag("--allow-private-upstream", text::private_allow());
         let allow = page.opener(label, text::private_allow(), Form::AllowPrivate);
         (text::private_blocked(), allow)
+    } else {
+        (text::private_blocked(), ().into_any())
     };
     parts::card("", text::private_addresses(), button, parts::nothing(state))
 }

@@ -30,7 +30,7 @@ pub(super) fn view(name: RepositoryName) -> AnyView {
     let scope = Scope::new(name.clone());
     scope.view(vec![repositories::with(name, move |repository| {
         let Some(repository) = repository else { return ().into_any() };
-        let forgets = repository.kind != RepositoryKind::Group && scope.may::<ForgetPackage>();
+        let forgets = repository.kind != RepositoryKind::Group && repository.may_administer;
         vec![
             stored_form(Some(repository.clone()), &[general, publishing, limits]),
             forgets.then(|| deleted_versions(scope)).into_any(),
@@ -56,8 +56,8 @@ fn stored_form(repository: Option<Repository>, cards: &'static [Card]) -> AnyVie
 
 /// The reserved names, and the key that signs the indexes.
 fn names_and_key(scope: Scope, repository: Repository) -> Option<AnyView> {
-    let Repository { name, format, kind, url, .. } = repository;
-    if !Capabilities::of(format).has_caches || !scope.may::<GetRepositorySources>() {
+    let Repository { name, format, kind, url, may_administer, .. } = repository;
+    if !Capabilities::of(format).has_caches || !may_administer {
         return None;
     }
     let status = live::follow_on_demand(move || (name.clone(), GetRepositorySources::default()));

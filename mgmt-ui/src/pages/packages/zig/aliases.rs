@@ -1,16 +1,16 @@
 //! The short names of a repository's packages, and their history.
 
 use coffer_mgmt_api::{DeleteAlias, GetAliasHistory, ListAliases, SetAlias};
-use coffer_package_types::{Alias, AliasChange, AliasHistory};
+use coffer_package_types::{Alias, AliasChange, AliasHistory, Aliases};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
 use super::proposals;
 use crate::address::Address;
-use crate::pages::packages::cells;
 use crate::pages::packages::scope::Scope;
+use crate::pages::packages::{cells, repositories};
 use crate::parts::{self, Field, Input};
-use crate::{browser, live, text};
+use crate::{api, browser, live, text};
 
 pub(super) fn view(repository: RepositoryName) -> AnyView {
     let (scope, address) = (Scope::new(repository.clone()), Address::get());
@@ -29,13 +29,14 @@ pub(super) fn view(repository: RepositoryName) -> AnyView {
         inside.extend(page.next.map(|next| parts::next_page(address.with("after", &next))));
         inside.into_any()
     });
-    let create = scope
-        .may::<SetAlias>()
-        .then(|| scope.dialog_button(text::alias_create(), "", move || form(scope, "", "")));
-    scope.view(vec![
-        parts::card("", text::aliases(), create.into_any(), table),
-        proposals::card(scope),
-    ])
+    let may_create =
+        repositories::allows(scope.repository(), |it| it.may_publish || it.may_administer);
+    let create = parts::anew(move || {
+        may_create
+            .get()
+            .then(|| scope.dialog_button(text::alias_create(), "", move || form(scope, "", "")))
+    });
+    scope.view(vec![parts::card("", text::aliases(), create, table), proposals::card(scope)])
 }
 
 fn row(scope: Scope, alias: Alias) -> AnyView {
@@ -44,7 +45,7 @@ fn row(scope: Scope, alias: Alias) -> AnyView {
         let changes = scope.follow(GetAliasHistory { alias: name.clone() });
         scope.info(text::does_to(text::history(), &name), parts::loaded(changes, history))
     })];
-    if scope.may::<SetAlias>() {
+    if alias.may_change {
         let delete = scope.request(&DeleteAlias { alias: alias.name.clone(), dry_run: false });
         buttons.extend([
             scope.dialog_button(text::change(), &alias.name, move || {
@@ -67,6 +68,13 @@ fn form(scope: Scope, alias: &str, package: &str) -> AnyView {
     let mut prompt =
         scope.prompt(if replace { text::change_this(alias) } else { text::alias_create() });
     let alias = if replace {
+        let (name, shown) = (alias.to_owned(), package.to_owned());
+        prompt.revision = Some(Box::new(move || {
+            let (name, read) =
+                (name.clone(), ListAliases { package: Some(shown.clone()), after: None });
+            let is_unchanged = move |now: Aliases| now.aliases.iter().any(|it| it.name == name);
+            Box::pin(api::revision_if(scope.repository(), read, is_unchanged))
+        }));
         Field::with(alias)
     } else {
         prompt.field(Input::new("alias", text::alias()), "")

@@ -4,13 +4,14 @@ use coffer_mgmt_api::{CloseAliasProposal, ListAliasProposals, ProposeAlias, Vote
 use coffer_package_types::{AliasProposal, Vote};
 use leptos::prelude::*;
 
-use crate::pages::packages::cells;
 use crate::pages::packages::scope::Scope;
+use crate::pages::packages::{cells, repositories};
 use crate::parts::{self, Input};
 use crate::session::Session;
 use crate::text;
 
 pub(super) fn card(scope: Scope) -> AnyView {
+    let may_decide = repositories::allows(scope.repository(), |it| it.may_administer);
     let table = parts::loaded(scope.follow(ListAliasProposals {}), move |open| {
         let columns = vec![("", text::alias()), ("", text::votes()), ("unseen", text::change())];
         let rows = open.proposals.iter().map(|proposal| {
@@ -21,7 +22,7 @@ pub(super) fn card(scope: Scope) -> AnyView {
                     about.trim_end(),
                 ),
                 parts::datum("", text::vote_counts(proposal.votes_for, proposal.votes_against)),
-                parts::cell("acts", buttons(scope, proposal)),
+                parts::cell("acts", buttons(scope, proposal, may_decide.get())),
             ])
         });
         cells::table_or(text::no_proposals(), columns, rows.collect())
@@ -32,7 +33,7 @@ pub(super) fn card(scope: Scope) -> AnyView {
     parts::card("", text::proposals(), propose.into_any(), table)
 }
 
-fn buttons(scope: Scope, proposal: &AliasProposal) -> AnyView {
+fn buttons(scope: Scope, proposal: &AliasProposal, may_decide: bool) -> AnyView {
     let (id, alias) = (proposal.id, &proposal.alias);
     let vote = |label, vote| {
         scope.send_button(label, alias, scope.request(&VoteOnAliasProposal { id, vote }))
@@ -53,7 +54,7 @@ fn buttons(scope: Scope, proposal: &AliasProposal) -> AnyView {
             vote(text::vote_against(), Some(Vote::Down)),
         ],
     };
-    if scope.may::<CloseAliasProposal>() {
+    if may_decide {
         buttons.push(close(
             text::proposal_accept(),
             text::proposal_accept_effect(alias, &proposal.package),

@@ -5,12 +5,13 @@ use coffer_package_types::TrustedKey;
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
-use crate::pages::packages::cells;
 use crate::pages::packages::scope::Scope;
+use crate::pages::packages::{cells, repositories};
 use crate::parts::{self, Input};
 use crate::{browser, text};
 
 pub(super) fn view(repository: RepositoryName) -> AnyView {
+    let may_change = repositories::allows(repository.clone(), |it| it.may_administer);
     let scope = Scope::new(repository);
     let table = parts::loaded(scope.follow(ListTrustedKeys {}), move |trusted| {
         let columns = vec![
@@ -22,14 +23,15 @@ pub(super) fn view(repository: RepositoryName) -> AnyView {
         cells::table_or(
             text::no_trusted_keys(),
             columns,
-            trusted.keys.into_iter().map(|key| row(scope, key)).collect(),
+            trusted.keys.into_iter().map(|key| row(scope, key, may_change.get())).collect(),
         )
     });
-    scope.view(vec![parts::card("", text::trusted_keys(), trust_button(scope), table)])
+    let trust = parts::anew(move || may_change.get().then(|| trust_button(scope)));
+    scope.view(vec![parts::card("", text::trusted_keys(), trust, table)])
 }
 
-fn row(scope: Scope, key: TrustedKey) -> AnyView {
-    let remove = scope.may::<DistrustKey>().then(|| {
+fn row(scope: Scope, key: TrustedKey, may_change: bool) -> AnyView {
+    let remove = may_change.then(|| {
         let name = if key.label.is_empty() { &key.fingerprint } else { &key.label };
         let request =
             scope.request(&DistrustKey { fingerprint: key.fingerprint.clone(), dry_run: false });
@@ -54,5 +56,5 @@ fn trust_button(scope: Scope) -> AnyView {
         };
         prompt.view(text::save(), Box::new(request))
     };
-    scope.may::<TrustKey>().then(|| scope.dialog_button(text::trust_key(), "", form)).into_any()
+    scope.dialog_button(text::trust_key(), "", form)
 }

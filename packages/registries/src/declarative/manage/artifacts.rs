@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use coffer_access::action::DeletePackage;
-use coffer_package_types::ArtifactTag;
+use coffer_package_types::{ArtifactTag, PackageRights};
 use coffer_repo_schema::router::PathPattern;
 use coffer_repo_schema::value::Object;
 use coffer_repo_schema::{Value, VersionDocument};
@@ -16,6 +16,8 @@ use crate::declarative::data::packages::{self, Tag, Version};
 use crate::declarative::data::{Turn, View, history, origin};
 use crate::failure::{Failure, Kind, quoted};
 use crate::package::reservation::Forget;
+use crate::package::rights;
+use crate::record::Record;
 use crate::text::cut;
 
 // With these limits, a package fits into one response whatever its publishers have stored.
@@ -52,6 +54,8 @@ pub struct PackageContents {
     pub tags: Vec<ArtifactTag>,
     /// Whether later tags are left out.
     pub more_tags: bool,
+    /// What the caller may do with it.
+    pub rights: PackageRights,
 }
 
 /// One variant of one version. Texts that the schema does not record are empty.
@@ -111,6 +115,7 @@ impl DeclarativeRepository {
             let tags = tags.into_iter().take(TAGS_MAX).map(|it| tag(&package, it)).collect();
             let summary = reader.summary(&package.name).await?.unwrap_or_default();
             Ok(PackageContents {
+                rights: rights(&self.asker, &package.name, &Record::default()),
                 name: package.name,
                 description: summary.description,
                 latest: summary.latest,

@@ -1,6 +1,6 @@
 //! A declarative package in the shapes that the management API and the site have for every format.
 
-use coffer_package_types::{Package, PackageFile, PackageRights, PackageVersion};
+use coffer_package_types::{Package, PackageFile, PackageVersion};
 use coffer_types::Timestamp;
 
 use super::{ArtifactInfo, DeclarativeRepository, PackageContents};
@@ -8,8 +8,8 @@ use crate::conventions::{KEY, Place, SECRET};
 use crate::failure::Failure;
 use crate::format::PackageQuery;
 use crate::format::page::{self, Release, ReleaseFile};
-use crate::package::{policy, rights};
-use crate::record::{Record, no_package};
+use crate::package::policy;
+use crate::record::no_package;
 use crate::store::RepositoryCaller;
 
 pub(super) async fn describe(
@@ -21,17 +21,12 @@ pub(super) async fn describe(
         return Err(no_package(query.name));
     }
     let place = Place { repository: &caller.repository, origin: query.origin };
-    let rights = rights(caller, &contents.name, &Record::default());
-    Ok(declarative_package(&place, contents, rights))
+    Ok(declarative_package(&place, contents))
 }
 
 /// Shows each variant as a file of its version. The highest version comes first.
-fn declarative_package(
-    place: &Place<'_>,
-    contents: PackageContents,
-    rights: PackageRights,
-) -> Package {
-    let PackageContents { name, description, latest, artifacts, more, .. } = contents;
+fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package {
+    let PackageContents { name, description, latest, artifacts, more, rights, .. } = contents;
     let latest = artifacts.iter().find(|artifact| artifact.version == latest);
     let install = latest
         .and_then(|artifact| artifact.path.as_ref())
@@ -71,6 +66,7 @@ fn declarative_package(
         details: Vec::new(),
         snippet: None,
         rights,
+        copy_targets: Vec::new(),
     }
 }
 
