@@ -139,3 +139,20 @@ walk("a clean-up deletes what it has shown, and a deleted package is restored", 
   const artifact = region(builder, "Versions").getByRole("row", { name: /^1\.0\.0/ });
   await becomes(() => artifact.getByRole("button").allInnerTexts(), ["Details"]);
 });
+
+walk("a new repository takes over the packages that a deleted one has left", async (open) => {
+  const page = await openAs(open, ANNA, "/packages");
+  await call(page, "POST", API, { name: "former", format: "files" });
+  await must("PUT", "/r/former/tool/1.0/file", { body: "kept" });
+  await call(page, "DELETE", `${API}/former?objects=keep`);
+  await page.goto(`${CONSOLE}/packages?new=yes`);
+  const form = page.getByRole("dialog");
+  await fill(form, "Name", "former");
+  expect(page, /status of 409 /);
+  await press(form, "Create");
+  await form.getByRole("alert").getByText("“Take over existing packages”").waitFor();
+  await form.getByRole("checkbox", { name: "Take over existing packages" }).check();
+  await press(form, "Create");
+  await page.getByRole("dialog", { name: "Set up former" }).waitFor();
+  await must("GET", "/r/former/tool/1.0/file");
+});

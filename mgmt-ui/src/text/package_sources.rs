@@ -1,6 +1,9 @@
 //! Texts for caches, groups, reserved names and clean-up.
 
 texts! {
+    repository_location = "Storage location";
+    repository_location_help = "A bucket and a folder, such as packages/tools/.";
+    repository_take_over = "Take over existing packages";
     repository_kind = "Kind";
     kind_hosted = "Hosted: holds what you publish";
     kind_cache = "Cache: keeps what it fetches from another registry";

@@ -168,6 +168,7 @@ texts! {
     notify = "Mail new versions to";
     notify_help = "Comma-separated addresses. Needs SMTP settings.";
     signatures = "Signatures";
+    signatures_unchosen = "Choose a policy";
     signatures_off = "Not accepted";
     signatures_optional = "Optional";
     signatures_required = "Required";

@@ -2,5 +2,5 @@
 
 #[test]
 fn releases_and_conflicts() {
-    super::plays("releases", 3);
+    super::plays("releases", 4);
 }

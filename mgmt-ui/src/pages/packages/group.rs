@@ -87,6 +87,9 @@ fn membership(form: &mut Form, group: &Repository) -> AnyView {
 }
 
 pub(super) fn members_input() -> Input {
+    // A message about a member names these controls of its Upstream tab.
+    parts::flag("--upstream-keys", text::upstream_keys());
+    parts::flag("--trust-unsigned", text::upstream_trust_unsigned());
     Input::new("members", text::members()).help(text::group_members_help())
 }
 

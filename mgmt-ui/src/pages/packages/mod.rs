@@ -14,6 +14,7 @@ mod image;
 pub(crate) mod one;
 mod owners;
 pub(super) mod paths;
+mod placement;
 mod promotion;
 mod release;
 mod repositories;

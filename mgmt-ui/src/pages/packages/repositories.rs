@@ -9,7 +9,9 @@ use coffer_mgmt_api::{
 use coffer_package_types::{Capabilities, RepositoryKind, RepositorySize, RepositoryStatus, Setup};
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
+use web_sys::File;
 
+use super::placement::Placement;
 use super::upstream_test::Test;
 use super::{cache, group, paths};
 use crate::api::{self, Failed};
@@ -250,6 +252,17 @@ impl SourceFields {
     }
 }
 
+async fn send_creation(
+    mut create: CreateRepository,
+    schema: Option<File>,
+) -> Result<Repository, Failed> {
+    if let Some(file) = schema {
+        let text = browser::read_text(&file).await;
+        create.schema = Some(text.ok_or_else(|| Failed::told(text::unreadable_file()))?);
+    }
+    api::call(&(), &create).await
+}
+
 /// The form. It leads to the new repository's setup lines, or to its page if it is declarative.
 pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
     let (name, format, public) = (Field::new(), RwSignal::new(0), RwSignal::new(false));
@@ -259,7 +272,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         first: true,
         ..Input::new("repository-name", text::name())
     };
-    let source = SourceFields::new(format);
+    let (source, placement) = (SourceFields::new(format), Placement::new());
     let is_declarative = move || Capabilities::of(PackageFormat::ALL[format.get()]).has_schema;
     let schema = StoredValue::new_local(None);
     let schema_field = move || {
@@ -281,12 +294,13 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         source.view(untrack(|| page.session.meets(cache::APPROVAL))),
         parts::anew(schema_field),
         parts::checkbox(parts::flag("--public true", text::everybody_reads()), public),
+        placement.view(sending.failed, format),
     ];
     let send = move || {
         let (Some(named), Some(terms)) = (name.read(RepositoryName::parse), source.terms()) else {
             return;
         };
-        let mut create = CreateRepository {
+        let create = CreateRepository {
             name: named,
             format: PackageFormat::ALL[format.get_untracked()],
             bucket: None,
@@ -295,26 +309,24 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
             schema: None,
             terms: ChangeRepository { public: Some(public.get_untracked()), ..terms },
         };
-        let (file, go) = (schema.get_value(), go.clone());
-        let answer = async move {
-            if let Some(file) = file {
-                let text = browser::read_text(&file).await;
-                create.schema = Some(text.ok_or_else(|| Failed::told(text::unreadable_file()))?);
-            }
-            api::call(&(), &create).await
-        };
-        sending.send(answer, vec![("name", name)], move |made| {
-            opened.set(false);
-            if Capabilities::of(made.format).has_schema {
-                return go(&paths::of_repository(&made.name, ""), false);
-            }
-            page.form.set(Some(if made.kind == RepositoryKind::Cache {
-                Form::NewCache(made.name, made.setup)
-            } else {
-                Form::SetUp((made.name.to_string(), made.setup))
-            }));
-            page.pulse.now();
-        });
+        let Some(create) = placement.apply(create) else { return };
+        let go = go.clone();
+        sending.send(
+            send_creation(create, schema.get_value()),
+            vec![("name", name)],
+            move |made| {
+                opened.set(false);
+                if Capabilities::of(made.format).has_schema {
+                    return go(&paths::of_repository(&made.name, ""), false);
+                }
+                page.form.set(Some(if made.kind == RepositoryKind::Cache {
+                    Form::NewCache(made.name, made.setup)
+                } else {
+                    Form::SetUp((made.name.to_string(), made.setup))
+                }));
+                page.pulse.now();
+            },
+        );
     };
     let sheet =
         Sheet { title: text::new_repository(), inside: inside.into_any(), does: text::create() };

@@ -188,8 +188,8 @@ impl Registries {
                 // The default could silently be weaker than what the old repository enforced.
                 if lacks_signatures {
                     return Err(Failure::invalid(
-                        "the settings of the old repository are not stored with its packages: add \
-                         --signatures off, optional, required or trusted",
+                        "the settings of the old repository are not stored with its packages: set \
+                         --signatures to off, optional, required or trusted",
                     ));
                 }
             }
@@ -499,8 +499,8 @@ impl RepositoryCaller {
     fn admit_takeover(&self, bucket: &BucketRef, is_wanted: bool) -> Result<(), Failure> {
         let place = format!("{}/{} has packages", self.repository.bucket, self.repository.prefix);
         if !is_wanted {
-            let advice = "choose another prefix, or, if you know where they are from, run `coffer \
-                          registry create` with --take-over";
+            let advice =
+                "choose another --prefix, or, if you know where they are from, use --take-over";
             return Err(Failure::new(Kind::Conflict, format!("{place}: {advice}")));
         }
         if self.shared.access.may_withhold(&self.principal, bucket) {

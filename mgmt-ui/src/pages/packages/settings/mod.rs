@@ -222,18 +222,21 @@ fn publishing(form: &mut Form, repository: &Repository) -> AnyView {
     form.card(text::settings_publishing(), String::new())
 }
 
-fn signatures(form: &mut Form, saved: SignaturePolicy) {
-    let labels = SignaturePolicy::ALL.map(|policy| match policy {
+pub(super) fn signature_labels() -> [String; SignaturePolicy::ALL.len()] {
+    SignaturePolicy::ALL.map(|policy| match policy {
         SignaturePolicy::Off => text::signatures_off(),
         SignaturePolicy::Optional => text::signatures_optional(),
         SignaturePolicy::Required => text::signatures_required(),
         SignaturePolicy::Trusted => text::signatures_trusted(),
-    });
+    })
+}
+
+fn signatures(form: &mut Form, saved: SignaturePolicy) {
     let index = SignaturePolicy::ALL.iter().position(|policy| *policy == saved);
     let index = RwSignal::new(index.unwrap_or(0));
     form.custom(
         text::signatures(),
-        parts::choose("signatures", text::signatures(), labels.into(), index),
+        parts::choose("signatures", text::signatures(), signature_labels().into(), index),
         move |change| {
             let chosen = SignaturePolicy::ALL[index.get_untracked()];
             change.settings.signatures = (chosen != saved).then_some(chosen);
