@@ -408,7 +408,15 @@ walk("secrets, upstream health, following and sweeps", async (open) => {
   await region(page, "First artifacts").getByText(`${THERMOSTAT} 1.0.0`).waitFor();
   await look(page, "maintenance");
   assert.equal(await oldest(), 200);
+
+  // Another administrator tightens the retention while the confirmation is open.
+  await edit(page, "replica", (schema) => { schema.gc.retention.keep_last_n_versions = 100; });
   await press(page, "Sweep now");
+  await page.getByRole("dialog").getByText("Artifacts: 0.").waitFor();
+  await edit(page, "replica", (schema) => { schema.gc.retention.keep_last_n_versions = 1; });
+  await press(page.getByRole("dialog"), "Sweep now");
+  await page.getByRole("dialog").getByText("nothing was deleted").waitFor();
+  assert.equal(await oldest(), 200);
   await press(page.getByRole("dialog"), "Sweep now");
   await region(page, "Sweep").getByText("Deleted", { exact: true }).waitFor();
   assert.equal(await oldest(), 404);

@@ -85,6 +85,7 @@ texts! {
     variable_set = "From the environment";
     variable_unset = "Variable not set";
     private_addresses = "Private addresses";
+    private_addresses_elsewhere = "Upstreams › Private addresses";
     private_allowed = "Upstreams and the followed repository may have private addresses.";
     private_blocked = "This repository can connect only to public addresses.";
     private_allow = "Allow";
@@ -104,7 +105,6 @@ texts! {
     follow_source = "Source";
     follow_position = "Events received";
     follow_caught_up = "Last up to date";
-    follow_error = "Error";
     follow_url_help = "A declarative repository, such as https://packages.example.com/r/tools.";
     follow_token = "Token";
     follow_token_help = "ACCESSKEY:SECRET of a key that can read all its packages.";
@@ -118,10 +118,12 @@ texts! {
     sweep_now = "Sweep now";
     sweep_title = "Sweep this repository?";
     sweep_why = "Untagged versions beyond the retention limit, and unreferenced files, are deleted \
-        permanently. A dry run lists them.";
+        permanently.";
     sweep_would_delete = "Would delete";
     sweep_counts(artifacts, files, size) = "Artifacts: {artifacts}. Files: {files} ({size}).";
     sweep_exposed(counts) = "After this change, sweeps permanently delete what they keep today. {counts}";
+    sweep_exposed_unknown = "What sweeps will delete after this change could not be checked.";
+    sweep_changed = "The repository has changed, and nothing was deleted. Check the new counts.";
     sweep_in_grace = "In grace period";
     sweep_first_items = "First artifacts";
 }

@@ -15,6 +15,7 @@ pub(super) fn view(
     sending: Sending,
     start: Rc<dyn Fn() -> AnyView>,
     success: AnyView,
+    clear_success: impl Fn() + 'static,
 ) -> AnyView {
     let start = StoredValue::new_local(start);
     unsaved::guard(move || sending.works.get());
@@ -27,7 +28,7 @@ pub(super) fn view(
     // It appears where the button was. Below the button, it could be outside the window.
     let outcome = vec![parts::anew(running), parts::alert(sending.failed), success];
     view! {
-        <form class="form" on:submit=submitted>
+        <form class="form" on:submit=submitted on:input=move |_| clear_success()>
             <fieldset class="form" disabled=move || sending.works.get()>{inputs}</fieldset>
             {outcome}
             {parts::submit(text::publish(), sending.works)}

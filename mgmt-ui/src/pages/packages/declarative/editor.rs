@@ -110,7 +110,13 @@ impl Draft {
         vec![
             self.test.view(),
             parts::within("split", vec![card, templates::card(self.text)].into_any()),
-            parts::anew(move || self.is_reviewing.get().then(|| untrack(|| self.review()))),
+            parts::anew(move || {
+                let document = Some(self.is_reviewing.get().then(|| self.text.get())?);
+                let change = PreviewRetention { document, unfollow: false };
+                Some(maintenance::after_preview(self.at.get_value(), change, move |it| {
+                    self.review(it)
+                }))
+            }),
         ]
         .into_any()
     }
@@ -142,7 +148,7 @@ impl Draft {
     }
 
     /// The dialog that shows the differences and saves them.
-    fn review(self) -> AnyView {
+    fn review(self, warning: AnyView) -> AnyView {
         let (sending, is_stale) = (Sending::new(), RwSignal::new(false));
         let save = move || {
             let (at, document) = (self.at.get_value(), self.text.get_untracked());
@@ -166,12 +172,10 @@ impl Draft {
             let why = || parts::within("", text::schema_changed_meanwhile().into_any());
             is_stale.get().then(|| parts::meanwhile_view(why()))
         };
-        let change =
-            PreviewRetention { document: Some(self.text.get_untracked()), unfollow: false };
         let inside = vec![
             parts::alert(sending.failed),
             parts::anew(stale),
-            maintenance::exposed(self.at.get_value(), change),
+            warning,
             parts::anew(move || parts::diff::view(&self.base.get(), &self.text.get())),
         ];
         let (title, does) = (text::policy_review(), text::policy_save_changes());

@@ -9,7 +9,7 @@ use futures::TryFutureExt;
 use leptos::prelude::*;
 
 use super::describe;
-use crate::api::{self, Question};
+use crate::api::{self, Failed, Question};
 use crate::pages::controls::{self, Confirmation};
 use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
 use crate::{browser, format, live, text};
@@ -28,6 +28,7 @@ type LastSweep = RwSignal<Option<RepositorySweep>>;
 
 pub(super) fn view(at: RepositoryName) -> AnyView {
     let (page, last_sweep, repository) = (Page::new(), RwSignal::new(None), at.clone());
+    parts::flag("--allow-private-upstream", text::private_addresses_elsewhere());
     let status = live::follow(move || (repository.clone(), GetReplicationStatus {}));
     vec![
         parts::loaded(status, move |status| replication(status, page)),
@@ -61,24 +62,30 @@ fn replication(status: ReplicationStatus, page: Page) -> AnyView {
     } else {
         beside.push(page.opener(text::follow(), text::follow(), Form::Follow));
     }
-    facts.extend(error.map(|error| (text::follow_error(), format::sentence(&error))));
-    let inside = parts::within("in", parts::facts(facts));
+    let inside = parts::within(
+        "in",
+        vec![parts::facts(facts), error.as_deref().map(parts::words).into_any()].into_any(),
+    );
     parts::card("", text::replication(), beside.into_any(), inside)
 }
 
 fn sweep_card(at: RepositoryName, last: LastSweep, page: Page) -> AnyView {
-    let dry_run = move || {
+    let dry_run = move |then: Option<Form>| {
         if page.sending.works.get_untracked() {
             return;
         }
         last.set(None);
         let at = at.clone();
         let response = async move { api::call(&at, &SweepRepository { dry_run: true }).await };
-        page.sending.send(response, Vec::new(), move |report| last.set(Some(report)));
+        page.sending.send(response, Vec::new(), move |report| {
+            last.set(Some(report));
+            page.form.set(then);
+        });
     };
+    let before_sweep = dry_run.clone();
     let buttons = vec![
-        parts::button("btn", text::sweep_dry_run(), dry_run),
-        parts::button("btn bad", text::sweep_now(), move || page.form.set(Some(Form::Sweep))),
+        parts::button("btn", text::sweep_dry_run(), move || dry_run(None)),
+        parts::button("btn bad", text::sweep_now(), move || before_sweep(Some(Form::Sweep))),
     ];
     let inside = vec![
         parts::within("sub", text::sweep_about().into_any()),
@@ -93,8 +100,7 @@ fn sweep_card(at: RepositoryName, last: LastSweep, page: Page) -> AnyView {
 fn sweep_report(report: RepositorySweep) -> AnyView {
     let RepositorySweep { dry_run, versions, blobs, bytes, blobs_in_grace, deleted, problems } =
         report;
-    let counts =
-        text::sweep_counts(format::count(versions), format::count(blobs), format::bytes(bytes));
+    let counts = counts(versions, blobs, bytes);
     let facts = vec![
         (if dry_run { text::sweep_would_delete() } else { text::deleted() }, counts),
         (text::sweep_in_grace(), format::count(blobs_in_grace)),
@@ -115,37 +121,68 @@ fn open(at: RepositoryName, form: Form, last_sweep: LastSweep, page: Page) -> An
         Form::Follow => follow_form(at, page),
         Form::Unfollow => {
             let request = Question::of(&at, &UnfollowRepository {});
-            let unfollow = move || api::text_of(request.clone()).map_ok(drop);
-            let change = PreviewRetention { document: None, unfollow: true };
-            let inside = vec![text::unfollow_why().into_any(), exposed(at, change)].into_any();
-            let (title, action) = (text::unfollow_title(), text::unfollow());
-            controls::confirm(Confirmation { title, inside, phrase: None, action }, unfollow, close)
+            after_preview(at, PreviewRetention { document: None, unfollow: true }, move |warning| {
+                let request = request.clone();
+                let unfollow = move || api::text_of(request.clone()).map_ok(drop);
+                let inside = vec![text::unfollow_why().into_any(), warning].into_any();
+                let (title, action) = (text::unfollow_title(), text::unfollow());
+                controls::confirm(
+                    Confirmation { title, inside, phrase: None, action },
+                    unfollow,
+                    close,
+                )
+            })
         }
         Form::Sweep => {
-            let sweep = move || {
-                let at = at.clone();
-                async move {
-                    last_sweep
-                        .set(Some(api::call(&at, &SweepRepository { dry_run: false }).await?));
-                    Ok(())
-                }
-            };
-            let (title, inside) = (text::sweep_title(), text::sweep_why().into_any());
+            let counts = parts::anew(move || {
+                last_sweep.get().map(|it| {
+                    parts::facts(vec![(
+                        text::sweep_would_delete(),
+                        counts(it.versions, it.blobs, it.bytes),
+                    )])
+                })
+            });
+            let (title, inside) =
+                (text::sweep_title(), vec![text::sweep_why().into_any(), counts].into_any());
             let confirmation =
                 Confirmation { title, inside, phrase: None, action: text::sweep_now() };
-            controls::confirm(confirmation, sweep, close)
+            controls::confirm(confirmation, move || sweep(at.clone(), last_sweep), close)
         }
     }
 }
 
-/// Warns of what sweeps would newly delete after a change. Making the change reports any error.
-pub(super) fn exposed(at: RepositoryName, change: PreviewRetention) -> AnyView {
-    let preview = async move { Ok(api::call(&at, &change).await.unwrap_or_default()) };
-    controls::load_once(preview, |RetentionPreview { versions, blobs, bytes }| {
-        let counts =
-            text::sweep_counts(format::count(versions), format::count(blobs), format::bytes(bytes));
-        let warning = (versions > 0 || blobs > 0).then(|| text::sweep_exposed(counts));
-        parts::warnings(warning.as_slice())
+/// Sweeps, unless that would delete something other than the last dry run has shown.
+async fn sweep(at: RepositoryName, last: LastSweep) -> Result<(), Failed> {
+    let scope = |it: RepositorySweep| (it.versions, it.blobs, it.deleted);
+    let shown = last.try_get_untracked().flatten().map(scope);
+    let preview = api::call(&at, &SweepRepository { dry_run: true }).await?;
+    if shown != Some(scope(preview.clone())) {
+        last.try_set(Some(preview));
+        return Err(Failed::told(text::sweep_changed()));
+    }
+    last.try_set(Some(api::call(&at, &SweepRepository { dry_run: false }).await?));
+    Ok(())
+}
+
+fn counts(versions: u64, blobs: u64, bytes: u64) -> String {
+    text::sweep_counts(format::count(versions), format::count(blobs), format::bytes(bytes))
+}
+
+/// Opens a `dialog` once it is known what sweeps would newly delete after a change, with a warning.
+pub(super) fn after_preview(
+    at: RepositoryName,
+    change: PreviewRetention,
+    dialog: impl Fn(AnyView) -> AnyView + Send + 'static,
+) -> AnyView {
+    let warning = async move {
+        Ok(match api::call(&at, &change).await {
+            Ok(RetentionPreview { versions: 0, blobs: 0, .. }) => None,
+            Ok(it) => Some(text::sweep_exposed(counts(it.versions, it.blobs, it.bytes))),
+            Err(_) => Some(text::sweep_exposed_unknown()),
+        })
+    };
+    controls::load_once(warning, move |warning: Option<String>| {
+        dialog(parts::warnings(warning.as_slice()))
     })
 }
 

@@ -102,6 +102,7 @@ impl Form {
             sending,
             Rc::new(move || start(&self, sending, published)),
             success,
+            move || published.set(None),
         )
     }
 }

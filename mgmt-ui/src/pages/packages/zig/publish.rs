@@ -42,6 +42,7 @@ pub(super) fn view(repository: RepositoryName) -> AnyView {
         sending,
         Rc::new(move || form.start(sending, published)),
         success,
+        move || published.set(None),
     );
     parts::card("publish", text::release_publish(), ().into_any(), parts::within("in", form))
 }
