@@ -13,7 +13,7 @@ const STOP_WORDS: [&str; 24] = [
 /// The lower-case words of a text. Chinese and Japanese have no spaces, so each of their
 /// characters counts as a word.
 pub(crate) fn words(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
-    let (text, mut position) = (composed(text), 0);
+    let (text, mut position) = (composed(text), 0_usize);
     std::iter::from_fn(move || {
         let start = position + text[position..].find(char::is_alphanumeric)?;
         let rest = &text[start..];

@@ -13,7 +13,7 @@ use crate::parts::{self, Input, LocationField};
 use crate::text;
 
 /// A message that names one of these is about the repository's place.
-const FLAGS: [&str; 4] = ["--bucket", "--prefix", "--signatures", "--public"];
+const SUBJECTS: [&str; 3] = ["bucket", "prefix", "--signatures"];
 
 #[derive(Clone, Copy)]
 pub(super) struct Placement {
@@ -40,7 +40,7 @@ impl Placement {
         parts::flag("--signatures", text::signatures());
         let is_shown = Memo::new(move |was_shown: Option<&bool>| {
             let message = failed.get().map(|it| it.words().0).unwrap_or_default();
-            was_shown == Some(&true) || FLAGS.into_iter().any(|flag| message.contains(flag))
+            was_shown == Some(&true) || SUBJECTS.into_iter().any(|it| message.contains(it))
         });
         let controls = move || {
             let input = Input::optional("repository-location", text::repository_location());

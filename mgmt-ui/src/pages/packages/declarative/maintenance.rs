@@ -79,7 +79,9 @@ fn sweep_card(at: RepositoryName, last: LastSweep, page: Page) -> AnyView {
         let response = async move { api::call(&at, &SweepRepository { dry_run: true }).await };
         page.sending.send(response, Vec::new(), move |report| {
             last.set(Some(report));
-            page.form.set(then);
+            if then.is_some() {
+                page.form.set(then);
+            }
         });
     };
     let before_sweep = dry_run.clone();
