@@ -77,16 +77,38 @@ impl Access {
     pub fn may_on_every_package(
         &self,
         principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: impl Action<Of = action::Package>,
+        repository: &Repository,
+    ) -> bool {
+        self.may_on_packages(principal, from, action, repository, Extent::Every)
+    }
+
+    /// Whether an action may be allowed on at least one package, so that it is worth offering.
+    pub fn may_on_any_package(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: impl Action<Of = action::Package>,
+        repository: &Repository,
+    ) -> bool {
+        self.may_on_packages(principal, from, action, repository, Extent::Any)
+    }
+
+    fn may_on_packages(
+        &self,
+        principal: &Principal,
         (sent, headers): (&Sent, &dyn Headers),
         action: impl Action<Of = action::Package>,
         repository: &Repository,
+        extent: Extent,
     ) -> bool {
         let directory = self.glance();
         let resource = Resource::Package(repository, None);
         let decision = Decision::new(&directory, principal, resource, None);
         let facts = Facts::new(sent, headers, Details::default());
         of_owner(principal, resource).is_ok()
-            && decision.allows_packages(action.name(), repository, Extent::Every, &facts)
+            && decision.allows_packages(action.name(), repository, extent, &facts)
     }
 
     /// Whether a user, enabled or not, may have chosen their own name: by registering, or at an

@@ -40,7 +40,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("storage-engine", &["types"]),
     ("runtime", &["storage-engine", "types"]),
     ("access", &["packages/types", "sigv4", "storage-engine", "types"]),
-    ("control-plane", &["access", "packages/types", "storage-engine", "types"]),
+    ("control-plane", &["access", "http-common", "packages/types", "storage-engine", "types"]),
     ("http-common", &["storage-engine", "types"]),
     ("sigv4", &["types"]),
     // The runtime is only for the gateway's tests.
