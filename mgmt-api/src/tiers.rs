@@ -192,6 +192,20 @@ pub struct TierPreview {
     pub buckets: Vec<TierPreviewBucket>,
 }
 
+impl TierPreview {
+    /// Whether it moves no more than `agreed` in any bucket.
+    pub fn is_within(&self, agreed: &Self) -> bool {
+        self.buckets.iter().all(|own| {
+            agreed.buckets.iter().any(|it| {
+                it.bucket == own.bucket
+                    && own.versions <= it.versions
+                    && own.bytes <= it.bytes
+                    && (it.has_rules || !own.has_rules)
+            })
+        })
+    }
+}
+
 /// What a confirmation would do in one bucket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

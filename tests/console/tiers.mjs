@@ -79,6 +79,15 @@ walk("a tier is tested, filled, confirmed, drained and deleted", async (open) =>
   await look(page, "page");
   await press("Preview");
   await dialog.getByRole("row", { name: /^logs 1 / }).waitFor();
+  // More would move than the dialog shows.
+  const preview = "/api/v1/tiers/GLACIER_IR/preview";
+  const json = await call(page, "GET", preview);
+  json.buckets[0].versions = 7;
+  await page.route(`**${preview}`, (route) => route.fulfill({ json }));
+  await press("Confirm", dialog);
+  await dialog.getByRole("row", { name: /^logs 7 / }).waitFor();
+  assert.equal((await call(page, "GET", "/api/v1/tiers")).tiers[0].confirmed, null);
+  await page.unroute(`**${preview}`);
   await submit("Confirm");
   await becomes(versions, "2");
   assert.equal(await page.getByText("is not confirmed").count(), 0);
@@ -97,6 +106,17 @@ walk("a tier is tested, filled, confirmed, drained and deleted", async (open) =>
   }
   await go(page, "/tiers");
   await rm(folder, { recursive: true });
+  await press("Release backups");
+  await dialog.getByLabel("Release those made before").fill("2099-01-01T00:00");
+  await submit("Release backups");
+  await page.getByRole("button", { name: "Release backups" }).waitFor({ state: "detached" });
+  assert.equal((await call(page, "GET", "/api/v1/tiers")).dependentBackups, 0);
+
+  await press("Delete tier GLACIER_IR");
+  expect(page, /status of 409 .*\/tiers\/GLACIER_IR/);
+  await press("Delete", dialog);
+  await dialog.getByText("use “Drain”").waitFor();
+  await submit("Cancel");
 
   await press("Drain tier GLACIER_IR");
   await submit("Drain");

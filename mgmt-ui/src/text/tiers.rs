@@ -51,6 +51,7 @@ texts! {
     tiers_confirm_effect = "Versions that have the class and are still on the drives move to the \
         tier. Lifecycle rules from before the tier begin to move data too.";
     tiers_preview_none = "No existing versions or rules are affected.";
+    tiers_preview_grew = "more would move now, so nothing was confirmed: review the new preview";
     tiers_has_rules = "Its rules will move more";
 
     // Draining, claiming and deleting.
@@ -72,6 +73,10 @@ texts! {
     tiers_force = "Force: leave the remaining files in the bucket";
 
     // Backups.
+    tiers_release = "Release backups";
+    tiers_release_effect(count, oldest) = "Backups that refer to data in tiers: {count}, the oldest \
+        from {oldest}. A released backup permanently loses the tiered objects that are deleted here.";
+    tiers_release_before = "Release those made before";
     tiers_include = "Include the data in tiers";
     tiers_left_out(size) = "Without {size} in tiers. A restore needs the tiers.";
     tiers_included(size) = "Includes {size} from tiers.";

@@ -1,20 +1,21 @@
-//! The dialogs that create, edit, confirm, claim and delete a tier.
+//! The dialogs that create, edit, confirm, claim and delete a tier, and release its backups.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_mgmt_api::{
-    CreateTier, DeleteTier, PreviewTier, TIER_CLASSES, TargetKind, TierClass, TierInfo,
-    TierPreview, TierPreviewBucket, UpdateTier,
+    CreateTier, DeleteTier, PreviewTier, ReleaseTierBackups, TIER_CLASSES, TargetKind, TierClass,
+    TierInfo, TierPreview, TierPreviewBucket, UpdateTier,
 };
-use coffer_types::TargetName;
+use coffer_types::{TargetName, Timestamp};
 use leptos::prelude::*;
 
-use crate::api::{self, Question};
+use crate::api::{self, Failed, Question};
 use crate::pages::controls::load_once;
 use crate::pages::dialogs::Dialogs;
 use crate::pages::targets;
 use crate::parts::{self, Field, Input, Mood};
-use crate::{format, text};
+use crate::{browser, format, text};
 
 pub(super) fn create(page: Dialogs) -> AnyView {
     let (mut prompt, class, target) =
@@ -86,17 +87,31 @@ fn show_warnings(page: Dialogs, response: &str) {
     page.form.set(Some(Arc::new(draw)));
 }
 
-/// The tier cannot be confirmed until the preview is shown.
+/// The tier cannot be confirmed until the preview is shown, nor if more would move than it shows.
 pub(super) fn confirm(page: Dialogs, class: &TierClass) -> AnyView {
     let mut prompt = page.prompt(text::tiers_confirm_one(class));
     let (blocked, previewed) = (prompt.block(), class.clone());
+    let shown = RwSignal::new(TierPreview::default());
     let load = async move {
-        let preview = api::call(&previewed, &PreviewTier {}).await?;
+        shown.try_set(api::call(&previewed, &PreviewTier {}).await?);
         blocked.try_set(false);
-        Ok(preview)
+        Ok(())
     };
     prompt.add(parts::within("text", text::tiers_confirm_effect().into_any()));
-    prompt.add(load_once(load, preview));
+    prompt.add(load_once(load, move |()| parts::anew(move || preview(shown.get()))));
+    // A revision of the preview would also reject less, which expiring objects cause all the time.
+    let previewed = class.clone();
+    prompt.revision = Some(Box::new(move || {
+        let (class, agreed) = (previewed.clone(), shown.get_untracked());
+        Box::pin(async move {
+            let current = api::call(&class, &PreviewTier {}).await?;
+            if current.is_within(&agreed) {
+                return Ok(None);
+            }
+            shown.try_set(current);
+            Err(Failed::told(text::tiers_preview_grew()))
+        })
+    }));
     let request = Question::of(class, &UpdateTier { confirm: true, ..UpdateTier::default() });
     prompt.view(text::tiers_confirm(), Box::new(move || request.clone()))
 }
@@ -130,6 +145,25 @@ pub(super) fn claim(page: Dialogs, tier: &TierInfo) -> AnyView {
         Question::of(&class, &claim)
     };
     prompt.view(text::tiers_claim(), Box::new(request))
+}
+
+/// It proposes the earliest time that releases a backup.
+pub(super) fn release_backups(page: Dialogs, count: u64, oldest: Timestamp) -> AnyView {
+    let mut prompt = page.prompt(text::tiers_release());
+    let effect = text::tiers_release_effect(format::count(count), browser::local(oldest));
+    prompt.add(parts::within("text destructive", effect.into_any()));
+    let before = browser::local(oldest.plus(Duration::from_secs(1)));
+    let before = RwSignal::new(before.replace(' ', "T"));
+    let field = view! {
+        <label for="before">{text::tiers_release_before()}</label>
+        <input id="before" type="datetime-local" step="1" required=true bind:value=before />
+    };
+    prompt.add(parts::within("field", field.into_any()));
+    let request = move || {
+        let before = browser::time_in(&before.get_untracked())?;
+        Some(Question::of(&(), &ReleaseTierBackups { before }))
+    };
+    prompt.validated(text::tiers_release(), Box::new(request))
 }
 
 pub(super) fn delete(page: Dialogs, class: &TierClass) -> AnyView {

@@ -4,7 +4,9 @@ mod forms;
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{CreateTier, DeleteTier, ListTiers, TierInfo, Tiers, UpdateTier};
+use coffer_mgmt_api::{
+    CreateTier, DeleteTier, ListTiers, ReleaseTierBackups, TierInfo, Tiers, UpdateTier,
+};
 use leptos::prelude::*;
 
 use super::deliveries::detail;
@@ -19,8 +21,15 @@ pub(crate) const PATH: &str = "/tiers";
 /// The page.
 pub(crate) fn page() -> AnyView {
     let (page, live) = (Dialogs::new(), live::watch::<ListTiers>());
+    parts::flag("coffer tier claim", text::tiers_claim());
+    parts::flag("coffer tier drain", text::drain());
+    parts::flag("coffer tier drain --cancel", text::keep());
+    parts::flag("coffer object unreadable", text::unreadable_objects());
     let guide = format!("{}/operations/tiers", manual::PATH);
     let mut actions = vec![parts::age(live), parts::link_button("link", text::site_help(), guide)];
+    if page.session.may::<ReleaseTierBackups>() {
+        actions.push(parts::anew(move || release_button(&live.value.get()?, page)));
+    }
     if page.session.may::<CreateTier>() {
         let draw = Arc::new(move || forms::create(page));
         actions.push(page.action("btn main", text::tiers_new(), draw));
@@ -28,6 +37,12 @@ pub(crate) fn page() -> AnyView {
     let head =
         parts::head(text::tiers(), text::tiers_why(), parts::within("row", actions.into_any()));
     vec![head, parts::loaded(live, move |tiers| content(tiers, page)), page.outlet()].into_any()
+}
+
+fn release_button(all: &Tiers, page: Dialogs) -> Option<AnyView> {
+    let (count, oldest) = (all.dependent_backups, all.oldest_dependent_backup?);
+    let draw = Arc::new(move || forms::release_backups(page, count, oldest));
+    Some(page.action("btn", text::tiers_release(), draw))
 }
 
 fn content(mut all: Tiers, page: Dialogs) -> AnyView {
