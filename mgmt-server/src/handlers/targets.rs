@@ -117,6 +117,7 @@ fn add_status(
     let importing = running_imports(api, asked)?;
     let recipient = api.alerts.settings()?.target;
     let tiers = api.tiers.statuses()?;
+    let outages = health(api).tier_outages(&tiers);
     for target in targets {
         let mut own = known.remove(&target.name).unwrap_or_default();
         let its_tiers =
@@ -126,6 +127,8 @@ fn add_status(
         if let Some(outage) = its_tiers().find_map(|it| it.unavailable.clone()) {
             HealthOfTarget::FAILING.clone_into(&mut own.state);
             own.error = Some(outage);
+            let onsets = its_tiers().filter_map(|it| outages.get(&it.tier.name).copied());
+            own.failing_since = onsets.chain(own.failing_since).min();
         }
         // The error can quote the target's response.
         let may_use = asked.allowed(action::UseTarget, target.name.clone()).is_ok();

@@ -8,6 +8,7 @@ use coffer_control_plane::targets::{StoredTarget, Target};
 use coffer_mgmt_api::{DeliveryState, DeliveryStatus, HealthOfTarget, TargetTest};
 use coffer_storage_engine::feed::FeedReader;
 use coffer_storage_engine::ports::World;
+use coffer_storage_engine::tier::TierStatus;
 use coffer_types::{TargetName, Timestamp};
 use futures::future::BoxFuture;
 
@@ -88,6 +89,12 @@ impl TargetHealth {
                 self.log.delivered(&status.target, time);
             }
         }
+    }
+
+    /// Since when each unavailable one among all tiers has been so, by name. The engine does not
+    /// date outages, so call this regularly.
+    pub fn tier_outages(&self, tiers: &[TierStatus]) -> BTreeMap<String, Timestamp> {
+        self.log.tier_outages(tiers)
     }
 
     /// Records a use of a target with these settings, and its error if it failed.

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use coffer_control_plane::targets::{Target, Targets};
+use coffer_storage_engine::tier::TierStatus;
 use coffer_types::{Clock, TargetName, Timestamp};
 
 use crate::sync::lock;
@@ -17,6 +18,8 @@ pub struct TargetLog {
     targets: Targets,
     clock: Arc<dyn Clock>,
     entries: Arc<Mutex<BTreeMap<TargetName, Entry>>>,
+    /// When each unavailable tier was first seen to be so.
+    tier_outages: Arc<Mutex<BTreeMap<String, Timestamp>>>,
 }
 
 struct Entry {
@@ -49,7 +52,7 @@ impl Entry {
 
 impl TargetLog {
     pub(crate) fn new(targets: Targets, clock: Arc<dyn Clock>) -> Self {
-        Self { targets, clock, entries: Arc::default() }
+        Self { targets, clock, entries: Arc::default(), tier_outages: Arc::default() }
     }
 
     /// Records a use of a target with these settings, and its error if it failed.
@@ -86,6 +89,13 @@ impl TargetLog {
             outcomes.last_success = outcomes.last_success.max(Some(time));
             outcomes.failure.take_if(|failure| failure.last < time);
         }
+    }
+
+    pub(super) fn tier_outages(&self, tiers: &[TierStatus]) -> BTreeMap<String, Timestamp> {
+        let (mut known, now) = (lock(&self.tier_outages), self.clock.wall());
+        let names = tiers.iter().filter(|it| it.unavailable.is_some()).map(|it| &it.tier.name);
+        *known = names.map(|name| (name.clone(), *known.get(name).unwrap_or(&now))).collect();
+        known.clone()
     }
 
     pub(super) fn all(&self) -> BTreeMap<TargetName, Outcomes> {
