@@ -1,5 +1,6 @@
 //! The nodes of a cluster. IDs are 32 hexadecimal digits.
 
+use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::{Drain, DriveInfo, Scrub};
@@ -169,6 +170,9 @@ pub struct NodeInfo {
     pub role: NodeRole,
     /// Its state.
     pub state: NodeState,
+    /// While it is away: when the responding node first noticed that.
+    #[serde(default, rename = "offlineSince", skip_serializing_if = "Option::is_none")]
+    pub offline_since: Option<Timestamp>,
     /// The version of Coffer that it runs; empty if unknown.
     pub version: String,
     /// Its position in the cluster's log; 0 without peers.

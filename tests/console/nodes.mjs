@@ -71,6 +71,7 @@ walk("a node is offline and removed, and the page works without a leader", async
 
     cluster.stdin.write("3\n");
     await node(3).locator("header").getByText("Offline", { exact: true }).waitFor();
+    await page.getByText(`Node ${addresses[3]} is offline. Since`).waitFor();
     await look(page, "away");
     await page.getByRole("button", { name: "Add node" }).click();
     const peers = (await dialog.locator("pre").textContent()).match(/127\.0\.0\.1:\d+/g);
@@ -80,9 +81,19 @@ walk("a node is offline and removed, and the page works without a leader", async
     await page.getByRole("link", { name: "Overview" }).click();
     await heading(page, "Degraded: the cluster is not healthy");
     await page.getByRole("link", { name: "View nodes" }).click();
-    await node(3).getByRole("button", { name: "Remove" }).click();
-    await dialog.getByRole("button", { name: "Remove" }).click();
-    await node(3).waitFor({ state: "detached" });
+    const { id } = (await call(page, "GET", "/api/v1/nodes")).nodes.find((it) => it.address === addresses[3]);
+    const remove = async () => {
+      await node(3).getByRole("button", { name: "Remove" }).click();
+      await dialog.getByRole("button", { name: "Remove" }).click();
+      await node(3).waitFor({ state: "detached" });
+    };
+    await remove();
+    await page.getByRole("button", { name: "Add node" }).click();
+    await dialog.getByRole("button", { name: "Readmit a former node" }).click();
+    await dialog.getByRole("textbox", { name: "ID", exact: true }).fill(id);
+    await dialog.getByRole("textbox", { name: "Cluster address" }).fill(addresses[3]);
+    await dialog.getByRole("button", { name: "Readmit a former node" }).click();
+    await remove();
 
     expect(page, /status of 409 .*\/nodes\/drain$/);
     await page.setViewportSize({ width: 800, height: 400 });

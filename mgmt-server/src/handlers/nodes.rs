@@ -119,6 +119,7 @@ fn single_node(
             address: None,
             role: NodeRole::Voter,
             state: NodeState::Up,
+            offline_since: None,
             version: api.place.version.clone(),
             applied: 0,
             stored: drives.drives.iter().map(|drive| drive.stored).sum(),

@@ -50,6 +50,11 @@ texts! {
     remove_node_why = "Remove only a node that is lost: its shards are given up, and the \
         other nodes rebuild them. Rotate the cluster key afterwards.";
     remove_node_with_loss = "Give up the objects that cannot be read without it";
+    readmit_node = "Readmit a former node";
+    readmit_node_why = "A node that was removed, or left out of a recovery, can return with its \
+        shards. Its metadata is replaced. It prints its ID when it fails to start. Start it again \
+        after this step.";
+    node_cluster_address = "Cluster address";
     node = "Node";
     nodes_and_drives = "Nodes and drives";
     nodes_missing = "These nodes do not report, and are left out:";

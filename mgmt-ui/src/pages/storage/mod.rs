@@ -24,6 +24,11 @@ pub(crate) const PATH: &str = "/cluster";
 /// The page.
 pub(crate) fn page() -> AnyView {
     let page = Dialogs::new();
+    parts::flag("coffer node drain", text::drain());
+    parts::flag("coffer node remove", text::remove_node());
+    parts::flag("coffer drive add", text::add_drive());
+    parts::flag("coffer scrub", text::scrub_now());
+    parts::flag("coffer object unreadable", text::unreadable_objects());
     let list = live::follow(|| ((), ListNodes { details: true }));
     let store = live::watch::<ListDrives>();
     let scrub = live::watch::<GetScrub>().value;

@@ -1,10 +1,10 @@
-//! The details of a node, adding, draining or removing one, and the parity of the cluster.
+//! The details of a node, adding, draining, removing or readmitting one, and the parity of the cluster.
 
 use std::sync::Arc;
 
 use coffer_mgmt_api::{
     CancelNodeDrain, DrainNode, NodeDrain, NodeInfo, NodeRole, NodeState, Nodes, ParityChange,
-    ParityEffect, RemoveNode, SetParity,
+    ParityEffect, ReadmitNode, RemoveNode, SetParity,
 };
 use leptos::prelude::*;
 
@@ -76,13 +76,29 @@ fn join_command(list: &Nodes) -> String {
 }
 
 fn add_node(command: &str, page: Dialogs) -> AnyView {
+    let readmit = page.session.may::<ReadmitNode>().then(|| {
+        let form = Arc::new(move || readmit(page));
+        parts::within("", page.action("btn", text::readmit_node(), form))
+    });
     let steps = vec![
         parts::within("", text::add_node_prepare().into_any()),
         parts::lines(text::add_node_start(), command.to_owned()),
         parts::within("", text::add_node_effect().into_any()),
         manual_link("link"),
+        readmit.into_any(),
     ];
     page.info(text::add_node(), parts::within("parts", steps.into_any()))
+}
+
+fn readmit(page: Dialogs) -> AnyView {
+    let mut prompt = page.prompt(text::readmit_node());
+    prompt.add(parts::within("text", text::readmit_node_why().into_any()));
+    let node = prompt.field(Input { first: true, ..Input::new("id", text::node_id()) }, "");
+    let address = prompt.field(Input::new("address", text::node_cluster_address()), "");
+    let request = move || {
+        Question::of(&(), &ReadmitNode { node: node.trimmed(), address: address.trimmed() })
+    };
+    prompt.view(text::readmit_node(), Box::new(request))
 }
 
 pub(super) fn role(node: &NodeInfo, list: &Nodes) -> String {

@@ -1,6 +1,7 @@
 //! The figures above the grid, and one alert for all that is wrong with nodes and drives.
 
 use coffer_mgmt_api::{Alert, AlertKind, Drives, NodeState, Nodes};
+use coffer_types::Timestamp;
 use leptos::prelude::*;
 
 use super::{Load, accepts_changes, drives};
@@ -136,10 +137,15 @@ pub(crate) fn alert(list: Option<&Nodes>, all: &[Alert], action: AnyView) -> Opt
 }
 
 fn failures(list: &Nodes) -> Vec<String> {
+    let dated = |failure: String, since: Option<Timestamp>| match since {
+        Some(time) => format!("{failure} {}", text::alerts_since(browser::local(time))),
+        None => failure,
+    };
     let mut failures = Vec::new();
     for node in &list.nodes {
         if node.state == NodeState::Away {
-            failures.insert(0, text::node_is_offline(node.address.as_ref().unwrap_or(&node.id)));
+            let failure = text::node_is_offline(node.address.as_ref().unwrap_or(&node.id));
+            failures.insert(0, dated(failure, node.offline_since));
         }
         for drive in node.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving) {
             let state = drives::State::of(drive).label.to_lowercase();
@@ -147,10 +153,7 @@ fn failures(list: &Nodes) -> Vec<String> {
                 Some(address) => text::drive_of_node_failed(drive.slot, address, state),
                 None => text::drive_failed(drive.slot, &drive.path, state),
             };
-            failures.push(match drive.offline_since {
-                Some(time) => format!("{failure} {}", text::alerts_since(browser::local(time))),
-                None => failure,
-            });
+            failures.push(dated(failure, drive.offline_since));
         }
     }
     failures
