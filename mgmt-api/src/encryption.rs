@@ -123,6 +123,9 @@ pub struct KmsKey {
     pub versions: u64,
     /// When its waiting period ends, if its deletion is scheduled.
     pub deletable_at: Option<Timestamp>,
+    /// Whether that period has ended.
+    #[serde(default)]
+    pub deletable: bool,
     /// The buckets whose default encryption uses it.
     pub default_of: Vec<BucketName>,
     /// Present if it depends on the key service.

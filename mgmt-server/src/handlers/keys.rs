@@ -16,7 +16,8 @@ use crate::route::{ApiRequest, Handled, Reply};
 impl Handled for ListKmsKeys {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKeys>, Failure> {
         let list = asked.may(action::ListEncryptionKeys, IamOf(asked.account()?))?;
-        let keys = api.store.encryption_keys(&list)?.into_iter().map(shown).collect();
+        let keys =
+            api.store.encryption_keys(&list)?.into_iter().map(|key| shown(api, key)).collect();
         let mut service = api.store.key_service(&list)?.map(shown_service);
         if let Some(service) = &mut service {
             let alerts = api.alerts.configuration().into_iter();
@@ -45,14 +46,14 @@ impl Handled for CreateKmsKey {
             Some(service_key) => api.store.create_external_key(create, name, service_key).await,
             None => api.store.create_encryption_key(create, name).await,
         };
-        Ok(Reply::new(shown(created?)))
+        Ok(Reply::new(shown(api, created?)))
     }
 }
 
 impl Handled for RotateKmsKey {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKey>, Failure> {
         let rotate = asked.may(action::RotateEncryptionKey, IamOf(asked.account()?))?;
-        Ok(Reply::new(shown(api.store.rotate_encryption_key(rotate, name(&asked.at)?).await?)))
+        Ok(Reply::new(shown(api, api.store.rotate_encryption_key(rotate, name(&asked.at)?).await?)))
     }
 }
 
@@ -60,7 +61,7 @@ impl Handled for DisableKmsKey {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKey>, Failure> {
         let update = asked.may(action::UpdateEncryptionKey, IamOf(asked.account()?))?;
         let key = api.store.set_encryption_key_enabled(update, name(&asked.at)?, false).await?;
-        Ok(Reply::new(shown(key)))
+        Ok(Reply::new(shown(api, key)))
     }
 }
 
@@ -68,7 +69,7 @@ impl Handled for EnableKmsKey {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKey>, Failure> {
         let update = asked.may(action::UpdateEncryptionKey, IamOf(asked.account()?))?;
         let key = api.store.set_encryption_key_enabled(update, name(&asked.at)?, true).await?;
-        Ok(Reply::new(shown(key)))
+        Ok(Reply::new(shown(api, key)))
     }
 }
 
@@ -78,7 +79,7 @@ impl Handled for ScheduleKmsKeyDeletion {
         let days = asked.what.days.unwrap_or(*DELETION_DAYS.end());
         let key =
             api.store.schedule_encryption_key_deletion(delete, name(&asked.at)?, days).await?;
-        Ok(Reply::new(shown(key)))
+        Ok(Reply::new(shown(api, key)))
     }
 }
 
@@ -86,7 +87,7 @@ impl Handled for CancelKmsKeyDeletion {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<KmsKey>, Failure> {
         let cancel = asked.may(action::DeleteEncryptionKey, IamOf(asked.account()?))?;
         let key = api.store.cancel_encryption_key_deletion(cancel, name(&asked.at)?).await?;
-        Ok(Reply::new(shown(key)))
+        Ok(Reply::new(shown(api, key)))
     }
 }
 
@@ -103,7 +104,7 @@ fn name(in_path: &KmsKeyName) -> Result<KeyName, Failure> {
     name.map_err(|error| Failure::path(KmsKeyName::INVALID, error.to_string()))
 }
 
-fn shown(key: KeyInfo) -> KmsKey {
+fn shown(api: &Api, key: KeyInfo) -> KmsKey {
     let (state, deletable_at) = match key.state {
         KeyState::Enabled => (KmsKeyState::Enabled, None),
         KeyState::Disabled => (KmsKeyState::Disabled, None),
@@ -118,6 +119,7 @@ fn shown(key: KeyInfo) -> KmsKey {
         rotated_at: key.rotated,
         versions: key.versions as u64,
         deletable_at,
+        deletable: deletable_at.is_some_and(|time| time <= api.clock.wall()),
         default_of: key.default_of,
         external: key.external.map(|external| ExternalKey {
             service_key: external.service_key,

@@ -65,7 +65,6 @@ fn buttons(key: KmsKey, page: Page) -> Vec<AnyView> {
     let may = |needs| page.session.meets(needs);
     let is_pending = key.state == KmsKeyState::PendingDeletion;
     let is_enabled = key.state == KmsKeyState::Enabled;
-    let is_deletable = key.deletable_at.is_some_and(|time| time <= browser::now());
     let buttons = [
         Some(opener(text::kms_used_by(), Step::Usage)),
         (is_enabled && may(RotateKmsKey::LINE.needs))
@@ -78,7 +77,7 @@ fn buttons(key: KmsKey, page: Page) -> Vec<AnyView> {
             .then(|| opener(text::kms_schedule(), Step::Schedule)),
         (is_pending && may(CancelKmsKeyDeletion::LINE.needs))
             .then(|| sender(text::kms_cancel(), Question::of(&name, &CancelKmsKeyDeletion {}))),
-        (is_deletable && may(DeleteKmsKey::LINE.needs))
+        (key.deletable && may(DeleteKmsKey::LINE.needs))
             .then(|| opener(text::delete(), Step::Delete)),
     ];
     buttons.into_iter().flatten().collect()
