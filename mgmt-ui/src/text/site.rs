@@ -33,6 +33,7 @@ texts! {
     site_until(time) = "Complete until {time}";
     site_incomplete = "Not complete yet";
     site_backlog = "Changes waiting";
+    site_grants_wait = "New users, keys and permissions wait until earlier object changes have arrived.";
     site_pending(count) = "Buckets being sent or compared: {count}";
     site_failed = "Failed keys";
     site_column = "Site";

@@ -20,6 +20,11 @@ pub(crate) const PATH: &str = "/site";
 /// The page.
 pub(crate) fn page() -> AnyView {
     let (page, live) = (Dialogs::new(), live::watch::<GetSiteStatus>());
+    parts::flag("coffer site pair", text::site_pair());
+    parts::flag("coffer site unpair", text::site_unpair());
+    parts::flag("coffer site resolve", text::site_resolve());
+    parts::flag("coffer site put-back", text::site_put_back());
+    parts::flag("coffer site status", text::site());
     let content = parts::loaded(live, move |status| {
         let SiteStatus { pair, kept, not_replicated, .. } = status;
         let buttons = actions::all(pair.as_ref(), !kept.is_empty(), page);
@@ -57,6 +62,9 @@ fn notes(pair: &SitePair, page: Dialogs) -> Vec<AnyView> {
     if !pair.different_settings.is_empty() {
         let why = text::site_configuration_why(pair.different_settings.join(", ")).into_any();
         all.push(parts::note(Mood::Warning, text::site_configuration(), why, ().into_any()));
+    }
+    if pair.has_waiting_grants {
+        all.push(parts::note(Mood::Plain, text::site_grants_wait(), ().into_any(), ().into_any()));
     }
     if pair.this.role == SiteMember::REHEARSING {
         let why = text::site_rehearse_effect().into_any();
