@@ -30,6 +30,9 @@ pub(crate) fn page() -> AnyView {
     parts::flag("--passphrase-file", text::passphrase());
     parts::flag("--change-passphrase", text::backup_change_passphrase());
     parts::flag("--take-over", text::backup_take_over());
+    parts::flag("coffer backup create --take-over", text::backup_take_over());
+    parts::flag("coffer backup create", text::back_up());
+    parts::flag("coffer backup verify", text::verify());
     parts::flag("--as", text::other_name());
     let (state, listed) = (live::watch::<GetBackupState>(), Live::fixed(None, None));
     // A target may be far away, and charge for each request: it is read again only after a job.

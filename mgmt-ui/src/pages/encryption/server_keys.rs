@@ -70,6 +70,7 @@ fn store_key(status: &Value, page: Dialogs) -> AnyView {
     } else {
         (Mood::Plain, text::store_key_how(), ().into_any())
     };
+    parts::flag("coffer store-key retire", text::store_key_retire());
     let title = text::store_key_named(status["id"].as_str().unwrap_or_default());
     let button = page.session.may::<RotateStoreKey>().then_some(button);
     parts::note(mood, title, parts::words(&about), button.into_any())
