@@ -89,20 +89,22 @@ impl Manual {
     }
 
     /// The sections that contain every word of `query`. Matches in page titles come first, then
-    /// those in other headings.
-    pub(crate) fn search(&self, query: &str) -> Vec<Hit<'_>> {
-        let query = query.to_ascii_lowercase();
+    /// those in other headings. `fold` normalizes the case and composition of text that is not ASCII.
+    pub(crate) fn search(&self, query: &str, fold: fn(&str) -> String) -> Vec<Hit<'_>> {
+        let fold =
+            |text: &str| if text.is_ascii() { text.to_ascii_lowercase() } else { fold(text) };
+        let query = fold(query);
         let words: Vec<&str> = query.split_whitespace().collect();
         let (mut in_titles, mut in_headings, mut in_text) = (Vec::new(), Vec::new(), Vec::new());
         for page in &self.pages {
             for section in page.sections() {
-                // ASCII case folding keeps byte offsets valid for the original text.
-                let heading = section.heading.to_ascii_lowercase();
-                let text = section.text.to_ascii_lowercase();
+                let (heading, text) = (fold(&section.heading), fold(&section.text));
                 if !words.iter().all(|word| heading.contains(word) || text.contains(word)) {
                     continue;
                 }
                 let offset = words.iter().find_map(|word| text.find(word)).unwrap_or_default();
+                // Folding can shift an offset by a few bytes, which the excerpt's context absorbs.
+                let offset = section.text.floor_char_boundary(offset);
                 let hit = Hit { page, section, excerpt: excerpt(&section.text, offset) };
                 if !words.iter().all(|word| heading.contains(word)) {
                     in_text.push(hit);
@@ -187,7 +189,7 @@ mod tests {
         Packages\0Registries\0packages/packages.md\0# Registries\0\
         Operations\0Operations\0operations/README.md\0# Operations\0\
         Operations\0Configuration\0operations/settings.md\0# Configuration\n## Backup interval\0\
-        Operations\0Backup\0operations/backup.md\0# Backup\nCopies a drive.\0\
+        Operations\0Backup\0operations/backup.md\0# Backup\nCopies a drive to Zürich.\0\
         Reference\0Settings\0reference/settings.md\0# Settings\0";
 
     #[test]
@@ -227,10 +229,15 @@ mod tests {
     fn search_needs_all_words_and_prefers_titles_then_headings() {
         let manual = Manual::parse(BUNDLE);
         let anchors = |query| -> Vec<&str> {
-            manual.search(query).into_iter().map(|hit| hit.section.anchor.as_str()).collect()
+            manual
+                .search(query, str::to_lowercase)
+                .into_iter()
+                .map(|hit| hit.section.anchor.as_str())
+                .collect()
         };
         assert_eq!(anchors("BACKUP"), ["backup", "backup-interval", "drives"]);
         assert_eq!(anchors("replace failure"), ["drive-failure"]);
+        assert_eq!(anchors("ZÜRICH"), ["backup"]);
         assert!(anchors("replace backup").is_empty());
     }
 

@@ -35,7 +35,7 @@ pub(crate) fn contents() -> AnyView {
     });
     let body = parts::loaded(load(), move |manual| match query().trim() {
         "" => groups(manual),
-        query => results(manual.search(query)),
+        query => results(manual.search(query, browser::folded)),
     });
     vec![parts::head(text::manual(), text::manual_why(), search), body].into_any()
 }
