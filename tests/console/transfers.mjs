@@ -1,6 +1,7 @@
 // Imports, targets and backups when state changes behind the page, or a step fails.
 
 import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -32,6 +33,12 @@ async function mockStore() {
   server.on("connection", (socket) => socket.unref());
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
   return Object.assign(store, { url: `http://127.0.0.1:${server.address().port}` });
+}
+
+/** Lets the server handle a request, and drops its response. */
+async function loseResponse(route) {
+  await route.fetch();
+  await route.abort();
 }
 
 function controls(page) {
@@ -140,4 +147,79 @@ walk("a typing error in a backup form changes nothing", async (open) => {
   await press("S3 endpoint");
   assert.equal(await dialog.getByLabel("Access key", { exact: true }).inputValue(), "KEY");
   await rm(folder, { recursive: true });
+});
+
+walk("a restricted operator is offered no changes, and is told of a lost response", async (open) => {
+  const admin = await openAs(open, ANNA);
+  const user = { name: "watcher", password: ANNA.password };
+  const Action = ["coffer:GetOverview", "coffer:ListTiers", "coffer:TraceRequests"];
+  const text = JSON.stringify({ Version: "2012-10-17", Statement: [{ Effect: "Allow", Action, Resource: "*" }] });
+  await call(admin, "POST", "/api/v1/policies", { name: "watches", text });
+  await call(admin, "POST", "/api/v1/users", { ...user, policies: ["watches"] });
+
+  const page = await openAs(open, user, "/tiers");
+  const main = page.getByRole("main");
+  await main.getByText("No tiers yet.").waitFor();
+  assert.equal(await main.getByRole("button", { name: "Create tier" }).count(), 0);
+  await go(page, "/cluster");
+  await heading(page, "Background work");
+  assert.equal(await main.getByRole("button", { name: "Start scrub" }).count(), 0);
+  assert.equal(await main.getByRole("link", { name: "Unreadable objects" }).count(), 0);
+
+  await go(page, "/requests?prefix=s3://photos/traced");
+  await main.getByText("Read as").waitFor();
+  await main.getByText("Recording", { exact: true }).waitFor();
+  await admin.request.get(`${CONSOLE}/s3/photos/traced.txt`, { headers: { "x-coffer-console": "1" } });
+  await main.getByRole("row", { name: /traced\.txt/ }).waitFor();
+  expect(page, /ERR_FAILED/);
+  await page.route("**/api/v1/diagnostics/trace", loseResponse, { times: 1 });
+  await main.getByText("With interruptions").waitFor();
+});
+
+walk("a move from MinIO is finished, although the response is lost", async (open) => {
+  const folder = await mkdtemp(`${tmpdir()}/minio-`);
+  const free = createServer().listen(0, "127.0.0.1");
+  await once(free, "listening");
+  const address = `127.0.0.1:${free.address().port}`;
+  await once(free.close(), "close");
+  const settings = { url: `http://${address}`, accessKey: "minio-root", secret: "minio-secret" };
+  const env = {
+    HOME: folder, MINIO_BROWSER: "off", MINIO_UPDATE: "off",
+    MINIO_ROOT_USER: settings.accessKey, MINIO_ROOT_PASSWORD: settings.secret,
+  };
+  const minio = spawn(process.env.MINIO, ["server", "--address", address, `${folder}/data`], { env, stdio: "ignore" });
+  const exited = once(minio, "exit");
+  const mc = (...words) => {
+    const MC_HOST_old = `http://${settings.accessKey}:${settings.secret}@${address}`;
+    execFileSync(process.env.MC, words, { env: { HOME: folder, MC_HOST_old }, input: "hello" });
+  };
+  try {
+    await until("MinIO", () => fetch(`${settings.url}/minio/health/cluster`).then((it) => it.ok, () => false));
+    mc("mb", "old/lake");
+    const page = await openAs(open, ANNA);
+    const { dialog, press } = controls(page);
+    await call(page, "POST", "/api/v1/targets", { name: "minio", kind: "s3", settings });
+    await call(page, "POST", "/api/v1/imports", { target: "minio", options: { minio: true } });
+    await page.goto(`${CONSOLE}/imports`);
+    await page.getByRole("button", { name: "Finish the move…" }).waitFor();
+    mc("pipe", "old/lake/last");
+    await press("Finish the move…");
+    await press("Finish the move");
+    await dialog.getByText("Versions to delete permanently: 0.").waitFor();
+
+    expect(page, /ERR_FAILED/);
+    await page.route("**/api/v1/imports", (route) =>
+      route.request().method() === "POST" ? loseResponse(route) : route.continue());
+    await press("Finish the move", dialog);
+    await dialog.getByText("Cannot reach the server").waitFor();
+    await press("Cancel", dialog);
+    await page.getByText("The move is finished.").waitFor();
+    assert.equal(await page.getByRole("button", { name: "Finish the move" }).count(), 0);
+    const last = await page.request.get(`${CONSOLE}/s3/lake/last`, { headers: { "x-coffer-console": "1" } });
+    assert.equal(await last.text(), "hello");
+  } finally {
+    minio.kill("SIGKILL");
+    await exited;
+    await rm(folder, { recursive: true });
+  }
 });

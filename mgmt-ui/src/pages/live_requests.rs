@@ -11,6 +11,7 @@ use super::dialogs::Dialogs;
 use super::metrics::missing_nodes_alert;
 use crate::address::Address;
 use crate::api::{self, Failed, Question};
+use crate::location::{Expected, Location};
 use crate::parts::{self, Mood};
 use crate::{browser, format, policy, text};
 
@@ -27,8 +28,9 @@ struct Tail {
     received: usize,
     errors: usize,
     dropped: u64,
-    /// How often the server has begun to record. More than once means a gap.
-    starts: u32,
+    is_started: bool,
+    /// Whether requests may be missing since the start.
+    has_gap: bool,
     missing_nodes: Vec<String>,
 }
 
@@ -37,7 +39,8 @@ impl Tail {
         self.received += trace.requests.len();
         self.errors += trace.requests.iter().filter(|request| request.status >= 400).count();
         self.dropped += trace.dropped;
-        self.starts = (self.starts + u32::from(trace.started)).max(1);
+        self.has_gap |= self.is_started && trace.started;
+        self.is_started = true;
         self.missing_nodes = trace.missing_nodes;
         self.requests.splice(..0, trace.requests.into_iter().rev().take(ROWS_MAX));
         self.requests.truncate(ROWS_MAX);
@@ -69,6 +72,7 @@ pub(crate) fn page() -> AnyView {
     vec![
         parts::head(text::live_requests(), text::live_requests_why(), pause),
         parts::within("filters", filters.into_any()),
+        parts::anew(move || filter.with(reading)),
         parts::anew(move || parts::warnings(&filter.with(TraceRequests::warnings))),
         parts::alert(failed),
         parts::anew(move || {
@@ -82,14 +86,38 @@ pub(crate) fn page() -> AnyView {
 
 fn filter_in_address() -> Memo<TraceRequests> {
     let (address, watcher) = (Address::get(), browser::random());
-    Memo::new(move |_| TraceRequests {
-        watcher,
-        bucket: address.value("bucket").map(|name| name.trim().to_owned()),
-        prefix: address.value("prefix"),
-        user: address.value("user").map(|name| name.trim().to_owned()),
-        status: address.value("status"),
-        slower_than_millis: address.value("slower").and_then(|millis| millis.parse().ok()),
+    let trimmed = move |name: &str| address.value(name).map(|typed| typed.trim().to_owned());
+    Memo::new(move |_| {
+        let (bucket, prefix) = (trimmed("bucket"), trimmed("prefix"));
+        let (bucket, prefix) = match location(bucket.as_deref(), prefix.as_deref()) {
+            Some(Location { bucket, path }) => (Some(bucket.to_string()), Some(path)),
+            None => (bucket, prefix),
+        };
+        TraceRequests {
+            watcher,
+            bucket,
+            prefix: prefix.filter(|it| !it.is_empty()),
+            user: trimmed("user"),
+            status: address.value("status"),
+            slower_than_millis: address.value("slower").and_then(|millis| millis.parse().ok()),
+        }
     })
+}
+
+/// The place that the two filters name. Either accepts a pasted location. `None` for a prefix in all
+/// buckets, and for what is no location: clients can request that too.
+fn location(bucket: Option<&str>, prefix: Option<&str>) -> Option<Location> {
+    let place = bucket.and_then(|typed| Location::parse(typed, None, Expected::Key).ok());
+    let Some(prefix) = prefix else { return place };
+    let within = place.map(|it| it.bucket);
+    let is_located = within.is_some() || prefix.contains("://") || prefix.starts_with("arn:");
+    Location::parse(prefix, within.as_ref(), Expected::Key).ok().filter(|_| is_located)
+}
+
+fn reading(filter: &TraceRequests) -> Option<AnyView> {
+    let place = format!("s3://{}/{}", filter.bucket.as_ref()?, filter.prefix.as_ref()?);
+    let place = view! { <code data-server="">{format::name(&place)}</code> };
+    Some(parts::within("sub", (text::location_is(), " ", place).into_any()))
 }
 
 /// Polls with the filter, while the tab is visible and not paused.
@@ -100,9 +128,7 @@ fn follow(
 ) -> Memo<Tail> {
     let (tail, is_waiting) = (RwSignal::new(Tail::default()), StoredValue::new(false));
     let poll = move || {
-        // A denied request would be denied, and audited, all day.
-        let is_denied = failed.get_untracked().is_some_and(|it| matches!(it.status(), 401 | 403));
-        if is_denied || is_waiting.get_value() || is_paused.get_untracked() || document().hidden() {
+        if is_waiting.get_value() || is_paused.get_untracked() || document().hidden() {
             return;
         }
         is_waiting.set_value(true);
@@ -113,6 +139,14 @@ fn follow(
             if filter.try_get_untracked() == Some(sent) {
                 let trace =
                     response.and_then(|it| api::read::<TraceRequests>(&it.unwrap_or_default().0));
+                if let Err(why) = &trace {
+                    // The server hands each request over once, so a lost response is a gap.
+                    tail.update(|tail| tail.has_gap = tail.is_started);
+                    // A denied request would be denied, and audited, all day.
+                    if matches!(why.status(), 401 | 403) {
+                        is_paused.set(true);
+                    }
+                }
                 failed.set(trace.map(|trace| tail.update(|tail| tail.add(trace))).err());
             }
         });
@@ -129,13 +163,16 @@ fn follow(
 }
 
 fn summary(tail: &Tail, is_paused: bool, has_failed: bool) -> AnyView {
-    let state = match tail.starts {
-        _ if is_paused => parts::badge(Mood::Plain, text::paused()),
-        _ if has_failed => parts::badge(Mood::Bad, text::failed()),
-        0 => parts::badge(Mood::Plain, text::trace_starting()),
-        _ => parts::badge(Mood::Good, text::trace_recording()),
+    let state = if is_paused {
+        parts::badge(Mood::Plain, text::paused())
+    } else if has_failed {
+        parts::badge(Mood::Bad, text::failed())
+    } else if tail.is_started {
+        parts::badge(Mood::Good, text::trace_recording())
+    } else {
+        parts::badge(Mood::Plain, text::trace_starting())
     };
-    let gap = if tail.starts > 1 { text::trace_gap() } else { String::new() };
+    let gap = if tail.has_gap { text::trace_gap() } else { String::new() };
     let figures = parts::figures(vec![
         parts::figure(text::state(), state, gap),
         parts::figure(

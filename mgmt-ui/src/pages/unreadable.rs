@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_mgmt_api::{ListUnreadableObjects, RestoreBucket, UnreadableObjects};
+use coffer_mgmt_api::{GetBackupState, ListUnreadableObjects, RestoreBucket, UnreadableObjects};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 use leptos_router::hooks::use_query_map;
@@ -10,13 +10,15 @@ use leptos_router::hooks::use_query_map;
 use super::dialogs::Dialogs;
 use crate::api::Question;
 use crate::parts::{self, Input, Mood};
+use crate::session::Session;
 use crate::{format, live, text};
 
 pub(super) const PATH: &str = "/drives/unreadable";
 
-/// A link to the page.
+/// A link to the page, if the user may open it.
 pub(super) fn link() -> AnyView {
-    parts::link_button("link", text::unreadable_objects(), PATH.to_owned())
+    let link = || parts::link_button("link", text::unreadable_objects(), PATH.to_owned());
+    Session::get().may::<ListUnreadableObjects>().then(link).into_any()
 }
 
 /// The page.
@@ -27,9 +29,11 @@ pub(crate) fn page() -> AnyView {
     let list = live::follow_on_demand(move || {
         ((), ListUnreadableObjects { after: query.get().get("after") })
     });
-    let started = || {
-        let backups = parts::link_button("link", text::backups(), super::backups::PATH.to_owned());
-        parts::note(Mood::Plain, text::repair_started(), ().into_any(), backups)
+    let started = move || {
+        let backups =
+            || parts::link_button("link", text::backups(), super::backups::PATH.to_owned());
+        let backups = page.session.may::<GetBackupState>().then(backups);
+        parts::note(Mood::Plain, text::repair_started(), ().into_any(), backups.into_any())
     };
     vec![
         parts::head(text::unreadable_objects(), text::unreadable_objects_why(), ().into_any()),
@@ -73,6 +77,8 @@ fn table(list: UnreadableObjects, is_first_page: bool) -> AnyView {
 }
 
 fn repair_form(bucket: &str, page: Dialogs, is_started: RwSignal<bool>) -> AnyView {
+    // The note about an earlier repair must not outlast one that fails.
+    is_started.set(false);
     let mut prompt = page.prompt(text::repair_from_backup());
     prompt.is_done = Some(is_started);
     let bucket =

@@ -1,5 +1,7 @@
 //! Imports, targets and backups in the console, when something goes wrong.
 
+use coffer_tests::installed;
+
 use super::stage::{Stage, browser};
 
 #[test]
@@ -7,6 +9,7 @@ fn transfers() {
     let Some(browser) = browser() else { return };
     let mut stage = Stage::seeded();
     stage.announce(&["the passphrase differs", "No objects match"]);
+    let [minio, mc] = ["conda/minio/bin/minio", "bin/mc"].map(installed);
     let script = browser.script("transfers", "transfers", stage.server());
-    stage.play(script, 2);
+    stage.play(script.env("MINIO", &minio).env("MC", &mc), 4);
 }
