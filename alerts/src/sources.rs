@@ -87,6 +87,7 @@ impl AlertService {
             Ok(tiers) => (tiers, Vec::new()),
             Err(error) => (Vec::new(), vec![unknown(AlertKind::Tier, "the tiers", &error)]),
         };
+        self.services.targets.tier_outages(&tiers);
         alerts.extend(tiers.iter().filter_map(coffer_transfer::tiers::alert));
         if let Err(error) = engine.key_service_status() {
             alerts.push(unknown(AlertKind::KeyService, "the key service", &error));

@@ -14,7 +14,8 @@ thread_local! {
 }
 
 /// Returns `label`, which stands for `flag` in messages while the calling view is mounted. `flag`
-/// is written as in the messages, with the placeholder of its value: `--rename OLD=NEW`.
+/// is written as in the messages, with the placeholder of its value: `--rename OLD=NEW`. It may
+/// also be a command without its argument: `coffer tier claim`.
 pub(crate) fn flag(flag: &'static str, label: String) -> String {
     let control = Rc::new((flag, label.clone()));
     CONTROLS.with_borrow_mut(|all| {
@@ -23,6 +24,25 @@ pub(crate) fn flag(flag: &'static str, label: String) -> String {
     });
     StoredValue::new_local(control);
     label
+}
+
+/// Replaces the registered commands in a message with the labels of their controls.
+pub(super) fn with_command_labels(message: &str) -> String {
+    let controls: Vec<_> =
+        CONTROLS.with_borrow(|all| all.iter().filter_map(Weak::upgrade).collect());
+    let mut result = message.to_owned();
+    for command in message.split('`').skip(1).step_by(2) {
+        let without_argument = command.rsplit_once(' ').filter(|(_, last)| !last.starts_with('-'));
+        let name = without_argument.map_or(command, |(name, _)| name);
+        let is_named = |it: &str| it.starts_with("coffer ") && [command, name].contains(&it);
+        if let Some(control) = controls.iter().find(|it| is_named(it.0)) {
+            let label = &control.1;
+            result = result
+                .replace(&format!("run `{command}`"), &format!("use “{label}”"))
+                .replace(&format!("`{command}`"), &format!("“{label}”"));
+        }
+    }
+    result
 }
 
 /// Replaces the registered flags in prose with the labels of their controls.

@@ -4,14 +4,14 @@
 use leptos::prelude::*;
 
 use super::anew;
-use super::flags::with_labels;
+use super::flags::{with_command_labels, with_labels};
 use crate::api::Failed;
 use crate::format;
 use crate::icon::{self, icon};
 
 /// A sentence of the server, with its commands set as such.
 pub(crate) fn words(text: &str) -> AnyView {
-    let sentence = format::sentence(&format::without_bidi(text));
+    let sentence = format::sentence(&with_command_labels(&format::without_bidi(text)));
     let pieces = format::pieces(&sentence).into_iter().map(|(command, piece)| {
         if command {
             view! { <code>{piece}</code> }.into_any()

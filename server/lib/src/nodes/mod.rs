@@ -4,6 +4,7 @@ mod explain;
 mod links;
 mod merge;
 mod names;
+mod outages;
 mod parity;
 mod rate_usage;
 mod reports;
@@ -35,6 +36,7 @@ const RATE_SAMPLE_MIN: u128 = 8 << 20;
 pub(crate) struct ClusterAdmin {
     node: Node,
     reports: Arc<Reports>,
+    outages: outages::Outages,
 }
 
 impl ClusterAdmin {
@@ -47,7 +49,8 @@ impl ClusterAdmin {
     ) -> Arc<dyn ClusterService> {
         let reports = Arc::new(Reports::start(node.clone(), network, process, access));
         tokio::spawn(rate_usage::share(Arc::downgrade(&reports)));
-        Arc::new(Self { node, reports })
+        let outages = outages::observe(Arc::downgrade(&reports));
+        Arc::new(Self { node, reports, outages })
     }
 
     async fn readmit(&self, id: &str, address: &str) -> Result<NodeId, ChangeError> {
@@ -86,6 +89,9 @@ impl ClusterService for ClusterAdmin {
             let nodes = status.nodes.into_iter().map(|node| NodeInfo {
                 drives: drives.remove(&node.id).unwrap_or_default(),
                 clock_offset_millis: node.clock_offset_ms.filter(|_| details),
+                offline_since: (node.state == coffer_cluster::NodeState::Away)
+                    .then(|| self.outages.borrow().get(&node.id).copied())
+                    .flatten(),
                 scrub: scrubs.remove(&node.id).flatten(),
                 stop: details
                     .then(|| StopCheck::unless(node.stop_blocker.map(|it| it.to_string()))),
@@ -290,6 +296,7 @@ fn node_info(node: NodeStatus) -> NodeInfo {
             coffer_cluster::NodeState::Draining => NodeState::Draining,
             coffer_cluster::NodeState::Away => NodeState::Away,
         },
+        offline_since: None,
         version: node.version,
         applied: node.applied,
         stored: node.stored,
