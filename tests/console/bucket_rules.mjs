@@ -38,7 +38,12 @@ walk("a lifecycle rule is previewed, saved and carried out", async (open) => {
   }
   await textbox(rules, "Prefix").fill("tmp/*");
   await rules.getByText("wildcards are not supported").waitFor();
-  await textbox(rules, "Prefix").fill("tmp/");
+  for (const [typed, error] of [["/", "or leave the field empty"], ["s3://photos/tmp/", "a path in the bucket logs"]]) {
+    await textbox(rules, "Prefix").fill(typed);
+    await rules.getByText(error).waitFor();
+  }
+  await textbox(rules, "Prefix").fill(" s3://logs/tmp/ ");
+  await rules.getByText("s3://logs/tmp/", { exact: true }).waitFor();
   await days.fill("7");
   await rules.getByText("For objects under tmp/: expire them 7 days after they are written.").waitFor();
   const rule = { id: "temporary", enabled: true, prefix: "tmp/", expireDays: 7 };

@@ -21,6 +21,8 @@ pub(crate) struct FieldSpec {
 pub(crate) enum Kind {
     /// Text, with its spaces.
     Text,
+    /// A key prefix. The form reads it as a location, and passes on the path.
+    Prefix,
     /// Words that are separated by commas or spaces.
     List,
     /// A whole number in a range.
@@ -71,8 +73,8 @@ impl Kind {
         let trimmed = typed.trim();
         Ok(Some(match self {
             Self::List => typed.split([',', ' ']).filter(|item| !item.is_empty()).collect(),
-            Self::Text if !typed.is_empty() => typed.into(),
-            Self::Text => return Ok(None),
+            Self::Text | Self::Prefix if !typed.is_empty() => typed.into(),
+            Self::Text | Self::Prefix => return Ok(None),
             _ if trimmed.is_empty() => return Ok(None),
             Self::Number { min, max } => whole_number(trimmed, min, max)?.into(),
             Self::Size => size_input::parse(trimmed).ok_or_else(text::field_bad_size)?.into(),

@@ -52,7 +52,7 @@ pub(crate) const LIFECYCLE: Schema = Schema {
         field("enabled", Kind::Flag { default: true }, text::rule_enabled),
         under(
             text::rule_applies_to,
-            explained("prefix", Kind::Text, text::rule_prefix, text::rule_prefix_help),
+            explained("prefix", Kind::Prefix, text::rule_prefix, text::rule_prefix_help),
         ),
         explained("tags", Kind::Tags, text::rule_tags, text::rule_tags_help),
         field("largerThan", Kind::Size, text::rule_min_size),

@@ -9,7 +9,7 @@ fn lifecycle(rules: &str) -> Reading {
 
 fn sample(kind: Kind) -> String {
     match kind {
-        Kind::Text => " a b".to_owned(),
+        Kind::Text | Kind::Prefix => " a b".to_owned(),
         Kind::List => "a, b".to_owned(),
         Kind::Number { min, .. } => min.to_string(),
         Kind::Size => "1024".to_owned(),

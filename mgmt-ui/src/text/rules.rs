@@ -23,6 +23,7 @@ texts! {
     rule_add_abort = "Add rule for incomplete uploads";
     rule_prefix = "Prefix";
     rule_prefix_help = "Empty for the entire bucket.";
+    rule_prefix_is_root = "Type a prefix, or leave the field empty for the entire bucket.";
     rule_expire_days = "Expire after days";
     rule_expire_date = "Or expire on date";
     rule_expire_date_help = "In UTC, such as 2030-01-31.";

@@ -11,7 +11,6 @@ mod lock;
 mod panel;
 mod permissions;
 mod place;
-mod prefix_field;
 mod query;
 mod settings;
 mod split;

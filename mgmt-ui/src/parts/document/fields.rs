@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Document;
 use crate::document::{Choice, FieldSpec, Kind, Location};
-use crate::parts::{Field, Input, field, within};
+use crate::parts::{Field, Input, LocationField, field, within};
 use crate::text;
 
 /// The fields outside the list of rules.
@@ -47,12 +47,18 @@ fn all(
 }
 
 fn one(document: Document, json: &Value, location: Location) -> AnyView {
-    let (spec, state) = (location.spec, Field::new());
-    state.value.set(spec.kind.show(document.schema.get(json, location)));
+    let spec = location.spec;
+    let shown = spec.kind.show(document.schema.get(json, location));
+    let prefix =
+        matches!(spec.kind, Kind::Prefix).then(|| LocationField::prefix(&shown, document.bucket));
+    let state = prefix.map_or_else(|| Field::with(&shown), |it| it.field);
     let rejected = document.rejected.get().filter(|it| it.location.spec.path == spec.path);
     state.wrong.set(rejected.map(|rejection| rejection.why));
     let write = move |typed: String| {
-        let parsed = spec.kind.parse(&typed);
+        let parsed = match prefix {
+            Some(prefix) => read_prefix(prefix, &typed).and_then(|path| spec.kind.parse(&path)),
+            None => spec.kind.parse(&typed),
+        };
         document.invalid.update(|paths| {
             paths.retain(|path| *path != spec.path);
             paths.extend(parsed.is_err().then_some(spec.path));
@@ -91,10 +97,20 @@ fn one(document: Document, json: &Value, location: Location) -> AnyView {
             let first = state.wrong.with(Option::is_some);
             let input =
                 Input { help: (spec.help)(), optional: true, first, ..Input::new(&id, label) };
-            view! { <div on:input=move |event| write(event_target_value(&event))>{field(state, input)}</div> }
+            let inside = match prefix {
+                Some(prefix) => within("form", prefix.view(input)),
+                None => field(state, input),
+            };
+            view! { <div on:input=move |event| write(event_target_value(&event))>{inside}</div> }
                 .into_any()
         }
     }
+}
+
+/// A stray slash or space must not widen a rule that deletes to the whole bucket.
+fn read_prefix(prefix: LocationField, typed: &str) -> Result<String, String> {
+    let path = prefix.parse_path(typed)?;
+    if path.is_empty() && !typed.is_empty() { Err(text::rule_prefix_is_root()) } else { Ok(path) }
 }
 
 fn options(choices: &[Choice], chosen: &str) -> Vec<AnyView> {

@@ -3,7 +3,7 @@
 mod fields;
 mod rules;
 
-use coffer_types::json_error;
+use coffer_types::{BucketName, json_error};
 use leptos::prelude::*;
 use serde::de::DeserializeOwned;
 
@@ -20,6 +20,8 @@ pub(crate) struct Document {
     schema: &'static Schema,
     /// Distinguishes the ids of its fields from those of other editors on the page.
     id: &'static str,
+    /// The bucket that its prefixes are in.
+    bucket: Signal<Option<BucketName>>,
     /// The JSON as typed.
     pub(crate) text: RwSignal<String>,
     /// What the text says, or why it is invalid.
@@ -58,6 +60,7 @@ impl Document {
         let document = Self {
             schema,
             id,
+            bucket: Signal::stored(None),
             text,
             reading: Memo::new(read),
             selected: RwSignal::new(None),
@@ -76,6 +79,10 @@ impl Document {
             }
         });
         document
+    }
+
+    pub(crate) fn in_bucket(self, bucket: BucketName) -> Self {
+        Self { bucket: Signal::stored(Some(bucket)), ..self }
     }
 
     /// Whether the text is valid and has everything that the form shows. Reactive.

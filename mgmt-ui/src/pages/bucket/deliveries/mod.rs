@@ -11,11 +11,11 @@ use coffer_types::{BucketName, TargetName};
 use leptos::prelude::*;
 
 use super::BucketPage;
-use super::prefix_field::PrefixField;
 use crate::api::Question;
 use crate::pages::dialogs::{Dialogs, Prompt};
 use crate::pages::targets;
-use crate::{parts, text};
+use crate::parts::{self, LocationField};
+use crate::text;
 
 /// What the parts of a tab share.
 #[derive(Clone, Copy)]
@@ -35,9 +35,9 @@ impl Context {
     }
 
     /// Adds the field for a rule's prefix to its form.
-    fn add_prefix(self, prompt: &mut Prompt, stored: &str) -> PrefixField {
-        let prefix = PrefixField::new(stored, Signal::stored(Some(self.bucket.get_value())));
-        prompt.add(prefix.location.view(parts::Input::optional("prefix", text::rule_prefix())));
+    fn add_prefix(self, prompt: &mut Prompt, stored: &str) -> LocationField {
+        let prefix = LocationField::prefix(stored, Signal::stored(Some(self.bucket.get_value())));
+        prompt.add(prefix.view(parts::Input::optional("prefix", text::rule_prefix())));
         prefix
     }
 

@@ -107,7 +107,7 @@ fn form(context: Context, stored: &SetNotifications, index: Option<usize>) -> An
             id: id.trimmed(),
             target: target.read(TargetName::parse)?,
             events: events.get_untracked().into_iter().collect(),
-            prefix: prefix.read()?,
+            prefix: prefix.read_path()?,
             suffix: suffix.value.get_untracked(),
             minio_names: minio_names.get_untracked(),
         };

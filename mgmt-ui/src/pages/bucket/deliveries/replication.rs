@@ -128,7 +128,7 @@ fn form(context: Context, stored: &SetBucketReplication, index: Option<usize>) -
             disabled,
             priority: priority
                 .read(|it| it.parse::<i32>().map_err(|_| text::replicate_priority_invalid()))?,
-            prefix: prefix.read()?,
+            prefix: prefix.read_path()?,
             tags: tags.filled(),
             skip_delete_markers: !markers.get_untracked(),
             permanent_deletes: deletions.get_untracked(),

@@ -139,6 +139,7 @@ impl Edit {
     /// An editor that shows this form's errors at its fields.
     pub(super) fn document(self, schema: &'static Schema, json: String) -> Document {
         Document::new(schema, self.card.id, json, self.sending.failed)
+            .in_bucket(self.settings.name.get_value())
     }
 
     /// Sends `request`, and closes the form if it succeeds.

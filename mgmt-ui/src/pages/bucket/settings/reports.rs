@@ -11,8 +11,7 @@ use leptos::prelude::*;
 
 use super::card::{Card, Edit, no_obstacle};
 use super::{Settings, statement};
-use crate::pages::bucket::prefix_field::PrefixField;
-use crate::parts::{self, Field, Input};
+use crate::parts::{self, Field, Input, LocationField};
 use crate::{browser, text};
 
 pub(super) const LOGGING_CARD: Card = Card {
@@ -58,16 +57,16 @@ fn facts_and_error(facts: Vec<(String, String)>, error: Option<&String>) -> AnyV
 }
 
 /// The prefix in the bucket that another field names.
-fn destination_prefix(stored: &str, bucket: Field) -> PrefixField {
+fn destination_prefix(stored: &str, bucket: Field) -> LocationField {
     let bucket = Signal::derive(move || bucket.value.with(|it| BucketName::parse(it.trim()).ok()));
-    PrefixField::new(stored, bucket)
+    LocationField::prefix(stored, bucket)
 }
 
-fn destination_fields(card: &str, bucket: Field, prefix: PrefixField) -> AnyView {
+fn destination_fields(card: &str, bucket: Field, prefix: LocationField) -> AnyView {
     let bucket_input = Input::new(&format!("{card}-to-bucket"), text::report_to_bucket());
     let prefix_input = Input::optional(&format!("{card}-to-prefix"), text::report_to_prefix());
     let bucket = parts::field(bucket, bucket_input.help(text::report_to_bucket_help()));
-    (bucket, prefix.location.view(prefix_input)).into_any()
+    (bucket, prefix.view(prefix_input)).into_any()
 }
 
 fn logging_summary(_: Settings, stored: &BucketSettings) -> AnyView {
@@ -96,13 +95,10 @@ fn logging_form(edit: Edit, stored: BucketSettings) -> AnyView {
     );
     edit.simple_form(fields.into_any(), move || {
         let Some(to_bucket) = bucket.read(BucketName::parse) else { return };
-        let Some(to_prefix) = prefix.read() else { return };
+        let Some(to_prefix) = prefix.read_path() else { return };
         let key_format = KEY_FORMATS[format.get_untracked()];
         let request = SetLogging { to_bucket, to_prefix, key_format };
-        edit.save(
-            edit.request(&request),
-            vec![("toBucket", bucket), ("toPrefix", prefix.location.field)],
-        );
+        edit.save(edit.request(&request), vec![("toBucket", bucket), ("toPrefix", prefix.field)]);
     })
 }
 
@@ -154,7 +150,7 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
     let field = |value: fn(&SetInventory) -> &str| Field::with(old.map_or("", value));
     let (id, bucket) = (field(|it| &it.id), field(|it| it.to_bucket.as_str()));
     let source = Signal::stored(Some(edit.settings.name.get_value()));
-    let prefix = PrefixField::new(old.map_or("", |it| &it.prefix), source);
+    let prefix = LocationField::prefix(old.map_or("", |it| &it.prefix), source);
     let to_prefix = destination_prefix(old.map_or("", |it| &it.to_prefix), bucket);
     let schedule = RwSignal::new(usize::from(old.is_some_and(|it| it.weekly)));
     let all_versions = RwSignal::new(old.is_some_and(|it| it.all_versions));
@@ -167,7 +163,7 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
     let fields = (
         old.is_none().then(|| parts::field(id, Input::new("inventory-id", text::inventory_id()))),
         destination_fields("inventory", bucket, to_prefix),
-        prefix.location.view(Input::optional("inventory-prefix", text::inventory_prefix())),
+        prefix.view(Input::optional("inventory-prefix", text::inventory_prefix())),
         parts::choose("inventory-schedule", text::inventory_schedule(), schedules, schedule),
         parts::checkbox(text::inventory_all_versions(), all_versions),
         parts::checkbox(text::inventory_disabled(), disabled),
@@ -181,7 +177,9 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
             id.wrong.set(Some(text::inventory_id_taken()));
             return;
         }
-        let (Some(to_path), Some(path)) = (to_prefix.read(), prefix.read()) else { return };
+        let (Some(to_path), Some(path)) = (to_prefix.read_path(), prefix.read_path()) else {
+            return;
+        };
         let same_destination = old.as_ref().filter(|it| it.to_bucket == to_bucket);
         let request = SetInventory {
             id: id.trimmed(),
@@ -194,11 +192,8 @@ fn inventory_form(edit: Edit, old: Option<&SetInventory>, taken_ids: Vec<String>
             disabled: disabled.get_untracked(),
             fields: columns.get_untracked().into_iter().collect(),
         };
-        let fields = vec![
-            ("toBucket", bucket),
-            ("toPrefix", to_prefix.location.field),
-            ("prefix", prefix.location.field),
-        ];
+        let fields =
+            vec![("toBucket", bucket), ("toPrefix", to_prefix.field), ("prefix", prefix.field)];
         edit.save(edit.request(&request), fields);
     })
 }
