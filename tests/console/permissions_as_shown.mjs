@@ -124,6 +124,24 @@ walk("a quota is saved only over the one that was shown, and is removed in its d
   await dialog.getByText("changed this setting").waitFor();
   assert.equal((await call(page, "GET", path)).bytes, 5_000_000);
   await button(dialog, "Remove the limit of logs").click();
+  await call(page, "PUT", path, { bytes: 6_000_000 });
+  await button(dialog, "Remove").click();
+  await dialog.getByText("changed this setting").waitFor();
+  assert.equal((await call(page, "GET", path)).bytes, 6_000_000);
+  await page.reload();
+  await button(page, "Remove the limit of logs").click();
   await button(dialog, "Remove").click();
   await becomes(async () => (await call(page, "GET", path)).bytes, null);
+});
+
+walk("a user is not deleted with more keys than the confirmation counted", async (open) => {
+  const page = await openAs(open, ANNA);
+  const user = { ...ANNA, name: "leaver" };
+  await call(page, "POST", "/api/v1/users", user);
+  await page.goto(`${CONSOLE}/users?user=leaver`);
+  await button(page, "Delete leaver").click();
+  await call(await openAs(open, user), "POST", "/api/v1/access-keys", {});
+  await button(page.getByRole("dialog"), "Delete").click();
+  await page.getByText("nothing was deleted").waitFor();
+  assert.equal((await call(page, "GET", "/api/v1/users/leaver")).keys, 1);
 });

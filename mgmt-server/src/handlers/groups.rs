@@ -8,15 +8,15 @@ use coffer_mgmt_api::{
 
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListGroups {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Groups>, Failure> {
         let list = asked.may(action::ListGroups, IamOf(asked.account()?))?;
         let groups = api.iam.groups(&list).into_iter();
-        Ok(Reply::new(Groups {
-            groups: groups.map(|(group, members)| shown(api, &group, members)).collect(),
-        }))
+        let groups: Vec<_> = groups.map(|(group, members)| shown(api, &group, members)).collect();
+        Ok(Reply::with_revision(revision::digest(&groups), Groups { groups }))
     }
 }
 

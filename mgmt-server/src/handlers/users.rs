@@ -21,6 +21,7 @@ use super::policies::compile_grants;
 use super::sign_in::factors;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::revision;
 use crate::route::{ApiRequest, Handled, Reply};
 
 impl Handled for ListUsers {
@@ -36,7 +37,9 @@ impl Handled for ListUsers {
             coffer_http_common::yield_now().await;
         }
         let next = users.last().filter(|_| more).map(|user| user.name.clone());
-        Ok(Reply::new(Users { users, next }))
+        let deletable: Vec<_> = users.iter().map(|it| (&it.name, it.created, it.keys)).collect();
+        let digest = revision::digest(&deletable);
+        Ok(Reply::with_revision(digest, Users { users, next }))
     }
 }
 

@@ -10,6 +10,7 @@ use coffer_types::BucketName;
 use futures::FutureExt;
 use leptos::prelude::*;
 
+use super::controls::{self, Confirmation};
 use super::dialogs::{Dialogs, Prompt};
 use crate::api::{self, Failed, Question};
 use crate::parts::{self, Field, Input, Mood};
@@ -45,11 +46,7 @@ fn quotas(limits: &Limits, page: Dialogs) -> AnyView {
         }
         if may_edit {
             last.push(quota_button(page, name.to_owned(), quota.bytes));
-            last.push(remove_button(
-                page,
-                name,
-                Question::of(&quota.bucket, &DeleteBucketQuota {}),
-            ));
+            last.push(remove_button(page, Shown::Quota(quota.bucket.clone(), quota.bytes)));
         }
         rows.push(row(
             name,
@@ -71,9 +68,9 @@ fn rates(limits: &Limits, page: Dialogs) -> AnyView {
     for rate in &limits.rates {
         let mut buttons = Vec::new();
         if may_edit {
-            let remove = Question::of(&(), &DeleteRateLimit { subject: rate.subject.clone() });
             buttons.push(rate_button(page, Some(rate.clone())));
-            buttons.push(remove_button(page, &rate.subject, remove));
+            buttons
+                .push(remove_button(page, Shown::Rate(rate.subject.clone(), Some(rate.clone()))));
         }
         let values = [
             shown(rate.requests_per_second, format::count),
@@ -122,13 +119,56 @@ fn row(name: &str, [first, second]: [String; 2], last: AnyView) -> AnyView {
     ])
 }
 
-fn remove_button(page: Dialogs, name: &str, request: Question) -> AnyView {
-    page.confirm_button(
-        text::remove(),
-        text::limits_remove(name),
-        text::limits_remove_effect(),
-        request,
-    )
+/// What a limit applies to, and its value as a dialog showed it.
+#[derive(Clone)]
+enum Shown {
+    Quota(BucketName, Option<u64>),
+    Rate(String, Option<RateLimit>),
+}
+
+impl Shown {
+    /// The revision for a write. Fails if that would replace a limit that was not shown.
+    async fn revision(self) -> Result<Option<String>, Failed> {
+        let (is_same, is_new, revision) = match self {
+            Self::Quota(bucket, shown) => {
+                let (stored, revision) = api::call_to_edit(&bucket, &GetBucketQuota {}).await?;
+                (stored.bytes == shown, shown.is_none(), revision)
+            }
+            Self::Rate(subject, shown) => {
+                let (limits, revision) = api::call_to_edit(&(), &ListLimits {}).await?;
+                let stored = limits.rates.into_iter().find(|it| it.subject == subject);
+                (stored == shown, shown.is_none(), revision)
+            }
+        };
+        if is_same {
+            return Ok(revision);
+        }
+        Err(Failed::told(if is_new { text::limits_exists() } else { text::setting_changed() }))
+    }
+
+    async fn remove(self) -> Result<(), Failed> {
+        let request = match self.clone() {
+            Self::Quota(bucket, _) => Question::of(&bucket, &DeleteBucketQuota {}),
+            Self::Rate(subject, _) => Question::of(&(), &DeleteRateLimit { subject }),
+        };
+        let revision = self.revision().await?;
+        api::text_of(request.depending_on(revision)).await.map(drop)
+    }
+}
+
+fn remove_button(page: Dialogs, shown: Shown) -> AnyView {
+    let title = text::limits_remove(match &shown {
+        Shown::Quota(bucket, _) => bucket.as_str(),
+        Shown::Rate(subject, _) => subject.as_str(),
+    });
+    let name = title.clone();
+    let draw = move || {
+        let (inside, shown) = (text::limits_remove_effect().into_any(), shown.clone());
+        let confirmation =
+            Confirmation { title: title.clone(), inside, phrase: None, action: text::remove() };
+        controls::confirm(confirmation, move || shown.clone().remove(), move || page.close())
+    };
+    page.opener(text::remove(), name, Arc::new(draw))
 }
 
 /// The button that sets a quota, or edits the `current` one.
@@ -145,16 +185,11 @@ pub(super) fn quota_button(page: Dialogs, bucket: String, current: Option<u64>) 
         let input = Input::new("quota", text::limits_quota()).help(text::limits_size_help());
         let quota = prompt.field(input, &current.map(exact_size).unwrap_or_default());
         if let Some(stored) = stored {
-            let remove = Question::of(&stored, &DeleteBucketQuota {});
-            prompt.add(parts::within("row", remove_button(page, stored.as_str(), remove)));
+            prompt.add(parts::within("row", remove_button(page, Shown::Quota(stored, current))));
         }
         prompt.revision = Some(Box::new(move || {
             let bucket = bucket.read(BucketName::parse).expect("the request has the same name");
-            async move {
-                let (stored, revision) = api::call_to_edit(&bucket, &GetBucketQuota {}).await?;
-                check_unchanged(current.as_ref(), stored.bytes.as_ref()).map(|()| revision)
-            }
-            .boxed_local()
+            Shown::Quota(bucket, current).revision().boxed_local()
         }));
         let request = move || {
             let bucket = bucket.read(BucketName::parse)?;
@@ -187,13 +222,7 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
         let bandwidth = prompt.field(input, &exact_size(rate.bytes_per_second));
         let shown = current.clone();
         prompt.revision = Some(Box::new(move || {
-            let (shown, subject) = (shown.clone(), subject.trimmed());
-            async move {
-                let (limits, revision) = api::call_to_edit(&(), &ListLimits {}).await?;
-                let stored = limits.rates.iter().find(|it| it.subject == subject);
-                check_unchanged(shown.as_ref(), stored).map(|()| revision)
-            }
-            .boxed_local()
+            Shown::Rate(subject.trimmed(), shown.clone()).revision().boxed_local()
         }));
         let request = move || {
             let limit = SetRateLimit {
@@ -211,14 +240,6 @@ fn rate_button(page: Dialogs, current: Option<RateLimit>) -> AnyView {
 /// Asks what a limit applies to, unless that is `known`: another name would be another limit.
 fn subject_field(prompt: &mut Prompt, input: Input, known: &str) -> Field {
     if known.is_empty() { prompt.field(input, "") } else { Field::with(known) }
-}
-
-/// Fails if saving would replace a limit that the form did not show.
-fn check_unchanged<T: PartialEq>(shown: Option<&T>, stored: Option<&T>) -> Result<(), Failed> {
-    if shown == stored {
-        return Ok(());
-    }
-    Err(Failed::told(if shown.is_some() { text::setting_changed() } else { text::limits_exists() }))
 }
 
 /// A size for a field. Saving a rounded one would change the limit.

@@ -74,6 +74,8 @@ texts! {
     show_all = "Show all";
     change_this(name) = "Edit {name}";
     delete_one(name) = "Delete {name}";
+    changed_before_deletion = "nothing was deleted, because it changed after the confirmation \
+        opened: check it and try again";
     user_goes(keys) =
         "This also deletes the user's access keys ({keys}). Applications that use them lose access \
         immediately, and the user's share links stop working.";

@@ -4,5 +4,5 @@ use super::plays;
 
 #[test]
 fn permissions_are_as_shown() {
-    plays("permissions_as_shown", 5);
+    plays("permissions_as_shown", 6);
 }

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use coffer_mgmt_api::{Group, Role, User};
+use coffer_mgmt_api::{Endpoint, Group, Role, User};
 use coffer_types::UserName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::choices::Choices;
-use crate::api::Failed;
+use crate::api::{self, Failed, Question};
 use crate::pages::keys::Secret;
 use crate::session::Session;
+use crate::text;
 
 /// What happens to the selected users.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -96,4 +97,17 @@ impl Acts {
     pub(super) fn close(self) {
         self.open.set(None);
     }
+}
+
+/// Sends `delete`, unless `list` now differs from what the confirmation showed.
+pub(super) async fn delete_as_shown<E: Endpoint<At = ()>>(
+    delete: Question,
+    list: E,
+    has_changed: impl FnOnce(E::Answer) -> bool,
+) -> Result<(), Failed> {
+    let (stored, revision) = api::call_to_edit(&(), &list).await?;
+    if has_changed(stored) {
+        return Err(Failed::told(text::changed_before_deletion()));
+    }
+    api::text_of(delete.depending_on(revision)).await.map(drop)
 }

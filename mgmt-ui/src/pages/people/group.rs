@@ -1,12 +1,12 @@
 //! One group: creating, changing and deleting.
 
-use coffer_mgmt_api::{ChangeGroup, CreateGroup, DeleteGroup, Group, ListGroups};
+use coffer_mgmt_api::{ChangeGroup, CreateGroup, DeleteGroup, Group, Groups, ListGroups};
 use coffer_types::GroupName;
 use leptos::prelude::*;
 
-use super::acts::Acts;
+use super::acts::{Acts, delete_as_shown};
 use super::choices::{Choices, Chosen};
-use crate::api::{self, CHANGED};
+use crate::api::{self, CHANGED, Question};
 use crate::live::Pulse;
 use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
 use crate::{format, text};
@@ -80,10 +80,12 @@ pub(super) fn delete(acts: Acts, group: &Group) -> AnyView {
         inside: view! { <p>{words}</p> }.into_any(),
         does: Some(text::delete()),
     };
-    let name = group.name.clone();
+    let (name, members) = (group.name.clone(), group.members);
     let delete = move || {
-        let name = name.clone();
-        async move { api::call(&name, &DeleteGroup {}).await }
+        let (request, name) = (Question::of(&name, &DeleteGroup {}), name.clone());
+        delete_as_shown(request, ListGroups {}, move |now: Groups| {
+            now.groups.iter().any(|it| it.name == name && it.members != members)
+        })
     };
     parts::ask(question, move || acts.close(), acts.failed, delete)
 }

@@ -1,14 +1,16 @@
 //! One user: creating, changing and deleting.
 
-use coffer_mgmt_api::{ChangeUser, CreatePolicy, CreateUser, DeleteUser, GetUser, Hidden, User};
+use coffer_mgmt_api::{
+    ChangeUser, CreatePolicy, CreateUser, DeleteUser, GetUser, Hidden, ListUsers, User, Users,
+};
 use coffer_types::{GroupName, PolicyName, UserName};
 use leptos::prelude::*;
 
-use super::acts::Acts;
+use super::acts::{Acts, delete_as_shown};
 use super::choices::{Choices, Chosen};
 use super::detail;
 use crate::address::{self, Address};
-use crate::api::{self, CHANGED};
+use crate::api::{self, CHANGED, Question};
 use crate::live::Pulse;
 use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Dialog, Field, GrantsForm, Input, Sending, Sheet};
@@ -165,11 +167,16 @@ pub(super) fn delete(acts: Acts, user: &User) -> AnyView {
         does: Some(text::delete()),
     };
     let (name, go) = (user.name.clone(), address::navigator());
+    let shown = (user.created, user.keys);
     let on_own_page = untrack(|| Address::get().value("user").is_some());
     let delete = move || {
         let (name, go) = (name.clone(), go.clone());
         async move {
-            api::call(&name, &DeleteUser {}).await?;
+            let list = ListUsers { prefix: name.to_string(), ..ListUsers::default() };
+            let has_changed = |now: Users| {
+                now.users.iter().any(|it| it.name == name && (it.created, it.keys) != shown)
+            };
+            delete_as_shown(Question::of(&name, &DeleteUser {}), list, has_changed).await?;
             acts.selected.update(|selected| selected.retain(|other| *other != name));
             if on_own_page {
                 go(super::PATH, true);
