@@ -42,6 +42,14 @@ walk("the link leads to the first object, and works once", async (open) => {
   await page.getByText("the password is too common").waitFor();
   await look(page, "weak-password");
   await password.fill(ANNA.password);
+  // The user is created, but the response is lost.
+  expect(page, /ERR_FAILED|status of 409 .*\/api\/v1\/users$/);
+  await page.route("**/api/v1/users", async (route) => {
+    await call(page, "POST", "/api/v1/users", route.request().postDataJSON());
+    await route.abort();
+  }, { times: 1 });
+  await create.click();
+  await page.getByRole("alert").waitFor();
   await create.click();
 
   await heading(page, "Access key created");

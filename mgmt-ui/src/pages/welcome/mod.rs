@@ -36,7 +36,7 @@ struct Form {
 /// What exists already.
 #[derive(Clone, Default)]
 struct Done {
-    /// The user, who may still have to sign in.
+    /// The user who was created, or may have been if the response was lost.
     user: Option<UserName>,
     bucket: Option<BucketName>,
     key: Option<Credentials>,

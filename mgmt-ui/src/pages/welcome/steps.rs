@@ -66,14 +66,19 @@ impl Form {
         let name = self.name.read(UserName::parse).ok_or(Shown)?;
         let password = Hidden::new(self.password.value.get_untracked());
         let fields = [("name", self.name), ("password", self.password)];
-        if self.done.with_untracked(|done| done.user.as_ref() != Some(&name)) {
-            let create = CreateUser {
-                password: Some(password.clone()),
-                policies: vec![PolicyName::parse(ADMINISTRATOR).expect("a name")],
-                ..CreateUser::named(name.clone())
-            };
-            self.call(&create, &fields).await?;
+        let create = CreateUser {
+            password: Some(password.clone()),
+            policies: vec![PolicyName::parse(ADMINISTRATOR).expect("a name")],
+            ..CreateUser::named(name.clone())
+        };
+        let created = api::call(&(), &create).await.map(drop);
+        if !created.as_ref().is_err_and(|failed| (400..500).contains(&failed.status())) {
             self.done.update(|done| done.user = Some(name.clone()));
+        }
+        // If an earlier attempt took the name, its password signs in.
+        let may_be_ours = self.done.with_untracked(|done| done.user.as_ref() == Some(&name));
+        if !(may_be_ours && created.as_ref().is_err_and(|failed| failed.is("name-taken"))) {
+            self.show(created, &fields)?;
         }
         let sign_in = SignIn { name: name.to_string(), password, code: None, stay: false };
         self.session.turn();
