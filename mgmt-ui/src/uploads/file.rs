@@ -80,11 +80,9 @@ impl<'a> Sender<'a> {
             // The key may be taken by an earlier attempt, whose response was lost.
             Some(Err(Stop::Taken)) => Stop::Taken,
             Some(sent) => return sent,
-            None => {
-                self.discard_parts().await;
-                Stop::Canceled
-            }
+            None => Stop::Canceled,
         };
+        self.discard_parts().await;
         if !self.may_be_stored.get() {
             return Err(stop);
         }
