@@ -73,6 +73,9 @@ pub struct Bucket {
     /// All such prefixes; `folder` is the first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub folders: Vec<String>,
+    /// Those of the first `folders` in which the caller may not create share links.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unshareable_folders: Vec<String>,
     /// A prefix under which the caller may upload; empty for the whole bucket. Absent if none is
     /// known: only the root and the first prefixes that the caller may list are tried.
     #[serde(default, skip_serializing_if = "Option::is_none")]

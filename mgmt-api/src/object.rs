@@ -174,6 +174,9 @@ pub struct NotDeleted {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListUploads {
+    /// Only the uploads of keys with this prefix.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub prefix: String,
     /// Only the uploads of this key.
     #[serde(default)]
     pub key: Option<ObjectKey>,

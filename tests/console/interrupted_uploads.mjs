@@ -109,3 +109,38 @@ walk("a link is shown as ended once its file is deleted", async (open) => {
   await page.getByRole("cell", { name: "File deleted or replaced", exact: true }).waitFor();
   assert.equal((await page.request.get(url)).status(), 410);
 });
+
+walk("a user of two folders aborts an upload there, and may share only in one", async (open) => {
+  const admin = await openAs(open, ANNA);
+  const user = { ...ANNA, name: "tenant" };
+  const grant = (prefix, share) => ({ bucket: "logs", prefix, read: true, write: true, list: true, share });
+  await call(admin, "POST", "/api/v1/users", { ...user, grants: [grant("open/", true), grant("closed/", false)] });
+  for (const folder of ["open", "closed"]) {
+    await put(admin, "logs", `${folder}/a.txt`, "x");
+    assert.ok((await admin.request.post(`${CONSOLE}/s3/logs/${folder}/big?uploads=`, { headers: HEADERS })).ok());
+  }
+  const page = await openAs(open, user);
+  expect(page, /status of 403 .*\/api\/v1\/buckets\/logs$/);
+  await page.goto(`${CONSOLE}/buckets/logs?prefix=closed/`);
+  const uploads = card(page, "Incomplete uploads");
+  for (const [folder, disabled] of [["closed", true], ["open", false]]) {
+    await go(page, `/buckets/logs?prefix=${folder}/`);
+    await button(uploads, `Abort the upload of ${folder}/big`).click();
+    await button(page.getByRole("dialog"), "Abort").click();
+    await uploads.waitFor({ state: "detached" });
+    await page.getByLabel("Select a.txt", { exact: true }).check();
+    await page.getByRole("button", { name: "Share", exact: true, disabled }).waitFor();
+  }
+});
+
+walk("Skip after a conflict at the completion frees the parts", async (open) => {
+  const page = await openAs(open, ANNA, "/buckets/backups?prefix=race/");
+  expect(page, /status of (404|412) /);
+  await page.route(/race%2Flarge\?uploadId=/, async (route) => {
+    await put(page, "backups", "race/large", "first");
+    await route.continue();
+  }, { times: 1 });
+  await upload(page, "x".repeat((8 << 20) + 1), "large");
+  await button(card(page, "Uploads"), "Skip").click();
+  assert.deepEqual((await call(page, "GET", "/api/v1/buckets/backups/uploads?prefix=race/")).uploads, []);
+});

@@ -3,11 +3,12 @@
 use coffer_access::Resource;
 use coffer_access::action::{self, Action, BucketSetting};
 use coffer_access::policy::Kind;
-use coffer_mgmt_api::{Bucket, BucketAccess, Content, Endpoint, GetBucket, Reach, Versioning};
+use coffer_mgmt_api::{Bucket, BucketAccess, Content, Endpoint, GetBucket, Reach};
 use coffer_storage_engine::bucket::{self, BucketError, BucketInfo, BucketRef};
 use coffer_types::ObjectKey;
 
 use super::me::api_actions;
+use super::objects::versioning;
 use super::policies::texts;
 use crate::api::Api;
 use crate::failure::Failure;
@@ -50,7 +51,12 @@ pub(super) fn shown<E: Endpoint>(
     let encryption =
         bucket.encryption.as_ref().filter(|_| may(BucketSetting::GetEncryptionConfiguration));
     let mut allowed_actions = allowed_actions(asked, bucket, "");
-    if !may_share(api, asked, &bucket.into(), &folders) {
+    let is_shareable = |prefix: &str| may_share(api, asked, &bucket.into(), prefix);
+    let tried = folders.iter().take(TRIED_PREFIXES_MAX);
+    let unshareable_folders: Vec<_> = tried.filter(|it| !is_shareable(it)).cloned().collect();
+    let can_share =
+        if folders.is_empty() { is_shareable("") } else { unshareable_folders != folders };
+    if !can_share {
         allowed_actions.retain(|it| it != action::CreateShare.name());
     }
     let may_write = allowed_actions.iter().any(|it| it == action::PutObject.name());
@@ -60,10 +66,11 @@ pub(super) fn shown<E: Endpoint>(
     Ok(Bucket {
         name: bucket.name.clone(),
         created: bucket.created,
-        versioning: versioning_of(bucket),
+        versioning: versioning(bucket.versioning),
         content,
         folder: folders.first().cloned(),
         folders,
+        unshareable_folders,
         writable_prefix,
         access: access_of(api, asked, bucket),
         allowed_actions,
@@ -72,24 +79,18 @@ pub(super) fn shown<E: Endpoint>(
     })
 }
 
-/// Whether sharing is not denied in one of the caller's `folders`, or in a bucket without them.
+/// Whether sharing is not denied for everything under `prefix`.
 fn may_share<E: Endpoint>(
     api: &Api,
     asked: &ApiRequest<E>,
     bucket: &BucketRef,
-    folders: &[String],
+    prefix: &str,
 ) -> bool {
     let from = (&asked.visit.sent, asked.headers());
-    let is_shareable = |prefix: &str| {
-        ObjectKey::parse(format!("{prefix}*").as_str()).is_ok_and(|key| {
-            let object = Resource::Object(bucket, &key, None);
-            api.access.check_sharing(&asked.principal, from, object).is_ok()
-        })
-    };
-    match folders {
-        [] => is_shareable(""),
-        _ => folders.len() > TRIED_PREFIXES_MAX || folders.iter().any(|it| is_shareable(it)),
-    }
+    ObjectKey::parse(format!("{prefix}*").as_str()).is_ok_and(|key| {
+        let object = Resource::Object(bucket, &key, None);
+        api.access.check_sharing(&asked.principal, from, object).is_ok()
+    })
 }
 
 /// A prefix under which the caller may upload, preferably one that they may list. `listable` is
@@ -130,15 +131,6 @@ pub(super) fn allowed_actions<E: Endpoint>(
     let possible = asked.access.possible_actions(&asked.principal, from, &bucket.into(), prefix);
     let is_used = |name: &&str| api_actions().any(|action| action == *name);
     possible.into_iter().filter(is_used).map(str::to_owned).collect()
-}
-
-/// The versioning state as the API's type.
-pub(super) fn versioning_of(bucket: &BucketInfo) -> Versioning {
-    match bucket.versioning {
-        bucket::Versioning::Off => Versioning::Off,
-        bucket::Versioning::Enabled => Versioning::Enabled,
-        bucket::Versioning::Suspended => Versioning::Suspended,
-    }
 }
 
 /// The access status; `None` if the caller may not read it.

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{Buckets, ListBuckets};
 use coffer_storage_engine::bucket::{self, BucketInfo, BucketPage};
 
 use super::PAGE;
-use super::bucket::{access_of, shown, versioning_of};
+use super::bucket::{access_of, shown};
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{ApiRequest, Handled, Reply};
@@ -27,7 +27,8 @@ impl Handled for ListBuckets {
         let Self { versioning, reach, .. } = asked.what;
         let matches = |bucket: &BucketInfo| {
             bucket.name.as_str().contains(&search)
-                && versioning.is_none_or(|wanted| wanted == versioning_of(bucket))
+                && versioning
+                    .is_none_or(|wanted| wanted == super::objects::versioning(bucket.versioning))
                 && reach.is_none_or(|wanted| {
                     access_of(api, &asked, bucket).is_some_and(|access| access.reach == wanted)
                 })

@@ -20,10 +20,12 @@ impl Handled for ListUploads {
     async fn handle(api: &Api, asked: ApiRequest<Self>) -> Result<Reply<Uploads>, Failure> {
         let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
         let only = asked.what.key.as_ref().map(|key| key.as_str().to_owned());
-        let is_wanted = |key: &str| only.as_deref().is_none_or(|only| only == key);
+        let is_wanted = |key: &str| {
+            key.starts_with(&asked.what.prefix) && only.as_deref().is_none_or(|only| only == key)
+        };
         let list = multipart::ListUploads {
             bucket: bucket.clone(),
-            prefix: only.clone().unwrap_or_default(),
+            prefix: only.clone().unwrap_or_else(|| asked.what.prefix.clone()),
             delimiter: String::new(),
             after: asked.what.after.as_deref().map(parse_cursor).transpose()?,
             limit: PAGE,

@@ -234,7 +234,7 @@ impl<'a> Sender<'a> {
 
     /// The newest open upload of this key that has a part of this file.
     async fn find(&self) -> Result<Option<Open>, Stop> {
-        let list = ListUploads { key: Some(self.key()?), after: None };
+        let list = ListUploads { prefix: String::new(), key: Some(self.key()?), after: None };
         let look = async || match api::call(&self.batch.bucket, &list).await {
             // Whoever may not see open uploads begins anew.
             Err(failed) if failed.status() == 403 => Ok(Vec::new()),

@@ -2,5 +2,5 @@
 
 #[test]
 fn the_console_reports_what_was_stored() {
-    super::plays("interrupted_uploads", 4);
+    super::plays("interrupted_uploads", 6);
 }

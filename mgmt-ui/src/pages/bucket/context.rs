@@ -61,6 +61,8 @@ pub(super) struct BucketPage {
     pub(super) place: Memo<Place>,
     /// Fails with 403 for a user who may use only a prefix of the bucket.
     pub(super) bucket: Live<Bucket>,
+    /// The bucket, also for such a user.
+    pub(super) entry: Memo<Option<Bucket>>,
     /// What the last listing reported, which such a user does get.
     pub(super) listed_versioning: RwSignal<Option<Versioning>>,
     /// The actions that the user may not use in this bucket.

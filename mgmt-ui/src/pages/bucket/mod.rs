@@ -43,11 +43,13 @@ fn view(place: Memo<Place>) -> AnyView {
     let title = name.to_string();
     let followed = name.clone();
     let bucket = live::follow::<GetBucket>(move || (followed.clone(), GetBucket {}));
+    let entry = permissions::entry(name, bucket);
     let page = BucketPage {
         place,
         bucket,
+        entry,
         listed_versioning: RwSignal::new(None),
-        denied_actions: permissions::denied_actions(name, bucket),
+        denied_actions: permissions::denied_actions(entry, place),
         dialog: RwSignal::new(None),
         selected: RwSignal::new(Selected::default()),
     };

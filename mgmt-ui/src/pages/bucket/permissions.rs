@@ -5,6 +5,7 @@ use coffer_types::BucketName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::Place;
 use crate::api::{self, Failed};
 use crate::live::Live;
 use crate::session::Session;
@@ -15,6 +16,7 @@ pub(super) const WRITE: &str = "s3:PutObject";
 pub(super) const DELETE: &str = "s3:DeleteObject";
 pub(super) const DELETE_VERSION: &str = "s3:DeleteObjectVersion";
 pub(super) const LIST_VERSIONS: &str = "s3:ListBucketVersions";
+pub(super) const LIST_UPLOADS: &str = "s3:ListBucketMultipartUploads";
 pub(super) const SHARE: &str = "coffer:CreateShare";
 pub(super) const SET_VERSIONING: &str = "s3:PutBucketVersioning";
 pub(super) const SET_COMPRESSION: &str = "coffer:SetBucketCompression";
@@ -30,7 +32,8 @@ pub(super) const READ_LIFECYCLE: &str = "s3:GetLifecycleConfiguration";
 pub(super) const READ_NOTIFICATIONS: &str = "s3:GetBucketNotification";
 pub(super) const READ_REPLICATION: &str = "s3:GetReplicationConfiguration";
 
-const ALL: [&str; 20] = [
+const ALL: [&str; 21] = [
+    LIST_UPLOADS,
     LIST,
     READ,
     WRITE,
@@ -53,10 +56,8 @@ const ALL: [&str; 20] = [
     READ_REPLICATION,
 ];
 
-/// The actions that the user may not use anywhere in the bucket. Until the server has reported
-/// them, these are the actions that the user may not use in any bucket.
-pub(super) fn denied_actions(name: BucketName, bucket: Live<Bucket>) -> Memo<Vec<&'static str>> {
-    // A user who may use only a prefix cannot read the bucket, but finds it in the bucket list.
+/// The open bucket. A user who may use only a prefix cannot read it, but finds it in the bucket list.
+pub(super) fn entry(name: BucketName, bucket: Live<Bucket>) -> Memo<Option<Bucket>> {
     let listed = RwSignal::new(None::<Bucket>);
     let is_unreadable =
         Memo::new(move |_| bucket.failed.with(|it| it.as_ref().map(Failed::status)) == Some(403));
@@ -66,11 +67,28 @@ pub(super) fn denied_actions(name: BucketName, bucket: Live<Bucket>) -> Memo<Vec
             spawn_local(async move { _ = listed.try_set(list_entry(&name).await) });
         }
     });
+    Memo::new(move |_| bucket.value.get().or_else(|| listed.get()))
+}
+
+/// The actions that the user may not use anywhere in the bucket, and sharing if it is denied at
+/// `place`. Until the server has reported them, these are the actions that the user may not use in
+/// any bucket.
+pub(super) fn denied_actions(
+    entry: Memo<Option<Bucket>>,
+    place: Memo<Place>,
+) -> Memo<Vec<&'static str>> {
     let session = Session::get();
     Memo::new(move |_| {
-        let allowed = bucket.value.get().or_else(|| listed.get()).map(|it| it.allowed_actions);
-        let is_allowed = |action: &'static str| match &allowed {
-            Some(allowed) => allowed.iter().any(|it| it == action),
+        let (entry, path) =
+            (entry.get(), place.with(|it| it.key.clone().unwrap_or_else(|| it.listed())));
+        let is_allowed = |action: &'static str| match &entry {
+            Some(entry)
+                if action == SHARE
+                    && entry.unshareable_folders.iter().any(|it| path.starts_with(it)) =>
+            {
+                false
+            }
+            Some(entry) => entry.allowed_actions.iter().any(|it| it == action),
             None => session.meets(Needs::Action(action)),
         };
         ALL.into_iter().filter(|action| !is_allowed(action)).collect()

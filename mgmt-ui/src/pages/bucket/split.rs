@@ -4,7 +4,7 @@ use leptos::ev;
 use leptos::prelude::*;
 use web_sys::Element;
 
-use super::{BucketPage, Place, listing, panel};
+use super::{BucketPage, Place, listing, panel, settings};
 use crate::{address, browser, parts};
 
 /// Elements in which Escape has a meaning of its own.
@@ -33,6 +33,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
         {listing::rewind_banner(page)}
         {page.suspended_warning()}
         <div class=class>{listing::view(page, last_opened)}{parts::anew(panel)}</div>
+        {settings::uploads::of_folder(page)}
     }
     .into_any()
 }

@@ -15,7 +15,7 @@ mod public_access;
 mod reports;
 mod rules;
 mod tags;
-mod uploads;
+pub(super) mod uploads;
 mod users;
 mod versioning;
 mod website;
