@@ -1,5 +1,6 @@
 //! Tables, and lists of facts. Markup that is written out in each page would be compiled for each.
 
+use coffer_types::calendar;
 use leptos::prelude::*;
 
 use super::{button, sorting};
@@ -60,9 +61,25 @@ pub(crate) fn rounded(class: &'static str, value: Option<u64>, inside: AnyView) 
 }
 
 /// A cell with something that the server says.
-pub(crate) fn datum(class: &'static str, mut text: String) -> AnyView {
-    text = format::without_bidi(&text);
-    view! { <td class=class data-server="">{text}</td> }.into_any()
+pub(crate) fn datum(class: &'static str, text: String) -> AnyView {
+    view! { <td class=class data-server="">{with_whole_dates(&text)}</td> }.into_any()
+}
+
+/// Splits a text into what precedes its first date, that date, and the rest.
+fn split_at_date(text: &str) -> Option<(&str, &str, &str)> {
+    text.match_indices('-').find_map(|(hyphen, _)| {
+        let (before, rest) = text.split_at_checked(hyphen.checked_sub("YYYY".len())?)?;
+        let (date, after) = rest.split_at_checked("YYYY-MM-DD".len())?;
+        calendar::parse_day(date).map(|_| (before, date, after))
+    })
+}
+
+/// The server's text, in which a line does not break at the hyphens of a date.
+fn with_whole_dates(text: &str) -> AnyView {
+    let text = format::without_bidi(text);
+    let Some((before, date, after)) = split_at_date(&text) else { return text.into_any() };
+    let (before, date, after) = (before.to_owned(), date.to_owned(), with_whole_dates(after));
+    view! { {before}<time>{date}</time>{after} }.into_any()
 }
 
 /// A cell with a name that leads to its page, and perhaps something beside it.
@@ -83,13 +100,17 @@ pub(crate) fn name(outline: &'static str, name: String) -> AnyView {
 /// A second line of a cell, with what stands in the columns that a phone has no room for.
 pub(crate) fn narrow(mut text: String) -> AnyView {
     text = format::without_bidi(&text);
+    // An attribute cannot hold markup, so word joiners keep the date together.
+    if let Some((before, date, after)) = split_at_date(&text) {
+        text = format!("{before}{}{after}", date.replace('-', "-\u{2060}"));
+    }
     view! { <p class="narrow" data-below=text></p> }.into_any()
 }
 
 /// Names, each with what the server says about it.
 pub(crate) fn facts(facts: Vec<(String, String)>) -> AnyView {
     let fact = |(name, value): (String, String)| {
-        view! { <dt>{name}</dt><dd data-server="">{format::without_bidi(&value)}</dd> }.into_any()
+        view! { <dt>{name}</dt><dd data-server="">{with_whole_dates(&value)}</dd> }.into_any()
     };
     view! { <dl class="facts">{facts.into_iter().map(fact).collect::<Vec<_>>()}</dl> }.into_any()
 }
