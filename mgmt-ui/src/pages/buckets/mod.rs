@@ -48,6 +48,16 @@ pub(crate) fn page() -> AnyView {
         request.track();
         selected.update(Vec::clear);
     });
+    // The same for one that was deleted or created again. The others show their current contents.
+    Effect::new(move |_| {
+        let Some(Buckets { mut buckets, .. }) = live.value.get() else { return };
+        let before = selected.get_untracked();
+        buckets
+            .retain(|now| before.iter().any(|it| it.name == now.name && it.created == now.created));
+        if buckets != before {
+            selected.set(buckets);
+        }
+    });
     let find = untrack(|| address.value("find").unwrap_or_default());
     let search = parts::search(text::find_bucket(), find, move |typed| {
         go(&untrack(|| address.with("find", &typed)), true);

@@ -1,8 +1,7 @@
 //! The dialog that copies or moves objects, with its destination picker.
 
 use coffer_mgmt_api::{
-    CreateJob, Entry, JobDestination, JobKind, ListBuckets, ListObjects, Objects, OnConflict,
-    Versioning,
+    CreateJob, Entry, JobDestination, JobKind, ListObjects, Objects, OnConflict, Versioning,
 };
 use coffer_types::BucketName;
 use leptos::prelude::*;
@@ -16,7 +15,7 @@ use crate::pages::bucket::controls;
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::target::Target;
 use crate::pages::jobs::{DestinationBucket, Tally};
-use crate::parts::{self, Field, Input, LocationField, Sheet};
+use crate::parts::{self, BucketNames, Field, Input, LocationField, Sheet};
 use crate::{api, format, text};
 
 /// The choice between skipping and replacing objects that exist at the destination.
@@ -48,7 +47,7 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         folder.get().ok().map(|it| it.bucket)
     });
     let bucket_input = Input {
-        among: Some(bucket_names()),
+        among: Some(BucketNames::load().names),
         ..Input::new("destination-bucket", text::destination_bucket())
     };
     let folder_input = Input {
@@ -102,17 +101,6 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
             form.start(&target, jobs.collect());
         },
     )
-}
-
-/// The first page of bucket names, as suggestions. Any other name can be typed.
-fn bucket_names() -> RwSignal<Vec<String>> {
-    let names = RwSignal::new(Vec::new());
-    spawn_local(async move {
-        if let Ok(page) = api::call(&(), &ListBuckets::default()).await {
-            names.set(page.buckets.iter().map(|bucket| bucket.name.to_string()).collect());
-        }
-    });
-    names
 }
 
 /// The folders that start with what is typed, as buttons that fill in the field.
