@@ -84,9 +84,15 @@ fn retention_dialog(change: Change, details: ObjectDetails) -> AnyView {
         parts::field(until, Input { help: text::retention_until_help(), ..input })
     };
     let is_governed = current.is_some_and(|it| it.mode == RetentionMode::Governance);
+    // No request can change or remove compliance mode.
+    let mode_field = if current.is_some_and(|it| it.mode == RetentionMode::Compliance) {
+        parts::warnings(&[text::retention_compliance_about()])
+    } else {
+        mode.view("retention-mode", text::retention_mode())
+    };
     let inside = (
         sentence(lock::retention_sentence(details.retention.as_ref())),
-        mode.view("retention-mode", text::retention_mode()),
+        mode_field,
         parts::anew(move || has_mode.get().then(|| untrack(until_field))),
         is_governed.then(|| change.panel.page.bypass_option(bypass)),
         parts::anew(move || mode.is_compliance().then(|| phrase.view(false))),
@@ -116,7 +122,7 @@ fn retention_dialog(change: Change, details: ObjectDetails) -> AnyView {
 
 /// Parses a date with an optional time, in the browser's time zone.
 fn future_time(typed: &str) -> Result<Timestamp, String> {
-    let (date, time) = typed.split_once(' ').unwrap_or((typed, "00:00"));
+    let (date, time) = typed.split_once([' ', 'T']).unwrap_or((typed, "00:00"));
     // Browsers accept February 30, and move it into March.
     let parsed = calendar::parse_day(date)
         .and_then(|_| browser::time_in(&format!("{date}T{}", time.trim())));
