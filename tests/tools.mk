@@ -46,6 +46,8 @@ VERSITYGW  := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 tools: prerequisites browser $(PROGRAMS) $(NEXTEST) $(CHECKER) $(MC) $(MINIO) $(RCLONE) $(VAULT) \
        $(patsubst %,$(TOOLS)/%/.installed,venv js console pypi npm zig-0.15.2)
 
+test-more-clients: $(TOOLS)/bin/mailpit
+
 # If a peer cannot be installed, the goals that need it are skipped.
 bench-peers:
 	-$(MAKE) --keep-going $(VERSITYGW) $(MINIO) $(GARAGE) $(RCLONE) $(MC) $(VERDACCIO) $(VAULT)
@@ -115,6 +117,8 @@ $(TOOLS)/bin/etcd: | prerequisites
 	$(call prebuilt,etcd=3.4.16,etcd)
 $(TOOLS)/bin/helm: | prerequisites
 	$(call prebuilt,kubernetes-helm=$(HELM_VERSION),helm)
+$(TOOLS)/bin/mailpit: | prerequisites
+	$(call prebuilt,mailpit=1.30.1,mailpit)
 $(TOOLS)/bin/rabbitmq-server: | prerequisites
 	$(call prebuilt,rabbitmq-server=4.2.5,rabbitmq-server)
 $(TOOLS)/bin/traefik: | prerequisites

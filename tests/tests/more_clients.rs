@@ -491,6 +491,16 @@ fn oidc_provider_in_a_browser() {
 }
 
 #[test]
+fn alerts_by_mail_in_a_browser() {
+    let Some(chromium) = client_if_any("chromium", "chromium") else { return };
+    coffer_tests::event_script("mail.py")
+        .env("CHROMIUM", &chromium)
+        .env("CLIENT", &installed("console"))
+        .env("MAILPIT", &installed("bin/mailpit"))
+        .passes(1, LIMIT);
+}
+
+#[test]
 fn aws_cli_manages_iam() {
     coffer_tests::iam_script("tools.py").arg("AwsCli").passes(1, LIMIT);
 }

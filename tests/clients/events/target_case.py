@@ -25,11 +25,13 @@ def write(folder, name, text):
     return f"{folder}/{name}"
 
 
-def certificate(folder, name):
+def certificate(folder, name, *extensions):
     """Creates a self-signed certificate for 127.0.0.1, and returns its file and its key's."""
     files = f"{folder}/{name}.crt", f"{folder}/{name}.key"
     command = ["openssl", "req", "-x509", "-newkey", "ec", "-nodes", "-subj", f"/CN={name}"]
     command += ["-pkeyopt", "ec_paramgen_curve:P-256", "-addext", "subjectAltName=IP:127.0.0.1"]
+    for extension in extensions:
+        command += ["-addext", extension]
     subprocess.run(
         [*command, "-out", files[0], "-keyout", files[1]], check=True, capture_output=True
     )
