@@ -501,6 +501,17 @@ fn alerts_by_mail_in_a_browser() {
 }
 
 #[test]
+fn a_key_in_vault_in_a_browser() {
+    let Some(chromium) = client_if_any("chromium", "chromium") else { return };
+    coffer_tests::iam_script("key_service.py")
+        .arg("Browser")
+        .env("CHROMIUM", &chromium)
+        .env("CLIENT", &installed("console"))
+        .env("VAULT", &installed("bin/vault"))
+        .passes(1, LIMIT);
+}
+
+#[test]
 fn aws_cli_manages_iam() {
     coffer_tests::iam_script("tools.py").arg("AwsCli").passes(1, LIMIT);
 }

@@ -19,6 +19,7 @@ from key_rotation_fixture import NodeCase, Secrets, assert_start_fails, rotate, 
 from vault import POLICY, Vault
 
 # isort: split
+from console_script import run_as_administrator
 from nodes import Cluster
 from store import COFFER, run
 
@@ -452,6 +453,14 @@ class SeveralServers(VaultCase):
         standby.coffer("site", "promote", "--force", "--yes")
         standby.restart_with(standby.root)
         self.assertEqual(standby.s3().get_object(Bucket="data", Key="file")["Body"].read(), b"salaries")
+
+
+class Browser(VaultCase):
+    def test_a_default_key_through_two_outages(self):
+        node, vault = self.node(**self.settings()), self.vault
+        node.signed(Request("PUT", "/data")).expect(200)
+        actions = {"seal Vault": vault.seal, "stop Vault": vault.kill, "unseal Vault": vault.unseal}
+        run_as_administrator("vault", node, actions, SERVICE_KEY=self.key)
 
 
 if __name__ == "__main__":
